@@ -23,8 +23,10 @@ var private = ssrf.WithAllowedV4Prefixes(
 var (
 	private6 = netip.MustParsePrefix("fc00::/7")
 
-	// Cloud metadata endpoints outside the link-local range. They expose credentials.
+	// Cloud metadata endpoints, which expose credentials.
 	metadataAddrs = []netip.Addr{
+		netip.MustParseAddr("169.254.169.254"), // most clouds
+		netip.MustParseAddr("169.254.170.2"),   // AWS ECS
 		netip.MustParseAddr("168.63.129.16"),   // Azure
 		netip.MustParseAddr("fd00:ec2::254"),   // AWS
 		netip.MustParseAddr("fd20:ce::254"),    // Google
@@ -53,16 +55,23 @@ func dialControl(allow []netip.Prefix) func(network, address string, _ syscall.R
 			return err
 		}
 		ip := to.Addr().Unmap().WithZone("")
+		metadata := slices.Contains(metadataAddrs, ip)
 		for _, network := range allow {
-			if network.Contains(ip) {
+			if network.Contains(ip) && (!metadata || targetsMetadata(network)) {
 				return nil
 			}
 		}
-		if slices.Contains(metadataAddrs, ip) {
-			return fmt.Errorf("%w: %v is a cloud metadata address", ssrf.ErrProhibitedIP, ip)
+		if metadata {
+			return fmt.Errorf("%w: %v is a cloud metadata address and must be allowed individually", ssrf.ErrProhibitedIP, ip)
 		}
 		return defaults.SafeAddr(ip)
 	}
+}
+
+// targetsMetadata reports whether a prefix is specific enough to allow a metadata
+// address. A service network such as 100.64.0.0/10 contains one only by accident.
+func targetsMetadata(network netip.Prefix) bool {
+	return network.IsSingleIP() || network.Bits() >= 16 && network.Addr().IsLinkLocalUnicast()
 }
 
 func prohibited(err error) bool { return errors.Is(err, ssrf.ErrProhibitedIP) }

@@ -65,7 +65,9 @@ type Endpoint struct {
 	Secrets map[string]Secret // fetched per attempt and redacted from responses and errors; see [Program].Secrets
 
 	// Allow lists networks to permit in addition to public and private ones.
-	// Loopback, link-local and cloud metadata addresses are blocked by default.
+	// Loopback, link-local, shared (100.64.0.0/10) and cloud metadata addresses are
+	// blocked by default. A metadata address stays blocked unless the prefix is
+	// that single address or lies within 169.254.0.0/16.
 	// Addresses are checked at dial time, so DNS cannot bypass the check.
 	Allow []netip.Prefix
 
@@ -76,8 +78,11 @@ type Endpoint struct {
 
 	// Judge classifies a response: nil is success, a [scheduler.Permanent] error
 	// fails the run, and any other error is retried. By default 2xx succeeds; 408,
-	// 425, 429 and 5xx are retried, honoring a Retry-After of up to an hour; the
-	// rest fail permanently. Redirects are not followed.
+	// 425, 429 and 5xx are retried, as is a 409 that follows an earlier attempt or
+	// has a Retry-After header; the rest fail permanently. Redirects are not followed.
+	//
+	// A retry waits for the longer of the run's backoff and Retry-After, which is
+	// capped at an hour. Return [scheduler.RetryAfter] to override both.
 	Judge func(Response) error
 }
 
@@ -180,6 +185,12 @@ func (c *httpRunner) run(ctx context.Context, in Request) (Response, error) {
 	}
 	defer resp.Body.Close() //nolint:errcheck // read-only
 
+	response, err := c.readResponse(ctx, resp, secretFilter)
+	return response, honorRetryAfter(ctx, err, resp.Header)
+}
+
+// readResponse reads, redacts and classifies a response.
+func (c *httpRunner) readResponse(ctx context.Context, resp *http.Response, secretFilter *redactor) (Response, error) {
 	limit := maxBody + secretFilter.longest
 	text, err := io.ReadAll(io.LimitReader(resp.Body, int64(limit)))
 	if err == nil { // drain the body: a streaming service may abort its work on disconnect
@@ -196,7 +207,7 @@ func (c *httpRunner) run(ctx context.Context, in Request) (Response, error) {
 	if c.Judge != nil {
 		return response, c.Judge(response)
 	}
-	return response, judgeStatus(resp, body)
+	return response, judgeStatus(resp, body, scheduler.Current(ctx).Attempt())
 }
 
 // request builds the HTTP request from the caller's input and the secrets.
@@ -317,7 +328,7 @@ func quote(text string) []byte {
 }
 
 // judgeStatus is the default [Endpoint].Judge.
-func judgeStatus(resp *http.Response, body []byte) error {
+func judgeStatus(resp *http.Response, body []byte, attempt int) error {
 	const maxExcerpt = 1 << 10
 	code := resp.StatusCode
 	err := fmt.Errorf("%s returned %s: %s", resp.Request.URL.Host, resp.Status, bytes.TrimSpace(body[:min(len(body), maxExcerpt)]))
@@ -327,19 +338,10 @@ func judgeStatus(resp *http.Response, body []byte) error {
 	case code/100 == 3:
 		return scheduler.Permanent(fmt.Errorf("%s returned %s: redirects are not followed; use the target URL", resp.Request.URL.Host, resp.Status))
 	case code == http.StatusRequestTimeout, code == http.StatusTooEarly, code == http.StatusTooManyRequests, code/100 == 5:
-		if wait, ok := retryAfter(resp.Header.Get("Retry-After")); ok && wait <= time.Hour {
-			return scheduler.RetryAfter(err, wait)
-		}
+		return err
+	case code == http.StatusConflict && (attempt > 1 || resp.Header.Get("Retry-After") != ""):
+		// An earlier request with the same idempotency key may still be in progress.
 		return err
 	}
 	return scheduler.Permanent(err)
-}
-
-// retryAfter parses a Retry-After header: seconds or an HTTP date.
-func retryAfter(text string) (time.Duration, bool) {
-	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil {
-		return time.Duration(seconds) * time.Second, true
-	}
-	at, err := http.ParseTime(text)
-	return max(time.Until(at), 0), err == nil
 }

@@ -169,6 +169,8 @@ func TestHTTP_ClassifiesResponse(t *testing.T) {
 		"2xx is success":               {201, "", 1, ""},
 		"3xx is permanent":             {302, "", 1, "returned 302 Found: redirects are not followed"},
 		"4xx is permanent":             {404, "", 1, "returned 404 Not Found: because"},
+		"first 409 is permanent":       {409, "", 1, "returned 409 Conflict"},
+		"409 with Retry-After":         {409, "0", 2, ""},
 		"425 is retried":               {425, "", 2, ""},
 		"5xx is retried":               {500, "", 2, ""},
 		"a lost connection is retried": {0, "", 2, ""},
@@ -190,14 +192,71 @@ func TestHTTP_ClassifiesResponse(t *testing.T) {
 				fmt.Fprint(w, "because")
 			})
 			backoff := scheduler.Backoff{Initial: time.Millisecond, Attempts: 2}
-			if c.header != "" {
-				backoff.Initial, backoff.Max, backoff.Jitter = 1000*time.Hour, 1000*time.Hour, scheduler.NoJitter
-			}
 			task := exec.HTTP("t", scheduler.Retry(backoff))
 			s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: loopback}))
 			run, _, err := runTask(t, s, task, exec.Request{})
 			if (err == nil) != (c.want == "") || !strings.Contains(run.Error, c.want) || run.Attempt != c.attempts {
 				t.Errorf("got %d attempts, %v, run error %q; want %d and %q", run.Attempt, err, run.Error, c.attempts, c.want)
+			}
+		})
+	}
+}
+
+// A service returns 409 while it is still processing the first request.
+func TestHTTP_RetriesConflictWithEarlierAttempt(t *testing.T) {
+	var calls atomic.Int32
+	address := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		switch calls.Add(1) {
+		case 1:
+			panic(http.ErrAbortHandler)
+		case 2:
+			w.WriteHeader(http.StatusConflict)
+		}
+	})
+	task := exec.HTTP("charge", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 3}))
+	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: loopback}))
+	if run, _, err := runTask(t, s, task, exec.Request{}); err != nil || run.Attempt != 3 {
+		t.Errorf("got %v after %d attempts, want success after 3", err, run.Attempt)
+	}
+}
+
+func TestHTTP_RetryDelay(t *testing.T) {
+	const backoff = 10 * time.Minute
+	busy := errors.New("busy")
+	for name, c := range map[string]struct {
+		header string
+		judged error // nil for the default Judge
+		want   time.Duration
+	}{
+		"zero":             {"0", nil, backoff},
+		"malformed":        {"soon", nil, backoff},
+		"below backoff":    {"1", nil, backoff},
+		"above backoff":    {"1800", nil, 30 * time.Minute},
+		"above limit":      {"3601", nil, time.Hour},
+		"overflow":         {"99999999999999999999", nil, time.Hour},
+		"past date":        {"Mon, 02 Jan 2006 14:00:00 GMT", nil, backoff},
+		"skewed clock":     {"Mon, 02 Jan 2006 15:30:00 GMT", nil, 30 * time.Minute},
+		"Judge retries":    {"1800", busy, 30 * time.Minute},
+		"Judge sets delay": {"1800", scheduler.RetryAfter(busy, 2*time.Hour), 2 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			endpoint := exec.Endpoint{Allow: loopback, URL: serve(t, func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Date", "Mon, 02 Jan 2006 15:00:00 GMT")
+				w.Header().Set("Retry-After", c.header)
+				w.WriteHeader(http.StatusTooManyRequests)
+			})}
+			if c.judged != nil {
+				endpoint.Judge = func(exec.Response) error { return c.judged }
+			}
+			task := exec.HTTP("t", scheduler.Retry(scheduler.Backoff{Initial: backoff, Max: backoff, Jitter: scheduler.NoJitter, Attempts: 2}))
+			s, _ := start(t, exec.WithHTTP(task, endpoint))
+			future, err := task.Enqueue(t.Context(), s, exec.Request{})
+			var run scheduler.Run
+			for ; err == nil && run.Failures == 0; time.Sleep(time.Millisecond) {
+				run, err = s.Get(t.Context(), future.ID())
+			}
+			if got := run.Due.Sub(run.Created).Round(backoff); err != nil || got != c.want {
+				t.Errorf("delay = %v, %v; want %v", got, err, c.want)
 			}
 		})
 	}

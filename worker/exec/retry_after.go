@@ -1,0 +1,59 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// maxRetryAfter keeps a misconfigured service from postponing a run indefinitely.
+const maxRetryAfter = time.Hour
+
+// honorRetryAfter delays the retry of err by the longer of the Retry-After header
+// and the run's backoff. It does not override a delay that err already specifies.
+func honorRetryAfter(ctx context.Context, err error, header http.Header) error {
+	wait := parseRetryAfter(header, time.Now())
+	if err == nil || wait == 0 || worker.IsPermanent(err) {
+		return err
+	}
+	run := worker.Current(ctx).Run()
+	backoff := time.Duration(run.Spec.Retry.Delay(run.Failures+1, rand.Uint64()))
+	return &defaultDelayError{err, max(wait, backoff)}
+}
+
+// A defaultDelayError adds a retry delay to an error that may have its own.
+type defaultDelayError struct {
+	err   error
+	delay time.Duration
+}
+
+func (e *defaultDelayError) Error() string { return e.err.Error() }
+
+// Unwrap lists err first, because the first delay in the tree applies.
+func (e *defaultDelayError) Unwrap() []error {
+	return []error{e.err, scheduler.RetryAfter(e.err, e.delay)}
+}
+
+// parseRetryAfter returns the requested delay, up to maxRetryAfter, or 0 if there
+// is none. A date is relative to the Date header, which cancels out clock skew.
+func parseRetryAfter(header http.Header, now time.Time) time.Duration {
+	text := header.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
+	}
+
+	at, err := http.ParseTime(text)
+	if err != nil {
+		return 0
+	}
+	if date, err := http.ParseTime(header.Get("Date")); err == nil {
+		now = date
+	}
+	return min(max(at.Sub(now), 0), maxRetryAfter)
+}
