@@ -167,6 +167,18 @@ func (g *cgroup) kill(ctx context.Context) {
 	}
 }
 
+// processes returns the PIDs in the cgroup and in any cgroups below it.
+func (g *cgroup) processes() (pids []string) {
+	_ = filepath.WalkDir(g.path, func(path string, entry os.DirEntry, err error) error {
+		if err == nil && entry.IsDir() {
+			data, _ := os.ReadFile(filepath.Join(path, "cgroup.procs")) // may have been removed
+			pids = append(pids, strings.Fields(string(data))...)
+		}
+		return nil
+	})
+	return pids
+}
+
 // populated reports whether the cgroup contains a live process.
 func (g *cgroup) populated() bool { return g.count("cgroup.events", "populated") > 0 }
 

@@ -26,6 +26,7 @@
 //
 // When an attempt is canceled, its processes receive SIGTERM, then SIGKILL after
 // [Program].Grace. On Linux, all remaining descendants are killed before any
-// attempt finishes, including those that left the process group. Other systems kill
-// only the program itself.
+// attempt finishes, including those that left the process group. After a normal
+// exit, background processes other than daemons first get Grace to finish. Other
+// systems kill only the program itself.
 package exec

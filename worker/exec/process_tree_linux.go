@@ -3,8 +3,11 @@ package exec
 import (
 	"context"
 	"errors"
+	"os"
 	osexec "os/exec"
 	"runtime"
+	"slices"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -59,6 +62,9 @@ func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end termi
 			t.terminate(stopGrace(ctx, c.Grace), worker.Current(ctx).Lost())
 		}
 	}
+	if !end.stopped && !t.awaitBackground(ctx, c.Grace) {
+		logger(ctx).Warn("killing background processes that outlived the grace period; their output may be incomplete")
+	}
 	t.kill(context.WithoutCancel(ctx))
 	<-exited
 
@@ -86,13 +92,37 @@ func hasExited(pid int) bool {
 	return info.Signo != 0
 }
 
-// terminate sends SIGTERM to the process group and waits until the tree exits,
+// awaitBackground waits up to grace for processes that outlive the program, such
+// as the filter in "dump > >(gzip >file)", and reports whether they all exited.
+// It ignores daemons, which start their own session and are not expected to exit.
+func (t *processTree) awaitBackground(ctx context.Context, grace time.Duration) bool {
+	session, _ := unix.Getsid(0) // inherited by the program
+	inSession := func(pid int) bool {
+		sid, err := unix.Getsid(pid)
+		return err != nil || sid == session // if it just exited, scan again for its children
+	}
+
+	start := time.Now()
+	for wait := (pollBackoff{}); slices.ContainsFunc(t.pids(), inSession); wait.sleep() {
+		select {
+		case <-worker.Current(ctx).Lost():
+			return false
+		default:
+		}
+		if time.Since(start) >= stopGrace(ctx, grace) {
+			return false
+		}
+	}
+	return true
+}
+
+// terminate sends SIGTERM to every process and waits until the tree exits,
 // grace elapses or the lease is lost.
 func (t *processTree) terminate(grace time.Duration, lost <-chan struct{}) {
 	if grace == 0 {
 		return
 	}
-	_ = syscall.Kill(-t.leader, syscall.SIGTERM) // the group exists until the leader is reaped
+	t.signal(syscall.SIGTERM)
 	until := time.Now().Add(grace)
 	for wait := (pollBackoff{}); t.alive() && time.Now().Before(until); wait.sleep() {
 		select {
@@ -101,6 +131,46 @@ func (t *processTree) terminate(grace time.Duration, lost <-chan struct{}) {
 		default:
 		}
 	}
+}
+
+// signal sends sig once to each process, including those that left the program's
+// process group, as timeout(1) and setsid(1) do. It lists them first, to spare the
+// cleanup commands that signal handlers start.
+func (t *processTree) signal(sig syscall.Signal) {
+	var detached []*os.Process
+	for _, pid := range t.pids() {
+		if group, err := syscall.Getpgid(pid); err != nil || group == t.leader {
+			continue
+		}
+		if p, err := os.FindProcess(pid); err == nil {
+			detached = append(detached, p)
+		}
+	}
+
+	// A PID may have been reused before its pidfd was opened, so check again.
+	members := t.pids()
+	_ = syscall.Kill(-t.leader, sig) // the group exists until the leader is reaped
+	for _, p := range detached {
+		if _, ok := slices.BinarySearch(members, p.Pid); ok {
+			_ = p.Signal(sig) // may have exited
+		}
+		_ = p.Release()
+	}
+}
+
+// pids returns the tree's live processes in ascending order.
+func (t *processTree) pids() (pids []int) {
+	list := t.tag.processes
+	if t.group != nil {
+		list = t.group.processes
+	}
+	for _, name := range list() {
+		if pid, _ := strconv.Atoi(name); pid > 0 { // 0 if outside this PID namespace
+			pids = append(pids, pid)
+		}
+	}
+	slices.Sort(pids)
+	return slices.Compact(pids)
 }
 
 func (t *processTree) alive() bool {

@@ -92,7 +92,7 @@ func TestCommand_LeavesNoProcess(t *testing.T) {
 				own := scheduler.NewRunID().String()
 				task := exec.Command("t", append(c.opts, scheduler.Retry(scheduler.Backoff{Attempts: 1}))...)
 				p := sh(c.script)
-				p.Grace = c.grace
+				p.Grace = max(c.grace, time.Millisecond)
 				p.Env = map[string]string{"FAMILY": own, "GO": filepath.Join(t.TempDir(), "go")}
 				s, lines := start(t, exec.WithCommand(task, p))
 
@@ -150,6 +150,51 @@ func TestCommand_GraceCoversDescendants(t *testing.T) {
 		}
 		if saved, err := os.ReadFile(file); string(saved) != "all\n" {
 			t.Errorf("got %q and %v", saved, err)
+		}
+	})
+}
+
+func TestCommand_CancelSignalsOtherProcessGroups(t *testing.T) {
+	forEachTracking(t, func(t *testing.T) {
+		for _, wrapper := range []string{"timeout 1000", "setsid"} {
+			t.Run(wrapper, func(t *testing.T) {
+				task := exec.Command("t")
+				p := sh(wrapper + ` sh -c 'trap ": > signaled; exit" TERM; echo ready; while :; do sleep 0.01; done'; true`)
+				p.Dir = t.TempDir()
+				s, lines := start(t, exec.WithCommand(task, p))
+				future, err := task.Enqueue(t.Context(), s, exec.Args{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				<-lines
+				if err := errors.Join(future.Cancel(t.Context()), s.Shutdown(t.Context())); err != nil {
+					t.Fatal(err)
+				}
+				if _, err := os.Stat(filepath.Join(p.Dir, "signaled")); err != nil {
+					t.Errorf("descendant did not receive SIGTERM: %v", err)
+				}
+			})
+		}
+	})
+}
+
+func TestCommand_AwaitsBackgroundProcesses(t *testing.T) {
+	const afterExit = `until grep -q ') Z ' /proc/$$/stat; do sleep 0.01; done; sleep 0.05; `
+	forEachTracking(t, func(t *testing.T) {
+		for name, c := range map[string]struct{ script, output, result string }{
+			"trailing output":       {script: `(` + afterExit + `echo late) &`, output: "late\n"},
+			"redirected output":     {script: `(` + afterExit + `echo 1) > "$ESCAPEMENT_RESULT" 2>&1 &`, result: "1"},
+			"daemon is not awaited": {script: `setsid sleep 1000 &`},
+		} {
+			t.Run(name, func(t *testing.T) {
+				task, p := exec.Command("t", retryOnce), sh(c.script)
+				p.Grace = time.Hour
+				s, _ := start(t, exec.WithCommand(task, p))
+				_, exit, err := runTask(t, s, task, exec.Args{})
+				if err != nil || exit.Output != c.output || string(exit.Result) != c.result {
+					t.Errorf("got %q, %q, %v; want %q, %q", exit.Output, exit.Result, err, c.output, c.result)
+				}
+			})
 		}
 	})
 }
@@ -388,7 +433,7 @@ func TestCommand_EnforcesLimits(t *testing.T) {
 	allocate := sh(`head -c 100000000 /dev/zero | tail -c 99999999 | wc -c`)
 	allocate.Limits = limits
 	fork := sh(`for i in 1 2 3 4 5 6 7 8 9; do sleep 1000 & done; echo all`)
-	fork.Limits = limits
+	fork.Limits, fork.Grace = limits, time.Millisecond
 	memory, processes := exec.Command("memory", retryOnce), exec.Command("processes", retryOnce)
 	if _, err := scheduler.New(exec.WithCommand(memory, allocate)); err != nil {
 		contains(t, "error", err.Error(), "Delegate=yes")
@@ -415,7 +460,7 @@ func TestCommand_RunsAsUser(t *testing.T) {
 
 	task := exec.Command("t")
 	p := sh(`id -u; id -G; echo 1 > "$ESCAPEMENT_RESULT"; ` + spawnDaemons)
-	p.User = "65534:65533"
+	p.User, p.Grace = "65534:65533", time.Millisecond
 	s, _ := start(t, exec.WithCommand(task, p))
 	_, exit, err := runTask(t, s, task, exec.Args{})
 	if !strings.HasPrefix(exit.Output, "65534\n65533\n") || string(exit.Result) != "1" || err != nil {

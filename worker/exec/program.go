@@ -64,6 +64,8 @@ type Program struct {
 
 	// Grace is the delay between SIGTERM and SIGKILL. Default: 10 s. It is at most
 	// one second once the shutdown drain timeout expires, and zero if the lease is lost.
+	// On Linux, it is also how long a command's background processes, other than
+	// daemons, may keep running after the program exits.
 	Grace time.Duration
 
 	// Judge classifies an exit: nil is success, a [scheduler.Permanent] error fails
