@@ -20,7 +20,7 @@ const (
 type outputWriter struct {
 	secrets *redactor
 	onLine  func(line string) // receives lines without the newline
-	line    []byte            // incomplete line
+	line    []byte            // incomplete line, after any lines that may start a wrapped secret
 	tail    []byte
 }
 
@@ -30,9 +30,11 @@ func (s *outputWriter) Write(p []byte) (int, error) {
 	for len(p) > 0 {
 		end := bytes.IndexByte(p, '\n')
 		if end >= 0 && len(s.line)+end <= limit {
-			s.line = append(s.line, p[:end]...)
-			s.emit(s.line, "\n")
-			s.line, p = s.line[:0], p[end+1:]
+			s.line, p = append(s.line, p[:end+1]...), p[end+1:]
+			if !s.secrets.wrapped.mayContinue(s.line[:len(s.line)-1], s.secrets.longest) {
+				s.emit(s.line)
+				s.line = s.line[:0]
+			}
 			continue
 		}
 		take := min(len(p), limit+1-len(s.line))
@@ -54,25 +56,30 @@ func (s *outputWriter) split() {
 			end--
 		}
 	}
+	if i := strings.LastIndexByte(clean[:end], '\n'); i >= 0 {
+		end = i + 1 // keep buffered lines whole
+	}
 	if end > 0 {
-		s.emit([]byte(clean[:end]), "")
+		s.emit([]byte(clean[:end]))
 	}
 	s.line = append(s.line[:0], clean[end:]...)
 }
 
-// close emits any unterminated line.
+// close emits any buffered output.
 func (s *outputWriter) close() {
 	if len(s.line) > 0 {
-		s.emit(s.line, "")
+		s.emit(s.line)
 		s.line = nil
 	}
 }
 
-func (s *outputWriter) emit(line []byte, end string) {
-	clean := strings.ToValidUTF8(s.secrets.redact(string(line)), "?")
-	s.onLine(clean)
+func (s *outputWriter) emit(text []byte) {
+	clean := strings.ToValidUTF8(s.secrets.redact(string(text)), "?")
+	for line := range strings.Lines(clean) {
+		s.onLine(strings.TrimSuffix(line, "\n"))
+	}
 
-	s.tail = append(append(s.tail, clean...), end...)
+	s.tail = append(s.tail, clean...)
 	if len(s.tail) > 2*maxTail { // amortize the copy
 		s.tail = append(s.tail[:0], s.tail[len(s.tail)-maxTail:]...)
 	}

@@ -1,7 +1,9 @@
 package exec
 
 import (
+	"encoding/base64"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -90,5 +92,69 @@ func TestOutputWriter_RetainsTail(t *testing.T) {
 	last := s.last()
 	if len(last) > maxTail || len(last) < maxTail-4 || !strings.HasSuffix(last, "line 9998 é\nline 9999 é\n") {
 		t.Errorf("got %d bytes, %.20q … %q", len(last), last, last[len(last)-20:])
+	}
+}
+
+// wrapBase64 encodes text with a separator after every width characters.
+func wrapBase64(text string, width int, separator string) string {
+	var out strings.Builder
+	for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, []byte(text)), width) {
+		out.WriteString(string(line) + separator)
+	}
+	return out.String()
+}
+
+func TestOutputWriter_RedactsWrappedBase64(t *testing.T) {
+	for name, secret := range map[string]string{
+		"short":     "s3cr3t",
+		"long":      strings.Repeat("correct horse battery staple?", 6),
+		"multiline": "user: backup\npin:\n1234\npassword: correct horse",
+	} {
+		t.Run(name, func(t *testing.T) {
+			secrets := newRedactor(map[string]string{"KEY": secret})
+			for _, separator := range []string{"\n", "\r\n", "\n    ", " ", `\n`} {
+				for _, width := range []int{minWrapWidth, 64, 76} {
+					for offset := range width {
+						text := wrapBase64(strings.Repeat("\x00", offset)+secret, width, separator)
+						s := &outputWriter{secrets: secrets, onLine: new(lineRecorder).add}
+						for chunk := range slices.Chunk([]byte(text), 7) {
+							fmt.Fprintf(s, "%s", chunk)
+						}
+						s.close()
+
+						// Zero bytes encode as A. One character at each edge may remain.
+						got := s.last()
+						left := strings.NewReplacer(separator, "", "A", "", "=", "", "***", "").Replace(got)
+						if len(left) > 2 || strings.Count(got, separator) != strings.Count(text, separator) {
+							t.Fatalf("%q was redacted to %q", text, got)
+						}
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestOutputWriter_BuffersOnlyPossibleSecrets(t *testing.T) {
+	var got lineRecorder
+	s := &outputWriter{secrets: newRedactor(map[string]string{"KEY": "s3cr3t"}), onLine: got.add} // czNjcjN0
+	want := lineRecorder{"starting rsync"}
+	fmt.Fprintln(s, want[0])
+	if !slices.Equal(got, want) {
+		t.Fatalf("lines = %q, want %q", got, want)
+	}
+
+	// Every line is a near miss, so the buffer fills up repeatedly.
+	for i := range 2000 {
+		line := fmt.Sprintf("%030dczNj", i)
+		want = append(want, line)
+		fmt.Fprintln(s, line)
+	}
+	if len(s.line) > 2*maxLine {
+		t.Errorf("buffered %d bytes, want at most %d", len(s.line), 2*maxLine)
+	}
+	s.close()
+	if !slices.Equal(got, want) {
+		t.Errorf("got %d lines, want %d unchanged lines", len(got), len(want))
 	}
 }

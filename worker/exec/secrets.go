@@ -32,28 +32,38 @@ func fetchSecrets(ctx context.Context, secrets map[string]Secret) (map[string]st
 // A redactor replaces secrets with ***.
 type redactor struct {
 	replace *strings.Replacer
-	longest int // length of the longest encoded secret
+	wrapped wrappedMatcher
+	longest int // length of the longest encoded secret, allowing for line breaks
 }
 
 // minSecret is the shortest secret to redact. Shorter ones match by chance.
 const minSecret = 6
 
 func newRedactor(secrets map[string]string) *redactor {
+	r := new(redactor)
 	found := make(map[string]bool)
 	for _, secret := range secrets {
-		// Output is redacted by line, so split multiline secrets.
-		for line := range strings.Lines(secret) {
-			if line = strings.TrimRight(line, "\r\n"); len(line) >= minSecret {
-				for _, form := range encodings(line) {
-					found[form] = true
-				}
+		// Output is redacted by line, so also match each line of a multiline secret.
+		for _, part := range append(strings.Split(secret, "\n"), secret) {
+			if part = strings.TrimRight(part, "\r\n"); len(part) < minSecret {
+				continue
 			}
+			for _, form := range escapedForms(part) {
+				found[form] = true
+			}
+			r.wrapped = append(r.wrapped, base64Forms(part)...)
 		}
+	}
+
+	slices.Sort(r.wrapped)
+	r.wrapped = slices.Compact(r.wrapped)
+	for _, form := range r.wrapped {
+		found[form] = true
+		r.longest = max(r.longest, 2*len(form))
 	}
 
 	// Prefer the longest match.
 	longestFirst := slices.SortedFunc(maps.Keys(found), func(a, b string) int { return len(b) - len(a) })
-	r := new(redactor)
 	var pairs []string
 	for _, form := range longestFirst {
 		r.longest = max(r.longest, len(form))
@@ -63,13 +73,16 @@ func newRedactor(secrets map[string]string) *redactor {
 	return r
 }
 
-// encodings returns a secret in its plain, URL, JSON and base64 forms.
-func encodings(secret string) []string {
+// escapedForms returns a secret in its plain, URL and JSON forms.
+func escapedForms(secret string) []string {
 	// Go escapes more than JavaScript and Python, and PHP also escapes slashes.
 	quoted := string(quote(secret))
 	bare := strings.NewReplacer(`\u003c`, "<", `\u003e`, ">", `\u0026`, "&", `\\`, `\\`).Replace(quoted)
-	all := []string{secret, url.QueryEscape(secret), url.PathEscape(secret), quoted, bare, strings.ReplaceAll(bare, "/", `\/`)}
+	return []string{secret, url.QueryEscape(secret), url.PathEscape(secret), quoted, bare, strings.ReplaceAll(bare, "/", `\/`)}
+}
 
+// base64Forms returns the standard and URL-safe base64 forms of a secret.
+func base64Forms(secret string) (all []string) {
 	// Inside a longer string, such as "user:password", a secret has three base64
 	// alignments. Omit the edge characters, which depend on adjacent bytes.
 	for before := range 3 {
@@ -81,4 +94,4 @@ func encodings(secret string) []string {
 	return all
 }
 
-func (r *redactor) redact(s string) string { return r.replace.Replace(s) }
+func (r *redactor) redact(s string) string { return r.replace.Replace(r.wrapped.redact(s)) }

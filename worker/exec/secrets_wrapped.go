@@ -1,0 +1,115 @@
+package exec
+
+import (
+	"bytes"
+	"strings"
+)
+
+// A wrappedMatcher finds the base64 forms of secrets across line breaks, which
+// base64(1), PEM and MIME insert. The breaks may be indented, JSON-escaped or
+// replaced with spaces by a shell.
+type wrappedMatcher []string
+
+// minWrapWidth is the shortest run of base64 characters that counts as a wrapped
+// line in streamed output. It keeps ordinary lines from being buffered.
+const minWrapWidth = 16
+
+// redact replaces each fragment of a wrapped secret with *** and preserves the
+// separators. It returns s unchanged if no secret in it is wrapped.
+func (m wrappedMatcher) redact(s string) string {
+	if len(m) == 0 {
+		return s
+	}
+
+	joined := stripSeparators(s)
+	var secret []bool // indexed like joined
+	wrapped := false
+	for _, form := range m {
+		count := strings.Count(joined, form)
+		if count == 0 {
+			continue
+		}
+		wrapped = wrapped || count != strings.Count(s, form)
+		if secret == nil {
+			secret = make([]bool, len(joined))
+		}
+		for at := 0; count > 0; count-- {
+			at += strings.Index(joined[at:], form)
+			for end := at + len(form); at < end; at++ {
+				secret[at] = true
+			}
+		}
+	}
+	if !wrapped {
+		return s
+	}
+	return maskFragments(s, secret)
+}
+
+// mayContinue reports whether text ends in a wrapped line with an incomplete
+// secret, so that it cannot be redacted without the next line. Only the last
+// window bytes are searched.
+func (m wrappedMatcher) mayContinue(text []byte, window int) bool {
+	text = bytes.TrimSuffix(text, []byte("\r"))
+	if len(m) == 0 || len(text) < minWrapWidth || bytes.ContainsFunc(text[len(text)-minWrapWidth:], notBase64) {
+		return false
+	}
+
+	joined := stripSeparators(string(text[max(len(text)-window, 0):]))
+	for _, form := range m {
+		for n := 1; n < len(form) && n <= len(joined); n++ {
+			if strings.HasSuffix(joined, form[:n]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// maskFragments replaces each run of secret bytes with ***. secret has one element
+// for each byte of s that is not part of a separator.
+func maskFragments(s string, secret []bool) string {
+	var out strings.Builder
+	for masking := false; s != ""; {
+		if n := separatorLen(s); n > 0 {
+			out.WriteString(s[:n])
+			s, masking = s[n:], false
+			continue
+		}
+		if !secret[0] {
+			out.WriteByte(s[0])
+		} else if !masking {
+			out.WriteString("***")
+		}
+		s, masking, secret = s[1:], secret[0], secret[1:]
+	}
+	return out.String()
+}
+
+func stripSeparators(s string) string {
+	var out strings.Builder
+	out.Grow(len(s))
+	for s != "" {
+		n := separatorLen(s)
+		if n == 0 {
+			out.WriteByte(s[0])
+		}
+		s = s[max(n, 1):]
+	}
+	return out.String()
+}
+
+// separatorLen returns the length of the separator that starts s, or 0.
+func separatorLen(s string) int {
+	switch {
+	case s[0] == '\n', s[0] == '\r', s[0] == ' ', s[0] == '\t':
+		return 1
+	case strings.HasPrefix(s, `\n`), strings.HasPrefix(s, `\r`):
+		return 2
+	}
+	return 0
+}
+
+func notBase64(r rune) bool {
+	return !strings.ContainsRune("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/-_", r)
+}
