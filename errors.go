@@ -218,7 +218,7 @@ func newRunError(r Run) *RunError {
 
 // runErrors returns the outermost RunErrors in err's tree.
 func runErrors(err error) (all []*RunError) {
-	switch e := err.(type) { //nolint:errorlint // each error of the tree has its turn
+	switch e := err.(type) { //nolint:errorlint // the recursion visits wrapped errors
 	case *RunError:
 		return []*RunError{e}
 	case interface{ Unwrap() error }:

@@ -245,7 +245,7 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 		return nil, err
 	}
 	if window := to.Sub(from); window <= 0 || window > maxForecast {
-		return nil, fmt.Errorf("from %v to %v: want a window up to 35 days: %w", from, to, ErrInvalid)
+		return nil, fmt.Errorf("range from %v to %v must be non-empty and at most 35 days: %w", from, to, ErrInvalid)
 	}
 
 	p, _, err := plan(ctx, s, declared)

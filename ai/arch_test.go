@@ -29,8 +29,8 @@ func TestImports_FollowArchitectureRules(t *testing.T) {
 	if err != nil || len(pkgs) < 4 {
 		t.Fatalf("%d packages, %v", len(pkgs), err)
 	}
-	for _, errs := range [][]archtest.Fault{
-		archtest.CheckArrows(archtest.Escapement, pkgs), archtest.CheckHomes(archtest.Escapement, pkgs),
+	for _, errs := range [][]archtest.Violation{
+		archtest.CheckImports(archtest.Escapement, pkgs), archtest.CheckConfinement(archtest.Escapement, pkgs),
 		archtest.CheckPure(archtest.Escapement, fset, sources),
 	} {
 		for _, f := range errs {

@@ -32,7 +32,7 @@ var ErrOutcomeUnknown = errors.New("outcome unknown")
 
 // ErrParked means that the node has permanently stopped applying entries because
 // its state could diverge from the cluster's. The returned error also wraps the cause.
-var ErrParked = errors.New("node is parked")
+var ErrParked = errors.New("node halted")
 
 // Errors returned by [Open].
 var (

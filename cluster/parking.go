@@ -30,7 +30,7 @@ func (p *parkState) park(cause error) error {
 	if p.reason == nil {
 		p.reason = parkedError(cause)
 		close(p.parked)
-		p.log.Error("node parked; no further entries will be applied", keyError, cause)
+		p.log.Error("node halted; no further entries will be applied", keyError, cause)
 	}
 	return p.reason
 }

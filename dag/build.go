@@ -21,7 +21,7 @@ func (g *Graph) Build(edges []Edge) error {
 	return nil
 }
 
-// with returns a copy of the graph that has more edges, and no valid order yet.
+// with returns a copy of the graph with the edges added. Its order is not valid yet.
 func (g *Graph) with(edges []Edge) *Graph {
 	n := New()
 	grow := min(len(edges), 1<<20)
@@ -52,7 +52,7 @@ func (g *Graph) with(edges []Edge) *Graph {
 	return n
 }
 
-// kahn returns the nodes in topological order. Nodes in a cycle, and nodes that need them, are left out.
+// kahn returns the nodes in topological order, omitting cycles and their dependents.
 func (g *Graph) kahn() []int32 {
 	waits := make([]int32, len(g.names)) // remaining in-degree
 	order := make([]int32, 0, len(g.names))

@@ -96,13 +96,13 @@ func (g *Graph) Connect(from, to string) error {
 	if from == to {
 		return &CycleError{Path: []string{from, to}}
 	}
-	a, b := g.add(from), g.add(to) // only nodes that were there can close a cycle
+	a, b := g.add(from), g.add(to) // only existing nodes can close a cycle
 	if g.connected(a, b) {
 		return nil
 	}
 
 	if g.order[a].label > g.order[b].label && !g.reorder(a, b) {
-		last := g.order[a].label // every path to a keeps below it
+		last := g.order[a].label // every path to a has only lower labels
 		back := g.search(b, a, func(n int32) bool { return g.order[n].label <= last })
 		return &CycleError{Path: append([]string{from}, g.named(back)...)}
 	}

@@ -7,9 +7,9 @@ import (
 
 // A position is a node's entry in the order list.
 type position struct {
-	label      uint64 // grows along the order
+	label      uint64 // increases in topological order
 	next, prev int32
-	seen       uint32 // the last search that has seen the node: 2 × round forward, 2 × round + 1 back
+	seen       uint32 // last search to visit the node: 2 × round forward, 2 × round + 1 backward
 }
 
 const (
@@ -72,8 +72,8 @@ func (g *Graph) reorder(a, b int32) bool {
 	}
 }
 
-// search returns the shortest path from one node to another over nodes that are wanted, both included; nil if there is
-// none.
+// search returns the shortest path between two nodes, inclusive, through nodes that pass
+// the filter, or nil.
 func (g *Graph) search(from, to int32, wanted func(int32) bool) []int32 {
 	came := map[int32]int32{from: root}
 	for queue := []int32{from}; len(queue) > 0; queue = queue[1:] {
@@ -118,7 +118,7 @@ func (g *Graph) unlink(n int32) {
 	g.order[p.prev].next, g.order[p.next].prev = p.next, p.prev
 }
 
-// insert links nodes into the order behind another one, and labels them.
+// insert links nodes into the order after a given node, and labels them.
 func (g *Graph) insert(after int32, nodes []int32) {
 	if len(nodes) == 0 {
 		return

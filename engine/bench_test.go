@@ -186,9 +186,9 @@ func BenchmarkMemory(b *testing.B) {
 	}
 }
 
-// BenchmarkHandOut pops a million timers due within one second, including
+// BenchmarkPop pops a million timers due within one second, including
 // cascading, in 1 ms steps.
-func BenchmarkHandOut(b *testing.B) {
+func BenchmarkPop(b *testing.B) {
 	b.Run("wheel8", handOut[uint64])
 	b.Run("wheel16", handOut[payload16])
 	b.Run("heap", func(b *testing.B) {

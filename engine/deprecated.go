@@ -16,7 +16,7 @@ func (w *Wheel[P]) Move(h Handle, due int64) bool {
 	e := w.entry(h.index)
 	e.due, e.seq = due, w.seq
 	w.file(h.index)
-	w.tidy()
+	w.compact()
 	return true
 }
 

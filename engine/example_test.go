@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/engine"
 )
 
-// The caller holds the clock. Here it is a variable; in a program it is the wall clock and the loop sleeps until Next.
+// The caller supplies the time. A real program reads the clock and sleeps until Next.
 func Example() {
 	w := engine.New[string](0)
 	at := func(d time.Duration) int64 { return int64(d) }

@@ -27,7 +27,7 @@ func (a *heapItem[P]) before(b *heapItem[P]) bool {
 type frontHeap[P any] struct {
 	chunks []*[frontChunk]heapItem[P]
 	end    int // the items are at [frontTop, end)
-	stale  int // items whose timer is not pending any more, or was moved
+	stale  int // items whose timer was canceled or rescheduled
 }
 
 func (f *frontHeap[P]) clear() { f.end, f.stale = frontTop, 0 }
@@ -38,7 +38,7 @@ func (f *frontHeap[P]) at(i int) *heapItem[P] { return &f.chunks[i>>frontBits][i
 
 func (f *frontHeap[P]) first() *heapItem[P] { return f.at(frontTop) }
 
-// push adds an item. O(log n), and O(1) on average for one that is among the later ones.
+// push adds an item in O(log n), or O(1) on average if it is due later than most.
 func (f *frontHeap[P]) push(it heapItem[P]) {
 	if f.end>>frontBits >= len(f.chunks) {
 		f.chunks = append(f.chunks, new([frontChunk]heapItem[P]))
@@ -114,9 +114,9 @@ func (w *Wheel[P]) dropStale() {
 	}
 }
 
-// tidy removes all stale items once they are more than half, which keeps canceling O(1), amortized, and the
-// heap within twice its live size.
-func (w *Wheel[P]) tidy() {
+// compact removes the stale items once they exceed half of the heap. That keeps
+// cancellation amortized O(1) and the heap within twice its live size.
+func (w *Wheel[P]) compact() {
 	f := &w.front
 	if f.stale <= 64 || f.stale <= f.len()/2 {
 		return

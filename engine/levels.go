@@ -15,8 +15,8 @@ const (
 	levelCount = 6
 	slots0     = 600
 	slotsUp    = 256 // slots of each level above 0
-	ratio0     = 200 // ticks to a slot of level 1
-	ratioBits  = 6   // log2 of the slots of one level to a slot of the next, from level 1 up
+	ratio0     = 200 // ticks per level-1 slot
+	ratioBits  = 6   // log2 of the slot width ratio of adjacent levels, from level 1 up
 
 	// The heads of level 0 begin at index 0, the heads of level 1 at headsUp.
 	headsUp   = 640
@@ -66,7 +66,7 @@ func nanosOf(tick uint64) int64 {
 	return t * tickNanos
 }
 
-// slotTicks returns how long a slot of level l is.
+// slotTicks returns the width of a level-l slot, in ticks.
 func slotTicks(l int) uint64 {
 	if l == 0 {
 		return 1
@@ -160,7 +160,7 @@ func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 			if w.draining[l] {
 				slot := slotNumber(l, w.edge[l]) - 1
 				if slot >= goal {
-					break // begun ahead of time; not needed yet
+					break // draining early, so the rest can wait
 				}
 				if steps = w.drain(headOf(l, slot), steps); steps == 0 {
 					return false
@@ -223,7 +223,7 @@ func (w *Wheel[P]) file(i uint32) {
 	h.next = i
 }
 
-// detach takes a pending timer out of its list. In the front heap it leaves an item behind, which is stale.
+// detach unlinks a pending timer. In the front heap it leaves a stale item.
 func (w *Wheel[P]) detach(i uint32) {
 	node := w.link(i)
 	if node.prev == inFront {

@@ -100,7 +100,7 @@ func TestTick(t *testing.T) {
 	}
 }
 
-func TestWheel_Tidy(t *testing.T) {
+func TestWheel_CompactsFrontHeap(t *testing.T) {
 	t.Run("canceling in the front heap does not fill it", func(t *testing.T) {
 		w := New[uint64](0)
 		for range 100_000 {

@@ -110,7 +110,7 @@ func (m *model) check() {
 	}
 	for _, h := range m.stale {
 		if m.w.Cancel(h) {
-			m.t.Fatalf("a stale handle does something")
+			m.t.Fatalf("a stale handle had an effect")
 		}
 	}
 }

@@ -18,7 +18,7 @@ type Wheel[P any] struct {
 	slab[P]
 	levels
 	front frontHeap[P]
-	seq   uint64 // the number given to the timer armed last; orders equal due times
+	seq   uint64 // sequence number of the last timer set; breaks ties in due time
 	n     int    // pending timers
 
 	tick   uint64 // the tick of the latest time that Pop has seen
@@ -67,7 +67,7 @@ func (w *Wheel[P]) Cancel(h Handle) bool {
 	w.detach(h.index)
 	w.release(h.index)
 	w.n--
-	w.tidy()
+	w.compact()
 	return true
 }
 

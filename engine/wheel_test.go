@@ -14,7 +14,7 @@ const (
 	year        = 365 * 24 * 3600 * second
 )
 
-// drain pops all that is due and checks that they come in the order of due times. It returns how many there were.
+// drain pops all due timers, checks their order and returns their count.
 func drain(t *testing.T, w *engine.Wheel[uint64], now int64) (n int) {
 	t.Helper()
 	last := int64(-1 << 63)
@@ -85,7 +85,7 @@ func TestWheel_Pop(t *testing.T) {
 }
 
 func TestWheel_Cancel(t *testing.T) {
-	t.Run("in the front heap keeps the order of the rest", func(t *testing.T) {
+	t.Run("preserves the order of the front heap", func(t *testing.T) {
 		w := engine.New[uint64](0)
 		rng := rand.New(rand.NewPCG(1, 2))
 		var handles []engine.Handle
@@ -107,7 +107,7 @@ func TestWheel_Cancel(t *testing.T) {
 			}
 		}
 	})
-	t.Run("of the last in a slot lets the wheel sleep past it", func(t *testing.T) {
+	t.Run("skips the emptied slot", func(t *testing.T) {
 		w := engine.New[uint64](0)
 		a, b := w.Set(10*second, 0), w.Set(10*second, 0)
 		w.Cancel(a)
@@ -144,8 +144,8 @@ func TestWheel_Cancel(t *testing.T) {
 	})
 }
 
-// TestWheel_Steady shows that nothing is allocated once the wheel has seen its load.
-func TestWheel_Steady(t *testing.T) {
+// TestWheel_SteadyStateDoesNotAllocate measures a wheel that has reached its peak size.
+func TestWheel_SteadyStateDoesNotAllocate(t *testing.T) {
 	for _, far := range []int64{millisecond, second, 3600 * second} {
 		w := engine.New[uint64](0)
 		now := int64(0)

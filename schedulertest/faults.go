@@ -36,8 +36,8 @@ func (s *Scheduler) wantFailed() {
 	}
 }
 
-// spoil is the middleware that implements FailNext.
-func (s *Scheduler) spoil(ctx context.Context, next func(ctx context.Context) error) error {
+// injectFailure is the middleware that implements FailNext.
+func (s *Scheduler) injectFailure(ctx context.Context, next func(ctx context.Context) error) error {
 	if err := next(ctx); err != nil {
 		return err
 	}

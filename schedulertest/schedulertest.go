@@ -54,7 +54,7 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 
 		s := &Scheduler{t: t, began: time.Now(), failing: make(map[string][]error)}
 		s.opts = append([]scheduler.Option{
-			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.spoil),
+			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
 			scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
 		}, opts...)
 		s.opts = append(s.opts, behind.Override(bridge.Overrides{SingleNode: true})) // networking does not work in virtual time

@@ -88,7 +88,7 @@ type Run struct {
 
 	Fence   uint64 `msg:"g,omitempty"` // of the current or last lease
 	Session uint64 `msg:"w,omitempty"` // holder of the current or last lease
-	Attempt uint32 `msg:"a,omitempty"` // leases granted so far, less those handed back unstarted
+	Attempt uint32 `msg:"a,omitempty"` // leases granted so far, excluding those released unstarted
 
 	Failures   uint32 `msg:"e,omitempty"` // handler errors
 	Crashes    uint32 `msg:"x,omitempty"` // lost leases
@@ -110,7 +110,7 @@ type Run struct {
 // RunMore holds a run's less common fields. It is immutable like its Run.
 type RunMore struct {
 	Unique      string `msg:"u,omitempty"` // unique key, scoped to the task
-	UniqueUntil int64  `msg:"h,omitempty"` // ns elapsed until which the key is held at least
+	UniqueUntil int64  `msg:"h,omitempty"` // ns elapsed; the key is held at least until then
 	Meta        []Pair `msg:"m,omitempty"`
 
 	ExpireAt int64 `msg:"x,omitempty"`  // start deadline, ns elapsed; 0 once started

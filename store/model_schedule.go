@@ -374,7 +374,7 @@ func (sc *Schedule) WaitsFor(run RunID) (before RunID, ok bool) {
 	return run, true
 }
 
-// Span is a closed range of nominal times, ns.
+// A Span is an inclusive range of nominal times, in ns.
 type Span struct {
 	From int64 `msg:"f"`
 	To   int64 `msg:"t"`
@@ -500,9 +500,9 @@ func (k SegmentKey) IsZero() bool { return k == SegmentKey{} }
 // Key returns the segment's key.
 func (s *Segment) Key() SegmentKey { return SegmentKey{s.Kind, s.Time, s.Part} }
 
-// tickDay is the time that a segment of ticks spans, ns.
+// tickDay is the duration of a tick segment, in ns.
 const tickDay = int64(86_400e9)
 
-// SegmentRows is the number of rows after which a new part of a segment begins,
-// so that retention can bound a busy hour too.
+// SegmentRows is the row count at which a segment starts a new part, so that retention can
+// prune within a busy hour.
 const SegmentRows = 1 << 20

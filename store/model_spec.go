@@ -61,7 +61,7 @@ type Spec struct {
 	Timeout     int64 // ns an attempt may run; 0 = no limit, but see [RunMore].Limit; [NoTimeout]
 	ExpireAfter int64 // start deadline in ns from creation, nominal time or release; 0 = none
 	EndAfter    int64 // total timeout in ns from the due time, for all attempts and steps; 0 = none
-	UniqueFor   int64 // ns its unique key is held at least, from creation
+	UniqueFor   int64 // minimum time that its unique key is held, in ns from creation
 
 	Retry  Retry
 	Labels []Pair // sorted; a worker must match one pair per key, and "" matches any value

@@ -26,7 +26,7 @@ func (s *recordTable) put(p *PutRecord) Result {
 	if n.Space == "" || n.Key == "" {
 		return Result{Code: CodeInvalid, Text: "a record needs a space and a key"}
 	}
-	if strings.ContainsFunc(n.Space, unicode.IsControl) { // protects auditSpace
+	if strings.ContainsFunc(n.Space, unicode.IsControl) { // protects auditSpaces
 		return Result{Code: CodeInvalid, Text: "the space of a record has a control character"}
 	}
 

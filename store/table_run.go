@@ -202,7 +202,7 @@ func (s *runTable) UnflushedRuns() iter.Seq[Unflushed] {
 				c := &f.Runs[i]
 				newest := s.Run(c.ID)
 				if newest == nil && c.Run != nil {
-					continue // it was flushed meanwhile, or its row was pruned
+					continue // it has since been flushed, or its row was pruned
 				}
 				if !yield(Unflushed{c.ID, newest}) {
 					return

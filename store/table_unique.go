@@ -40,7 +40,7 @@ func (s *uniqueTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool
 	return u.Holder, true
 }
 
-// hold gives r, not yet published, its unique key.
+// hold assigns r its unique key. r must not be published yet.
 func (s *uniqueTable) hold(r *Run) {
 	key := uniqueKey(r.Spec.Task, r.More.Unique)
 	if r.Spec.UniqueFor > 0 && r.More.UniqueUntil == 0 {

@@ -141,7 +141,7 @@ func (b *Batch[In, Out]) closeLocked(g *batchGroup[In, Out]) {
 	}
 
 	select {
-	case <-g.full: // it was closed before
+	case <-g.full: // already closed
 	default:
 		close(g.full)
 	}

@@ -61,7 +61,7 @@ func (x *Execution) writeContext() (context.Context, func()) {
 
 	stop := context.AfterFunc(handler, func() { // returns when ctx is done at the latest
 		cause := context.Cause(handler) //nolint:contextcheck // inspects the handler's context
-		if !gone(cause) {
+		if !lostOwnership(cause) {
 			timer := time.NewTimer(x.pool.cfg.Grace)
 			defer timer.Stop()
 			select {
@@ -72,7 +72,7 @@ func (x *Execution) writeContext() (context.Context, func()) {
 		cancel(cause)
 	})
 
-	if cause := context.Cause(handler); gone(cause) {
+	if cause := context.Cause(handler); lostOwnership(cause) {
 		cancel(cause) // synchronously, since AfterFunc may run late
 	}
 
@@ -82,8 +82,10 @@ func (x *Execution) writeContext() (context.Context, func()) {
 	}
 }
 
-// gone reports whether cause means that the attempt no longer owns the run.
-func gone(cause error) bool { return errors.Is(cause, ErrLeaseLost) || errors.Is(cause, ErrCanceled) }
+// lostOwnership reports whether cause means that the attempt no longer owns the run.
+func lostOwnership(cause error) bool {
+	return errors.Is(cause, ErrLeaseLost) || errors.Is(cause, ErrCanceled)
+}
 
 // Resume decodes the run's latest checkpoint into the pointer v and reports whether
 // there was one. A checkpoint that cannot be decoded is logged and treated as

@@ -52,7 +52,7 @@ func (c *handlerContext) Value(key any) any {
 	return c.pool.base.Value(key)
 }
 
-// String keeps fmt from reading the fields.
+// String prevents fmt from reading the fields.
 func (c *handlerContext) String() string { return "worker.Context(" + (*Execution)(c).String() + ")" }
 
 // std returns the underlying standard context, creating it if needed.
@@ -97,7 +97,7 @@ func (x *Execution) end(cause error) {
 	}
 	if errors.Is(cause, ErrLeaseLost) {
 		select {
-		case <-x.goneLocked(): // it was lost before
+		case <-x.goneLocked(): // already lost
 		default:
 			close(x.gone)
 		}

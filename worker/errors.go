@@ -27,11 +27,11 @@ var (
 	// ErrPanic is wrapped by [*PanicError].
 	ErrPanic = errors.New("handler panicked")
 	// ErrGoexit is the failure of a handler that called runtime.Goexit or t.FailNow.
-	ErrGoexit = errors.New("handler left its goroutine")
+	ErrGoexit = errors.New("handler called runtime.Goexit")
 	// ErrNoHandler is the failure of an attempt whose task has no handler in this pool.
 	ErrNoHandler = errors.New("no handler for the task")
 	// ErrNotDrained is wrapped by [*DrainError].
-	ErrNotDrained = errors.New("not drained")
+	ErrNotDrained = errors.New("drain incomplete")
 	// ErrStarted is returned by a second [Pool.Run] or [Pool.Open].
 	ErrStarted = errors.New("pool already started")
 )
@@ -61,15 +61,15 @@ func Misfit(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &misfitError{err}
+	return &incompatibleError{err}
 }
 
-type misfitError struct{ err error }
+type incompatibleError struct{ err error }
 
-func isMisfit(err error) bool { _, is := errors.AsType[*misfitError](err); return is }
+func isMisfit(err error) bool { _, is := errors.AsType[*incompatibleError](err); return is }
 
-func (e *misfitError) Error() string { return e.err.Error() }
-func (e *misfitError) Unwrap() error { return e.err }
+func (e *incompatibleError) Error() string { return e.err.Error() }
+func (e *incompatibleError) Unwrap() error { return e.err }
 
 type unreadableError struct{ err error }
 

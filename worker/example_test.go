@@ -107,7 +107,7 @@ func ExampleSnooze() {
 	// Output: snoozed, again in 1m0s
 }
 
-// execute runs a single attempt and prints what is committed for it.
+// execute runs a single attempt and prints its committed outcome.
 func execute(h worker.Handler, more *store.RunMore) {
 	pool, err := worker.New(worker.Config{
 		Slots: 1, Handlers: map[string]worker.Handler{"job": h},

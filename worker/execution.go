@@ -240,7 +240,7 @@ func (l *executionList) remove(x *Execution) {
 	l.n--
 }
 
-// all calls f for each, the oldest first.
+// all calls f for each execution, oldest first.
 func (l *executionList) all(f func(*Execution)) {
 	for x := l.root.next; x != &l.root; x = x.next {
 		f(x)

@@ -115,7 +115,7 @@ func TestExecution_Checkpoint(t *testing.T) {
 		}
 	})
 
-	t.Run("of a lost lease ends the attempt", func(t *testing.T) {
+	t.Run("lost lease cancels the attempt", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var cause error
 			r := start(t, 1, handlers{"job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -195,7 +195,7 @@ func TestExecution_Checkpoint(t *testing.T) {
 }
 
 func TestExecution_Yield(t *testing.T) {
-	t.Run("lets another run have the slot and waits for one", func(t *testing.T) {
+	t.Run("releases and reacquires the slot", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			begin := time.Now()
 			var back time.Duration
@@ -227,7 +227,7 @@ func TestExecution_Yield(t *testing.T) {
 		})
 	})
 
-	t.Run("gives up with the cause", func(t *testing.T) {
+	t.Run("returns the cancellation cause", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 1, handlers{"other": sleep(time.Hour), "job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 				resume := x.Yield()
@@ -247,7 +247,7 @@ func TestExecution_Yield(t *testing.T) {
 		})
 	})
 
-	t.Run("by several goroutines, the last takes the slot back", func(t *testing.T) {
+	t.Run("last concurrent caller reacquires the slot", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 1, handlers{"job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 				short, long := x.Yield(), x.Yield()

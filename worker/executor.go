@@ -30,7 +30,7 @@ func (g *executor) wakeReporter(p *Pool) {
 	}
 }
 
-// startableLocked reports whether there is something to start and a slot for it.
+// startableLocked reports whether an attempt is ready and has a free slot.
 func (p *Pool) startableLocked(now int64) bool {
 	if p.state != open {
 		return false
@@ -166,7 +166,7 @@ func (p *Pool) takeLocked(g *executor, now instant) *Execution {
 		if x.state != stateWaiting {
 			continue // canceled meanwhile
 		}
-		if p.slots.crowded(x) || !p.resources.take(x) {
+		if p.slots.atStuckLimit(x) || !p.resources.take(x) {
 			p.postponeLocked(x, now)
 			continue
 		}

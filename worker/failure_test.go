@@ -270,7 +270,7 @@ func TestPool_NoStarvation(t *testing.T) {
 			}
 		})
 	})
-	t.Run("critical runs start while long ones hold all they can get", func(t *testing.T) {
+	t.Run("critical runs use reserved slots", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			d := open(t, 10, handlers{"long": sleep(time.Hour), "child": sleep(time.Second)})
 			for range 20 {
@@ -316,7 +316,7 @@ func TestPool_PanicReleasesSlot(t *testing.T) {
 		"with a runtime error":  {func() { nilMap["x"] = 1 }, "assignment to entry in nil map"},
 		"with a bad Stringer":   {func() { panic((*badStringer)(nil)) }, "nil"},
 		"with 1 MiB of text":    {func() { panic(strings.Repeat("x", 1<<20)) }, "[cut: 1048576 bytes in all]"},
-		"by leaving":            {runtime.Goexit, "left its goroutine"},
+		"with Goexit":           {runtime.Goexit, "called runtime.Goexit"},
 		"in a deferred call":    {func() { defer panic("second"); panic("first") }, "second"},
 		"with its own recovery": {func() { defer func() { panic(recover()) }(); panic("again") }, "again"},
 	}
@@ -332,7 +332,7 @@ func TestPool_PanicReleasesSlot(t *testing.T) {
 					if got.Outcome != store.OutcomeFailed || !strings.Contains(got.Error, c.want) {
 						t.Errorf("got %v %.200q, want it to contain %q", got.Outcome, got.Error, c.want)
 					}
-					left := name == "by leaving"
+					left := name == "with Goexit"
 					if got.Panicked == left {
 						t.Errorf("panicked: got %v", got.Panicked)
 					}

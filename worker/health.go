@@ -39,7 +39,7 @@ func (p *Pool) Health() int {
 	return min(score(math.Log(wait), math.Log(shortWait), math.Log(longWait)), score(full, highMemory, criticalMemory))
 }
 
-// score is 100 up to a good value, and falls to 10 at a bad one.
+// score maps a metric to a health score, from 100 at good down to 10 at bad.
 func score(x, good, bad float64) int {
 	return int(100 - 90*min(max((x-good)/(bad-good), 0), 1))
 }

@@ -14,7 +14,7 @@ import (
 type Assignment struct {
 	Run   *store.Run    // immutable
 	Fence uint64        // of the lease
-	In    time.Duration // until it is due, counted from the call of Assign; now if it is not positive
+	In    time.Duration // time from Assign until the run is due; ≤ 0 means now
 }
 
 // A Pool executes the attempts it is assigned. It is safe for concurrent use.
@@ -34,7 +34,7 @@ type Pool struct {
 	epoch time.Time // of the pool's clock, which is monotonic
 
 	wakeTimers chan struct{} // wakes the timer loop
-	closed     chan struct{} // closed when nothing will be delivered any more
+	closed     chan struct{} // closed when report delivery has stopped
 	ended      chan struct{} // closed when drainErr is set
 
 	base         context.Context //nolint:containedctx // the values of Run's context, for handlers; never canceled
@@ -144,7 +144,7 @@ func (p *Pool) Run(ctx context.Context) error {
 	if p.state == fresh {
 		p.openLocked(ctx)
 	}
-	p.wakeGoroutineLocked(p.now().at) //nolint:contextcheck // handlers get contexts of their own, which Drain ends
+	p.wakeGoroutineLocked(p.now().at) //nolint:contextcheck // handlers have their own contexts, canceled by Drain
 	p.mu.Unlock()
 
 	var own sync.WaitGroup

@@ -175,7 +175,7 @@ func TestPool_StartOrder(t *testing.T) {
 			}
 		})
 	})
-	t.Run("after 50 ms age alone counts", func(t *testing.T) {
+	t.Run("age overrides priority after 50 ms", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			// When the slot is free, at 52.5 ms, the first three have waited for more than 50.
 			got := order(t, 52500*time.Microsecond, low, normal, high, low, high)

@@ -14,7 +14,7 @@ import (
 
 const (
 	maxBatch      = 4096    // reports in one call of Report
-	maxBatchBytes = 1 << 20 // of results and error texts in one call, unless a single report has more
+	maxBatchBytes = 1 << 20 // result and error bytes per call; a single report may exceed it
 	firstBackoff  = 10 * time.Millisecond
 	maxBackoff    = time.Second
 	maxSpare      = 4 * maxBatch // largest slice capacity retained for reuse
@@ -106,7 +106,7 @@ func (r *reporter) collect(ctx context.Context) []store.Report {
 	}
 }
 
-// batchLen returns how many of the reports go into one call.
+// batchLen returns the number of reports that fit in one call.
 func batchLen(reports []store.Report) int {
 	size := 0
 	for i := range reports {

@@ -62,9 +62,9 @@ func (s *slotManager) vacate(x *Execution) {
 	}
 }
 
-// crowded reports whether canceled handlers of x's schedule occupy an eighth of the
+// atStuckLimit reports whether canceled handlers of x's schedule occupy an eighth of the
 // slots (at least two). Otherwise a schedule that replaces stuck runs would fill the pool.
-func (s *slotManager) crowded(x *Execution) bool {
+func (s *slotManager) atStuckLimit(x *Execution) bool {
 	schedule := x.Schedule()
 	return schedule != "" && s.lostBy[schedule] >= max(1, min(2, s.limit-1), s.limit/8)
 }

@@ -79,7 +79,7 @@ func (w *watchdog) logStuck(ctx context.Context, stuck []*Execution, now int64) 
 // maxStacks limits the size of a goroutine dump.
 const maxStacks = 16 << 20
 
-// allStacks returns the stacks of all goroutines. It stops the world for as long as that takes.
+// allStacks returns the stacks of all goroutines. It stops the world.
 func allStacks() []byte {
 	for size := 64 << 10; ; size *= 2 {
 		buf := make([]byte, size)

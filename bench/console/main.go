@@ -168,7 +168,7 @@ func (w *dataset) queries() []queryCase {
 		{name: "no such schedule", query: at(func(q *store.Query) { q.Schedule = "none" }), want: 0},
 		{name: "first count of all", query: at(func(*store.Query) {}), count: true, by: store.ByState | store.ByTask, want: int64(*live + *ended)},
 		{name: "count of all by state and task", query: at(func(*store.Query) {}), count: true, by: store.ByState | store.ByTask, want: int64(*live + *ended)},
-		{name: "count of ended runs by cause", query: at(func(q *store.Query) { q.States = store.Final }), count: true, by: store.ByCause, want: int64(*ended)},
+		{name: "count of finished runs by cause", query: at(func(q *store.Query) { q.States = store.Final }), count: true, by: store.ByCause, want: int64(*ended)},
 		{name: "count of the last hour by minute", query: at(func(q *store.Query) {
 			q.From, q.States = w.end.Add(-time.Hour).UnixMilli(), store.Final
 		}), count: true, by: store.ByMinute, want: -1},

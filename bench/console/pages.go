@@ -111,7 +111,7 @@ func get(ctx context.Context, h http.Handler, path string) (text string, whole b
 
 const consoles = 10
 
-// light is a task that costs nearly nothing.
+// light is a task with negligible cost.
 var light = scheduler.NewTask[int, int]("bench.light")
 
 // openConsoles alternates passes with zero and ten open overview pages.

@@ -132,7 +132,7 @@ func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.Child) {
 	}
 }
 
-// count reads the ledger; a gap is a tick without an outcome, or one with two.
+// count reads the ledger. A gap is a tick with a missing or duplicate outcome.
 func count(ctx context.Context, s *scheduler.Scheduler) (t ledgerSummary, err error) {
 	var last time.Time
 	for tick, err := range s.Ticks(scheduler.Linearizable(ctx), schedule, time.Time{}, time.Unix(0, math.MaxInt64)) {
@@ -382,10 +382,10 @@ func (t *testCluster) verify(ctx context.Context) error {
 	fmt.Printf("%d ticks: %d ran, %d merged, %d skipped, %d other; %d handlers started, %d repeated after a kill\n",
 		l.Ticks, len(l.Ran), l.Merged, l.Skipped, l.Other, len(t.ran), twice)
 	if l.Gaps > 0 {
-		return fmt.Errorf("%d ticks have no outcome or two", l.Gaps)
+		return fmt.Errorf("%d ticks have a missing or duplicate outcome", l.Gaps)
 	}
 	if wrongly > 0 {
-		return fmt.Errorf("%d ticks ran that have another outcome", wrongly)
+		return fmt.Errorf("%d ticks ran but were recorded with another outcome", wrongly)
 	}
 	return nil
 }

@@ -85,7 +85,7 @@ func gonum(ctx context.Context, all []edge, last int) ([]time.Duration, error) {
 		from, to := simple.Node(e[0]), simple.Node(e[1])
 		began := time.Now()
 		if i >= len(all)-last && g.Node(e[0]) != nil && g.Node(e[1]) != nil && topo.PathExistsIn(g, to, from) {
-			return nil, fmt.Errorf("gonum sees a cycle at edge %d", i)
+			return nil, fmt.Errorf("gonum reports a cycle at edge %d", i)
 		}
 		g.SetEdge(simple.Edge{F: from, T: to})
 		if i >= len(all)-last {

@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	modes  = flag.String("modes", "afterfunc,at,stream,every,burst", "what to measure, and in which order")
+	modes  = flag.String("modes", "afterfunc,at,stream,every,burst", "modes to measure, in order")
 	length = flag.Duration("d", 0, "how long a steady mode lasts (default 30s)")
 	rate   = flag.Int("rate", 1000, "runs per second in the steady modes")
 	burst  = flag.Int("burst", 0, "runs that are due at one instant (default 10,000)")

@@ -21,7 +21,7 @@ import (
 )
 
 var (
-	number = flag.Int("n", 300_000, "runs of each pass")
+	number = flag.Int("n", 300_000, "runs per pass")
 	live   = flag.Int("live", 10_000, "pending runs during At")
 	repeat = flag.Int("repeat", 5, "pairs of passes; the median is reported")
 	part   = flag.String("part", "", "measure one part: cost (archiving) or at (recovery)")
@@ -30,7 +30,7 @@ var (
 
 var work = scheduler.NewTask[string, string]("work")
 
-func works(context.Context, string) (string, error) { return "", nil }
+func handleWork(context.Context, string) (string, error) { return "", nil }
 
 func main() { program.Main(run) }
 
@@ -59,7 +59,7 @@ func run(ctx context.Context, p *program.Program) error {
 // compare alternates passes with and without archiving.
 func compare(ctx context.Context, p *program.Program, name string, call func(context.Context, *scheduler.Scheduler, int) error, n int) error {
 	fmt.Printf("\n%s\n", name)
-	var costs [2][]float64 // µs of CPU a run: without, with
+	var costs [2][]float64 // CPU µs per run, without and with archiving
 	for i := range 2 * program.Pick(p, *repeat, 1) {
 		with := i % 2
 		dir, err := p.TempDir("backups")
@@ -67,7 +67,7 @@ func compare(ctx context.Context, p *program.Program, name string, call func(con
 			return err
 		}
 
-		opts := []scheduler.Option{scheduler.WithHandler(work, works)}
+		opts := []scheduler.Option{scheduler.WithHandler(work, handleWork)}
 		if with == 1 {
 			opts = append(opts, scheduler.WithBackups(dir, 24*time.Hour, 1))
 		}

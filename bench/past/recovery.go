@@ -69,7 +69,7 @@ func measureRecovery(ctx context.Context, p *program.Program) error {
 	}
 	var s startRecorder
 	err = p.Node(ctx, func(on *scheduler.Scheduler) error { return s.measureAt(ctx, p, on) },
-		scheduler.WithHandler(work, works), scheduler.WithHandler(timed, s.handle), scheduler.WithBackups(backups, 24*time.Hour, 1))
+		scheduler.WithHandler(work, handleWork), scheduler.WithHandler(timed, s.handle), scheduler.WithBackups(backups, 24*time.Hour, 1))
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ import (
 
 var (
 	only     = flag.String("only", "", "one part: throughput, lateness, kills or idle; default: all")
-	number   = flag.Int("n", 200_000, "runs of each pass")
+	number   = flag.Int("n", 200_000, "runs per pass")
 	repeat   = flag.Int("repeat", 3, "pairs of passes; the median is reported")
 	idle     = flag.Int("idle", 1000, "idle workers, all in one process")
 	profiles = flag.String("cpuprofile", "", "write CPU profiles to PREFIX.node.pprof and PREFIX.worker.pprof, of the last pass, and PREFIX.idle.pprof")
@@ -205,7 +205,7 @@ func lateness(ctx context.Context, p *program.Program) error {
 				return err
 			}
 			if d < 0 {
-				return fmt.Errorf("run %v has started %v early", run, -d)
+				return fmt.Errorf("run %v started %v early", run, -d)
 			}
 			all = append(all, d)
 		}

@@ -157,7 +157,7 @@ func outcomes(ctx context.Context, s *scheduler.Scheduler, due time.Time, all ti
 			decided = append(decided, tick.Decided.Sub(due))
 		}
 		if n != 1 {
-			return fmt.Errorf("schedule %s has %d outcomes of its tick, want 1", id(i), n)
+			return fmt.Errorf("schedule %s has %d outcomes for its tick, want 1", id(i), n)
 		}
 	}
 	d := spread.Of(decided)

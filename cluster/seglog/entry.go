@@ -33,7 +33,8 @@ func appendEntry(b []byte, l *raft.Log) []byte {
 	return append(b, l.Extensions...)
 }
 
-// maxEntryOverhead is the most that appendEntry adds to data and extensions.
+// maxEntryOverhead is the maximum number of bytes that appendEntry adds to data and
+// extensions.
 const maxEntryOverhead = 2 + 5*binary.MaxVarintLen64
 
 var errEntry = errors.New("malformed entry")

@@ -84,7 +84,7 @@ func (f *fleet) start(id string) error {
 	}
 
 	cmd := exec.Command(os.Args[0], "-dir", f.dir, "-node", id, "-peers", strings.Join(f.peers, ","))
-	cmd.SysProcAttr = orphanless()
+	cmd.SysProcAttr = exitWithParent()
 	stdin, err := cmd.StdinPipe() // closing it stops the node
 	if err != nil {
 		return err

@@ -41,11 +41,11 @@ func runNode(id, dir string, where []string) error {
 		scheduler.WithDataDir(filepath.Join(dir, id)),
 		scheduler.WithCluster(conf),
 		scheduler.WithHandler(Greet, func(ctx context.Context, name string) (string, error) {
-			say("running %v, attempt %d", scheduler.Current(ctx).ID(), scheduler.Current(ctx).Attempt())
+			printLine("running %v, attempt %d", scheduler.Current(ctx).ID(), scheduler.Current(ctx).Attempt())
 			return "hello " + name + " from " + id, nil
 		}),
 		scheduler.WithFunc(Tick, func(ctx context.Context, _ int) error {
-			say("tick %s", scheduler.Current(ctx).ScheduledAt().Local().Format("15:04:05.0"))
+			printLine("tick %s", scheduler.Current(ctx).ScheduledAt().Local().Format("15:04:05.0"))
 			return nil
 		}),
 		// The default, OverlapSkip, would skip ticks for ten seconds, until a
@@ -62,11 +62,11 @@ func runNode(id, dir string, where []string) error {
 		return err
 	}
 
-	say("started")
+	printLine("started")
 	go watch(ctx, s)
 	for in := bufio.NewScanner(os.Stdin); in.Scan() && in.Text() != "stop"; {
-		if err := answer(ctx, s, in.Text()); err != nil {
-			say("%s: %v", in.Text(), err)
+		if err := runCommand(ctx, s, in.Text()); err != nil {
+			printLine("%s: %v", in.Text(), err)
 		}
 	}
 
@@ -75,7 +75,7 @@ func runNode(id, dir string, where []string) error {
 	return s.Shutdown(drain)
 }
 
-func say(format string, args ...any) { fmt.Printf(format+"\n", args...) }
+func printLine(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 
 // watch prints this node's leadership changes.
 func watch(ctx context.Context, s *scheduler.Scheduler) {
@@ -85,9 +85,9 @@ func watch(ctx context.Context, s *scheduler.Scheduler) {
 	for ctx.Err() == nil {
 		switch is := s.Health(ctx).Role == "leader"; {
 		case is && !leads:
-			say("became leader")
+			printLine("became leader")
 		case leads && !is:
-			say("lost leadership")
+			printLine("lost leadership")
 		}
 		leads = s.Health(ctx).Role == "leader"
 		select {
@@ -97,8 +97,8 @@ func watch(ctx context.Context, s *scheduler.Scheduler) {
 	}
 }
 
-// answer executes a command from the parent process.
-func answer(ctx context.Context, s *scheduler.Scheduler, what string) error {
+// runCommand executes a command from the parent process.
+func runCommand(ctx context.Context, s *scheduler.Scheduler, what string) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	switch what {
@@ -107,9 +107,9 @@ func answer(ctx context.Context, s *scheduler.Scheduler, what string) error {
 	case "nodes":
 		nodes, err := s.Nodes(ctx)
 		for _, n := range nodes {
-			say("node %s at %s, leader: %v, voter: %v", n.ID, n.Address, n.Leader, n.Voter)
+			printLine("node %s at %s, leader: %v, voter: %v", n.ID, n.Address, n.Leader, n.Voter)
 		}
-		say("end of nodes")
+		printLine("end of nodes")
 		return err
 	case "ticks":
 		return ledger(ctx, s)
@@ -128,7 +128,7 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler) error {
 		if err != nil {
 			return err
 		}
-		say("result of %v: %s", f.ID(), result)
+		printLine("result of %v: %s", f.ID(), result)
 	}
 	return nil
 }
@@ -141,12 +141,12 @@ func ledger(ctx context.Context, s *scheduler.Scheduler) error {
 			return err
 		}
 		at := tick.Nominal.Local()
-		say("ledger %s  %-7v %s", at.Format("15:04:05.0"), tick.Outcome, tick.Reason)
+		printLine("ledger %s  %-7v %s", at.Format("15:04:05.0"), tick.Outcome, tick.Reason)
 		if !last.IsZero() && !at.Equal(last.Add(time.Second)) {
 			return fmt.Errorf("no outcome between %v and %v", last, at)
 		}
 		last = at
 	}
-	say("end of ledger")
+	printLine("end of ledger")
 	return nil
 }

@@ -2,5 +2,5 @@ package main
 
 import "syscall"
 
-// orphanless kills a node when its parent exits, even if the node is frozen.
-func orphanless() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
+// exitWithParent kills a node when its parent exits, even if the node is frozen.
+func exitWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }

@@ -4,5 +4,5 @@ package main
 
 import "syscall"
 
-// orphanless relies on the node exiting when its standard input closes.
-func orphanless() *syscall.SysProcAttr { return nil }
+// exitWithParent relies on the node exiting when its standard input closes.
+func exitWithParent() *syscall.SysProcAttr { return nil }

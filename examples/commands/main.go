@@ -52,7 +52,7 @@ func main() {
 }
 
 func run(ctx context.Context, once bool) error {
-	source, target, err := folders()
+	source, target, err := createDirs()
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func run(ctx context.Context, once bool) error {
 			Params: exec.Params{"folder": regexp.MustCompile(`photos|letters`)},
 			User:   me.Username,
 		}),
-		scheduler.WithSchedule("nightly-photos", scheduler.Cron("0 3 * * *"), Backup.With(folder("photos"))),
+		scheduler.WithSchedule("nightly-photos", scheduler.Cron("0 3 * * *"), Backup.With(dirArgs("photos"))),
 		scheduler.WithLogger(slog.New(slog.DiscardHandler)), // hide the deliberate failure below
 	)
 	if err != nil {
@@ -113,7 +113,7 @@ func run(ctx context.Context, once bool) error {
 	fmt.Printf("%s has %d bytes\n", made.File, made.Bytes)
 
 	// The worker rejects parameters that do not match its pattern.
-	refused, err := Backup.Enqueue(ctx, s, folder("../../etc"))
+	refused, err := Backup.Enqueue(ctx, s, dirArgs("../../etc"))
 	if err != nil {
 		return err
 	}
@@ -127,12 +127,12 @@ func run(ctx context.Context, once bool) error {
 	return nil
 }
 
-func folder(name string) exec.Args {
+func dirArgs(name string) exec.Args {
 	return exec.Args{Params: map[string]string{"folder": name}}
 }
 
-// folders creates a source directory with sample data, and a target directory.
-func folders() (source, target string, err error) {
+// createDirs creates a source directory with sample data, and a target directory.
+func createDirs() (source, target string, err error) {
 	if source, err = os.MkdirTemp("", "commands-source-"); err != nil {
 		return "", "", err
 	}

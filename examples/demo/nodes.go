@@ -182,8 +182,8 @@ func (h *shop) handler() http.Handler {
 	})
 }
 
-// careless simulates a release that deletes two schedules by mistake.
-func (h *shop) careless(ctx context.Context) error {
+// deployBadRelease simulates a release that deletes two schedules by mistake.
+func (h *shop) deployBadRelease(ctx context.Context) error {
 	n := h.any()
 	if n == nil {
 		return errors.New("no node is running")
@@ -208,7 +208,7 @@ func (h *shop) commands(ctx context.Context) {
 		case "flood":
 			err = h.flood(ctx)
 		case "deploy":
-			err = h.careless(ctx)
+			err = h.deployBadRelease(ctx)
 		default:
 			err = fmt.Errorf("unknown command %q: want stop, start, break, fix, flood or deploy", do)
 		}

@@ -20,7 +20,7 @@ type Synchronised interface {
 	Synchronised() bool
 }
 
-// System is the clock of this machine (of the bubble, inside testing/synctest).
+// System is the machine's clock, or virtual time under testing/synctest.
 var System Clock = systemClock{}
 
 // Virtual reports whether the caller is in a testing/synctest bubble, the only

@@ -34,7 +34,7 @@ func TestVirtual(t *testing.T) {
 }
 
 func TestSkewed(t *testing.T) {
-	t.Run("is off by its offset and keeps pace", func(t *testing.T) {
+	t.Run("keeps a constant offset", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := clock.NewSkewed(clock.System, -time.Minute)
 			time.Sleep(time.Hour)
@@ -43,7 +43,7 @@ func TestSkewed(t *testing.T) {
 			}
 		})
 	})
-	t.Run("shows its steps in differences", func(t *testing.T) {
+	t.Run("steps affect elapsed time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := clock.NewSkewed(clock.System, 0)
 			before, start := s.Now(), time.Now()

@@ -109,7 +109,7 @@ func (e *fdTimer) fire() {
 		left = e.at.Sub(now)
 	}
 	e.armed = false
-	e.fires <- now // does not block: armed means empty
+	e.fires <- now // cannot block: the channel is empty while armed
 }
 
 // disarmLocked cancels any pending or undelivered firing.

@@ -2,5 +2,5 @@
 
 package clock
 
-// newExact returns nil: there is nothing better than a time.Timer here.
+// newExact returns nil because this platform has no high-resolution timer.
 func newExact() timerBackend { return nil }

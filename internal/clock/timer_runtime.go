@@ -9,7 +9,7 @@ import (
 type runtimeTimer struct {
 	timer *time.Timer
 
-	mu     sync.Mutex // guards closed, and keeps a reset from coming after it
+	mu     sync.Mutex // guards closed and prevents a reset after close
 	closed bool
 }
 

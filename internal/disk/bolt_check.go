@@ -159,7 +159,7 @@ func (c *checker) tree(path string, id uint64, low, high []byte) error {
 	return c.leaf(path, id, p, low, high)
 }
 
-// page returns the page, with those it overflows into, and marks them as in use.
+// page returns a page with its overflow pages, and marks them as in use.
 func (c *checker) page(id uint64) ([]byte, error) {
 	if id < 2 || id >= c.end {
 		return nil, corruptf("page %d is out of range (%d pages)", id, c.end)
@@ -295,8 +295,8 @@ func (c *checker) element(path string, flags uint32, key, value []byte) error {
 	return c.leaf(child, 0, inline, nil, nil)
 }
 
-// freelist checks that no page of a stored freelist is in use. A state's file has
-// none unless another program has written to it.
+// freelist checks that no page of a stored freelist is in use. Our files store no freelist
+// unless another program wrote to them.
 func (c *checker) freelist(id uint64) error {
 	if id == noFreelist {
 		return nil

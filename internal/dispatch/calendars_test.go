@@ -20,12 +20,12 @@ func TestLead_AppliesRecentCalendarChanges(t *testing.T) {
 	}{
 		"before the tick":                   {10 * time.Second, noon, noon + 10*minute, false, []int64{noon + 11*minute, noon + 12*minute}},
 		"after the tick":                    {90 * time.Second, noon, noon + 10*minute, false, []int64{noon + 11*minute, noon + 12*minute}},
-		"after a change of another one":     {90 * time.Second, noon, noon + 10*minute, true, []int64{noon + 11*minute, noon + 12*minute}},
+		"after another calendar changes":    {90 * time.Second, noon, noon + 10*minute, true, []int64{noon + 11*minute, noon + 12*minute}},
 		"after the tick and the next one":   {11*time.Minute + 30*time.Second, noon, noon + 10*minute, false, []int64{noon + 11*minute, noon + 12*minute}},
 		"at the next tick's time":           {11 * time.Minute, noon, noon + 10*minute, false, []int64{noon + 11*minute, noon + 12*minute}},
 		"after a tick that is not excluded": {90 * time.Second, noon + 2*minute, noon + 12*minute, false, []int64{noon + minute}},
 	} {
-		for kind, asks := range map[string]bool{"": false, ", of a Go trigger": true} {
+		for kind, asks := range map[string]bool{"": false, ", custom trigger": true} {
 			t.Run(name+kind, func(t *testing.T) {
 				w := withCalendars(t, asks)
 				w.pass(time.Second)
@@ -102,8 +102,8 @@ func TestCalendar_ChangeInFlight(t *testing.T) {
 			is   store.Span
 			want int64
 		}{
-			"with a tick less": {store.Span{From: 1, To: 2}, store.Span{From: noon + minute, To: noon + minute + 1}, noon + 2*minute},
-			"with a tick more": {store.Span{From: noon + minute, To: noon + minute + 1}, store.Span{From: 1, To: 2}, noon + minute},
+			"one tick removed": {store.Span{From: 1, To: 2}, store.Span{From: noon + minute, To: noon + minute + 1}, noon + 2*minute},
+			"one tick added":   {store.Span{From: noon + minute, To: noon + minute + 1}, store.Span{From: 1, To: 2}, noon + minute},
 		} {
 			w := withCalendars(t, false)
 			w.batch(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s"}})
@@ -128,7 +128,7 @@ func TestCalendar_ScheduleResumesAfterCompileErrorIsFixed(t *testing.T) {
 }
 
 func TestTick_SkipsAlreadyDecidedArmedTick(t *testing.T) {
-	for kind, asks := range map[string]bool{"": false, "of a Go trigger": true} {
+	for kind, asks := range map[string]bool{"": false, "custom trigger": true} {
 		t.Run(kind, func(t *testing.T) {
 			w := withCalendars(t, asks)
 			for range 5 {
@@ -180,7 +180,7 @@ func withCalendars(t *testing.T, asks bool) *calendarFixture {
 	}
 	kind := store.TriggerCron
 	w.fixture = newFixture(t, 100, func(cfg *dispatch.Config) {
-		cfg.Compile = func(_ *store.State, sc *store.Schedule) (dispatch.Rule, error) {
+		cfg.Compile = func(_ *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
 			r := w.rule(sc.Trigger.Except)
 			if len(sc.Trigger.Except) > 0 && len(r.spans) == 0 {
 				return nil, errors.New("invalid calendar")

@@ -65,16 +65,16 @@ type canary struct {
 	proposed []byte // record data in flight, or nil
 }
 
-// release selects canary or stable workers.
-type release uint8
+// releaseChannel selects canary or stable workers.
+type releaseChannel uint8
 
 const (
-	anyRelease release = iota
+	anyRelease releaseChannel = iota
 	canaryRelease
 	stableRelease
 )
 
-func (t *canaryTracker) releaseOf(spec *store.Spec, id store.RunID) release {
+func (t *canaryTracker) releaseOf(spec *store.Spec, id store.RunID) releaseChannel {
 	c := t.byTask[spec.Task]
 	switch {
 	case c == nil:
@@ -108,7 +108,7 @@ func (c *Canary) failure(rep *store.Report) string {
 		return rep.Error
 	case store.OutcomeSucceeded:
 		if c.MaxLatency > 0 && took > c.MaxLatency {
-			return "it has taken " + took.Round(time.Millisecond).String()
+			return "attempt took " + took.Round(time.Millisecond).String()
 		}
 	default: // inconclusive
 	}
@@ -124,7 +124,7 @@ func (t *canaryTracker) propose(e *draftEntry) {
 		}
 		data, err := json.Marshal(&c.Canary)
 		if err != nil {
-			panic("dispatch: encode canary: " + err.Error()) // no field of it can fail
+			panic("dispatch: encode canary: " + err.Error()) // encoding these fields cannot fail
 		}
 		c.dirty, c.proposed = false, data
 		e.add(store.Command{Kind: store.KindPutRecord, Record: &store.PutRecord{Record: store.Record{Space: Canaries, Key: task, Version: c.record, Data: data}}})

@@ -13,7 +13,7 @@ const missedAfter = int64(10 * time.Second)
 
 // decision is like verdict, but skips an armed tick that is excluded or was already
 // decided before the clock stepped back. t is nil if the next tick is not yet due.
-func decision(rule Rule, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
+func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
 	if _, done := sc.DecidedAt(sc.Next); done || excluded {
 		next = nextUndecided(rule, sc, sc.Next)
 		if next == 0 || next > now {
@@ -31,7 +31,7 @@ func decision(rule Rule, sc *store.Schedule, now int64, excluded bool) (t *store
 
 // verdict applies the catch-up policy to the ticks from the armed one up to now.
 // The caller sets the run ID, and Apply enforces the overlap policy.
-func verdict(rule Rule, sc *store.Schedule, now int64) *store.TickCommand {
+func verdict(rule CompiledTrigger, sc *store.Schedule, now int64) *store.TickCommand {
 	t := &store.TickCommand{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next}
 	last := sc.Next
 	if sc.Next <= now {
@@ -74,7 +74,7 @@ const (
 
 // firstToRun returns the first tick up to last that should run, or 0, and the
 // outcome of the ticks before it.
-func firstToRun(rule Rule, sc *store.Schedule, last, now int64) (first int64, skipped store.DecidedSpan) {
+func firstToRun(rule CompiledTrigger, sc *store.Schedule, last, now int64) (first int64, skipped store.DecidedSpan) {
 	oldest, old := int64(math.MinInt64), store.TooOld
 	if sc.MaxAge > 0 {
 		oldest = now - sc.MaxAge
@@ -109,9 +109,9 @@ func firstToRun(rule Rule, sc *store.Schedule, last, now int64) (first int64, sk
 	return last, skipped
 }
 
-// nthBefore returns the first of the n ticks that end with the last one, but none
-// before first; n = 0 is no bound.
-func nthBefore(rule Rule, sc *store.Schedule, last, first int64, n uint32) int64 {
+// nthBefore returns the earliest of the last n ticks, but no tick before first. n = 0
+// means no limit.
+func nthBefore(rule CompiledTrigger, sc *store.Schedule, last, first int64, n uint32) int64 {
 	if n == 0 {
 		return first
 	}
@@ -139,7 +139,7 @@ func inPause(sc *store.Schedule, tick int64) bool {
 
 // skippedSpans returns the undecided ticks up to last as spans with the outcome of
 // like, except that ticks within a pause are marked as paused.
-func skippedSpans(rule Rule, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
+func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
 	paused := store.DecidedSpan{Outcome: store.TickPaused, Reason: store.WasPaused}
 	add := func(like store.DecidedSpan, from, to int64) {
 		for _, span := range undecided(rule, sc, from, min(to, last)) {
@@ -170,7 +170,7 @@ func skippedSpans(rule Rule, sc *store.Schedule, last int64, like store.DecidedS
 
 // lastUndecided returns the latest tick up to now that has no outcome. Ticks after
 // the armed one can have outcomes if the clock stepped back and then forward.
-func lastUndecided(rule Rule, sc *store.Schedule, now int64) int64 {
+func lastUndecided(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	last := rule.Last(sc.Next, now)
 	for {
 		d, inside := sc.DecidedAt(last)
@@ -183,7 +183,7 @@ func lastUndecided(rule Rule, sc *store.Schedule, now int64) int64 {
 
 // undecided returns the ticks from first up to last as spans, without those that
 // have an outcome.
-func undecided(rule Rule, sc *store.Schedule, first, last int64) []store.Span {
+func undecided(rule CompiledTrigger, sc *store.Schedule, first, last int64) []store.Span {
 	var spans []store.Span
 	for from := first; from != 0 && from <= last; {
 		if d, inside := sc.DecidedAt(from); inside {
@@ -202,14 +202,14 @@ func undecided(rule Rule, sc *store.Schedule, first, last int64) []store.Span {
 	return spans
 }
 
-// tickAfter returns the first tick after t, which need not be one itself: an
-// interval is counted from the armed tick, which must not be after t.
-func tickAfter(rule Rule, sc *store.Schedule, t int64) int64 {
+// tickAfter returns the first tick after an arbitrary time t. Intervals count from the
+// armed tick, which must not be after t.
+func tickAfter(rule CompiledTrigger, sc *store.Schedule, t int64) int64 {
 	return rule.Next(rule.Last(sc.Next, t))
 }
 
 // nextUndecided returns the first tick after t that has no outcome yet.
-func nextUndecided(rule Rule, sc *store.Schedule, t int64) int64 {
+func nextUndecided(rule CompiledTrigger, sc *store.Schedule, t int64) int64 {
 	next := rule.Next(t)
 	for range len(sc.Decided) {
 		d, inside := sc.DecidedAt(next)

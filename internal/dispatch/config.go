@@ -15,20 +15,19 @@ const (
 	keyTrigger  = "trigger"
 )
 
-// A Rule is a compiled trigger. Times are ns on the trigger's clock.
-type Rule interface {
+// A CompiledTrigger computes ticks. Times are ns on the trigger's clock.
+type CompiledTrigger interface {
 	// Next returns the first tick strictly after the given time, 0 if there is
 	// none.
 	Next(after int64) int64
-	// Last returns the latest tick that is not after at. armed is a tick that is
-	// not after at either.
+	// Last returns the latest tick at or before at. armed is a known tick at or before at.
 	Last(armed, at int64) int64
 }
 
 // A Grant delivers a leased run to its worker.
 type Grant struct {
 	Run *store.Run
-	In  time.Duration // until it is due; ≤ 0 if it is
+	In  time.Duration // time until due; ≤ 0 if already due
 }
 
 // A Worker receives grants. Its methods are called under locks, so they must be
@@ -43,9 +42,9 @@ type Worker interface {
 	Preempt(run *store.Run, fence uint64)
 }
 
-// Alarm is the timer the dispatcher sleeps on. Reset must leave nothing stale in
+// WakeTimer is the timer the dispatcher sleeps on. Reset must leave nothing stale in
 // the channel.
-type Alarm interface {
+type WakeTimer interface {
 	Reset(d time.Duration)
 	C() <-chan time.Time
 }
@@ -57,7 +56,7 @@ type Config struct {
 	// Now returns the leader's clocks in ns.
 	Now func() (wall, elapsed int64)
 	// Compile compiles a schedule's trigger.
-	Compile func(*store.State, *store.Schedule) (Rule, error)
+	Compile func(*store.State, *store.Schedule) (CompiledTrigger, error)
 	// Query starts evaluating a custom trigger and must eventually cause a call to
 	// [Dispatcher.Deliver]. It is called under locks and must not block. If nil,
 	// custom triggers use Compile.
@@ -70,7 +69,7 @@ type Config struct {
 	// Steady disables polling for wall clock steps.
 	Steady bool
 
-	Alarm     Alarm
+	Alarm     WakeTimer
 	Logger    *slog.Logger // called under locks: it must not block
 	Retention Retention
 	// LostAfter is how long a worker that is not attached may keep its leases.

@@ -66,7 +66,7 @@ func New(cfg Config) *Dispatcher {
 	return d
 }
 
-// reset forgets everything except the workers.
+// reset clears all state except the workers.
 func (d *Dispatcher) reset() {
 	d.cutting, d.needsRebuild = false, false
 	d.timers.reset()

@@ -43,7 +43,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.batch()
 		w.wantGranted(high, normal1, normal2, low)
 	})
-	t.Run("waiting raises a low run above a stream of higher ones", func(t *testing.T) {
+	t.Run("aging prevents starvation", func(t *testing.T) {
 		w := newFixture(t, 0)
 		low := w.enqueue(spec(func(s *store.Spec) { s.Priority = store.Low }), 0)
 		w.pass(5 * time.Minute)
@@ -342,7 +342,7 @@ func TestDispatcher_Expire(t *testing.T) {
 	})
 }
 
-func TestDispatcher_LeadAnew(t *testing.T) {
+func TestDispatcher_RegainsLeadership(t *testing.T) {
 	t.Run("rearms pending runs and keeps leases", func(t *testing.T) {
 		w := newFixture(t, 1)
 		running := w.enqueue(spec(), 0)

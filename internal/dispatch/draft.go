@@ -28,7 +28,7 @@ func (m instant) on(c store.Clock) int64 {
 // elapsedAt converts time t on clock c to the elapsed clock.
 func (m instant) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed + t - m.on(c) }
 
-// until returns how long it is until a run is due; zero or less if it is.
+// until returns the time until a run is due, which is ≤ 0 if it already is.
 func (m instant) until(r *store.Run) time.Duration { return time.Duration(r.Due - m.on(r.Clock)) }
 
 // Per-entry limits keep entries small. The remainder is decided in the next entry.
@@ -48,11 +48,11 @@ type draftEntry struct {
 	st      *store.State
 
 	decisions int // see maxDecisions
-	fresh     []freshRun
+	fresh     []draftRun
 }
 
-// A freshRun is a run that the draft entry creates or unblocks, and may also lease.
-type freshRun struct {
+// A draftRun is a run that the draft entry creates or unblocks, and may also lease.
+type draftRun struct {
 	id    store.RunID
 	spec  *store.Spec
 	key   store.KeyID

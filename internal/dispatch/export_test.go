@@ -64,8 +64,8 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	g := d.newGrantPass(&draftEntry{instant: instant{b.Wall, b.Elapsed}, b: b, st: st})
 	for g.left > 0 {
 		want, got := g.scan(), g.pick()
-		if got.heap != want.heap || got.urgency != want.urgency {
-			return 0, fmt.Errorf("pick: got %+v of %+v, a scan has %+v of %+v, %s", got.urgency, got.input.at, want.urgency, want.input.at, want.heap.where())
+		if got.heap != want.heap || got.grantOrder != want.grantOrder {
+			return 0, fmt.Errorf("pick: got %+v of %+v, a scan has %+v of %+v, %s", got.grantOrder, got.input.at, want.grantOrder, want.input.at, want.heap.where())
 		}
 		if got.heap == nil {
 			break
@@ -78,7 +78,7 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 
 // scan is a brute-force pick.
 func (g *grantPass) scan() candidate {
-	best := candidate{urgency: leastUrgent}
+	best := candidate{grantOrder: leastUrgent}
 	for _, l := range g.ready.lanes {
 		for c := range l.heaps {
 			w := &l.heaps[c]
@@ -86,9 +86,9 @@ func (g *grantPass) scan() candidate {
 				continue
 			}
 			e := w.head()
-			u := urgency{g.fair.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
+			u := grantOrder{g.fair.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
 			lk := g.ready.headInput(w, g.instant)
-			if u.before(&best.urgency) && lk.blocked() == nil {
+			if u.before(&best.grantOrder) && lk.blocked() == nil {
 				best = candidate{w, lk, u}
 			}
 		}

@@ -23,7 +23,7 @@ type fixture struct {
 	minted   uint64
 	kicked   int
 	worker   fakeWorker
-	rules    map[string]dispatch.Rule
+	rules    map[string]dispatch.CompiledTrigger
 	onEvents func([]store.Event) // if set, receives each entry's events
 }
 
@@ -51,11 +51,13 @@ type option func(*dispatch.Config)
 
 func newFixture(t *testing.T, capacity int, opts ...option) *fixture {
 	t.Helper()
-	w := &fixture{t: t, st: store.NewState(), wall: noon, elapsed: noon, rules: make(map[string]dispatch.Rule)}
+	w := &fixture{t: t, st: store.NewState(), wall: noon, elapsed: noon, rules: make(map[string]dispatch.CompiledTrigger)}
 	cfg := dispatch.Config{
-		Kick:      func() { w.kicked++ },
-		Now:       func() (int64, int64) { return w.wall, w.elapsed },
-		Compile:   func(_ *store.State, sc *store.Schedule) (dispatch.Rule, error) { return every(sc.Trigger.Every), nil },
+		Kick: func() { w.kicked++ },
+		Now:  func() (int64, int64) { return w.wall, w.elapsed },
+		Compile: func(_ *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
+			return every(sc.Trigger.Every), nil
+		},
 		Random:    func() uint64 { w.minted++; return w.minted },
 		Logger:    slog.New(slog.DiscardHandler),
 		LostAfter: 10 * time.Second,
@@ -88,7 +90,7 @@ type every int64
 func (e every) Next(after int64) int64     { return (after/int64(e) + 1) * int64(e) }
 func (e every) Last(armed, at int64) int64 { return max(armed, at/int64(e)*int64(e)) }
 
-// pass moves both clocks and lets the leader decide.
+// pass advances both clocks and runs the dispatcher.
 func (w *fixture) pass(d time.Duration) {
 	w.wall += int64(d)
 	w.elapsed += int64(d)
@@ -175,7 +177,7 @@ func (w *fixture) blockingGate(id store.RunID) string {
 	w.t.Helper()
 	all, ok := w.d.Explain(w.st.LiveRun(id))
 	if !ok {
-		w.t.Fatal("Explain: the dispatcher does not lead")
+		w.t.Fatal("Explain: the dispatcher is not the leader")
 	}
 	for _, g := range all {
 		if !g.Open {

@@ -183,7 +183,7 @@ var gates = [...]gate{
 		blocker: tenantBlocker,
 		blocks:  func(l *gateInput) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
 		reason: func(l *gateInput) string {
-			return fmt.Sprintf(message.TenantRateLimited, l.at.tenant, l.rated(l.tenant.Rate, l.tenant.next))
+			return fmt.Sprintf(message.TenantRateLimited, l.at.tenant, l.describeRate(l.tenant.Rate, l.tenant.next))
 		},
 		opens: func(l *gateInput) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
 	},
@@ -192,7 +192,7 @@ var gates = [...]gate{
 		blocker: queueBlocker,
 		blocks:  func(l *gateInput) bool { return l.queue.Rate.Opens(l.queue.next) > l.elapsed },
 		reason: func(l *gateInput) string {
-			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.rated(l.queue.Rate, l.queue.next))
+			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.describeRate(l.queue.Rate, l.queue.next))
 		},
 		opens: func(l *gateInput) int64 { return l.queue.Rate.Opens(l.queue.next) },
 	},
@@ -201,7 +201,7 @@ var gates = [...]gate{
 		blocker: keyBlocker,
 		blocks:  func(l *gateInput) bool { return l.key != nil && l.queue.KeyRate.Opens(l.key.next) > l.elapsed },
 		reason: func(l *gateInput) string {
-			return fmt.Sprintf(message.KeyRateLimited, l.key.Key, l.at.queue, l.rated(l.queue.KeyRate, l.key.next))
+			return fmt.Sprintf(message.KeyRateLimited, l.key.Key, l.at.queue, l.describeRate(l.queue.KeyRate, l.key.next))
 		},
 		opens: func(l *gateInput) int64 { return l.queue.KeyRate.Opens(l.key.next) },
 	},
@@ -232,15 +232,15 @@ var gates = [...]gate{
 	},
 }
 
-// rated describes a rate limit and its next start.
-func (l *gateInput) rated(r store.Rate, next int64) string {
+// describeRate describes a rate limit and its next start.
+func (l *gateInput) describeRate(r store.Rate, next int64) string {
 	wait := time.Duration(r.Opens(next) - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
 }
 
 // busy explains why no worker accepts the run.
 func (l *gateInput) busy() string {
-	if l.short() {
+	if l.needsResources() {
 		return fmt.Sprintf(message.ResourcesBusy, useText(l.at.requires.uses), l.at.task)
 	}
 
@@ -295,7 +295,7 @@ func (l *gateInput) blocked() *gate {
 type Gate struct {
 	Name   string `json:"name"`
 	Open   bool   `json:"open,omitempty"`
-	Reason string `json:"reason,omitempty"` // why it is closed, a sentence
+	Reason string `json:"reason,omitempty"` // human-readable reason that the gate is closed
 	Until  int64  `json:"until,omitempty"`  // when it opens, ns on the run's clock; 0 if unknown
 
 	// Set when a concurrency limit is reached.

@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// urgency orders grantable runs by tenant usage, aged priority, due time and ID.
-type urgency struct {
+// grantOrder orders grantable runs by tenant usage, aged priority, due time and ID.
+type grantOrder struct {
 	order float64
 	rank  int64
 	since int64
@@ -17,17 +17,17 @@ type urgency struct {
 }
 
 var (
-	mostUrgent  = urgency{order: math.Inf(-1)}
-	leastUrgent = urgency{order: math.Inf(+1)}
+	mostUrgent  = grantOrder{order: math.Inf(-1)}
+	leastUrgent = grantOrder{order: math.Inf(+1)}
 )
 
 // urgencyOf returns the urgency of the first run of w.
-func (f *fairShare) urgencyOf(w *runHeap, elapsed int64) urgency {
+func (f *fairShare) urgencyOf(w *runHeap, elapsed int64) grantOrder {
 	e := w.head()
-	return urgency{f.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
+	return grantOrder{f.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
 }
 
-func (u *urgency) before(v *urgency) bool {
+func (u *grantOrder) before(v *grantOrder) bool {
 	if u.order != v.order {
 		return u.order < v.order
 	}
@@ -50,11 +50,11 @@ type grantPass struct {
 	tracker *leaseTracker
 
 	left    int                     // leases remaining for this entry
-	waiting urgency                 // upper bound on the urgency of grantable queued runs
+	waiting grantOrder              // upper bound on the urgency of grantable queued runs
 	leases  map[uint64]*store.Lease // by session
 
 	input gateInput // input of the previous fresh run, for reuse
-	last  freshRun
+	last  draftRun
 	held  *store.Spec // last spec blocked regardless of key; gates never reopen within a pass
 }
 
@@ -131,12 +131,12 @@ func (g *grantPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.S
 	if spec == g.held {
 		return // fast path for large batches
 	}
-	g.grantFresh(freshRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
+	g.grantFresh(draftRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
 }
 
 // grantFresh grants r if all gates are open, its heap is empty and no grantable run
 // is more urgent.
-func (g *grantPass) grantFresh(r freshRun) {
+func (g *grantPass) grantFresh(r draftRun) {
 	if r.spec == g.held {
 		return
 	}
@@ -150,7 +150,7 @@ func (g *grantPass) grantFresh(r freshRun) {
 	} else if g.input.queue.Keyed() {
 		g.input.setKey(g.ready.limits, r.key)
 	}
-	g.grantWaiting(urgency{g.fair.orderOf(g.input.tenant), int64(r.spec.Priority), since, r.id})
+	g.grantWaiting(grantOrder{g.fair.orderOf(g.input.tenant), int64(r.spec.Priority), since, r.id})
 	g.last, g.input.clock, g.input.due = r, r.clock, r.due
 	if _, leased := g.tracker.leases[r.id]; leased || g.left == 0 { // a retried call's run may just have been leased from the queue
 		return
@@ -194,14 +194,14 @@ func (g *grantPass) lease(l *gateInput, run store.RunID) {
 type candidate struct {
 	heap  *runHeap
 	input gateInput
-	urgency
+	grantOrder
 }
 
 // grantWaiting grants queued runs that are more urgent than bound, most urgent first.
-func (g *grantPass) grantWaiting(bound urgency) {
+func (g *grantPass) grantWaiting(bound grantOrder) {
 	for g.left > 0 && g.waiting.before(&bound) {
 		best := g.pick()
-		g.waiting = best.urgency // gates never reopen within a pass
+		g.waiting = best.grantOrder // gates never reopen within a pass
 		if best.heap != nil && best.before(&bound) {
 			g.take(&best)
 		}
@@ -210,13 +210,13 @@ func (g *grantPass) grantWaiting(bound urgency) {
 
 // pick returns the most urgent candidate.
 func (g *grantPass) pick() candidate {
-	best := candidate{urgency: leastUrgent}
+	best := candidate{grantOrder: leastUrgent}
 	for t := range g.index.tiers() {
 		w, lk, closed := g.front(t)
 		if w == nil || closed != nil {
 			continue
 		}
-		if u := g.fair.urgencyOf(w, g.elapsed); u.before(&best.urgency) {
+		if u := g.fair.urgencyOf(w, g.elapsed); u.before(&best.grantOrder) {
 			best = candidate{w, lk, u}
 		}
 	}
@@ -225,7 +225,7 @@ func (g *grantPass) pick() candidate {
 
 // front is like [readyQueue.front], but returns runs to the timer queue if a
 // backward clock step made them no longer due. They would block the runs behind them.
-func (g *grantPass) front(t *tier) (*runHeap, gateInput, *gate) {
+func (g *grantPass) front(t *priorityTier) (*runHeap, gateInput, *gate) {
 	for {
 		w, lk, closed := g.ready.front(t, g.instant)
 		if w == nil || lk.left() <= releaseAhead {

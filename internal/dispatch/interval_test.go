@@ -16,7 +16,7 @@ func (e interval) Last(armed, at int64) int64 { return armed + (at-armed)/int64(
 
 func TestTick_IntervalKeepsPhaseAcrossPause(t *testing.T) {
 	w := newFixture(t, 1, func(c *dispatch.Config) {
-		c.Compile = func(_ *store.State, sc *store.Schedule) (dispatch.Rule, error) {
+		c.Compile = func(_ *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
 			return interval(sc.Trigger.Every), nil
 		}
 	})

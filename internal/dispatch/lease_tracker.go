@@ -25,7 +25,7 @@ type leaseTracker struct {
 	orphans   []orphan
 	redeliver map[uint64]bool           // sessions whose grants must be redelivered
 	sessions  map[uint64]*store.Session // session records from the state
-	dead      map[uint64]bool           // ended sessions to be forgotten
+	dead      map[uint64]bool           // ended sessions to delete
 
 	silent map[uint64]int64 // when to drop disconnected remote workers (elapsed ns), by session
 
@@ -49,7 +49,7 @@ type orphan struct {
 	due     int64 // when it is revoked, elapsed ns
 }
 
-// reset forgets everything except the workers.
+// reset clears all state except the workers.
 func (r *leaseTracker) reset() {
 	r.orphans, r.grants = nil, nil
 	r.leases, r.victims = make(map[store.RunID]lease), make(map[store.RunID]*preemptionVictim)

@@ -137,7 +137,7 @@ func (c *chaosFixture) injectFault() {
 		}
 		c.flight = c.flight[:0]
 		c.d.Dropped(c.st)
-	case 1: // another leads for a while
+	case 1: // another node is leader for a while
 		c.d.Lead(c.st, false)
 		for len(c.flight) > 0 {
 			c.land()

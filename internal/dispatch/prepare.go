@@ -72,13 +72,13 @@ func (e *draftEntry) addUnblocked(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {
 		case e.st.PausedBy(r) != nil:
-		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates need more than a freshRun carries
+		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates need more than a draftRun carries
 		case r.Step != nil && r.Due == store.Never && r.Steps() == nil:
 			if r.Step.Kind == store.StepTask && r.Step.At == 0 {
-				e.fresh = append(e.fresh, freshRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, true})
+				e.fresh = append(e.fresh, draftRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, true})
 			}
 		default: // its handler is called again
-			e.fresh = append(e.fresh, freshRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed, ofWorkflow(r)})
+			e.fresh = append(e.fresh, draftRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed, ofWorkflow(r)})
 		}
 	}
 }

@@ -44,9 +44,9 @@ const maxListed = 256
 // Evaluate computes the result using rule. It normally calls the trigger a few
 // times; after an outage about a hundred times, plus once per catch-up tick if
 // their number is limited.
-func (q *Query) Evaluate(rule Rule) QueryResult {
+func (q *Query) Evaluate(rule CompiledTrigger) QueryResult {
 	sc := q.Schedule
-	w := &cachedRule{Rule: rule, known: make(map[int64]int64)}
+	w := &cachedRule{CompiledTrigger: rule, known: make(map[int64]int64)}
 	switch {
 	case q.Kind == QueryStarts:
 		return w.list(sc.Waiting[0])
@@ -120,7 +120,7 @@ func (tickList) Last(armed, _ int64) int64 { return armed }
 
 // cachedRule minimizes calls to a custom trigger.
 type cachedRule struct {
-	Rule
+	CompiledTrigger
 	known map[int64]int64
 }
 
@@ -130,7 +130,7 @@ const maxKnown = 1 << 16
 func (w *cachedRule) Next(after int64) int64 {
 	next, ok := w.known[after]
 	if !ok {
-		if next = w.Rule.Next(after); len(w.known) < maxKnown {
+		if next = w.CompiledTrigger.Next(after); len(w.known) < maxKnown {
 			w.known[after] = next
 		}
 	}
@@ -146,7 +146,7 @@ func (w *cachedRule) Last(armed, at int64) int64 {
 		}
 		armed = next
 	}
-	return w.Rule.Last(armed, at)
+	return w.CompiledTrigger.Last(armed, at)
 }
 
 // list returns the first ticks of a waiting start.

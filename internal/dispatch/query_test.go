@@ -25,7 +25,7 @@ func newQueryFixture(t *testing.T) *queryFixture {
 	return a
 }
 
-func goTrigger(sc *store.Schedule) {
+func customTrigger(sc *store.Schedule) {
 	sc.Trigger.Kind, sc.Trigger.Name = store.TriggerCustom, "each"
 }
 
@@ -65,7 +65,7 @@ func ran(at int64) store.Tick { return store.Tick{From: at, To: at, Outcome: sto
 func TestQuery_CustomTrigger(t *testing.T) {
 	t.Run("prefetched result keeps the tick on time", func(t *testing.T) {
 		a := newQueryFixture(t)
-		a.put("s", time.Minute, goTrigger)
+		a.put("s", time.Minute, customTrigger)
 		a.respond()
 		a.pass(time.Minute - 5*time.Millisecond)
 		if g := a.take(); len(g) != 1 || g[0].In != 5*time.Millisecond {
@@ -75,7 +75,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 	})
 	t.Run("slow trigger delays only its own schedule", func(t *testing.T) {
 		a := newQueryFixture(t)
-		a.put("slow", time.Minute, goTrigger)
+		a.put("slow", time.Minute, customTrigger)
 		slow := a.queries
 		a.put("other", time.Minute, onWall)
 		a.pass(time.Minute)
@@ -95,7 +95,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 	})
 	t.Run("failure is reported and retried with backoff", func(t *testing.T) {
 		a := newQueryFixture(t)
-		a.put("s", time.Minute, goTrigger)
+		a.put("s", time.Minute, customTrigger)
 		a.fail("on fire")
 		if got := a.d.StalledSchedules(); len(got) != 1 || got[0].Schedule != "s" || got[0].Trigger != "each" || got[0].Err.Error() != "on fire" {
 			t.Errorf("StalledSchedules = %+v", got)
@@ -132,7 +132,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 	})
 	t.Run("reports only the oldest failure of a schedule", func(t *testing.T) {
 		a := newQueryFixture(t)
-		a.put("s", time.Minute, goTrigger)
+		a.put("s", time.Minute, customTrigger)
 		a.fail("on fire")
 		a.pass(10 * time.Second)
 		a.wall -= 30 * minute // causes a QueryNext
@@ -144,7 +144,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 	})
 	t.Run("stale result is ignored", func(t *testing.T) {
 		for what, change := range map[string]func(a *queryFixture){
-			"another version": func(a *queryFixture) { a.put("s", 7*time.Minute, goTrigger) },
+			"another version": func(a *queryFixture) { a.put("s", 7*time.Minute, customTrigger) },
 			"a pause": func(a *queryFixture) {
 				for _, paused := range []bool{true, false} {
 					a.batch(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "s", Paused: paused}})
@@ -156,7 +156,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 			},
 		} {
 			a := newQueryFixture(t)
-			a.put("s", time.Minute, goTrigger)
+			a.put("s", time.Minute, customTrigger)
 			old := a.queries
 			a.queries = nil
 			a.pass(10 * time.Minute)
@@ -178,7 +178,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 	})
 	t.Run("exhausted trigger ends its schedule", func(t *testing.T) {
 		a := newQueryFixture(t)
-		a.put("s", time.Minute, goTrigger)
+		a.put("s", time.Minute, customTrigger)
 		for _, q := range a.queries {
 			a.d.Deliver(q, dispatch.QueryResult{}, nil)
 		}
@@ -204,7 +204,7 @@ func TestQuery_CatchUp(t *testing.T) {
 		"a day's":      {func(sc *store.Schedule) { sc.CatchUp, sc.MaxAge = store.CatchUpAll, 1440*minute }, 1440, 8},
 	} {
 		a := newQueryFixture(t)
-		a.put("s", time.Minute, goTrigger, allow, test.change)
+		a.put("s", time.Minute, customTrigger, allow, test.change)
 		a.respond()
 		const outage = 365*1440*minute + 30*second
 		a.wall, a.elapsed = a.wall+outage, a.elapsed+outage
@@ -265,7 +265,7 @@ func (c countingRule) Last(armed, at int64) int64 {
 
 func TestQuery_RecomputesAfterClockStep(t *testing.T) {
 	a := newQueryFixture(t)
-	a.put("s", time.Minute, goTrigger, allow)
+	a.put("s", time.Minute, customTrigger, allow)
 	a.respond()
 	for range 3 {
 		a.pass(time.Minute)
@@ -284,7 +284,7 @@ func TestQuery_RecomputesAfterClockStep(t *testing.T) {
 
 	// A result computed before a backward step is discarded.
 	b := newQueryFixture(t)
-	b.put("s", time.Minute, goTrigger, allow)
+	b.put("s", time.Minute, customTrigger, allow)
 	b.respond()
 	b.wall += 3650 * 1440 * minute
 	b.pass(time.Second)

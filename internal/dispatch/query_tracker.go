@@ -41,7 +41,7 @@ type pendingQuery struct {
 }
 
 // ErrSlow reports that a trigger is still computing. A retry picks up its result.
-var ErrSlow = errors.New("it has not answered in time")
+var ErrSlow = errors.New("timed out")
 
 // Backoff for failed queries. The cap is lower after [ErrSlow], since the result
 // may be ready soon.

@@ -2,10 +2,10 @@ package dispatch
 
 import "container/heap"
 
-// A tier holds the runs that share a priority, worker group and prefetch policy.
+// A priorityTier holds the runs that share a priority, worker group and prefetch policy.
 // They are ordered by tenant usage, then by due time. Blocked runs are left out;
 // see [blocker].
-type tier struct {
+type priorityTier struct {
 	groups ranking[*queueGroup]
 	held   ranking[*queueGroup] // blocked by their queue
 	free   *queueGroup          // shared by all queues that cannot block
@@ -14,7 +14,7 @@ type tier struct {
 // A queueGroup holds a tier's runs from one queue that can block, or from all that cannot.
 type queueGroup struct {
 	heapPosition
-	tier   *tier
+	tier   *priorityTier
 	shares ranking[*tenantShare]
 	of     map[*tenant]*tenantShare
 }
@@ -162,6 +162,6 @@ func (w *runHeap) findShare() *tenantShare {
 	return s
 }
 
-func newGroup(t *tier) *queueGroup {
+func newGroup(t *priorityTier) *queueGroup {
 	return &queueGroup{heapPosition: heapPosition{at: -1}, tier: t, of: make(map[*tenant]*tenantShare)}
 }

@@ -204,7 +204,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 
 // front returns the first heap of a tier that no queue, tenant or key blocks, or
 // nil. The gate is the one that still blocks its head, if any.
-func (b *readyQueue) front(t *tier, now instant) (*runHeap, gateInput, *gate) {
+func (b *readyQueue) front(t *priorityTier, now instant) (*runHeap, gateInput, *gate) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
 		if own := w.lane.tenant; own.asOf != b.limits.elapsed && b.fair.contested() {

@@ -145,7 +145,7 @@ func (a *timerQueue) nextTick(e *draftEntry, sc *store.Schedule) (int64, bool) {
 
 // nextIntervalTick returns the next tick of an interval whose bounds moved, keeping
 // the armed tick if it is still valid.
-func nextIntervalTick(rule Rule, sc *store.Schedule, now int64) int64 {
+func nextIntervalTick(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	every := sc.Trigger.Every
 	switch {
 	case sc.Trigger.Kind == store.TriggerAfterAll: // driven by other schedules

@@ -65,7 +65,7 @@ func TestDispatcher_RemoteWorkers(t *testing.T) {
 
 		w.pass(10 * time.Minute)
 		if !w.hasSession(never) || !w.hasSession(left) {
-			t.Fatal("they were forgotten too soon")
+			t.Fatal("sessions were deleted too soon")
 		}
 		for range 10 { // pruning is periodic
 			w.pass(time.Minute)

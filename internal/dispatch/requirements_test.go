@@ -159,7 +159,7 @@ func TestLocks_SweepSparesApplicationRuns(t *testing.T) {
 	w.machine("m", nil) // triggers the sweep
 	w.batch()
 	if w.st.LiveRun(large) == nil || w.st.LiveRun(labeled) == nil {
-		t.Error("a run that is no lock was canceled")
+		t.Error("a non-lock run was canceled")
 	}
 }
 

@@ -31,7 +31,7 @@ func (b *readyQueue) updateReservation(now instant) {
 	first, needs, in := leastUrgent, (*gateInput)(nil), (*lane)(nil)
 	for t := range b.index.tiers() {
 		w, lk, g := b.front(t, now)
-		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.short() {
+		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.needsResources() {
 			continue
 		}
 		if u := b.fair.urgencyOf(w, now.elapsed); u.before(&first) {

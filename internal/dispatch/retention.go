@@ -47,7 +47,7 @@ func (h *pruner) due(elapsed int64) bool {
 func (h *pruner) prune(e *draftEntry, doubt bool) {
 	drop := &store.Prune{Segments: h.segmentsOver(e, doubt)}
 	if !doubt {
-		drop.Schedules = h.deletedOver(e)
+		drop.Schedules = h.expiredDeletions(e)
 	}
 	if len(drop.Segments)+len(drop.Schedules) > 0 || e.st.UniquesOver() {
 		e.add(store.Command{Kind: store.KindPrune, Prune: drop})
@@ -74,7 +74,7 @@ func (h *pruner) segmentsOver(e *draftEntry, doubt bool) (over []store.SegmentKe
 	for s := range e.st.Segments() {
 		old := h.keep.MaxAge > 0 && e.elapsed-s.Last > int64(h.keep.MaxAge) && !doubt
 		if !old && limit == [2]int64{} && maxBytes == 0 {
-			break // all that follow are newer
+			break // the rest are newer
 		}
 		if e.st.Pinned(s.Key()) { // retained, but not at the expense of newer segments
 			rows[s.Kind] -= s.Rows
@@ -98,8 +98,8 @@ func (h *pruner) segmentsOver(e *draftEntry, doubt bool) (over []store.SegmentKe
 	return over
 }
 
-// deletedOver returns the deleted schedules to forget.
-func (h *pruner) deletedOver(e *draftEntry) (ids []string) {
+// expiredDeletions returns the deleted schedules to prune.
+func (h *pruner) expiredDeletions(e *draftEntry) (ids []string) {
 	age := int64(h.keep.MaxAge)
 	gone := e.st.DeletedSchedules()
 	for i, sc := range gone {

@@ -60,7 +60,7 @@ func TestRetention_PinnedStepsDoNotEvictNewRuns(t *testing.T) {
 	w.complete(w.take()[0], store.OutcomeSucceeded)
 	w.pass(time.Minute)
 	if w.st.Run(run) == nil {
-		t.Error("a run that has just ended is gone")
+		t.Error("a recently finished run was pruned")
 	}
 }
 

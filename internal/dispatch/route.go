@@ -102,22 +102,22 @@ func (d *Dispatcher) SetHealth(session uint64, health int) {
 	}
 }
 
-// Attached is the load and health of an attached worker.
-type Attached struct {
+// AttachedWorker is the load and health of an attached worker.
+type AttachedWorker struct {
 	Runs   int `json:"runs"`
 	Health int `json:"health"` // percent
 }
 
 // Attached returns the workers that are attached, by session, on the leader; nil elsewhere.
-func (d *Dispatcher) Attached() map[uint64]Attached {
+func (d *Dispatcher) Attached() map[uint64]AttachedWorker {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.leading {
 		return nil
 	}
-	all := make(map[uint64]Attached, len(d.tracker.workers))
+	all := make(map[uint64]AttachedWorker, len(d.tracker.workers))
 	for session, w := range d.tracker.workers {
-		all[session] = Attached{w.held, w.health}
+		all[session] = AttachedWorker{w.held, w.health}
 	}
 	return all
 }

@@ -16,7 +16,7 @@ type ruleCache struct {
 // A compiledRule is the result of compiling one version of a schedule's trigger.
 type compiledRule struct {
 	version uint64
-	rule    Rule
+	rule    CompiledTrigger
 	err     error
 }
 
@@ -30,7 +30,7 @@ func (t *ruleCache) isCustom(sc *store.Schedule) bool {
 }
 
 // rule returns the compiled trigger of a schedule.
-func (t *ruleCache) rule(st *store.State, sc *store.Schedule) (Rule, error) {
+func (t *ruleCache) rule(st *store.State, sc *store.Schedule) (CompiledTrigger, error) {
 	c, ok := t.rules[sc.Number]
 	if ok && c.version == sc.Version {
 		return c.rule, c.err
@@ -82,7 +82,7 @@ func (*ruleCache) lacksPeriodStart(e *draftEntry, sc *store.Schedule) bool {
 
 // before returns the tick preceding tick, or 0 if there is none or the trigger is
 // custom. rule may be nil.
-func (t *ruleCache) before(st *store.State, sc *store.Schedule, rule Rule, tick int64) int64 {
+func (t *ruleCache) before(st *store.State, sc *store.Schedule, rule CompiledTrigger, tick int64) int64 {
 	switch trigger := &sc.Trigger; {
 	case t.isCustom(sc):
 		return 0

@@ -12,7 +12,7 @@ func allow(sc *store.Schedule) { sc.Overlap = store.OverlapAllow }
 
 // Each tick arms the next, so losing one would stall the schedule permanently.
 func TestSchedule_KeepsTicking(t *testing.T) {
-	t.Run("when a run of it expires in the entry of its tick", func(t *testing.T) {
+	t.Run("run expires in the tick's entry", func(t *testing.T) {
 		w := newFixture(t, 0)
 		w.put("s", time.Minute, allow, func(sc *store.Schedule) { sc.Spec.ExpireAfter = minute / 2 })
 		w.pass(time.Minute)
@@ -25,7 +25,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 			t.Errorf("ledger: got %d rows, want %d", got, want)
 		}
 	})
-	t.Run("when a run of it ends in the entry that changes it", func(t *testing.T) {
+	t.Run("run finishes in the entry that edits the schedule", func(t *testing.T) {
 		w := newFixture(t, 4)
 		w.put("s", time.Hour, allow)
 		w.pass(time.Hour)
@@ -80,7 +80,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 			seen[tick.From] = true
 		}
 	})
-	t.Run("when more delayed runs are due than an entry takes", func(t *testing.T) {
+	t.Run("due runs exceed one entry", func(t *testing.T) {
 		w := newFixture(t, 0)
 		w.put("s", time.Minute, onWall)
 		for range 10_000 {

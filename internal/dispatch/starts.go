@@ -84,7 +84,7 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 
 // startRule returns the rule for the first pending start, or nil. In that case
 // queried reports whether a custom trigger's result is outstanding.
-func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule Rule, queried bool) {
+func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
 		return tickList{w.From}, false
@@ -116,7 +116,7 @@ func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule Rule, qu
 }
 
 // startCommand builds the command for a schedule's first pending start.
-func (a *timerQueue) startCommand(e *draftEntry, rule Rule, sc *store.Schedule) *store.StartCommand {
+func (a *timerQueue) startCommand(e *draftEntry, rule CompiledTrigger, sc *store.Schedule) *store.StartCommand {
 	w := sc.Waiting[0]
 	c := &store.StartCommand{Schedule: sc.ID, Wait: w}
 	if w.Kind.OfRun() {
@@ -148,7 +148,7 @@ func (a *timerQueue) startCommand(e *draftEntry, rule Rule, sc *store.Schedule) 
 	return c
 }
 
-// startRejected rearms a start that Apply rejected.
+// startRejected resets the timer of a queued start that State.Apply rejected.
 func (a *timerQueue) startRejected(st *store.State, c *store.StartCommand, res *store.Result) {
 	sc := st.Schedule(c.Schedule)
 	if sc == nil || a.waits[sc.Number] != deciding {

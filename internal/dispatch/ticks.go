@@ -10,7 +10,7 @@ import (
 // deciding marks an armed tick or pending start whose command is in flight.
 const deciding = int64(-1 << 63)
 
-// heldTick is a tick that is decided when it is due, and not ahead of time.
+// A heldTick is a tick whose outcome cannot be decided until it is due.
 type heldTick struct {
 	clock    store.Clock
 	due      int64
@@ -37,7 +37,7 @@ func (a *timerQueue) setTick(t store.Armed) {
 	a.wheels[t.Clock].Set(t.Tick, scheduleTimer(t.Number, tickDue))
 }
 
-// armAll sets the timers of all schedules on empty wheels.
+// armAll sets the timers of all schedules. The timing wheels must be empty.
 func (a *timerQueue) armAll(st *store.State, elapsed int64) {
 	for sc := range st.Awake() {
 		a.armTick(st, sc)
@@ -147,7 +147,7 @@ func blameTrigger(t *store.TickCommand) {
 }
 
 // decideBy is decideTick with a given rule.
-func (a *timerQueue) decideBy(e *draftEntry, rule Rule, sc *store.Schedule) {
+func (a *timerQueue) decideBy(e *draftEntry, rule CompiledTrigger, sc *store.Schedule) {
 	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.triggers.excluded(e.st, sc))
 	if t != nil {
 		a.propose(e, sc, t)
@@ -175,7 +175,7 @@ func (a *timerQueue) propose(e *draftEntry, sc *store.Schedule, t *store.TickCom
 	e.add(store.Command{Kind: store.KindTick, Tick: t})
 
 	if t.Nominal != 0 && !sc.Contended() {
-		e.fresh = append(e.fresh, freshRun{t.Run, sc.Spec, sc.Spec.KeyID(sc.Spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
+		e.fresh = append(e.fresh, draftRun{t.Run, sc.Spec, sc.Spec.KeyID(sc.Spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
 	}
 }
 

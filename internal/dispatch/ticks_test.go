@@ -179,7 +179,7 @@ func TestDispatcher_Tick(t *testing.T) {
 	t.Run("invalid trigger stalls only its own schedule", func(t *testing.T) {
 		w := newFixture(t, 4, func(c *dispatch.Config) {
 			inner := c.Compile
-			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) {
+			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
 				if sc.ID == "odd" {
 					return nil, errors.New("unknown zone")
 				}
@@ -217,7 +217,7 @@ func TestDispatcher_CatchUp(t *testing.T) {
 			want:   []store.Tick{{From: noon + minute, To: noon + 10*minute, Outcome: store.TickMissed}},
 		},
 		{
-			name:   "none lets a tick run that is late by an election",
+			name:   "CatchUpNone tolerates an election delay",
 			change: func(sc *store.Schedule) { sc.CatchUp = store.CatchUpNone },
 			down:   2*time.Minute + 3*time.Second,
 			want: []store.Tick{
@@ -226,7 +226,7 @@ func TestDispatcher_CatchUp(t *testing.T) {
 			},
 		},
 		{
-			name:   "a tick over the age is missed",
+			name:   "tick older than the maximum age is missed",
 			change: func(sc *store.Schedule) { sc.MaxAge = 20 * second },
 			down:   10*time.Minute + 30*time.Second,
 			want:   []store.Tick{{From: noon + minute, To: noon + 10*minute, Outcome: store.TickMissed}},

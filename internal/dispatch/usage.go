@@ -72,7 +72,7 @@ func (q *queue) idle() bool {
 }
 
 // group returns the queue's group in t, creating it if needed.
-func (q *queue) group(t *tier) *queueGroup {
+func (q *queue) group(t *priorityTier) *queueGroup {
 	for _, g := range q.groups {
 		if g.tier == t {
 			return g

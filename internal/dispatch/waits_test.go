@@ -8,7 +8,7 @@ import (
 )
 
 // Pacing must hold even if a schedule change is in flight when a start is decided.
-func TestDispatcher_WaitsKeepTheirPace(t *testing.T) {
+func TestDispatcher_PacesQueuedStarts(t *testing.T) {
 	w := newFixture(t, 8)
 	w.put("s", time.Minute, onWall, func(sc *store.Schedule) { sc.Overlap = store.OverlapAllow })
 	backfill := func(before uint64, from int64) store.Command {

@@ -72,8 +72,8 @@ func (x *workerIndex) group(task string, n *requirements) *workerGroup {
 }
 
 // tiers yields the non-empty tiers of all groups.
-func (x *workerIndex) tiers() iter.Seq[*tier] {
-	return func(yield func(*tier) bool) {
+func (x *workerIndex) tiers() iter.Seq[*priorityTier] {
+	return func(yield func(*priorityTier) bool) {
 		for _, c := range x.groups {
 			for _, l := range c.aging {
 				for class := range l.tiers {
@@ -116,10 +116,10 @@ type workerGroup struct {
 // never changes.
 type agingGroup struct {
 	within int64 // [store.Spec.Within]
-	tiers  [store.NumPriorities][numPrefetchPolicies]tier
+	tiers  [store.NumPriorities][numPrefetchPolicies]priorityTier
 }
 
-func (c *workerGroup) tier(w *runHeap) *tier {
+func (c *workerGroup) tier(w *runHeap) *priorityTier {
 	for _, l := range c.aging {
 		if l.within == w.lane.at.within {
 			return &l.tiers[w.class][w.prefetch()]
@@ -136,7 +136,7 @@ func (c *workerGroup) tier(w *runHeap) *tier {
 type requirements struct {
 	labels  []store.Pair
 	uses    []store.Use
-	release release                 // see [Canary]
+	release releaseChannel          // see [Canary]
 	groupOf map[string]*workerGroup // by task
 
 	index *workerIndex
@@ -267,8 +267,8 @@ func lackingReason(l *gateInput) string {
 	return what
 }
 
-// short reports whether the run is blocked only by resources in use, not by slots.
-func (l *gateInput) short() bool {
+// needsResources reports whether the run is blocked only by resources in use, not by slots.
+func (l *gateInput) needsResources() bool {
 	if len(l.group.uses) == 0 {
 		return false
 	}

@@ -117,7 +117,7 @@ func escaped(w uint64) bool {
 	return w&high|below(w, ' ')|below((w|4*each)^'&'*each, 1)|below((w|2*each)^'>'*each, 1)|below(w^'\\'*each, 1) != 0
 }
 
-// below returns a word that is not 0 if a byte of w is smaller than n, which is 128 at most.
+// below returns a nonzero word if any byte of w is less than n, for n ≤ 128.
 func below(w, n uint64) uint64 { return (w - n*each) &^ w & high }
 
 // lastWord pads fewer than eight bytes with spaces.

@@ -14,7 +14,7 @@
 // with "; ", ": " or ", ".
 //
 // Text produced by State.Apply is replicated data and must not come from this
-// package. [Display] rewords it when it is shown.
+// package. [Display] and [Rejection] reword it when it is shown.
 package message
 
 import (

@@ -41,3 +41,16 @@ func TestDisplay_ReachesEveryForm(t *testing.T) {
 		}
 	}
 }
+
+func TestRejection_RewordsEveryFormAndPreservesValues(t *testing.T) {
+	fill := strings.NewReplacer("%s", `"100%s"`).Replace
+	for _, form := range rejectionForms {
+		if got, want := Rejection(fill(form.stored)), fill(form.display); got != want {
+			t.Errorf("Rejection(%q) = %q, want %q", fill(form.stored), got, want)
+		}
+	}
+	const other = "queue name is empty"
+	if got := Rejection(other); got != other {
+		t.Errorf("Rejection(%q) = %q, want it unchanged", other, got)
+	}
+}

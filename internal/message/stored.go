@@ -15,6 +15,7 @@ const (
 	TickCatchUpLimit     = "more ticks were missed than the catch-up policy allows"
 	TickOverlapQueueFull = "an earlier run had not finished, and the overlap queue (size %s) was full"
 	TickOverlapped       = "an earlier run had not finished"
+	TickQuotaFull        = "%s has %s pending runs, the limit is %s"
 	TickRunLimit         = "the schedule had reached its run limit"
 	TickTriggerTimeout   = "the trigger did not respond"
 	MergedRetryLater     = "the %s run will retry at the time its handler requested"
@@ -64,6 +65,7 @@ var displayForms = []struct{ stored, display string }{
 	{"more ticks were missed than the schedule makes up", TickCatchUpLimit},
 	{"an earlier run has not ended, and the queue of %s is full", TickOverlapQueueFull},
 	{"an earlier run has not ended", TickOverlapped},
+	{"%s has %s runs waiting, and may have %s", TickQuotaFull},
 	{"the schedule had made its last run", TickRunLimit},
 	{"the trigger had given no answer", TickTriggerTimeout},
 	{"the run of %s tries again when its handler has asked for", MergedRetryLater},
@@ -74,6 +76,7 @@ var displayForms = []struct{ stored, display string }{
 	{"its run has ended", ParentFinished},
 	{"its run's handler has returned without it", ParentReturned},
 	{"a later run of its schedule took its place", ReplacedByLaterRun},
+	{"the schedule was deleted before it began", DeletedWhileQueued},
 	{"the schedule was deleted before its turn came", DeletedWhileQueued},
 	{"the time for all its attempts and steps is over: %s", TotalTimeoutWith},
 	{"the time for all its attempts and steps is over", TotalTimeout},

@@ -78,7 +78,7 @@ func (d *diagnostics) logUnschedulable(ctx context.Context) {
 			return
 		}
 		for _, reason := range d.unschedulable() {
-			d.log.Warn("runs have no worker", keyReason, reason)
+			d.log.Warn("no worker for pending runs", keyReason, reason)
 		}
 		read.Reset(time.Hour)
 	}

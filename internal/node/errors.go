@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/dag"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -109,14 +110,14 @@ func ResultError(res store.Result) error {
 	case store.CodeUnique:
 		return &HeldError{Key: res.Text, Holder: res.Run}
 	case store.CodeOverlap:
-		return &HeldError{Holder: res.Run, Reason: res.Text}
+		return &HeldError{Holder: res.Run, Reason: message.Display(res.Text)}
 	case store.CodeInvalid:
-		return fmt.Errorf("%s: %w", res.Text, store.ErrInvalid)
+		return fmt.Errorf("%s: %w", message.Rejection(res.Text), store.ErrInvalid)
 	case store.CodeFinal:
 		return fmt.Errorf("run is %v: %w", store.RunState(res.N), store.ErrConflict)
 	case store.CodeConflict, store.CodeStale, store.CodePaused, store.CodeFull, store.CodeNotDue:
 		if res.Text != "" {
-			return fmt.Errorf("%s: %w", res.Text, store.ErrConflict)
+			return fmt.Errorf("%s: %w", message.Rejection(res.Text), store.ErrConflict)
 		}
 		return store.ErrConflict
 	case store.CodeQuota:
@@ -125,9 +126,9 @@ func ResultError(res store.Result) error {
 		if !ok {
 			tenant = ""
 		}
-		return &OverloadedError{tenant, res.Text, time.Duration(res.N)}
+		return &OverloadedError{tenant, message.Rejection(res.Text), time.Duration(res.N)}
 	case store.CodeOver:
-		return fmt.Errorf("%s: %w", res.Text, ErrNotResumable)
+		return fmt.Errorf("%s: %w", message.Rejection(res.Text), ErrNotResumable)
 	case store.CodeCycle:
 		return fmt.Errorf("schedules depend on each other: %w: %w",
 			&dag.CycleError{Path: strings.Split(res.Text, store.PathSeparator)}, store.ErrInvalid)

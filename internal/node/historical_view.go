@@ -134,8 +134,10 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineConfig) (*Node, e
 
 	dispatchCfg := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: p.log, LostAfter: lostAfter,
-		Now:     func() (wall, elapsed int64) { return p.Replica.raft.Now() },
-		Compile: func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) { return p.Triggers.compile(st, sc) },
+		Now: func() (wall, elapsed int64) { return p.Replica.raft.Now() },
+		Compile: func(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
+			return p.Triggers.compile(st, sc)
+		},
 	}
 	s.dispatch(&dispatchCfg)
 	p.connect(dispatch.New(dispatchCfg))

@@ -15,7 +15,7 @@ import (
 )
 
 // A leaderLink keeps the local pool attached to the leader's dispatcher: directly
-// while this node leads, and otherwise through a network session. It also serves
+// while this node is the leader, and otherwise through a network session. It also serves
 // the leader's end of sessions, which even a single node needs for remote workers.
 type leaderLink struct {
 	replica *Replica
@@ -28,11 +28,11 @@ type leaderLink struct {
 	serving     context.Context //nolint:containedctx // canceled when shutdown begins
 	stopServing context.CancelFunc
 
-	term atomic.Uint64 // 0 unless this node leads
+	term atomic.Uint64 // 0 unless this node is the leader
 
 	mu      sync.Mutex
 	termCtx context.Context    //nolint:containedctx // canceled when leadership is lost
-	endTerm context.CancelFunc // nil unless this node leads
+	endTerm context.CancelFunc // nil unless this node is the leader
 }
 
 func newLeaderLink(r *Replica, h *localWorker, log *slog.Logger) *leaderLink {
@@ -133,7 +133,7 @@ func (l *leaderLink) run(ctx context.Context) {
 	}
 }
 
-// attachRemote keeps the pool attached to a remote leader until this node leads.
+// attachRemote keeps the pool attached to a remote leader until this node is the leader.
 func (l *leaderLink) attachRemote(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var kept sync.WaitGroup

@@ -67,7 +67,7 @@ func (l *lifecycle) beginStart(abort context.CancelFunc) error {
 
 // finishStart leaves the starting phase. If err is nil and no shutdown has begun,
 // it calls onReady under the lock, so that a shutdown cannot overlap it.
-func (l *lifecycle) finishStart(err error, first func()) error {
+func (l *lifecycle) finishStart(err error, onReady func()) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase == stopping {
@@ -79,7 +79,7 @@ func (l *lifecycle) finishStart(err error, first func()) error {
 	}
 	l.phase = running
 	close(l.ready)
-	first()
+	onReady()
 	return nil
 }
 

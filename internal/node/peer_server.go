@@ -39,10 +39,10 @@ type peerResponse struct {
 	Stalled string                `json:"waits,omitempty"` // empty if not stalled
 	Running []worker.Running      `json:"running,omitempty"`
 
-	Ready          map[string]dispatch.ReadyRuns `json:"ready,omitzero"` // by queue; nil only if the node does not lead
-	RemoteProgress []session.HandlerProgress     `json:"said,omitempty"`
-	Workers        map[uint64]dispatch.Attached  `json:"workers,omitempty"` // by session
-	Log            runlog.Page                   `json:"log,omitzero"`
+	Ready          map[string]dispatch.ReadyRuns      `json:"ready,omitzero"` // by queue; nil only if the node does not lead
+	RemoteProgress []session.HandlerProgress          `json:"said,omitempty"`
+	Workers        map[uint64]dispatch.AttachedWorker `json:"workers,omitempty"` // by session
+	Log            runlog.Page                        `json:"log,omitzero"`
 }
 
 // A peerServer serves the requests that other nodes send through [Peers].
@@ -91,7 +91,7 @@ func (p *peerServer) serve(requested []byte) ([]byte, error) {
 	}
 	if q.Log != nil {
 		var err error
-		ctx := context.Background() //nolint:forbidigo // it waits for a second at most, and not for a store that is closed
+		ctx := context.Background() //nolint:forbidigo // waits at most a second, or until the store closes
 		if a.Log, err = p.logs.page(ctx, *q.Log); err != nil {
 			return nil, err
 		}

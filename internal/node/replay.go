@@ -69,7 +69,7 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 		id: "replay", state: state, clock: r, storage: &historicalStorage{Storage: memstore.New(memstore.Options{}), state: state},
 		dispatch: func(c *dispatch.Config) {
 			c.Mint, c.Random = r.player.Mint, rand.New(rand.NewPCG(1, 2)).Uint64 // deterministic
-			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) {
+			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
 				return trigger.Compile(&sc.Trigger, n.Triggers.Env(st.Calendar, sc, n.Triggers.Query(ctx)))
 			}
 		},

@@ -54,9 +54,11 @@ func (n *Node) openLog(ctx context.Context) error {
 	n.alarm = clock.NewTimer()
 	n.Triggers.evaluator.Start(ctx)
 	n.connect(dispatch.New(dispatch.Config{
-		Kick:      func() { n.Replica.raft.Kick() },
-		Now:       func() (wall, elapsed int64) { return n.Replica.raft.Now() },
-		Compile:   func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) { return n.Triggers.compile(st, sc) },
+		Kick: func() { n.Replica.raft.Kick() },
+		Now:  func() (wall, elapsed int64) { return n.Replica.raft.Now() },
+		Compile: func(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
+			return n.Triggers.compile(st, sc)
+		},
 		Query:     n.Triggers.evaluator.Begin,
 		Random:    rand.Uint64,
 		Steady:    clock.Steady(n.cfg.Clock),

@@ -176,7 +176,7 @@ func (r *fixture) lead() *leader {
 			}
 		},
 		Now: func() (int64, int64) { now := time.Now().UnixNano(); return now, now },
-		Compile: func(*store.State, *store.Schedule) (dispatch.Rule, error) {
+		Compile: func(*store.State, *store.Schedule) (dispatch.CompiledTrigger, error) {
 			return nil, errors.New("no schedules here")
 		},
 		Random: func() uint64 { return 0 },

@@ -36,7 +36,7 @@ func (m *meters) observeQueues(queues func() []QueueGauge) { m.observe.Store(&qu
 type NodeGauge struct {
 	Node    string
 	Contact time.Duration // time since the last heartbeat
-	Offset  time.Duration // of its wall clock to the leader's
+	Offset  time.Duration // its wall clock relative to the leader's
 	Drift   float64       // of Offset, in s/s
 	Clock   bool          // Offset and Drift are known
 }

@@ -49,7 +49,7 @@ var (
 	rowsBounds  = []float64{1, 4, 16, 64, 256, 1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20}
 )
 
-// present are the instruments that [meters.reportGauges] observes.
+// present returns the gauges that [meters.reportGauges] observes.
 func (i *instruments) present() []metric.Observable {
 	return []metric.Observable{i.leader, i.depth, i.oldest, i.contact, i.clockOffset, i.clockDrift, i.slots, i.unreported, i.lost}
 }

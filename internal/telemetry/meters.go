@@ -68,7 +68,7 @@ func newMeters(meter metric.Meter) (*meters, error) {
 	m.samples = newQueue(maxSamples, m.record)
 	m.samples.gather = gatherFor
 
-	// These few exist from the start, so that the first lost lease is a step up from zero.
+	// Export these from the start, so that rate queries see the first increment.
 	for o := store.OutcomeSucceeded; o < store.Outcomes; o++ {
 		m.leases.at(o)
 	}

@@ -56,7 +56,7 @@ func TestMetrics(t *testing.T) {
 			},
 		},
 		{
-			"a run that ends without an attempt counts as a run alone",
+			"run without an attempt counts no attempt",
 			func(t *telemetry.Telemetry) { t.Finished("mail", 0, store.Expired, 0) },
 			want{"runs.finished": {"state=expired task=mail": 1}},
 		},
@@ -99,7 +99,7 @@ func TestMetrics(t *testing.T) {
 			want{"commit.duration": {"": 1}, "commit.batch_size": {"": 1}, "commit.entry_size": {"": 1}},
 		},
 		{
-			"a flush that failed is an error and nothing else",
+			"failed flush counts only as an error",
 			func(t *telemetry.Telemetry) {
 				t.Flushed(10, time.Millisecond, nil)
 				t.Flushed(20, time.Millisecond, errors.New("disk full"))

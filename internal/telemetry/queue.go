@@ -105,7 +105,7 @@ func (q *deliveryQueue[T]) wait() {
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-	case <-q.woken: // there are many, or the queue is closed
+	case <-q.woken: // the batch is full, or the queue is closed
 	}
 }
 

@@ -87,7 +87,7 @@ func TestTelemetry_ObserveQueues(t *testing.T) {
 		collect(t, reader)
 	})
 
-	t.Run("may wait for others that count", func(t *testing.T) {
+	t.Run("callback does not block counters", func(t *testing.T) {
 		tel, reader := newMetrics(t)
 		tel.ObserveQueues(func() []telemetry.QueueGauge {
 			done := make(chan struct{})
@@ -102,7 +102,7 @@ func TestTelemetry_ObserveQueues(t *testing.T) {
 		}
 	})
 
-	t.Run("the queues beyond the first 1000 are one", func(t *testing.T) {
+	t.Run("aggregates queues beyond the first 1000", func(t *testing.T) {
 		tel, reader := newMetrics(t, sdkmetric.WithCardinalityLimit(0))
 		var queues []telemetry.QueueGauge
 		for i := range 1003 {
@@ -159,7 +159,7 @@ func TestTelemetry_Close(t *testing.T) {
 		}
 	})
 
-	t.Run("waits for a collection that is under way", func(t *testing.T) {
+	t.Run("waits for a collection in progress", func(t *testing.T) {
 		tel, reader := newMetrics(t)
 		asking, answer := make(chan struct{}), make(chan struct{})
 		var answered bool // the race detector checks the ordering
@@ -182,7 +182,7 @@ func TestTelemetry_Close(t *testing.T) {
 		wg.Wait()
 	})
 
-	t.Run("leaves a sum over schedulers as it was", func(t *testing.T) {
+	t.Run("preserves totals across schedulers", func(t *testing.T) {
 		reader := sdkmetric.NewManualReader()
 		mp := sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))
 		one, two := newOn(t, mp), newOn(t, mp)

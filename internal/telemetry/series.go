@@ -90,8 +90,8 @@ type nameTable[V any] struct {
 // A snapshot is immutable once published.
 type snapshot[V any] struct {
 	byName map[string]V
-	all    []V  // in order of arrival, so that a limit of the SDK always falls on the same ones
-	full   bool // other is in use, and the last of all
+	all    []V  // in insertion order, so the SDK's cardinality limit always affects the same series
+	full   bool // the overflow entry is in use, and comes last
 }
 
 func newTable[V any](limit int, build func(name string) V) *nameTable[V] {
@@ -100,7 +100,7 @@ func newTable[V any](limit int, build func(name string) V) *nameTable[V] {
 	return t
 }
 
-// get returns the name's V, or the common one of all other names.
+// get returns the value for name, or the shared overflow value.
 func (t *nameTable[V]) get(name string) V {
 	snap := t.snap.Load()
 	if v, ok := snap.byName[name]; ok {
@@ -112,7 +112,7 @@ func (t *nameTable[V]) get(name string) V {
 	return t.add(name)
 }
 
-// add costs a copy of the map; there are at most limit+1 of them.
+// add copies the map, which happens at most limit+1 times.
 func (t *nameTable[V]) add(name string) V {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -127,7 +127,7 @@ func (t *nameTable[V]) add(name string) V {
 		t.snap.Store(&snapshot[V]{byName: old.byName, all: append(old.all, t.other), full: true})
 		return t.other
 	}
-	name = strings.Clone(name) // it may be a part of something large
+	name = strings.Clone(name) // it may alias a large buffer
 	v := t.build(utf8(name))
 	byName := make(map[string]V, len(old.byName)+1)
 	maps.Copy(byName, old.byName)
@@ -137,5 +137,5 @@ func (t *nameTable[V]) add(name string) V {
 	return v
 }
 
-// all returns every V there is, in order of arrival.
+// all returns every value in insertion order.
 func (t *nameTable[V]) all() []V { return t.snap.Load().all }

@@ -104,7 +104,7 @@ func parse(ctx context.Context, traceparent string) trace.SpanContext {
 	return trace.SpanContextFromContext(propagation.TraceContext{}.Extract(bare, &c))
 }
 
-// A Span is one that this package started. The zero Span does nothing.
+// A Span wraps a span started by this package. The zero Span does nothing.
 type Span struct{ span trace.Span }
 
 // End ends the span with the call's error.
@@ -146,7 +146,7 @@ func (s Span) endAttempt(outcome store.Outcome, err error) {
 	s.span.End()
 }
 
-// fail sets the status Error, and err's type if there is an err.
+// fail sets the Error status, and records the type of a non-nil err.
 func (s Span) fail(text string, err error) {
 	if len(text) > maxStatus {
 		text = text[:maxStatus]

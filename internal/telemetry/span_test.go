@@ -48,7 +48,7 @@ func facts(span sdktrace.ReadOnlySpan) string {
 }
 
 func TestTelemetry_StartAttempt(t *testing.T) {
-	t.Run("begins a trace of its own that links to the enqueuing span", func(t *testing.T) {
+	t.Run("starts a new trace linked to the enqueue span", func(t *testing.T) {
 		tel, spans := newTraces(t, sdktrace.AlwaysSample())
 		ctx, enqueue := tel.StartEnqueue(t.Context(), "mail", 2)
 		parent := tel.Traceparent(ctx)
@@ -101,7 +101,7 @@ func TestTelemetry_StartAttempt(t *testing.T) {
 		}
 	})
 
-	t.Run("a traceparent that names nothing gives no link", func(t *testing.T) {
+	t.Run("invalid traceparent adds no link", func(t *testing.T) {
 		tel, spans := newTraces(t, sdktrace.AlwaysSample())
 		ctx, outer := tel.StartEnqueue(t.Context(), "mail", 1) // must not become the link
 		for _, parent := range []string{
@@ -189,24 +189,24 @@ func TestSpan_End(t *testing.T) {
 			end{codes.Error, "boom", "telemetry_test.quotaError"},
 		},
 		{
-			"a failed attempt has its error", func(s telemetry.Span) { s.EndAttempt(store.OutcomeFailed, boom) },
+			"failure records the error", func(s telemetry.Span) { s.EndAttempt(store.OutcomeFailed, boom) },
 			end{codes.Error, "boom", "telemetry_test.quotaError"},
 		},
 		{
-			"so has one to be retried later", func(s telemetry.Span) { s.EndAttempt(store.OutcomeRetryAfter, boom) },
+			"RetryAfter records the error", func(s telemetry.Span) { s.EndAttempt(store.OutcomeRetryAfter, boom) },
 			end{codes.Error, "boom", "telemetry_test.quotaError"},
 		},
 		{
-			"and one that is final", func(s telemetry.Span) { s.EndAttempt(store.OutcomePermanent, boom) },
+			"permanent failure records the error", func(s telemetry.Span) { s.EndAttempt(store.OutcomePermanent, boom) },
 			end{codes.Error, "boom", "telemetry_test.quotaError"},
 		},
 		{
 			"a crash without an error has its outcome", func(s telemetry.Span) { s.EndAttempt(store.OutcomeCrashed, nil) },
 			end{codes.Error, "crashed", ""},
 		},
-		{"a snooze is no failure", func(s telemetry.Span) { s.EndAttempt(store.OutcomeSnoozed, boom) }, end{}},
-		{"nor is a deploy", func(s telemetry.Span) { s.EndAttempt(store.OutcomeInterrupted, boom) }, end{}},
-		{"nor is a cancel", func(s telemetry.Span) { s.EndAttempt(store.OutcomeCanceled, boom) }, end{}},
+		{"snooze is not an error", func(s telemetry.Span) { s.EndAttempt(store.OutcomeSnoozed, boom) }, end{}},
+		{"interruption is not an error", func(s telemetry.Span) { s.EndAttempt(store.OutcomeInterrupted, boom) }, end{}},
+		{"cancellation is not an error", func(s telemetry.Span) { s.EndAttempt(store.OutcomeCanceled, boom) }, end{}},
 		{"a second end changes nothing", func(s telemetry.Span) { s.End(nil); s.EndAttempt(store.OutcomeFailed, boom) }, end{}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -229,7 +229,7 @@ func TestSpan_End(t *testing.T) {
 		})
 	}
 
-	t.Run("a long text is cut and stays valid", func(t *testing.T) {
+	t.Run("long error is truncated to valid UTF-8", func(t *testing.T) {
 		tel, spans := newTraces(t, sdktrace.AlwaysSample())
 		_, span := tel.StartEnqueue(t.Context(), "ma\xffil", 1)
 		span.End(errors.New("x" + strings.Repeat("é", 100_000)))

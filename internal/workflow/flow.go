@@ -84,7 +84,7 @@ func (f *Flow) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (
 	return id, err
 }
 
-func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order ordering) (lookup, error) {
+func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepOrdering) (stepLookup, error) {
 	found, err := f.claimLocked(ctx, n.Step.Name, order)
 	if err != nil {
 		return found, err
@@ -130,13 +130,13 @@ func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.S
 }
 
 // claimLocked reserves a step name for this attempt and looks up its record.
-func (f *Flow) claimLocked(ctx context.Context, name string, order ordering) (lookup, error) {
+func (f *Flow) claimLocked(ctx context.Context, name string, order stepOrdering) (stepLookup, error) {
 	id := f.history.id(name)
 	if _, twice := f.declared[id]; twice {
-		return lookup{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
+		return stepLookup{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
 	}
 	if len(f.declared) >= store.MaxSteps {
-		return lookup{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
+		return stepLookup{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
 	}
 	f.declared[id] = name
 	f.noteDeclaredLocked(name)
@@ -204,7 +204,7 @@ func (f *Flow) Check(ctx context.Context, err error) error {
 	if err == nil || isRejection(err) && !f.x.Ended() {
 		return err
 	}
-	if misfit, ok := errors.AsType[misfitError](err); ok {
+	if misfit, ok := errors.AsType[incompatibleError](err); ok {
 		return f.Misfit(errors.New(string(misfit)))
 	}
 	return f.abort(ctx, err)
@@ -255,14 +255,16 @@ func (f *Flow) Misfit(err error) error {
 	return err
 }
 
-// A misfitError makes [Flow.Check] call [Flow.Misfit] once f.mu is released.
-type misfitError string
+// An incompatibleError makes [Flow.Check] call [Flow.Misfit] once f.mu is released.
+type incompatibleError string
 
-func (e misfitError) Error() string { return string(e) }
+func (e incompatibleError) Error() string { return string(e) }
 
-func misfitf(format string, args ...any) error { return misfitError(fmt.Sprintf(format, args...)) }
+func misfitf(format string, args ...any) error {
+	return incompatibleError(fmt.Sprintf(format, args...))
+}
 
-// A set allocates on the first add, because most attempts never use it.
+// A set is a map that allocates on the first add, because most attempts never use it.
 type set[T comparable] map[T]bool
 
 func (s *set[T]) add(v T) {

@@ -27,16 +27,16 @@ type history struct {
 	beyond   set[uint32] // numbers of the other replayed steps
 }
 
-// An ordering relates a step's number to replay progress.
-type ordering bool
+// A stepOrdering relates a step's number to replay progress.
+type stepOrdering bool
 
 const (
-	sequential ordering = true  // the handler has passed all lower numbers
-	inserted   ordering = false // may have been added behind later steps
+	sequential stepOrdering = true  // the handler has passed all lower numbers
+	inserted   stepOrdering = false // may have been added behind later steps
 )
 
-// A lookup is the history of one step name.
-type lookup struct {
+// A stepLookup is the history of one step name.
+type stepLookup struct {
 	id       store.RunID
 	record   *store.Run  // nil if the step has to be executed
 	previous *store.Run  // the execution that is being repeated, if any
@@ -61,8 +61,8 @@ func newHistory(run *store.Run, log StepLog) history {
 func (h *history) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
 
 // find looks up a step, given its name and h.id(name).
-func (h *history) find(ctx context.Context, id store.RunID, name string, order ordering) (lookup, error) {
-	found := lookup{id: id}
+func (h *history) find(ctx context.Context, id store.RunID, name string, order stepOrdering) (stepLookup, error) {
+	found := stepLookup{id: id}
 	if h.total == 0 {
 		return found, nil
 	}
@@ -75,7 +75,7 @@ func (h *history) find(ctx context.Context, id store.RunID, name string, order o
 		generation = max(generation, more.Resumed)
 	}
 	if generation == h.generation || !h.repeats(latest) {
-		return lookup{id: latest.ID, record: latest}, nil
+		return stepLookup{id: latest.ID, record: latest}, nil
 	}
 
 	found.previous = latest
@@ -87,7 +87,7 @@ func (h *history) find(ctx context.Context, id store.RunID, name string, order o
 
 // latest returns the most recent record of a step, or nil, and advances the
 // replay position.
-func (h *history) latest(ctx context.Context, name string, order ordering) (latest *store.Run, generation uint32, err error) {
+func (h *history) latest(ctx context.Context, name string, order stepOrdering) (latest *store.Run, generation uint32, err error) {
 	if err := h.catchUp(ctx); err != nil {
 		return nil, 0, err
 	}
@@ -159,7 +159,7 @@ func (h *history) catchUp(ctx context.Context) error {
 
 // resumable reports whether the step is a child workflow whose completed steps
 // are still in effect, so that starting over would execute them twice.
-func (l *lookup) resumable(spec *store.Spec) bool {
+func (l *stepLookup) resumable(spec *store.Spec) bool {
 	r := l.previous
 	return !l.first.IsZero() && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
 }

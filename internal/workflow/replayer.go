@@ -35,7 +35,7 @@ type replayedRun struct {
 	expected set[string]      // names declared by suspended attempts
 }
 
-// A forcedReplay is one attempt under a Replayer.
+// A forcedReplay tracks one attempt that a [Replayer] may restart.
 type forcedReplay struct {
 	past     *replayedRun
 	report   func(missing []string)

@@ -106,7 +106,7 @@ func (f *Flow) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.S
 
 // backWaitLocked declares the step behind a wait and returns its ID. A replay
 // skips ahead over steps whose signals were rejected.
-func (f *Flow) backWaitLocked(ctx context.Context, w *signalWait, n store.NewStep, order ordering) (store.RunID, error) {
+func (f *Flow) backWaitLocked(ctx context.Context, w *signalWait, n store.NewStep, order stepOrdering) (store.RunID, error) {
 	found, err := f.declareLocked(ctx, n, w.spec, order)
 	if err != nil {
 		return found.id, err

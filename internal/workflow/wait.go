@@ -39,7 +39,7 @@ func (f *Flow) WaitAny(ctx context.Context, name string, ids []store.RunID) (win
 	if err := f.RequireLevel2(ctx, "WaitAny"); err != nil {
 		return -1, err
 	}
-	var race lookup
+	var race stepLookup
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		if race, err = f.claimLocked(op, name, sequential); race.record != nil {
 			winner, err = f.replayRaceLocked(op, race.record, ids)
@@ -155,7 +155,7 @@ func (f *Flow) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.R
 			return nil, err
 		}
 		if r.Step.When != store.StepNow && !r.State.Final() {
-			return nil, fmt.Errorf("step %q runs at the end of its run, which cannot wait for it: %w", r.Step.Name, store.ErrInvalid)
+			return nil, fmt.Errorf("cannot wait for cleanup step %q, which runs at the end of the workflow: %w", r.Step.Name, store.ErrInvalid)
 		}
 		runs[i] = r
 	}
@@ -166,7 +166,7 @@ func (f *Flow) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.R
 // handler is ready to block. It updates runs.
 func (f *Flow) firstLocked(ctx context.Context, ids []store.RunID, runs []*store.Run) (int, error) {
 	// The records are not a snapshot. Reading them again after one has finished
-	// reveals all that finished before it.
+	// reveals every step that finished before it.
 	for confirmed := len(runs) == 1; ; {
 		first := earliest(runs)
 		if first < 0 {
@@ -278,7 +278,8 @@ func (f *Flow) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Dur
 	return context.Cause(racing)
 }
 
-// giveUpLocked observes the failure of a wait for steps, if it is not nil.
+// giveUpLocked records a failed wait and abandons the steps it was waiting for.
+// It does nothing if missed is nil.
 func (f *Flow) giveUpLocked(missed *failure, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)

@@ -135,7 +135,7 @@ func newServer(begin func(dir string) (*server, error)) (s *server, err error) {
 // unprivileged returns non-root credentials if needed, since the servers reject root.
 func unprivileged() (*syscall.Credential, error) {
 	if os.Geteuid() != 0 {
-		return nil, nil //nolint:nilnil // the present user will do
+		return nil, nil //nolint:nilnil // nil selects the current user
 	}
 	nobody, err := user.Lookup("nobody")
 	if err != nil {

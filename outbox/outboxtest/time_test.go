@@ -102,7 +102,7 @@ func TestRelay_FullQueueDoesNotBlock(t *testing.T) {
 		p.relay(t, s.Scheduler)
 		s.Advance(10 * time.Second)
 		s.WantRuns(t, "ship", 1)
-		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); p.rows(t) != 10 || !strings.Contains(reasons, "may have 10") {
+		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); p.rows(t) != 10 || !strings.Contains(reasons, "the limit is 10") {
 			t.Errorf("rows = %d, want 10; health: %s", p.rows(t), reasons)
 		}
 

@@ -215,7 +215,7 @@ func (w *writer) dropBucket(path string) error {
 	return cmp.Or(kept.Delete([]byte(child)), kept.Delete(filterIndexKey([]byte(child))))
 }
 
-// sums writes the sums of the tables that were used.
+// sums writes the checksums of the tables that were used.
 func (w *writer) sums() error {
 	t := &table{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
 	for _, path := range slices.Sorted(maps.Keys(w.tables)) {

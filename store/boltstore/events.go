@@ -17,7 +17,7 @@ import (
 func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		for next, more := fromIndex, true; more; {
-			var chunk []foundEvents
+			var chunk []eventScanResult
 			err := s.view(func(tx *bbolt.Tx) error {
 				chunk = readEvents(tx.Bucket([]byte(journalBucket)), next, next == fromIndex)
 				if next != fromIndex && trimmed(tx, chunk, next) {
@@ -42,7 +42,7 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 }
 
 // trimmed reports whether rows between next and the chunk may have been dropped.
-func trimmed(tx *bbolt.Tx, chunk []foundEvents, next uint64) bool {
+func trimmed(tx *bbolt.Tx, chunk []eventScanResult, next uint64) bool {
 	if len(chunk) == 0 || chunk[0].err != nil || chunk[0].Index == next {
 		return false
 	}
@@ -50,14 +50,14 @@ func trimmed(tx *bbolt.Tx, chunk []foundEvents, next uint64) bool {
 	return chunk[0].Index == first
 }
 
-type foundEvents struct {
+type eventScanResult struct {
 	store.PackedEvents
 	err error
 }
 
 // readEvents reads a chunk of the journal. For the first chunk it also verifies the
 // preceding row; see checkNeighbors.
-func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []foundEvents) {
+func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventScanResult) {
 	seek := numberKey(from)
 	buckets := journal.Cursor()
 	name, _ := buckets.Seek(seek)
@@ -77,14 +77,14 @@ func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []foundEv
 		b := journal.Bucket(name)
 		if first {
 			if err := checkNeighbors(b, path, seek, nil); err != nil {
-				chunk = append(chunk, foundEvents{store.PackedEvents{Index: from}, err})
+				chunk = append(chunk, eventScanResult{store.PackedEvents{Index: from}, err})
 			}
 			first = false
 		}
 
 		c := b.Cursor()
 		for k, row := c.Seek(seek); k != nil; k, row = c.Next() {
-			var e foundEvents
+			var e eventScanResult
 			var body []byte
 			body, e.err = open(path, k, row)
 			if len(k) == 8 {

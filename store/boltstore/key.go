@@ -37,13 +37,13 @@ const (
 	talliesBucket = "tallies"
 )
 
-// liveBuckets have one sum each.
+// liveBuckets have one checksum each.
 var liveBuckets = []string{
 	runsBucket, schedulesBucket, queuesBucket, sessionsBucket, uniquesBucket, tasksBucket, segmentsBucket,
 	calendarsBucket, recordsBucket, versionsBucket, arrivalsBucket, pacesBucket,
 }
 
-// groupBuckets hold buckets, which have one sum each.
+// groupBuckets contain nested buckets, which have one checksum each.
 var groupBuckets = []string{historyBucket, ticksBucket, journalBucket}
 
 // topBuckets returns all top-level buckets.

@@ -58,14 +58,14 @@ type runScan struct {
 	done    bool
 
 	cursors    []*blockCursor
-	found      []foundRun
+	found      []runScanResult
 	limit      int // results per transaction
 	bytes      int // read in this transaction
 	blocks     int // visited in this transaction
 	indexReads int // filter index entries not yet added to blocks
 }
 
-type foundRun struct {
+type runScanResult struct {
 	run *store.Run
 	err error
 }
@@ -259,7 +259,7 @@ func (w *runScan) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCu
 	} else {
 		if !w.started {
 			if _, err := open(pathText(path), p.key, p.row); err != nil {
-				w.found = append(w.found, foundRun{err: err})
+				w.found = append(w.found, runScanResult{err: err})
 			}
 		}
 		p.key, p.row = p.c.Prev()
@@ -332,7 +332,7 @@ func (w *runScan) step(p *blockCursor) {
 	w.bytes += len(packed.body)
 	r, err := w.read.read(p.path, packed)
 	if err != nil || w.q.Matches(r) {
-		w.found = append(w.found, foundRun{r, err})
+		w.found = append(w.found, runScanResult{r, err})
 	}
 }
 
@@ -343,7 +343,7 @@ func (w *runScan) open(p *blockCursor) {
 	if p.bound = key; w.filter.passes(key, row) {
 		runs, err := openBlock(p.runs, p.path, key, row)
 		if err != nil {
-			w.found = append(w.found, foundRun{err: err})
+			w.found = append(w.found, runScanResult{err: err})
 			runs = runs[:0]
 		}
 

@@ -6,7 +6,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// A table is a bucket in a transaction, with its sum.
+// A table is a bucket in a transaction, with its checksum.
 type table struct {
 	b    *bbolt.Bucket
 	sum  bucketSum

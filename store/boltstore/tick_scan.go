@@ -37,10 +37,10 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 		}
 
 		// Rows are keyed by their last tick, so spans that extend past to come first.
-		var beyond []foundTick
+		var beyond []tickScanResult
 		l := &tickScan{s: s, low: end[:], high: bounds[1], period: dayOf(to), last: math.MaxUint32, to: to}
 		l.each(func(t *store.Tick, err error) bool {
-			beyond = append(beyond, foundTick{t, err})
+			beyond = append(beyond, tickScanResult{t, err})
 			return true
 		})
 		for _, f := range slices.Backward(beyond) {
@@ -62,13 +62,13 @@ type tickScan struct {
 	last      uint32
 	to        int64 // stop at the first non-backfill row that starts at or after this
 
-	found []foundTick
+	found []tickScanResult
 	at    []byte // last key read in period, or nil
 	begun bool   // period has been entered
 	done  bool
 }
 
-type foundTick struct {
+type tickScanResult struct {
 	tick *store.Tick
 	err  error
 }
@@ -89,7 +89,7 @@ func (l *tickScan) each(yield func(*store.Tick, error) bool) {
 	}
 }
 
-// chunk reads on until the chunk is full or nothing is left.
+// chunk reads until the chunk is full or the scan is done.
 func (l *tickScan) chunk(tx *bbolt.Tx) error {
 	group := tx.Bucket([]byte(ticksBucket))
 	for !l.done {
@@ -131,7 +131,7 @@ func (l *tickScan) read(parts []*segmentPart) (full bool) {
 			l.end(parts)
 			return false
 		}
-		l.found = append(l.found, foundTick{t, err})
+		l.found = append(l.found, tickScanResult{t, err})
 		l.at = bytes.Clone(p.k)
 		bytesRead += len(p.row)
 		full = len(l.found) >= chunkRows || bytesRead >= chunkBytes
@@ -145,7 +145,7 @@ func (l *tickScan) begin(parts []*segmentPart) {
 	l.begun = true
 	for _, p := range parts {
 		if err := checkNeighbors(p.b, p.path, l.low, l.high); err != nil {
-			l.found = append(l.found, foundTick{err: err})
+			l.found = append(l.found, tickScanResult{err: err})
 		}
 	}
 }
@@ -157,7 +157,7 @@ func (l *tickScan) end(parts []*segmentPart) {
 			continue
 		}
 		if _, err := open(pathText(p.path), p.k, p.row); err != nil {
-			l.found = append(l.found, foundTick{err: err})
+			l.found = append(l.found, tickScanResult{err: err})
 		}
 	}
 }

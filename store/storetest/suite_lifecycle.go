@@ -99,7 +99,7 @@ func testClosed(t *testing.T, p Place) {
 		errs["Events"] = err
 	}
 	if len(errs) != 8 {
-		t.Errorf("only these gave an error: %v", errs)
+		t.Errorf("only these calls failed: %v", errs)
 	}
 	for method, err := range errs {
 		if !errors.Is(err, store.ErrClosed) && method != "Restore" {

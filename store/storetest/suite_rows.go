@@ -124,7 +124,7 @@ func testRevival(t *testing.T, p Place) {
 	b = reopened(t, p, b)
 	defer closeBackend(t, b)
 	if got := b.Stats(); got.LiveRuns != 0 || got.FinalRuns != 1 {
-		t.Errorf("Stats() = %+v, want one row: the newer in place of the older", got)
+		t.Errorf("Stats() = %+v, want only the newer row", got)
 	}
 	if r, _, err := b.FinalRun(id); err != nil || r == nil || string(r.Input) != "second" {
 		t.Errorf("FinalRun = %+v, %v, want the second row", r, err)

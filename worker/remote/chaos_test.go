@@ -106,7 +106,7 @@ func (w *chaosRun) enqueue(t *testing.T, client scheduler.Client, d time.Duratio
 	return chaosTask.Future(client, id)
 }
 
-// startWorker starts a worker, replacing any with the same name.
+// startChaosWorker starts a worker, replacing any with the same name.
 func (w *chaosRun) startChaosWorker(t *testing.T, name string) {
 	const slots = 2
 	executing := 0

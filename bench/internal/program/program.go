@@ -79,7 +79,7 @@ func withTempDir(parent string, do func(dir string) error) (err error) {
 	return do(dir)
 }
 
-// Pick returns full, or short in a short pass.
+// Pick returns short with -once, and full otherwise.
 func Pick[T any](p *Program, full, short T) T {
 	if p.Once {
 		return short

@@ -17,7 +17,7 @@ func Of(ds []time.Duration) Sample {
 	return ds
 }
 
-// At returns the percentile p, from 0 to 100, by nearest rank; 0 of an empty sample.
+// At returns the nearest-rank percentile p (0 to 100), or 0 if the sample is empty.
 func (s Sample) At(p float64) time.Duration {
 	if len(s) == 0 {
 		return 0

@@ -194,6 +194,7 @@ export const patterns = [
   { id: 'ResumingAhead', stored: false, pattern: /^resuming runs go first \((?<a>-?\d+) waiting\)$/ },
   { id: 'ScheduleFilesRejected', stored: false, pattern: /^schedule files were not applied: (?<a>(?:[^;]|;\S)+?)$/ },
   { id: 'StepsProgress', stored: false, pattern: /^(?<a>-?\d+) of (?<b>-?\d+) steps finished, waiting for (?<c>"(?:[^"\\]|\\.)*"|'.+?')$/ },
+  { id: 'TickQuotaFull', stored: true, pattern: /^(?<a>(?:[^;]|;\S)+?) has (?<b>(?:[^;]|;\S)+?) pending runs, the limit is (?<c>(?:[^;]|;\S)+?)$/ },
   { id: 'TriggerUnresponsive', stored: false, pattern: /^trigger (?<a>"(?:[^"\\]|\\.)*"|'.+?') has not responded for (?<b>\S+): (?<c>(?:[^;]|;\S)+?)$/ },
   { id: 'AttemptRunningSince', stored: false, pattern: /^attempt (?<a>-?\d+) has been running since (?<b>\S+)$/ },
   { id: 'CronQuestionField', stored: false, pattern: /^\? is only allowed in a day field$/ },

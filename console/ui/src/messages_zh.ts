@@ -437,6 +437,7 @@ export const messagesZh: Record<MessageID, string> = {
   TickCatchUpLimit: '错过的触发多于计划会补跑的',
   TickOverlapQueueFull: '较早的运行尚未结束，{a} 个排队位置已满',
   TickOverlapped: '较早的运行尚未结束',
+  TickQuotaFull: '{a} 有 {b} 个等待中的运行，上限为 {c}',
   TickRunLimit: '计划已完成最后一次运行',
   TickTriggerTimeout: '触发器没有给出答复',
   MergedRetryLater: '{a} 的运行将在处理函数要求的时间重试',

@@ -71,7 +71,7 @@ func outcome(t store.Tick, was bool) string {
 	case !was:
 		return "no tick"
 	case t.To != t.From:
-		return fmt.Sprintf("%v, as all up to %s", t.Outcome, time.Unix(0, t.To).UTC().Format(time.DateTime))
+		return fmt.Sprintf("%v for all ticks up to %s", t.Outcome, time.Unix(0, t.To).UTC().Format(time.DateTime))
 	}
 	return t.Outcome.String()
 }

@@ -181,7 +181,7 @@ func (r *Reconciler) declare(ctx context.Context, d *Definition) error {
 		r.log.Warn("declaration ignored because a newer generation owns the schedule; raise the generation in WithApp to override it",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	case current.Declared == attempt.Declared:
-		r.log.Warn("schedule differs from its declaration: the later change is kept",
+		r.log.Warn("schedule differs from its declaration: keeping the more recent edit",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	}
 	if current != nil && d.Schedule.Paused && !current.Paused {

@@ -50,7 +50,7 @@ func (r *Rule) exclude(x *store.Exclusion, env *Env) error {
 			return fmt.Errorf("excluded window: %w", err)
 		}
 		if x.Length <= 0 {
-			return fmt.Errorf("excluded window %q: length must be positive, got must be positive, got must be positive, got %v", x.Expr, time.Duration(x.Length))
+			return fmt.Errorf("excluded window %q: length must be positive, got %v", x.Expr, time.Duration(x.Length))
 		}
 		r.except = append(r.except, excludedWindow{expr, time.Duration(x.Length)})
 	case len(x.ICS) > 0:

@@ -38,15 +38,15 @@ func ReadPackages(r io.Reader) ([]Package, error) {
 	}
 }
 
-// A Fault is a rule violation at an import path or file position.
-type Fault struct{ Where, What string }
+// A Violation is a rule violation at an import path or file position.
+type Violation struct{ Where, What string }
 
-func (f Fault) String() string { return f.Where + ": " + f.What }
+func (f Violation) String() string { return f.Where + ": " + f.What }
 
-// CheckArrows reports packages missing from t and imports that their row does not
+// CheckImports reports packages missing from t and imports that their row does not
 // allow. Test files are exempt.
-func CheckArrows(t Table, pkgs []Package) []Fault {
-	var faults []Fault
+func CheckImports(t Table, pkgs []Package) []Violation {
+	var faults []Violation
 	for _, p := range pkgs {
 		from, ours := t.rel(p.ImportPath)
 		if !ours {
@@ -54,29 +54,29 @@ func CheckArrows(t Table, pkgs []Package) []Fault {
 		}
 
 		if p.Error != nil {
-			faults = append(faults, Fault{p.ImportPath, "does not load: " + p.Error.Err})
+			faults = append(faults, Violation{p.ImportPath, "does not load: " + p.Error.Err})
 			continue
 		}
 
 		row, ok := t.row(from)
 		if !ok {
-			faults = append(faults, Fault{p.ImportPath, "has no row in the import table of internal/test/archtest"})
+			faults = append(faults, Violation{p.ImportPath, "has no row in the import table of internal/test/archtest"})
 			continue
 		}
 
 		for _, imp := range p.Imports {
 			to, ours := t.rel(imp)
 			if ours && !matchAny(row.May, to) && (row.Pure || !matchAny(t.Everyone, to)) {
-				faults = append(faults, Fault{p.ImportPath, fmt.Sprintf("may not import %s", imp)})
+				faults = append(faults, Violation{p.ImportPath, fmt.Sprintf("may not import %s", imp)})
 			}
 		}
 	}
 	return faults
 }
 
-// CheckHomes reports restricted dependencies imported by other packages.
-func CheckHomes(t Table, pkgs []Package) []Fault {
-	var faults []Fault
+// CheckConfinement reports restricted dependencies imported by other packages.
+func CheckConfinement(t Table, pkgs []Package) []Violation {
+	var faults []Violation
 	for _, p := range pkgs {
 		from, ours := t.rel(p.ImportPath)
 		if !ours {
@@ -85,7 +85,7 @@ func CheckHomes(t Table, pkgs []Package) []Fault {
 		for _, imp := range p.Imports {
 			for _, h := range t.Homes {
 				if within(imp, h.Module) && !matchAny(h.In, from) {
-					faults = append(faults, Fault{p.ImportPath, fmt.Sprintf("may not import %s: %s", imp, h.Why)})
+					faults = append(faults, Violation{p.ImportPath, fmt.Sprintf("may not import %s: %s", imp, h.Why)})
 				}
 			}
 		}
@@ -94,8 +94,8 @@ func CheckHomes(t Table, pkgs []Package) []Fault {
 }
 
 // CheckLinks reports forbidden transitive dependencies of the root package.
-func CheckLinks(t Table, pkgs []Package) []Fault {
-	var faults []Fault
+func CheckLinks(t Table, pkgs []Package) []Violation {
+	var faults []Violation
 	for _, p := range pkgs {
 		if p.ImportPath != t.Module {
 			continue
@@ -107,7 +107,7 @@ func CheckLinks(t Table, pkgs []Package) []Fault {
 					path = t.Module + "/" + rel
 				}
 				if within(dep, path) {
-					faults = append(faults, Fault{p.ImportPath, "must not link " + dep})
+					faults = append(faults, Violation{p.ImportPath, "must not link " + dep})
 				}
 			}
 		}

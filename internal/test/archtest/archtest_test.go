@@ -19,7 +19,7 @@ func pkg(rel string, imports ...string) archtest.Package {
 }
 
 // wheres formats faults relative to the module.
-func wheres(faults []archtest.Fault) []string {
+func wheres(faults []archtest.Violation) []string {
 	var got []string
 	for _, f := range faults {
 		got = append(got, strings.TrimPrefix(strings.TrimPrefix(f.Where, made), "/")+": "+f.What)
@@ -27,14 +27,14 @@ func wheres(faults []archtest.Fault) []string {
 	return got
 }
 
-func check(t *testing.T, got []archtest.Fault, want ...string) {
+func check(t *testing.T, got []archtest.Violation, want ...string) {
 	t.Helper()
 	if diff := cmp.Diff(want, wheres(got)); diff != "" {
 		t.Errorf("faults (-want +got):\n%s", diff)
 	}
 }
 
-func TestCheckArrows(t *testing.T) {
+func TestCheckImports(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		pkg  archtest.Package
@@ -61,18 +61,18 @@ func TestCheckArrows(t *testing.T) {
 			"internal/dispatch: may not import " + made + "/cluster",
 		}},
 		{"unknown package", pkg("util", "fmt"), []string{"util: has no row in the import table of internal/test/archtest"}},
-		{"a row is not a tree", pkg("dag/sub"), []string{"dag/sub: has no row in the import table of internal/test/archtest"}},
+		{"a row does not cover subpackages", pkg("dag/sub"), []string{"dag/sub: has no row in the import table of internal/test/archtest"}},
 		{"a package that does not load", archtest.Package{
 			ImportPath: made + "/dag", Error: &archtest.ListError{Err: "expected 'package'"},
 		}, []string{"dag: does not load: expected 'package'"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			check(t, archtest.CheckArrows(archtest.Escapement, []archtest.Package{tc.pkg}), tc.want...)
+			check(t, archtest.CheckImports(archtest.Escapement, []archtest.Package{tc.pkg}), tc.want...)
 		})
 	}
 }
 
-func TestCheckHomes(t *testing.T) {
+func TestCheckConfinement(t *testing.T) {
 	const (
 		raft = "github.com/hashicorp/raft"
 		bolt = "go.etcd.io/bbolt"
@@ -84,7 +84,7 @@ func TestCheckHomes(t *testing.T) {
 		pkg("worker/remote", grpc+"/codes"), pkg("ai/openai", oai+"/v3"), pkg("store/storetest", "testing"),
 		{ImportPath: "example.com/other", Imports: []string{grpc}},
 	}
-	check(t, archtest.CheckHomes(archtest.Escapement, ok))
+	check(t, archtest.CheckConfinement(archtest.Escapement, ok))
 
 	for _, tc := range []struct{ rel, imp string }{
 		{"", raft},
@@ -100,7 +100,7 @@ func TestCheckHomes(t *testing.T) {
 		{"engine/cron", "github.com/robfig/cron/v3"},
 	} {
 		t.Run(tc.rel+" "+tc.imp, func(t *testing.T) {
-			got := archtest.CheckHomes(archtest.Escapement, []archtest.Package{pkg(tc.rel, tc.imp)})
+			got := archtest.CheckConfinement(archtest.Escapement, []archtest.Package{pkg(tc.rel, tc.imp)})
 			if len(got) != 1 || !strings.Contains(got[0].What, "may not import "+tc.imp) {
 				t.Errorf("got %v, want one fault about %s", got, tc.imp)
 			}
@@ -189,7 +189,7 @@ func TestReadPackages(t *testing.T) {
 	}
 }
 
-func TestCheckHeld(t *testing.T) {
+func TestCheckLocks(t *testing.T) {
 	fset, sources, err := archtest.ReadSources(fstest.MapFS{
 		"store/state.go": {Data: []byte(`package store
 import "iter"
@@ -211,7 +211,7 @@ func f() {
 	if err != nil {
 		t.Fatal(err)
 	}
-	check(t, archtest.CheckHeld(fset, sources),
+	check(t, archtest.CheckLocks(fset, sources),
 		"query.go:4:46: holds the state's lock for a whole listing, LiveRuns: use cluster.Walk",
 		"query.go:5:40: holds the state's lock for a whole listing, Queues: use cluster.Walk")
 }

@@ -5,9 +5,9 @@ import (
 	"go/token"
 )
 
-// CheckHeld reports listings of the state inside View, which would hold the state
+// CheckLocks reports listings of the state inside View, which would hold the state
 // lock for too long. They must use cluster.Walk.
-func CheckHeld(fset *token.FileSet, sources []Source) []Fault {
+func CheckLocks(fset *token.FileSet, sources []Source) []Violation {
 	var store []*ast.File
 	for _, src := range sources {
 		if src.Rel == "store" && !src.Test {
@@ -16,7 +16,7 @@ func CheckHeld(fset *token.FileSet, sources []Source) []Fault {
 	}
 	listings := listingsOf(store, partsOf(store))
 
-	var faults []Fault
+	var faults []Violation
 	for _, src := range sources {
 		if src.Test {
 			continue
@@ -36,7 +36,7 @@ func CheckHeld(fset *token.FileSet, sources []Source) []Fault {
 					return true
 				}
 				if list, ok := inner.Fun.(*ast.SelectorExpr); ok && listings[list.Sel.Name] {
-					faults = append(faults, Fault{fset.Position(n.Pos()).String(), "holds the state's lock for a whole listing, " + list.Sel.Name + ": use cluster.Walk"})
+					faults = append(faults, Violation{fset.Position(n.Pos()).String(), "holds the state's lock for a whole listing, " + list.Sel.Name + ": use cluster.Walk"})
 				}
 				return true
 			})

@@ -50,8 +50,8 @@ func ReadSources(root fs.FS) (*token.FileSet, []Source, error) {
 
 // CheckPure reports impure imports, clock reads and goroutines in the non-test
 // files of pure packages.
-func CheckPure(t Table, fset *token.FileSet, sources []Source) []Fault {
-	var faults []Fault
+func CheckPure(t Table, fset *token.FileSet, sources []Source) []Violation {
+	var faults []Violation
 	for _, src := range sources {
 		row, ok := t.row(src.Rel)
 		if !ok || !row.Pure || src.Test || src.AST.Name.Name == "main" {
@@ -59,7 +59,7 @@ func CheckPure(t Table, fset *token.FileSet, sources []Source) []Fault {
 		}
 
 		say := func(pos token.Pos, what string) {
-			faults = append(faults, Fault{fset.Position(pos).String(), "a pure package " + what})
+			faults = append(faults, Violation{fset.Position(pos).String(), "a pure package " + what})
 		}
 		timeName := checkPureImports(src, row.But, say)
 

@@ -9,7 +9,7 @@ type Table struct {
 	Rows           []Row
 	Everyone       []string // may be imported by every package that is not pure
 	Homes          []Dependency
-	RootNeverLinks []string // neither directly nor through others; "./x" is a path of our own
+	RootNeverLinks []string // directly or transitively; "./x" is relative to the module
 }
 
 // A Row is one package, or one tree of packages.
@@ -180,10 +180,10 @@ var Escapement = Table{
 	},
 }
 
-// testKits are the packages that are made for tests to import.
+// testKits lists the test support packages.
 var testKits = []string{"internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
 
-// rel cuts the module off path; the root is ".".
+// rel returns path relative to the module; the root is ".".
 func (t Table) rel(path string) (rel string, ours bool) {
 	if path == t.Module {
 		return ".", true

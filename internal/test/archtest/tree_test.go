@@ -51,7 +51,7 @@ func tree(t *testing.T) fs.FS {
 	return os.DirFS(root)
 }
 
-func report(t *testing.T, faults []archtest.Fault) {
+func report(t *testing.T, faults []archtest.Violation) {
 	t.Helper()
 	for _, f := range faults {
 		t.Error(f)
@@ -64,11 +64,11 @@ func TestTree_FollowsImportTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	pkgs := listPackages(t, sources)
-	report(t, archtest.CheckArrows(archtest.Escapement, pkgs))
-	report(t, archtest.CheckHomes(archtest.Escapement, pkgs))
+	report(t, archtest.CheckImports(archtest.Escapement, pkgs))
+	report(t, archtest.CheckConfinement(archtest.Escapement, pkgs))
 	report(t, archtest.CheckLinks(archtest.Escapement, pkgs))
 	report(t, archtest.CheckPure(archtest.Escapement, fset, sources))
-	report(t, archtest.CheckHeld(fset, sources))
+	report(t, archtest.CheckLocks(fset, sources))
 }
 
 func TestTree_OnlyPurePackagesSkipRaceDetector(t *testing.T) {

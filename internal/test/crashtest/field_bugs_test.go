@@ -118,7 +118,7 @@ func scenarioRole(c *harness.Child) error {
 		case "enqueue":
 			id := scheduler.NewRunID()
 			c.Report(id) // report first: the run may kill the process before the call returns
-			if _, err := l.s.Enqueue(ctx, job.With(crashtest.Work{Kind: crashtest.Kind(arg)}, scheduler.WithID(id))); err != nil {
+			if _, err := l.s.Enqueue(ctx, job.With(crashtest.Work{Kind: crashtest.WorkKind(arg)}, scheduler.WithID(id))); err != nil {
 				return err
 			}
 		case "pause":
@@ -227,11 +227,11 @@ func TestFieldBug05_StuckRunning(t *testing.T) {
 	})
 }
 
-func TestFieldBug10_WorkerKilledWithATaskInHand(t *testing.T) {
+func TestFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, die string
-		kind      crashtest.Kind
+		kind      crashtest.WorkKind
 		begun     int // total handler starts
 	}{
 		{"in_the_middle", "", crashtest.Held, 2},

@@ -19,7 +19,7 @@ type History struct {
 
 // An Ack is a call that returned without an error.
 type Ack struct {
-	Op    Op              `json:"op"`
+	Op    AckedOperation  `json:"op"`
 	Round int             `json:"round"`
 	Run   scheduler.RunID `json:"run,omitzero"`
 	Work  Work            `json:"work,omitzero"`
@@ -31,36 +31,36 @@ type Ack struct {
 	Ended *scheduler.Run `json:"ended,omitempty"` // set for OpEnded
 }
 
-// Op identifies an acknowledged operation.
-type Op string
+// AckedOperation identifies an acknowledged operation.
+type AckedOperation string
 
 // Operations.
 const (
-	OpStarted Op = "started" // the scheduler started
-	OpEnqueue Op = "enqueue"
-	OpCancel  Op = "cancel"
-	OpEnded   Op = "ended" // a run was observed to be finished
-	OpOther   Op = "other"
+	OpStarted AckedOperation = "started" // the scheduler started
+	OpEnqueue AckedOperation = "enqueue"
+	OpCancel  AckedOperation = "cancel"
+	OpEnded   AckedOperation = "ended" // a run was observed to be finished
+	OpOther   AckedOperation = "other"
 )
 
 // Work is a run's input, which tells the handler what to do.
 type Work struct {
-	N    int  `json:"n"`
-	Kind Kind `json:"kind"`
+	N    int      `json:"n"`
+	Kind WorkKind `json:"kind"`
 }
 
-// Kind selects a handler's behavior.
-type Kind string
+// WorkKind selects a handler's behavior.
+type WorkKind string
 
 // Handler behaviors.
 const (
-	Plain  Kind = "plain"  // succeeds
-	Flaky  Kind = "flaky"  // fails twice, then succeeds
-	Doomed Kind = "doomed" // fails permanently
-	Slow   Kind = "slow"   // succeeds after a delay
-	Steps  Kind = "steps"  // saves checkpoints
-	Victim Kind = "victim" // may be canceled
-	Held   Kind = "held"   // succeeds when released
+	Plain  WorkKind = "plain"  // succeeds
+	Flaky  WorkKind = "flaky"  // fails twice, then succeeds
+	Doomed WorkKind = "doomed" // fails permanently
+	Slow   WorkKind = "slow"   // succeeds after a delay
+	Steps  WorkKind = "steps"  // saves checkpoints
+	Victim WorkKind = "victim" // may be canceled
+	Held   WorkKind = "held"   // succeeds when released
 )
 
 // Result is a run's result.

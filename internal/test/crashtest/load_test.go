@@ -121,7 +121,9 @@ func newLoad(a loadArgs, report func(any)) (l *load, err error) {
 	return l, err
 }
 
-func tickOf(k crashtest.Kind, n int) scheduler.Call { return job.With(crashtest.Work{N: n, Kind: k}) }
+func tickOf(k crashtest.WorkKind, n int) scheduler.Call {
+	return job.With(crashtest.Work{N: n, Kind: k})
+}
 
 func (l *load) handle(ctx context.Context, w crashtest.Work) (crashtest.Result, error) {
 	x := scheduler.Current(ctx)
@@ -290,7 +292,7 @@ func (l *load) expect(ctx context.Context, err error, also ...error) {
 }
 
 func (l *load) single(ctx context.Context, rnd *rand.Rand, n int) {
-	kinds := []crashtest.Kind{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
+	kinds := []crashtest.WorkKind{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
 	w := crashtest.Work{N: n, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	if rnd.IntN(3) == 0 {

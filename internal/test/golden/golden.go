@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Update is set if the files are to be written.
+// Update reports whether golden files should be rewritten.
 var Update = flag.Bool("update", false, "write the golden files")
 
 // Check compares got with the contents of file.

@@ -84,7 +84,7 @@ func nodeRole(c *harness.Child) (err error) {
 	}
 	cfg := n.Config()
 	cfg.Heartbeat, cfg.Election, cfg.Lease = n.extra.Heartbeat, n.extra.Heartbeat, n.extra.Heartbeat*4/5
-	does := func(k crashtest.Kind, n int) scheduler.Call { return job.With(crashtest.Work{N: n, Kind: k}) }
+	does := func(k crashtest.WorkKind, n int) scheduler.Call { return job.With(crashtest.Work{N: n, Kind: k}) }
 	n.s, err = scheduler.New(
 		scheduler.WithDataDir(n.Dir),
 		scheduler.WithCluster(cfg),
@@ -314,7 +314,7 @@ func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.Work, begun int64, 
 }
 
 func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
-	kinds := []crashtest.Kind{crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
+	kinds := []crashtest.WorkKind{crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
 	w := crashtest.Work{N: number, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	var opts []scheduler.RunOption

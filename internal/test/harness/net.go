@@ -14,20 +14,20 @@ import (
 // A Net has one TCP proxy for each ordered pair of nodes. It is safe for concurrent use.
 type Net struct {
 	ids   []string
-	links map[pair]*proxy // by dialer and target
-	gates map[pair]*gate  // by direction of traffic
+	links map[nodePair]*proxy // by dialer and target
+	gates map[nodePair]*gate  // by direction of traffic
 }
 
-type pair struct{ from, to string }
+type nodePair struct{ from, to string }
 
 // NewNet starts the proxies. The caller must close it.
 func NewNet(ids ...string) (*Net, error) {
-	n := &Net{ids: ids, links: make(map[pair]*proxy), gates: make(map[pair]*gate)}
+	n := &Net{ids: ids, links: make(map[nodePair]*proxy), gates: make(map[nodePair]*gate)}
 	for p := range n.pairs() {
 		n.gates[p] = newGate()
 	}
 	for p := range n.pairs() {
-		l, err := newProxy(n.gates[p], n.gates[pair{p.to, p.from}])
+		l, err := newProxy(n.gates[p], n.gates[nodePair{p.to, p.from}])
 		if err != nil {
 			return nil, errors.Join(err, n.Close())
 		}
@@ -36,11 +36,11 @@ func NewNet(ids ...string) (*Net, error) {
 	return n, nil
 }
 
-func (n *Net) pairs() func(yield func(pair) bool) {
-	return func(yield func(pair) bool) {
+func (n *Net) pairs() func(yield func(nodePair) bool) {
+	return func(yield func(nodePair) bool) {
 		for _, from := range n.ids {
 			for _, to := range n.ids {
-				if from != to && !yield(pair{from, to}) {
+				if from != to && !yield(nodePair{from, to}) {
 					return
 				}
 			}
@@ -49,7 +49,7 @@ func (n *Net) pairs() func(yield func(pair) bool) {
 }
 
 // Address returns the proxy address that from dials to reach to.
-func (n *Net) Address(from, to string) string { return n.links[pair{from, to}].ln.Addr().String() }
+func (n *Net) Address(from, to string) string { return n.links[nodePair{from, to}].ln.Addr().String() }
 
 // SetAddress points a node's proxies at a new listen address.
 func (n *Net) SetAddress(id, address string) {
@@ -61,7 +61,7 @@ func (n *Net) SetAddress(id, address string) {
 }
 
 // Cut delays all traffic in one direction until [Net.Heal]. No bytes are lost.
-func (n *Net) Cut(from, to string) { n.gates[pair{from, to}].shut() }
+func (n *Net) Cut(from, to string) { n.gates[nodePair{from, to}].shut() }
 
 // Isolate partitions a node in both directions.
 func (n *Net) Isolate(id string) {

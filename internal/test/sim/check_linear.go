@@ -93,8 +93,8 @@ func enqueuedByClient(ops []porcupine.Operation) bool {
 	return false
 }
 
-// addEnds adds completions from the log, each taking effect at some time after it
-// was written.
+// addEnds adds the log's run completions to the linearizability history. Each takes
+// effect at some time after it was written.
 func (s *Trace) addEnds(histories map[store.RunID][]porcupine.Operation) {
 	for i := range s.Applied {
 		a := &s.Applied[i]

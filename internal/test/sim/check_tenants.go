@@ -55,8 +55,8 @@ type tenantUsage struct {
 	consumed float64               // slot seconds divided by weight
 }
 
-// A contention is a period within one leader term in which two tenants are both backlogged.
-type contention struct {
+// A tenantContention is a period within one leader term in which two tenants are both backlogged.
+type tenantContention struct {
 	since   int64   // ns elapsed
 	began   float64 // difference in consumption at the start
 	all     float64 // total slot seconds at the start
@@ -67,7 +67,7 @@ type contention struct {
 // checkShares verifies that backlogged tenants get slot time in proportion to their
 // weights.
 func checkShares(s *Trace) (b Violations) {
-	set, tenants, contending := make(limitModel), make(map[string]*tenantUsage), make(map[[2]string]*contention)
+	set, tenants, contending := make(limitModel), make(map[string]*tenantUsage), make(map[[2]string]*tenantContention)
 	var now int64
 	all := 0.0 // slot seconds
 	for i := range s.Applied {
@@ -83,7 +83,7 @@ func checkShares(s *Trace) (b Violations) {
 			e := &a.Events[j]
 			if set.follow(e); e.Kind == store.EventTenantSet { // the weight may have changed
 				name, _ := e.Queue.OfTenant()
-				maps.DeleteFunc(contending, func(pair [2]string, _ *contention) bool {
+				maps.DeleteFunc(contending, func(pair [2]string, _ *tenantContention) bool {
 					return set.concerns(name, pair[0]) || set.concerns(name, pair[1])
 				})
 			}
@@ -115,7 +115,7 @@ func checkShares(s *Trace) (b Violations) {
 				}
 				r := contending[pair]
 				if r == nil || r.term != a.Term {
-					contending[pair] = &contention{since: now, began: mine.consumed - its.consumed, all: all, term: a.Term}
+					contending[pair] = &tenantContention{since: now, began: mine.consumed - its.consumed, all: all, term: a.Term}
 					continue
 				}
 				more := mine.consumed - its.consumed - r.began

@@ -17,7 +17,7 @@ type Test interface {
 	Skipf(format string, args ...any)
 }
 
-// Rounds returns few, or many in CI.
+// Rounds returns many if thorough tests are enabled, and few otherwise.
 func Rounds(t Test, few, many int) int {
 	t.Helper()
 	if All() {

@@ -14,7 +14,7 @@ import (
 )
 
 // Under memory pressure a node rejects new runs, lowest priority first, until it recovers.
-func TestPressure(t *testing.T) {
+func TestBackpressure(t *testing.T) {
 	limit := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(limit)
 	ballast := make([]byte, 64<<20) // dominates the live heap

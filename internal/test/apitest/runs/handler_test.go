@@ -157,7 +157,7 @@ func TestHandler_Panic(t *testing.T) {
 		"nil":             {func() { panic(nil) }, "nil"}, //nolint:govet // intentional nil panic
 		"a value":         {func() { panic(custom{7}) }, "{7}"},
 		"a runtime error": {func() { m["x"] = 1 }, "nil map"},
-		"Goexit":          {runtime.Goexit, "left its goroutine"},
+		"Goexit":          {runtime.Goexit, "called runtime.Goexit"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

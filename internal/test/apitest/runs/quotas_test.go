@@ -39,7 +39,7 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 			}
 		}
 		busy := wantOverloaded(t, "over the tenant quota", enqueue(1, acme))
-		if busy.Tenant != "acme" || busy.What != `tenant "acme" has 3 runs waiting, and may have 3` || busy.RetryAfter < 800*time.Millisecond || busy.RetryAfter > 1200*time.Millisecond {
+		if busy.Tenant != "acme" || busy.What != `tenant "acme" has 3 pending runs, the limit is 3` || busy.RetryAfter < 800*time.Millisecond || busy.RetryAfter > 1200*time.Millisecond {
 			t.Errorf("got %+v, want the quota of acme and about a second", busy)
 		}
 		if err := enqueue(1); err != nil {

@@ -154,7 +154,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 		m.set(func() { <-release })
 		time.Sleep(10*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s", "4m0s", "6m0s", "8m0s", "10m0s")
-		wantReason(t, s, "it has not answered in time")
+		wantReason(t, s, "timed out")
 		wantExplained(t, s, "s", 2*time.Minute, "(blocked): ")
 		loads, err := s.Forecast(t.Context(), time.Now(), time.Now().Add(time.Hour))
 		apitest.WantErr(t, "Forecast", err, scheduler.ErrTriggerUnavailable)
@@ -168,7 +168,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 			}
 			_, err = s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Minute), 0)
 			apitest.WantErr(t, "Backfill", err, scheduler.ErrTriggerUnavailable)
-			wantExplained(t, s, "s", 30*time.Second, "it has not answered in time")
+			wantExplained(t, s, "s", 30*time.Second, "timed out")
 		}
 		if n := m.stuck.Load(); n > 2 {
 			t.Errorf("%d calls of the trigger hang, want one for the schedule and one for queries at most", n)
@@ -356,7 +356,7 @@ func TestWithSchedule_Custom(t *testing.T) {
 			return ids
 		}
 		apitest.WantLines(t, "schedules", ids(), "well")
-		wantReason(t, s, `declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: it has not answered in time`)
+		wantReason(t, s, `declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`)
 		wantReason(t, s, `schedule "missing": invalid: trigger "none": not found on any reachable node`)
 		m.set(nil)
 		close(release)
@@ -401,7 +401,7 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 		}
 		apitest.WantLines(t, "schedules", ids(), "b v1", "well v1")
 		for _, why := range []string{
-			`schedules.yaml:5:10: schedule "hangs": trigger "moody": custom trigger unavailable: it has not answered in time`,
+			`schedules.yaml:5:10: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`,
 			`schedules.yaml:6:10: schedule "missing": invalid: trigger "none": not found on any reachable node`,
 			`schedules.yaml:7:10: schedule "panics": trigger "fire": custom trigger unavailable: panic: on fire`,
 		} {

@@ -188,7 +188,7 @@ func TestDefineSchedule_RejectsInvalidFields(t *testing.T) {
 			err     error
 			text    string
 		}{
-			{"a", 2, `{"timeout": "1m"}`, scheduler.ErrConflict, "another version"},
+			{"a", 2, `{"timeout": "1m"}`, scheduler.ErrConflict, "version does not match"},
 			{"a", -1, `{"timeout": "1m"}`, scheduler.ErrInvalid, "version -1"},
 			{"b", 1, `{"cron": "@daily", "task": "echo"}`, scheduler.ErrNotFound, ""},
 			{"b", 0, `{"timeout": "1m"}`, scheduler.ErrInvalid, "exactly one of cron"},
@@ -205,14 +205,14 @@ func TestDefineSchedule_RejectsInvalidFields(t *testing.T) {
 			{"a", 0, `timeout: 1m`, scheduler.ErrInvalid, "fields:1:2: want a JSON object"},
 			{"a", 0, `[]`, scheduler.ErrInvalid, "want a mapping"},
 			{"a", 0, ``, scheduler.ErrInvalid, "want a JSON object"},
-			{"a", 0, `{"canary": {"share": 0.5}, "cron": "@hourly"}`, scheduler.ErrInvalid, "a version on trial changes what runs"},
+			{"a", 0, `{"canary": {"share": 0.5}, "cron": "@hourly"}`, scheduler.ErrInvalid, "a canary can change only"},
 		} {
 			err := s.DefineSchedule(t.Context(), x.id, x.version, json.RawMessage(x.fields))
 			apitest.WantErr(t, x.fields, err, x.err)
 			if err != nil && !strings.Contains(err.Error(), x.text) {
 				t.Errorf("%s: %v; want %q in it", x.fields, err, x.text)
 			}
-			if x.text == "none" || strings.Contains(x.text, "trial") {
+			if x.text == "none" || strings.Contains(x.text, "a canary can change only") {
 				continue // detected only when applied
 			}
 			_, _, err = s.PreviewSchedule(t.Context(), x.id, x.version, json.RawMessage(x.fields))

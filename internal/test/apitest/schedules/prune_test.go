@@ -161,7 +161,7 @@ func TestStart_LogsTasksWithoutAHandler(t *testing.T) {
 				}
 			}))))
 		time.Sleep(time.Minute)
-		apitest.WantLines(t, "log", log.Take(), `runs have no worker: task "echo" cannot run (3 pending): no live worker has a handler`)
+		apitest.WantLines(t, "log", log.Take(), `no worker for pending runs: task "echo" cannot run (3 pending): no live worker has a handler`)
 		apitest.Shutdown(t, s)
 	})
 }

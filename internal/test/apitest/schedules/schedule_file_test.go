@@ -477,7 +477,7 @@ func TestWithScheduleSource_QuotaBlocksOnlyItsTenant(t *testing.T) {
 			}
 		}
 
-		want(`schedule "a2": overloaded: tenant "acme" has 1 schedules, as many as it may`, b, c)
+		want(`schedule "a2": overloaded: tenant "acme" has reached its limit of 1 schedules`, b, c)
 		if err := s.DeleteSchedule(t.Context(), "c"); err != nil {
 			t.Fatal(err)
 		}

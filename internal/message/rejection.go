@@ -1,0 +1,65 @@
+package message
+
+import "strings"
+
+// Rejection returns the error text for a command that State.Apply rejected,
+// given its Result.Text. Text that needs no rewording is returned unchanged.
+func Rejection(stored string) string {
+	for _, form := range rejectionForms {
+		values, ok := match(form.stored, stored)
+		if !ok {
+			continue
+		}
+		parts := strings.Split(form.display, "%s")
+		for i, v := range values {
+			parts[i] += v
+		}
+		return strings.Join(parts, "")
+	}
+	return stored
+}
+
+// rejectionForms maps results, which are replicated data, to error text. Like
+// other Go errors, the text is not translated.
+var rejectionForms = []struct{ stored, display string }{
+	// Quotas.
+	{"%s has %s runs waiting, and may have %s", TickQuotaFull},
+	{"%s has %s runs waiting, and takes those of class Low only up to %s", "%s has %s pending runs, the limit for Low priority is %s"},
+	{"%s has asked for more than %s runs and schedules in %s", "%s exceeded its rate limit of %s runs and schedules per %s"},
+	{"%s has %s schedules, as many as it may", "%s has reached its limit of %s schedules"},
+	{"a call for %s runs, and %s may have %s waiting: split it", "batch has %s runs, but %s allows only %s pending: split it"},
+	{
+		"a call for %s runs, and %s takes those of class Low only up to %s waiting: split it",
+		"batch has %s runs, but %s allows only %s pending at Low priority: split it",
+	},
+	{"tenant %s is not configured, or is like another one itself", "Like names tenant %s, which is not configured or sets Like itself"},
+	{"records take too much room", "total size of records exceeds the limit"},
+
+	// Runs and workflows.
+	{"run has moved on", "run was modified concurrently"},
+	{"it is a step: retry its run, or ask for a new one if that has succeeded", "run is a step: retry its workflow, or enqueue a new one if it succeeded"},
+	{"steps of it were undone, so it cannot go on: RunAgain begins a new run like it", "its steps were compensated: use RunAgain to start a new run"},
+	{
+		"the history of its steps is gone, so they would all run again: RunAgain begins a new run like it",
+		"its step history is no longer retained, so every step would repeat: use RunAgain to start a new run",
+	},
+	{"it has ended already, and its steps clean up", "run already finished and is running its cleanup steps"},
+	{"it was answered before", "the wait already received a signal"},
+	{"%s signals wait to be read", "run has reached its limit of %s unread signals"},
+	{"the signals that wait to be read would take more than %s", "unread signals would exceed %s"},
+	{
+		"%s of its steps need others that have not ended: wait for some of them before you ask for more",
+		"%s steps are blocked on dependencies: wait for some before declaring more",
+	},
+	{"a step needs at most %s others", "a step can depend on at most %s others"},
+	{"it needs a step that runs at the end", "step cannot depend on an Undo or Finally step"},
+
+	// Schedules and calendars.
+	{"a version on trial changes what runs, not when", "a canary can change only the task, input and run options"},
+	{"no version is on trial", "schedule has no active canary"},
+	{"the schedule is of another version", "schedule version does not match"},
+	{"%s starts of its schedule wait for their turn already", "its schedule already has %s queued starts"},
+	{"%s spans of ticks wait for their turn already", "schedule already has %s queued tick ranges"},
+	{"a calendar names another one", "a calendar must not contain a named calendar"},
+	{"schedule %s excludes it", "calendar is in use by schedule %s"},
+}
