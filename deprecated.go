@@ -95,7 +95,7 @@ type LogKind = func(dir string) (cluster.LogStore, error)
 // LogSegments selects the default Raft log.
 //
 // Deprecated: Omit [WithLog].
-var LogSegments LogKind = cluster.LogSegments //nolint:staticcheck // deprecated together
+var LogSegments = cluster.LogSegments
 
 // isDefaultLog reports whether open is LogSegments, which unlike other logs may
 // be selected without a data directory.

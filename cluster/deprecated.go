@@ -8,4 +8,4 @@ type LogKind = func(dir string) (LogStore, error)
 // LogSegments opens the default Raft log, which uses preallocated segments.
 //
 // Deprecated: Leave the OpenLog field of [Setup] nil.
-var LogSegments LogKind = openSegments
+var LogSegments = openSegments

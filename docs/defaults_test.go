@@ -38,7 +38,7 @@ func TestDefaults_MatchConstants(t *testing.T) {
 		"iCalendar file size":                   byteSize(trigger.MaxICS),
 		"Steps per run":                         store.MaxSteps,
 		"Dependencies per step":                 store.MaxNeeds,
-		"Cleanup's wait for a canceled handler": time.Duration(store.StopTimeout),
+		"Cleanup's wait for a canceled handler": store.StopTimeout,
 		"Audit records":                         store.MaxChanges,
 		"Log held back for a failing archive":   byteSize(cluster.MaxHeldBack),
 		"One `records` value":                   byteSize(store.MaxRecord),

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
-
 	"github.com/escapement-go/scheduler/store"
 )
 

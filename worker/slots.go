@@ -108,7 +108,6 @@ func (s *slotManager) resumeWaiters(now int64) {
 		close(r.ready)
 		return true
 	})
-
 }
 
 // cancelWait unblocks x without a slot if it is queued for one.

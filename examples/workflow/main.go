@@ -30,7 +30,7 @@ var (
 	Pay     = scheduler.NewTask[string, string]("pay")
 	Refund  = scheduler.NewJob[string]("refund")
 	Ship    = scheduler.NewTask[string, string]("ship", scheduler.Retry(scheduler.Backoff{Initial: time.Second, Attempts: 2}))
-	Fulfill  = scheduler.NewTask[Order, string]("order")
+	Fulfill = scheduler.NewTask[Order, string]("order")
 	Load    = scheduler.NewTask[string, int]("load file")
 	LoadAll = scheduler.NewTask[int, int]("load all")
 	Release = scheduler.NewTask[string, string]("release")

@@ -64,7 +64,7 @@ func (b *batch) full() bool {
 
 // has reports whether a step is buffered.
 func (b *batch) has(id store.RunID) bool {
-	for i := len(b.steps) - 1; i >= 0; i-- { // usually the last one
+	for i := range slices.Backward(b.steps) { // usually the last one
 		if b.steps[i].Run.ID == id {
 			return true
 		}

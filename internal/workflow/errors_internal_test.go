@@ -25,7 +25,7 @@ func TestMarkers_KeepStoredFormat(t *testing.T) {
 type codeError int
 
 func (codeError) Error() string          { return "code" }
-func (e codeError) Is(target error) bool { return e == 1 && target == io.EOF } //nolint:errorlint // as errors.Is expects
+func (e codeError) Is(target error) bool { return e == 1 && target == io.EOF }
 
 type kindError struct {
 	kind   error
@@ -36,7 +36,7 @@ type kindError struct {
 func (*kindError) Error() string { return "kind" }
 
 func (e *kindError) Is(target error) bool {
-	return target == e.kind || e.detail.status == 404 && target == io.EOF //nolint:errorlint // as errors.Is expects
+	return target == e.kind || e.detail.status == 404 && target == io.EOF
 }
 
 type embeddingError struct{ *kindError }

@@ -49,7 +49,7 @@ func TestRetry_KeepsHandledFailures(t *testing.T) {
 			card := effect.Step(ctx, "card", "card", scheduler.In(time.Minute))
 			_, err := waitBriefly(ctx, card)
 			if card.Cancel(ctx) != nil {
-				return nil
+				return nil //nolint:nilerr // too late to cancel: the card was charged
 			}
 			return err
 		}),
@@ -205,7 +205,7 @@ func TestStep_RetriesConcurrentFailures(t *testing.T) {
 type statusError struct{ Code int }
 
 func (e *statusError) Error() string        { return fmt.Sprint("status ", e.Code) }
-func (e *statusError) Is(target error) bool { return e.Code == 500 && target == errBroken } //nolint:errorlint // as errors.Is expects
+func (e *statusError) Is(target error) bool { return e.Code == 500 && target == errBroken }
 
 func TestStep_ReplaysErrors(t *testing.T) {
 	failures := []error{

@@ -271,16 +271,16 @@ func (r *Reconciler) compileAll(ctx context.Context) ([]forecast.Schedule, error
 const maxRecentRuns = 10_000
 
 // RecentDurations returns each schedule's longest recent successful run.
-func (k *Reconciler) RecentDurations(ctx context.Context) (map[string]time.Duration, error) {
+func (r *Reconciler) RecentDurations(ctx context.Context) (map[string]time.Duration, error) {
 	took := make(map[string]time.Duration)
 	n := 0
 
-	for r, err := range k.node.Replica.Storage().Runs(ctx, &store.Query{States: store.Final}) {
+	for run, err := range r.node.Replica.Storage().Runs(ctx, &store.Query{States: store.Final}) {
 		if err != nil {
 			return nil, node.StorageError(err)
 		}
-		if r.More != nil && r.More.Schedule != "" && r.Started != 0 && r.State == store.Succeeded {
-			took[r.More.Schedule] = max(took[r.More.Schedule], time.Duration(r.Finished-r.Started))
+		if run.More != nil && run.More.Schedule != "" && run.Started != 0 && run.State == store.Succeeded {
+			took[run.More.Schedule] = max(took[run.More.Schedule], time.Duration(run.Finished-run.Started))
 		}
 		if n++; n == maxRecentRuns {
 			break

@@ -1,6 +1,10 @@
 package sim
 
-import "github.com/escapement-go/scheduler/store"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
 
 // checkHandlersStopped verifies that, from format level 2 on, a cleanup step
 // starts only after the canceled handlers of its run and the run's descendants
@@ -38,7 +42,7 @@ func checkHandlersStopped(s *Trace) (b Violations) {
 // first entry that reported an attempt or declared it lost.
 func handlerStops(s *Trace) (upgradedAt uint64, stoppedAt map[uint64]uint64) {
 	upgradedAt, stoppedAt = store.Never, make(map[uint64]uint64)
-	for i := len(s.Applied) - 1; i >= 0; i-- {
+	for i := range slices.Backward(s.Applied) {
 		a := &s.Applied[i]
 		for j := range a.Batch.Commands {
 			switch c := &a.Batch.Commands[j]; {

@@ -47,7 +47,7 @@ const (
 	// needs a small Options.Trailing and is not in AllFaults.
 	LongOutage Fault = "long outage"
 
-	// With Leave a node removes itself, with Expel the leader removes it, and with
+	// Leave has a node remove itself; with Expel the leader removes it, and with
 	// Wipe it loses its disk. It then rejoins empty at a new address. They are not
 	// in AllFaults.
 	Leave Fault = "leave"
