@@ -20,9 +20,13 @@ type bulkHandler struct {
 }
 
 // target includes only the filter fields that have a single value.
-func (in *bulkInput) target(*view, *request) (Target, error) { return in.runsFilter.asTarget(), nil }
+func (in *bulkInput) target(*handlerSet, *request) (Target, error) {
+	return in.runsFilter.asTarget(), nil
+}
 
-func (in *bulkQuery) target(*view, *request) (Target, error) { return in.runsFilter.asTarget(), nil }
+func (in *bulkQuery) target(*handlerSet, *request) (Target, error) {
+	return in.runsFilter.asTarget(), nil
+}
 
 func (f *runsFilter) asTarget() Target {
 	one := func(values []string) string {

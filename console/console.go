@@ -48,7 +48,7 @@ type router struct {
 	mux       *http.ServeMux // matches paths relative to the mount point
 	admission *admission
 	denials   *denialLog
-	live      *view
+	live      *handlerSet
 }
 
 // ServeHTTP authenticates a request and routes it.

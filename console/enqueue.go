@@ -21,7 +21,7 @@ type enqueueHandler struct {
 	keys  *keyTable
 }
 
-func (in *enqueueInput) target(v *view, _ *request) (Target, error) {
+func (in *enqueueInput) target(v *handlerSet, _ *request) (Target, error) {
 	in.Body.applyDefaults(v.sched)
 	return in.Body.asTarget(), nil
 }

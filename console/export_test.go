@@ -18,7 +18,7 @@ type Route struct {
 	Input        reflect.Type
 }
 
-func routes() []route { return routeTable(new(view)) }
+func routes() []route { return routeTable(new(handlerSet)) }
 
 func Routes() (all []Route) {
 	for _, r := range routes() {

@@ -27,7 +27,7 @@ var errQueueScope = fmt.Errorf("%w: the queue is shared with tenants outside you
 
 // target hides out-of-scope queues. Users restricted to certain tenants may read a
 // queue but not change it.
-func (p *queuePath) target(_ *view, q *request) (Target, error) {
+func (p *queuePath) target(_ *handlerSet, q *request) (Target, error) {
 	on := Target{Queue: p.Name}
 	switch {
 	case !matchesAny(q.scope.Queues, p.Name):
@@ -226,7 +226,7 @@ func queueVersion(q scheduler.Queue) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-func (p *queuePath) checkVersion(v *view, q *request) error {
+func (p *queuePath) checkVersion(v *handlerSet, q *request) error {
 	_, err := v.queues.queueForUpdate(q, *p)
 	return err
 }

@@ -29,7 +29,7 @@ func on[In, Out any](pattern string, action Action, summary string, handler func
 func (r *route) streams() bool { return r.out == reflect.TypeFor[*stream]() }
 
 // routeTable returns every API route, bound to the handlers of v.
-func routeTable(v *view) []route {
+func routeTable(v *handlerSet) []route {
 	return []route{
 		on("GET meta", Read, "Get server information and the caller's permissions.", v.meta.get),
 		on("GET openapi.json", Read, "Get this OpenAPI 3.1 document.", v.meta.openapi),

@@ -20,7 +20,7 @@ type runHandler struct {
 	stats *statsCache
 }
 
-func (p *runPath) target(v *view, q *request) (Target, error) { return p.load(q, v.sched) }
+func (p *runPath) target(v *handlerSet, q *request) (Target, error) { return p.load(q, v.sched) }
 
 // load fetches the run, treating an out-of-scope run as not found.
 func (p *runPath) load(q *request, sched *scheduler.Scheduler) (Target, error) {

@@ -19,7 +19,7 @@ type scheduleEditor struct {
 	schedules *scheduleHandler // renders the result
 }
 
-func (in *upsertScheduleInput) target(*view, *request) (Target, error) {
+func (in *upsertScheduleInput) target(*handlerSet, *request) (Target, error) {
 	if err := cmp.Or(in.Body.resolveAlias("name", "task"), in.Body.resolveAlias("payload", "input")); err != nil {
 		return Target{}, err
 	}
@@ -165,7 +165,7 @@ func (h *scheduleEditor) authorizeVersion(q *request, s *scheduler.Schedule, ver
 	return nil // the scheduler reports an unknown version
 }
 
-func (p *schedulePath) checkVersion(v *view, q *request) error {
+func (p *schedulePath) checkVersion(v *handlerSet, q *request) error {
 	return v.editor.checkVersion(q, &p.schedule)
 }
 

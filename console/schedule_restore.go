@@ -22,7 +22,7 @@ type bringBack struct {
 }
 
 // target resolves the historical schedule. The handler authorizes the current one.
-func (in *restoreInput) target(v *view, q *request) (Target, error) {
+func (in *restoreInput) target(v *handlerSet, q *request) (Target, error) {
 	on := Target{Schedule: in.ID}
 	if in.Body.At.IsZero() {
 		return on, fmt.Errorf("%w: field at is required", scheduler.ErrNotFound)

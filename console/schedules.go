@@ -26,7 +26,7 @@ type scheduleHandler struct {
 	stats     cacheMap[scheduleStatsKey, scheduleStats]
 }
 
-func (p *schedulePath) target(v *view, q *request) (Target, error) { return p.load(q, v.sched) }
+func (p *schedulePath) target(v *handlerSet, q *request) (Target, error) { return p.load(q, v.sched) }
 
 // load fetches the schedule, treating an out-of-scope schedule as not found.
 func (p *schedulePath) load(q *request, sched *scheduler.Scheduler) (Target, error) {

@@ -14,7 +14,7 @@ type tenantHandler struct {
 
 // target hides all tenants from users restricted to certain queues, because a
 // tenant spans queues.
-func (p *tenantPath) target(_ *view, q *request) (Target, error) {
+func (p *tenantPath) target(_ *handlerSet, q *request) (Target, error) {
 	if len(q.scope.Queues) > 0 || !matchesAny(q.scope.Tenants, p.Name) {
 		return Target{Tenant: p.Name}, scheduler.ErrNotFound
 	}

@@ -66,7 +66,7 @@ func unmaskValue(dec *json.Decoder, stored json.RawMessage, found func(start, en
 	switch token {
 	case masked:
 		if stored == nil {
-			return false, errors.New(masked + " is a placeholder, but no secret is stored here; send the actual value")
+			return false, errors.New(masked + " stands for a redacted secret, but none is stored here; send the actual value")
 		}
 		found(start, dec.InputOffset(), stored)
 		return true, nil
@@ -123,12 +123,12 @@ func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end
 			return false, err
 		}
 		if secret && !similar {
-			return false, fmt.Errorf("%s is a placeholder, but list item %d has changed; send the actual value", masked, n+1)
+			return false, fmt.Errorf("%s stands for a redacted secret, but list item %d has changed; send the actual value", masked, n+1)
 		}
 		same, secrets = same && similar, secrets || secret
 	}
 	if secrets && n != len(parts) { // an element may have been removed from the middle
-		return false, fmt.Errorf("%s is a placeholder, but the list length changed from %d to %d; send the actual value", masked, len(parts), n)
+		return false, fmt.Errorf("%s stands for a redacted secret, but the list length changed from %d to %d; send the actual value", masked, len(parts), n)
 	}
 	return same && n == len(parts), nil
 }

@@ -143,15 +143,15 @@ func countTrue(conditions ...bool) (n int) {
 	return n
 }
 
-// A versioned input addresses a resource that supports If-Match.
-type versioned interface {
-	checkVersion(*view, *request) error
+// A versionedInput addresses a resource that supports If-Match.
+type versionedInput interface {
+	checkVersion(*handlerSet, *request) error
 }
 
 // checkPreconditions evaluates the conditional headers of a write. A condition
 // that the route cannot evaluate is an error: the client relies on it to prevent
 // a lost update.
-func checkPreconditions(q *request, v *view, in any) error {
+func checkPreconditions(q *request, v *handlerSet, in any) error {
 	if q.route.method == http.MethodGet {
 		return nil
 	}
@@ -162,7 +162,7 @@ func checkPreconditions(q *request, v *view, in any) error {
 	if tag := q.http.Header.Get("If-Match"); tag == "" || tag == "*" || upsert {
 		return nil
 	}
-	if resource, ok := in.(versioned); ok {
+	if resource, ok := in.(versionedInput); ok {
 		return resource.checkVersion(v, q)
 	}
 	return invalid("header If-Match is not supported by %s %s", q.route.method, q.route.path)

@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A view is the set of handlers for one scheduler: the live one, or a read-only
+// A handlerSet is the set of handlers for one scheduler: the live one, or a read-only
 // reconstruction from [scheduler.Scheduler.At]. Each view has its own caches, so
 // handlers need no special support for historical requests.
-type view struct {
+type handlerSet struct {
 	sched   *scheduler.Scheduler
 	routes  []route
 	history *viewCache // nil in a historical view
@@ -38,13 +38,13 @@ type view struct {
 	cluster   *clusterHandler
 }
 
-func newLiveView(s *scheduler.Scheduler, c *Config) *view {
+func newLiveView(s *scheduler.Scheduler, c *Config) *handlerSet {
 	v := newView(s, c, time.Now)
 	v.meta.features = listFeatures(s, v.routes, c.Advisor != nil)
 
 	readOnly := *c
 	readOnly.ReadOnly = true
-	v.history = &viewCache{load: func(ctx context.Context, t time.Time) (*view, error) {
+	v.history = &viewCache{load: func(ctx context.Context, t time.Time) (*handlerSet, error) {
 		snapshot, err := s.At(ctx, t)
 		if err != nil {
 			return nil, err
@@ -58,9 +58,9 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *view {
 }
 
 // newView wires the handlers to their dependencies.
-func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *view {
+func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSet {
 	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, new(shutdownWatcher)
-	v := &view{
+	v := &handlerSet{
 		sched:     s,
 		meta:      &metaHandler{sched: s, now: now, config: c},
 		events:    &eventHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s}},
@@ -85,14 +85,14 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *view {
 	return v
 }
 
-// A targeted input names the resource that [Config.Authorize] decides on. If the
+// A resourceInput names the resource that [Config.Authorize] decides on. If the
 // resource cannot be loaded, target returns the known fields along with the error.
-type targeted interface {
-	target(*view, *request) (Target, error)
+type resourceInput interface {
+	target(*handlerSet, *request) (Target, error)
 }
 
 // admit decodes and validates a route's input, then authorizes its target.
-func (v *view) admit(q *request, in any) error {
+func (v *handlerSet) admit(q *request, in any) error {
 	q.w.Header().Set("Escapement-Index", strconv.FormatUint(v.sched.Health(q.ctx()).Applied, 10))
 	if err := bind(q.http, in); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (v *view) admit(q *request, in any) error {
 
 	var on Target
 	var missing error
-	if input, ok := in.(targeted); ok {
+	if input, ok := in.(resourceInput); ok {
 		on, missing = input.target(v, q)
 	}
 	q.target = on
@@ -121,7 +121,7 @@ func (v *view) admit(q *request, in any) error {
 }
 
 // selectView consumes the as_of parameter and returns the view that serves the request.
-func (v *view) selectView(q *request) (*view, error) {
+func (v *handlerSet) selectView(q *request) (*handlerSet, error) {
 	text, err := q.takeParam("as_of")
 	if text == "" { // a historical page sends an empty as_of to address the present
 		return v, err

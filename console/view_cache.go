@@ -10,7 +10,7 @@ import (
 
 // A viewCache is an LRU cache of the historical views requested with as_of.
 type viewCache struct {
-	load    func(context.Context, time.Time) (*view, error)
+	load    func(context.Context, time.Time) (*handlerSet, error)
 	loading sync.Mutex // serializes loads, which use a lot of memory
 
 	mu      sync.Mutex   // guards entries and their expiry timers
@@ -20,7 +20,7 @@ type viewCache struct {
 type viewEntry struct {
 	at     time.Time
 	ready  chan struct{} // closed once view and err are set
-	view   *view
+	view   *handlerSet
 	err    error
 	expiry *time.Timer // nil while loading
 }
@@ -32,7 +32,7 @@ const (
 
 // open returns the view at t. Concurrent requests share one load, which does not
 // block views that are already cached.
-func (p *viewCache) open(ctx context.Context, t time.Time) (*view, error) {
+func (p *viewCache) open(ctx context.Context, t time.Time) (*handlerSet, error) {
 	x, first := p.entry(t)
 	if first {
 		p.fill(ctx, x)

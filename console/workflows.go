@@ -16,7 +16,7 @@ type workflowHandler struct {
 	index workflowIndex
 }
 
-func (p *workflowPath) target(v *view, q *request) (Target, error) {
+func (p *workflowPath) target(v *handlerSet, q *request) (Target, error) {
 	run := runPath{ID: p.ID}
 	on, err := run.load(q, v.sched)
 	if err == nil && run.run.Task != p.Name {

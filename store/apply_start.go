@@ -272,8 +272,8 @@ func (s *startRules) cancelCatchUp(sc *Schedule, reason string) {
 	}
 }
 
-// newRun returns an unpublished run of sc that is due now. A zero nominal time
-// means a manual start.
+// newRun returns a run of sc that is due now, without adding it to the state. A zero
+// nominal time means a manual start.
 func (s *startRules) newRun(sc *Schedule, of RunNow) *Run {
 	r := &Run{
 		ID: of.Run, Spec: sc.Spec, Input: sc.Input, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,

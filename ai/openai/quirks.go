@@ -22,7 +22,7 @@ var (
 	mentionsUnsupported = regexp.MustCompile(`support|requires|cannot use`)
 )
 
-// workaround returns the turn's quirks plus one that may explain its failure.
+// workaround returns the compatibility settings with which to retry a failed request.
 func (t *turn) workaround() serverQuirks {
 	q, e := t.quirks, t.rejection
 	switch {

@@ -150,7 +150,7 @@ func (s *Service) write(ctx context.Context) (done Status, err error) {
 	if last := time.Unix(0, at.Wall); last.After(newest) { // it includes entries applied after it started
 		newest = last
 	}
-	name, err := archive.NextName(dir, archive.BackupSuffix, archive.Name{Started: newest, Index: at.Index, Node: s.replica.ID()})
+	name, err := archive.NextName(dir, archive.BackupSuffix, archive.FileName{Started: newest, Index: at.Index, Node: s.replica.ID()})
 	if err == nil {
 		err = os.Rename(part, filepath.Join(dir, name))
 	}

@@ -12,11 +12,11 @@ const blockSize = 256 << 10
 type pageCache struct {
 	f        io.ReaderAt
 	pageSize int
-	blocks   [16]block
+	blocks   [16]cachedPages
 	large    []byte
 }
 
-type block struct {
+type cachedPages struct {
 	data []byte
 	at   int64
 }

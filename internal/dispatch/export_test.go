@@ -77,8 +77,8 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 }
 
 // scan is a brute-force pick.
-func (g *grantPass) scan() candidate {
-	best := candidate{grantOrder: leastUrgent}
+func (g *grantPass) scan() grantCandidate {
+	best := grantCandidate{grantOrder: leastUrgent}
 	for _, l := range g.ready.lanes {
 		for c := range l.heaps {
 			w := &l.heaps[c]
@@ -89,7 +89,7 @@ func (g *grantPass) scan() candidate {
 			u := grantOrder{g.fair.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
 			lk := g.ready.headInput(w, g.instant)
 			if u.before(&best.grantOrder) && lk.blocked() == nil {
-				best = candidate{w, lk, u}
+				best = grantCandidate{w, lk, u}
 			}
 		}
 	}

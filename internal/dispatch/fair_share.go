@@ -144,7 +144,7 @@ func (f *fairShare) reorder(t *tenant) {
 func (f *fairShare) minUsage() float64 {
 	least := math.Inf(1)
 	for tier := range f.index.tiers() {
-		for _, groups := range [...]*ranking[*queueGroup]{&tier.groups, &tier.held} {
+		for _, groups := range [...]*fairShareHeap[*queueGroup]{&tier.groups, &tier.held} {
 			for len(*groups) > 0 && (*groups)[0].owner().asOf != f.elapsed {
 				f.reorder((*groups)[0].owner()) // it may no longer be first
 			}
@@ -160,7 +160,7 @@ func (f *fairShare) minUsage() float64 {
 // firstServed returns the lowest-usage tenant among best and the subtree at index
 // at, or nil. It skips tenants whose runs cannot start at all, since their usage is
 // frozen, and prunes subtrees that cannot beat best.
-func (f *fairShare) firstServed(groups ranking[*queueGroup], at int, best *tenant) *tenant {
+func (f *fairShare) firstServed(groups fairShareHeap[*queueGroup], at int, best *tenant) *tenant {
 	if at >= len(groups) {
 		return best
 	}

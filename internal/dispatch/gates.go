@@ -17,7 +17,7 @@ type gateInput struct {
 	at           laneKey
 	queue        *queue
 	tenant       *tenant
-	key          *key // nil if the queue does not use keys
+	key          *keyUsage // nil if the queue does not use keys
 	group        *workerGroup
 	class        store.Priority
 	clock        store.Clock

@@ -190,8 +190,8 @@ func (g *grantPass) lease(l *gateInput, run store.RunID) {
 	g.left--
 }
 
-// A candidate is the first run of a heap, with all gates open.
-type candidate struct {
+// A grantCandidate is the first run of a heap, with all gates open.
+type grantCandidate struct {
 	heap  *runHeap
 	input gateInput
 	grantOrder
@@ -209,15 +209,15 @@ func (g *grantPass) grantWaiting(bound grantOrder) {
 }
 
 // pick returns the most urgent candidate.
-func (g *grantPass) pick() candidate {
-	best := candidate{grantOrder: leastUrgent}
+func (g *grantPass) pick() grantCandidate {
+	best := grantCandidate{grantOrder: leastUrgent}
 	for t := range g.index.tiers() {
 		w, lk, closed := g.front(t)
 		if w == nil || closed != nil {
 			continue
 		}
 		if u := g.fair.urgencyOf(w, g.elapsed); u.before(&best.grantOrder) {
-			best = candidate{w, lk, u}
+			best = grantCandidate{w, lk, u}
 		}
 	}
 	return best
@@ -238,7 +238,7 @@ func (g *grantPass) front(t *priorityTier) (*runHeap, gateInput, *gate) {
 
 // take pops the candidate and leases it unless it was canceled, rescheduled, paused
 // or may have expired. A paused run is requeued when it resumes.
-func (g *grantPass) take(c *candidate) {
+func (g *grantPass) take(c *grantCandidate) {
 	e := g.ready.pop(c.heap)
 	r := g.st.LiveRun(e.id)
 	if r == nil || r.State != store.Scheduled || r.Due != e.due || r.Clock != e.clock || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {

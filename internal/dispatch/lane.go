@@ -12,7 +12,7 @@ type laneKey struct {
 	queue    string
 	task     string
 	tenant   string
-	key      *key          // see [queue.laneKeyFor]
+	key      *keyUsage     // see [queue.laneKeyFor]
 	within   int64         // [store.Spec.Within]
 	requires *requirements // nil if only a handler is required
 }
@@ -30,15 +30,15 @@ type lane struct {
 // offered to the gates. It avoids container/heap, which would allocate to box each entry.
 type runHeap struct {
 	heapPosition
-	entries   []entry
+	entries   []queuedRun
 	lane      *lane
 	class     store.Priority
 	share     *tenantShare // nil until first ranked
 	blockedBy blocker      // the blocking key, the heap itself if its head is not due, or nil
 }
 
-// An entry is a queued run. It may be stale.
-type entry struct {
+// A queuedRun is an element of a runHeap. It may be stale.
+type queuedRun struct {
 	id    store.RunID
 	due   int64 // ns on clock
 	since int64 // sort key, elapsed ns; see queuedSince
@@ -46,7 +46,7 @@ type entry struct {
 
 	lastAttempt bool // see prefetchLimited
 
-	loose        *key // the run's key, if it waits in a keyless lane
+	loose        *keyUsage // the run's key, if it waits in a keyless lane
 	avoidSession uint32
 }
 
@@ -85,7 +85,7 @@ func agingInterval(class store.Priority, within int64) int64 {
 }
 
 // rank returns the entry's priority after aging.
-func (a *entry) rank(class store.Priority, within, elapsed int64) int64 {
+func (a *queuedRun) rank(class store.Priority, within, elapsed int64) int64 {
 	raised := int64(class)
 	if waited := elapsed - a.since; waited > 0 {
 		raised = min(raised+waited/agingInterval(class, within), int64(store.Critical))
@@ -109,7 +109,7 @@ func queuedSince(id store.RunID, spec *store.Spec, due int64, now instant) int64
 }
 
 // before orders entries of one class by when they are due, then by ID.
-func (a *entry) before(b *entry) bool {
+func (a *queuedRun) before(b *queuedRun) bool {
 	if a.since != b.since {
 		return a.since < b.since
 	}
@@ -118,7 +118,7 @@ func (a *entry) before(b *entry) bool {
 
 // count returns the number of entries that satisfy first in the subtree at index
 // at, up to limit. first must be monotonic in heap order.
-func (w *runHeap) count(at, limit int, first func(*entry) bool) int {
+func (w *runHeap) count(at, limit int, first func(*queuedRun) bool) int {
 	if limit <= 0 || at >= len(w.entries) || !first(&w.entries[at]) {
 		return 0
 	}
@@ -134,7 +134,7 @@ func (w *runHeap) countCritical(n int) {
 	}
 }
 
-func (w *runHeap) push(e entry) {
+func (w *runHeap) push(e queuedRun) {
 	w.countCritical(+1)
 	w.entries = append(w.entries, e)
 	i := len(w.entries) - 1
@@ -152,7 +152,7 @@ func (w *runHeap) push(e entry) {
 	}
 }
 
-func (w *runHeap) pop() entry {
+func (w *runHeap) pop() queuedRun {
 	w.countCritical(-1)
 	top := w.entries[0]
 	last := len(w.entries) - 1
@@ -175,7 +175,7 @@ func (w *runHeap) pop() entry {
 		w.entries[i] = e
 	}
 	if cap(w.entries) > 1024 && last < cap(w.entries)/4 { // release memory after a burst
-		w.entries = append(make([]entry, 0, cap(w.entries)/2), w.entries...)
+		w.entries = append(make([]queuedRun, 0, cap(w.entries)/2), w.entries...)
 	}
 	w.headChanged()
 	return top

@@ -22,15 +22,15 @@ type leaseTracker struct {
 
 	workers   map[uint64]*worker // by session
 	leases    map[store.RunID]lease
-	orphans   []orphan
+	orphans   []orphanedLease
 	redeliver map[uint64]bool           // sessions whose grants must be redelivered
 	sessions  map[uint64]*store.Session // session records from the state
 	dead      map[uint64]bool           // ended sessions to delete
 
 	silent map[uint64]int64 // when to drop disconnected remote workers (elapsed ns), by session
 
-	revoked  map[uint64]int64     // by session: ns elapsed at which its revoked leases end unless its worker is attached
-	heldKeys map[store.RunID]*key // see [store.Run.HoldsKey]
+	revoked  map[uint64]int64          // by session: ns elapsed at which its revoked leases end unless its worker is attached
+	heldKeys map[store.RunID]*keyUsage // see [store.Run.HoldsKey]
 
 	victims     map[store.RunID]*preemptionVictim
 	lastPreempt int64 // last preemption check, elapsed ns
@@ -41,8 +41,8 @@ type leaseTracker struct {
 	at     instant             // when grants was started
 }
 
-// An orphan is a lease whose session has no worker.
-type orphan struct {
+// An orphanedLease is a lease whose session has no worker.
+type orphanedLease struct {
 	run     store.RunID
 	fence   uint64
 	session uint64
@@ -54,7 +54,7 @@ func (r *leaseTracker) reset() {
 	r.orphans, r.grants = nil, nil
 	r.leases, r.victims = make(map[store.RunID]lease), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
-	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*key)
+	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*keyUsage)
 	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
 	r.silent = make(map[uint64]int64)
@@ -135,7 +135,7 @@ func (r *leaseTracker) orphan(st *store.State, run *store.Run, elapsed int64) {
 	} else if ok {
 		due += r.revokeDelay(st, &ses, run)
 	}
-	r.orphans = append(r.orphans, orphan{run.ID, run.Fence, run.Session, due})
+	r.orphans = append(r.orphans, orphanedLease{run.ID, run.Fence, run.Session, due})
 }
 
 // orphanAll schedules the revocation of all of a session's leases at the times
@@ -144,10 +144,10 @@ func (r *leaseTracker) orphanAll(session uint64, due func(store.RunID) int64) {
 	had := len(r.orphans)
 	for id, l := range r.leases {
 		if l.session == session && l.fence != 0 {
-			r.orphans = append(r.orphans, orphan{id, l.fence, session, due(id)})
+			r.orphans = append(r.orphans, orphanedLease{id, l.fence, session, due(id)})
 		}
 	}
-	slices.SortFunc(r.orphans[had:], func(a, b orphan) int { return a.run.Compare(b.run) })
+	slices.SortFunc(r.orphans[had:], func(a, b orphanedLease) int { return a.run.Compare(b.run) })
 }
 
 // attach registers a worker, which keeps its session's leases.
@@ -442,7 +442,7 @@ func (r *leaseTracker) endOrphans(e *draftEntry) {
 	r.orphans = left
 }
 
-func (r *leaseTracker) endLease(e *draftEntry, o orphan) {
+func (r *leaseTracker) endLease(e *draftEntry, o orphanedLease) {
 	run := e.st.LiveRun(o.run)
 	if run == nil || run.Fence != o.fence {
 		return

@@ -13,12 +13,12 @@ type limiter struct {
 	fair *fairShare
 
 	queues          map[string]*queue
-	keys            store.KeyMap[key, *key] // only for queues with per-key limits
-	keysLeft        int                     // size after the last forgetKeys
-	reopenTimers    *engine.Wheel[blocker]  // blockers that open at a known time
-	changedBreakers []*queue                // breaker changes not yet proposed
-	elapsed         int64                   // monotonic, ns
-	slots           uint64                  // [store.State.Slots]
+	keys            store.KeyMap[keyUsage, *keyUsage] // only for queues with per-key limits
+	keysLeft        int                               // size after the last forgetKeys
+	reopenTimers    *engine.Wheel[blocker]            // blockers that open at a known time
+	changedBreakers []*queue                          // breaker changes not yet proposed
+	elapsed         int64                             // monotonic, ns
+	slots           uint64                            // [store.State.Slots]
 }
 
 func (lim *limiter) reset() {
@@ -43,7 +43,7 @@ func (lim *limiter) queue(name string) *queue {
 }
 
 // key returns the state of a key, creating it if needed, or nil for the empty key.
-func (lim *limiter) key(id store.KeyID) *key {
+func (lim *limiter) key(id store.KeyID) *keyUsage {
 	if id.Key == "" {
 		return nil
 	}
@@ -51,7 +51,7 @@ func (lim *limiter) key(id store.KeyID) *key {
 }
 
 // forgetKey drops a key's state if it is idle.
-func (lim *limiter) forgetKey(k *key) {
+func (lim *limiter) forgetKey(k *keyUsage) {
 	if k.idle(lim.elapsed) {
 		lim.keys.Delete(k)
 	}
@@ -114,7 +114,7 @@ func (lim *limiter) forgetIdle(elapsed int64) {
 }
 
 // keyOf returns the state of r's key, or nil if its queue does not use keys.
-func (lim *limiter) keyOf(r *store.Run) *key {
+func (lim *limiter) keyOf(r *store.Run) *keyUsage {
 	if r.Key == "" {
 		return nil
 	}
@@ -152,7 +152,7 @@ type lease struct {
 	fence   uint64 // 0 while the grant is being proposed
 	queue   *queue // retained while it has leases
 	tenant  *tenant
-	key     *key // nil if the queue does not use keys
+	key     *keyUsage // nil if the queue does not use keys
 	place   store.RunPlace
 	uses    []store.Use // worker resources
 	probe   bool        // probe for the queue's tripped circuit breaker

@@ -18,8 +18,8 @@ const (
 	lastKind = QueryNext
 )
 
-// A Query is an immutable request to evaluate a schedule's custom trigger.
-type Query struct {
+// A TriggerQuery is an immutable request to evaluate a schedule's custom trigger.
+type TriggerQuery struct {
 	Kind QueryKind
 	// Schedule holds only the relevant fields, with named calendars resolved.
 	Schedule *store.Schedule
@@ -44,7 +44,7 @@ const maxListed = 256
 // Evaluate computes the result using rule. It normally calls the trigger a few
 // times; after an outage about a hundred times, plus once per catch-up tick if
 // their number is limited.
-func (q *Query) Evaluate(rule CompiledTrigger) QueryResult {
+func (q *TriggerQuery) Evaluate(rule CompiledTrigger) QueryResult {
 	sc := q.Schedule
 	w := &cachedRule{CompiledTrigger: rule, known: make(map[int64]int64)}
 	switch {
@@ -61,13 +61,13 @@ func (q *Query) Evaluate(rule CompiledTrigger) QueryResult {
 }
 
 // Valid reports whether the query is well formed.
-func (q *Query) Valid() bool {
+func (q *TriggerQuery) Valid() bool {
 	return q.Kind >= QueryTick && q.Kind <= QueryNext && (q.Kind != QueryStarts || len(q.Schedule.Waiting) > 0)
 }
 
 // NewQuery returns a query for sc.
-func NewQuery(st *store.State, sc *store.Schedule, kind QueryKind, now int64) *Query {
-	q := &Query{Kind: kind, Now: now, Schedule: &store.Schedule{
+func NewQuery(st *store.State, sc *store.Schedule, kind QueryKind, now int64) *TriggerQuery {
+	q := &TriggerQuery{Kind: kind, Now: now, Schedule: &store.Schedule{
 		ID: sc.ID, Number: sc.Number, Version: sc.Version, Trigger: sc.Trigger, Spec: sc.Spec, CatchUp: sc.CatchUp, MaxAge: sc.MaxAge,
 		MaxCount: sc.MaxCount, Next: sc.Next, Decided: sc.Decided, Pause: sc.Pause,
 	}}

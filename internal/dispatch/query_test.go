@@ -13,14 +13,14 @@ import (
 // until the test responds.
 type queryFixture struct {
 	*fixture
-	queries []*dispatch.Query
+	queries []*dispatch.TriggerQuery
 }
 
 func newQueryFixture(t *testing.T) *queryFixture {
 	t.Helper()
 	a := new(queryFixture)
 	a.fixture = newFixture(t, 100, func(c *dispatch.Config) {
-		c.Query = func(q *dispatch.Query) { a.queries = append(a.queries, q) }
+		c.Query = func(q *dispatch.TriggerQuery) { a.queries = append(a.queries, q) }
 	})
 	return a
 }

@@ -28,7 +28,7 @@ type queryKey struct {
 
 // A pendingQuery is a query with its result and retry state.
 type pendingQuery struct {
-	query     *Query
+	query     *TriggerQuery
 	result    *QueryResult // nil until delivered
 	awaited   bool         // a decision is blocked on the result
 	outdated  bool         // any result must be discarded
@@ -84,7 +84,7 @@ func (q *queryTracker) retryNow() {
 
 // deliver records a query's result or error, and reports whether a decision is
 // waiting for it.
-func (q *queryTracker) deliver(query *Query, result *QueryResult, err error, slow bool) (awaited bool) {
+func (q *queryTracker) deliver(query *TriggerQuery, result *QueryResult, err error, slow bool) (awaited bool) {
 	sc := query.Schedule
 	a := q.get(sc.Number, query.Kind)
 	if a == nil || a.query != query {
@@ -174,7 +174,7 @@ func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind QueryKi
 
 // Deliver supplies the result or error of a query sent through [Config].Query. It
 // is safe for concurrent use and ignores superseded queries.
-func (d *Dispatcher) Deliver(q *Query, result QueryResult, err error) {
+func (d *Dispatcher) Deliver(q *TriggerQuery, result QueryResult, err error) {
 	slow := errors.Is(err, ErrSlow) // outside the lock: err may run application code
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -185,7 +185,7 @@ func (d *Dispatcher) Deliver(q *Query, result QueryResult, err error) {
 }
 
 // resume requeues the decision that was waiting for q.
-func (a *timerQueue) resume(q *Query) {
+func (a *timerQueue) resume(q *TriggerQuery) {
 	sc := q.Schedule
 	switch q.Kind {
 	case QueryTick:

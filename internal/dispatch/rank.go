@@ -6,16 +6,16 @@ import "container/heap"
 // They are ordered by tenant usage, then by due time. Blocked runs are left out;
 // see [blocker].
 type priorityTier struct {
-	groups ranking[*queueGroup]
-	held   ranking[*queueGroup] // blocked by their queue
-	free   *queueGroup          // shared by all queues that cannot block
+	groups fairShareHeap[*queueGroup]
+	held   fairShareHeap[*queueGroup] // blocked by their queue
+	free   *queueGroup                // shared by all queues that cannot block
 }
 
 // A queueGroup holds a tier's runs from one queue that can block, or from all that cannot.
 type queueGroup struct {
 	heapPosition
 	tier   *priorityTier
-	shares ranking[*tenantShare]
+	shares fairShareHeap[*tenantShare]
 	of     map[*tenant]*tenantShare
 }
 
@@ -24,7 +24,7 @@ type tenantShare struct {
 	heapPosition
 	group  *queueGroup
 	tenant *tenant
-	heaps  ranking[*runHeap]
+	heaps  fairShareHeap[*runHeap]
 }
 
 // heapPosition is an element's position in a ranking.
@@ -35,43 +35,43 @@ type heapPosition struct {
 
 func (r *heapPosition) place() *heapPosition { return r }
 
-func (w *runHeap) head() *entry       { return &w.entries[0] }
-func (w *runHeap) owner() *tenant     { return w.lane.tenant }
-func (s *tenantShare) head() *entry   { return s.heaps[0].head() }
-func (s *tenantShare) owner() *tenant { return s.tenant }
-func (g *queueGroup) head() *entry    { return g.shares[0].head() }
-func (g *queueGroup) owner() *tenant  { return g.shares[0].tenant }
+func (w *runHeap) head() *queuedRun     { return &w.entries[0] }
+func (w *runHeap) owner() *tenant       { return w.lane.tenant }
+func (s *tenantShare) head() *queuedRun { return s.heaps[0].head() }
+func (s *tenantShare) owner() *tenant   { return s.tenant }
+func (g *queueGroup) head() *queuedRun  { return g.shares[0].head() }
+func (g *queueGroup) owner() *tenant    { return g.shares[0].tenant }
 
-// A ranking is a heap ordered by tenant usage, then by earliest run.
-type ranking[T interface {
-	head() *entry
+// A fairShareHeap is a heap ordered by tenant usage, then by earliest run.
+type fairShareHeap[T interface {
+	head() *queuedRun
 	owner() *tenant
 	place() *heapPosition
 }] []T
 
-func (r ranking[T]) Len() int { return len(r) }
+func (r fairShareHeap[T]) Len() int { return len(r) }
 
-func (r ranking[T]) Less(i, j int) bool {
+func (r fairShareHeap[T]) Less(i, j int) bool {
 	if a, b := r[i].owner(), r[j].owner(); a != b && a.order != b.order {
 		return a.order < b.order
 	}
 	return r[i].head().before(r[j].head())
 }
 
-func (r ranking[T]) Swap(i, j int) {
+func (r fairShareHeap[T]) Swap(i, j int) {
 	r[i], r[j] = r[j], r[i]
 	r[i].place().at, r[j].place().at = i, j
 }
 
 // Push implements [heap.Interface].
-func (r *ranking[T]) Push(x any) {
+func (r *fairShareHeap[T]) Push(x any) {
 	t := x.(T)
 	t.place().at = len(*r)
 	*r = append(*r, t)
 }
 
 // Pop implements [heap.Interface].
-func (r *ranking[T]) Pop() any {
+func (r *fairShareHeap[T]) Pop() any {
 	var none T
 	last := len(*r) - 1
 	t := (*r)[last]
@@ -82,7 +82,7 @@ func (r *ranking[T]) Pop() any {
 }
 
 // put inserts or repositions t if in is true, and removes it otherwise.
-func (r *ranking[T]) put(t T, in bool) {
+func (r *fairShareHeap[T]) put(t T, in bool) {
 	switch at := t.place().at; {
 	case in && at < 0:
 		heap.Push(r, t)
@@ -123,7 +123,7 @@ func (s *tenantShare) reposition() {
 func (g *queueGroup) reposition() { g.parent().put(g, len(g.shares) > 0) }
 
 // parent returns the ranking that contains the group.
-func (g *queueGroup) parent() *ranking[*queueGroup] {
+func (g *queueGroup) parent() *fairShareHeap[*queueGroup] {
 	if g.held {
 		return &g.tier.held
 	}

@@ -13,7 +13,7 @@ import (
 // busy workers. A single heap would be rescanned each time, so runs are kept in
 // nested heaps and selection is logarithmic:
 //
-//	workerGroup ─▶ tier (priority, prefetch policy) ─▶ queueGroup ─▶ tenantShare ─▶ runHeap ─▶ entry
+//	workerGroup ─▶ priorityTier (priority, prefetch policy) ─▶ queueGroup ─▶ tenantShare ─▶ runHeap ─▶ queuedRun
 //
 // All runs in a tier compete for the same workers: if the first finds none, neither
 // do the rest. A blocked queue, tenant or key removes its subtree from the tier
@@ -126,7 +126,7 @@ func (b *readyQueue) lane(at laneKey) *lane {
 	return l
 }
 
-func (b *readyQueue) laneOf(r *store.Run, k *key) laneKey {
+func (b *readyQueue) laneOf(r *store.Run, k *keyUsage) laneKey {
 	return laneKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID)}
 }
 
@@ -147,7 +147,7 @@ func (b *readyQueue) push(r *store.Run, now instant) {
 
 // admitKey checks the key limits of a run popped from the keyless lane. If they
 // block it, the run is requeued and admitKey returns false.
-func (b *readyQueue) admitKey(e *entry, r *store.Run, l *gateInput) bool {
+func (b *readyQueue) admitKey(e *queuedRun, r *store.Run, l *gateInput) bool {
 	if e.loose == nil {
 		return true
 	}
@@ -159,7 +159,7 @@ func (b *readyQueue) admitKey(e *entry, r *store.Run, l *gateInput) bool {
 	return false
 }
 
-func entryOf(r *store.Run, now instant) entry {
+func entryOf(r *store.Run, now instant) queuedRun {
 	since := now.elapsedAt(r.Clock, r.Due)
 	if ofWorkflow(r) {
 		since = queuedSince(r.ID, r.Spec, since, now)
@@ -167,14 +167,14 @@ func entryOf(r *store.Run, now instant) entry {
 	if r.Step != nil && since <= now.elapsed { // a nanosecond offset keeps steps in declaration order
 		since += int64(r.Step.Number) - store.MaxSteps
 	}
-	return entry{
+	return queuedRun{
 		id: r.ID, due: r.Due, clock: r.Clock, since: since,
 		lastAttempt: r.Spec.LastChance(r.Crashes), avoidSession: uint32(r.UnreadableTo()),
 	}
 }
 
 // pop removes the first entry of w, and drops the lane if it is now empty.
-func (b *readyQueue) pop(w *runHeap) entry {
+func (b *readyQueue) pop(w *runHeap) queuedRun {
 	e := w.pop()
 	if e.loose != nil {
 		e.loose.loose--
@@ -193,7 +193,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	if r.ID == b.reservation.run {
 		b.reservation = reservation{}
 	}
-	for _, k := range [...]*key{nil, b.limits.keyOf(r)} {
+	for _, k := range [...]*keyUsage{nil, b.limits.keyOf(r)} {
 		if l := b.lanes[b.laneOf(r, k)]; l != nil {
 			for w := &l.heaps[r.Spec.Priority]; len(w.entries) > 0 && st.LiveRun(w.head().id) == nil; {
 				b.pop(w)

@@ -68,7 +68,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 		if r.Gates == nil {
 			r.Gates = make(map[string]int)
 		}
-		var first *entry
+		var first *queuedRun
 		n := 0
 		for c := range l.heaps {
 			h := l.heaps[c].entries
@@ -207,7 +207,7 @@ func (d *Dispatcher) Ahead(r *store.Run) int {
 			continue
 		}
 		for c := range l.heaps {
-			n += l.heaps[c].count(0, MaxAhead-n, func(e *entry) bool {
+			n += l.heaps[c].count(0, MaxAhead-n, func(e *queuedRun) bool {
 				if e.id == run.id { // its position may differ if the wall clock has moved
 					return false
 				}

@@ -92,9 +92,9 @@ func (q *queue) unblock() {
 	}
 }
 
-// key is the usage of one key in a queue with per-key limits. There may be one per
+// keyUsage is the usage of one key in a queue with per-key limits. There may be one per
 // run, so keep it small.
-type key struct {
+type keyUsage struct {
 	usage
 	loose int32 // runs waiting in keyless lanes; see [queue.laneKeyFor]
 	store.Keyed
@@ -103,15 +103,15 @@ type key struct {
 }
 
 // idle reports whether the key's state can be dropped.
-func (k *key) idle(elapsed int64) bool { return k.unused() && k.loose == 0 && k.next <= elapsed }
+func (k *keyUsage) idle(elapsed int64) bool { return k.unused() && k.loose == 0 && k.next <= elapsed }
 
-func (k *key) block(w *runHeap) {
+func (k *keyUsage) block(w *runHeap) {
 	w.blockedBy = k
 	k.heaps = append(k.heaps, w)
 	w.reposition()
 }
 
-func (k *key) unblock() {
+func (k *keyUsage) unblock() {
 	lines := k.heaps
 	k.heaps = nil
 	for _, w := range lines {
@@ -123,7 +123,7 @@ func (k *key) unblock() {
 // laneKeyFor returns k if its runs need their own lane, or nil if they can share
 // the keyless lane because the key has capacity for all of them. Many keys with a
 // run or two each therefore cost almost nothing.
-func (q *queue) laneKeyFor(k *key, elapsed int64) *key {
+func (q *queue) laneKeyFor(k *keyUsage, elapsed int64) *keyUsage {
 	if k == nil || !lanePerKey(&q.Queue) && k.lanes == 0 && min(freePermits(q.KeyLimit, k.busy()), q.KeyRate.Room(k.next, elapsed)) > int(k.loose) {
 		return nil
 	}

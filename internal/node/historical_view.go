@@ -90,7 +90,7 @@ func (f fixedClock) Now() time.Time { return time.Time(f) }
 func (n *Node) historicalView(ctx context.Context, state *store.State, index uint64, t time.Time) (*Node, error) {
 	p, err := newOfflineNode(ctx, n.cfg, &offlineConfig{
 		id: n.Replica.id, state: state, clock: fixedClock(t), storage: &historicalStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano()},
-		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.Query) {} },
+		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.TriggerQuery) {} },
 	})
 	if err != nil {
 		return nil, err

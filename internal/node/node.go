@@ -82,7 +82,7 @@ func New(cfg Config) (*Node, error) {
 	n.Runs = &Runs{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, tel: tel}
 	n.logs = &runLogs{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
 	n.RemoteWorkers = &RemoteWorkers{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
-	n.Triggers = newTriggers(replica, n.Peers, cfg.Triggers, func(q *dispatch.Query, res dispatch.QueryResult, err error) {
+	n.Triggers = newTriggers(replica, n.Peers, cfg.Triggers, func(q *dispatch.TriggerQuery, res dispatch.QueryResult, err error) {
 		n.dispatch.Deliver(q, res, err)
 	})
 

@@ -22,7 +22,7 @@ type Triggers struct {
 	evaluator *triggereval.Evaluator
 }
 
-func newTriggers(r *Replica, peers *Peers, funcs map[string]triggereval.Func, deliver func(*dispatch.Query, dispatch.QueryResult, error)) *Triggers {
+func newTriggers(r *Replica, peers *Peers, funcs map[string]triggereval.Func, deliver func(*dispatch.TriggerQuery, dispatch.QueryResult, error)) *Triggers {
 	t := &Triggers{replica: r}
 	t.evaluator = triggereval.New(triggereval.Config{
 		Trigger:   func(name string) triggereval.Func { return funcs[name] },
@@ -76,7 +76,7 @@ func (t *Triggers) compile(st *store.State, sc *store.Schedule) (*trigger.Rule, 
 // [triggereval.ErrUnavailable], [store.ErrInvalid], the context's error.
 func (t *Triggers) FirstTick(ctx context.Context, sc *store.Schedule, timeout time.Duration) (int64, error) {
 	wall, _ := t.replica.LeaderNow()
-	var q *dispatch.Query
+	var q *dispatch.TriggerQuery
 	t.replica.View(func(st *store.State) { q = dispatch.NewQuery(st, sc, dispatch.QueryNext, wall) })
 	for _, x := range q.Schedule.Trigger.Except {
 		if x.Calendar != "" {

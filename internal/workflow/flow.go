@@ -30,7 +30,7 @@ type Flow struct {
 	batch    batch
 	outcomes outcomes
 	signals  signalWaits
-	scopes   scopes
+	scopes   scopeTracker
 	level    uint16 // 0 until queried
 	aborted  error  // see abort
 	misfit   bool   // aborted by Misfit
@@ -39,7 +39,7 @@ type Flow struct {
 	idleTimers set[store.RunID] // not seen finished, and not needed by a step
 	canceled   set[store.RunID] // by the handler
 	external   set[store.RunID] // other runs whose results this attempt recorded
-	publisher  publisher
+	publisher  statePublisher
 	versions   map[string]int
 
 	wroteCleanup   bool  // see declareCleanupLocked

@@ -7,8 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A publisher tracks the state that a handler publishes during one attempt.
-type publisher struct {
+// A statePublisher tracks the state that a handler publishes during one attempt.
+type statePublisher struct {
 	calls   uint64
 	stored  []byte           // the last value that this attempt wrote
 	pending *store.Published // to be written with the next flush

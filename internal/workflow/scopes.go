@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// scopes numbers the waits that are identified by position, and tracks which of
+// scopeTracker numbers the waits that are identified by position, and tracks which of
 // them occur inside inline steps. A replay skips the function of a finished
 // inline step, so it has to skip the positions used there as well.
-type scopes struct {
+type scopeTracker struct {
 	active    []*scope
 	positions map[string]uint32 // by sequence
 }
@@ -27,18 +27,18 @@ type scope struct {
 type scopeKey struct{}
 
 // enter starts a scope.
-func (s *scopes) enter(ctx context.Context) *scope {
+func (s *scopeTracker) enter(ctx context.Context) *scope {
 	in := &scope{parent: s.of(ctx)}
 	s.active = append(s.active, in)
 	return in
 }
 
-func (s *scopes) exit(in *scope) {
+func (s *scopeTracker) exit(in *scope) {
 	s.active = slices.DeleteFunc(s.active, func(other *scope) bool { return other == in })
 }
 
 // of returns the caller's scope, or nil.
-func (s *scopes) of(ctx context.Context) *scope {
+func (s *scopeTracker) of(ctx context.Context) *scope {
 	if len(s.active) == 0 {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (s *scopes) of(ctx context.Context) *scope {
 }
 
 // advance uses up n positions of a sequence and returns the last one.
-func (s *scopes) advance(in *scope, sequence string, n uint32) uint32 {
+func (s *scopeTracker) advance(in *scope, sequence string, n uint32) uint32 {
 	for ; in != nil; in = in.parent {
 		i := slices.IndexFunc(in.positions, func(p store.Position) bool { return p.Sequence == sequence })
 		if i < 0 {

@@ -187,7 +187,7 @@ func (d *openAPIDiff) guaranteesNoLess(at string, was, now object) {
 	}
 }
 
-// members reports the members of was that now lacks, and compares the others.
+// members reports the object members removed since the baseline, and compares the rest.
 func (d *openAPIDiff) members(prefix string, was, now object, compare func(at string, was, now object)) {
 	for name := range was {
 		if _, ok := now[name]; ok {

@@ -50,14 +50,14 @@ func (a *arena) end(row []byte) []byte {
 	return slices.Clip(row)
 }
 
-// codec is a record that can be encoded.
-type codec interface {
+// encodable is a record that can be encoded.
+type encodable interface {
 	msgp.Marshaler
 	msgp.Sizer
 }
 
 // encode returns the row of a record.
-func (a *arena) encode(key []byte, rec codec) ([]byte, error) {
+func (a *arena) encode(key []byte, rec encodable) ([]byte, error) {
 	row, err := rec.MarshalMsg(a.begin(rec.Msgsize()))
 	if err != nil {
 		return nil, fmt.Errorf("encode %T: %w", rec, err)

@@ -85,8 +85,8 @@ const releasePagesEvery = 16
 
 // write commits a flush in one transaction. stuck reports that a fault prevented
 // the rollback, which leaves bbolt's locks held.
-func (s *Store) write(f *store.Flush, next *header) (w *writer, stuck bool, err error) {
-	w = &writer{
+func (s *Store) write(f *store.Flush, next *header) (w *flushWriter, stuck bool, err error) {
+	w = &flushWriter{
 		rows: &arena{pool: &s.chunks}, known: s.header.sums, next: next,
 		tables: make(map[string]*table), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
 	}
@@ -120,9 +120,9 @@ func (s *Store) write(f *store.Flush, next *header) (w *writer, stuck bool, err 
 	return w, false, nil
 }
 
-// A writer writes one flush in one transaction. It maintains the bucket sums, from
+// A flushWriter writes one flush in one transaction. It maintains the bucket sums, from
 // which the next Open detects lost pages.
-type writer struct {
+type flushWriter struct {
 	tx    *bbolt.Tx
 	rows  *arena
 	known map[string]bucketSum // before this transaction
@@ -136,7 +136,7 @@ type writer struct {
 	moved []store.ChangedRun     // see retainSteps
 }
 
-func (w *writer) flush(f *store.Flush) error {
+func (w *flushWriter) flush(f *store.Flush) error {
 	if err := w.drop(f); err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (w *writer) flush(f *store.Flush) error {
 }
 
 // table returns the table at path, creating it if necessary.
-func (w *writer) table(path string, fill float64) (*table, error) {
+func (w *flushWriter) table(path string, fill float64) (*table, error) {
 	if t := w.tables[path]; t != nil {
 		return t, nil
 	}
@@ -181,7 +181,7 @@ func (w *writer) table(path string, fill float64) (*table, error) {
 }
 
 // drop deletes the flush's pruned segments.
-func (w *writer) drop(f *store.Flush) error {
+func (w *flushWriter) drop(f *store.Flush) error {
 	for _, key := range f.Dropped {
 		if err := w.retainSteps(key, f.Keeps[key]); err != nil {
 			return err
@@ -201,7 +201,7 @@ func (w *writer) drop(f *store.Flush) error {
 	return nil
 }
 
-func (w *writer) dropBucket(path string) error {
+func (w *flushWriter) dropBucket(path string) error {
 	parent, child := split(path)
 	err := w.tx.Bucket([]byte(parent)).DeleteBucket([]byte(child))
 	if err != nil && !errors.Is(err, berrors.ErrBucketNotFound) {
@@ -216,7 +216,7 @@ func (w *writer) dropBucket(path string) error {
 }
 
 // sums writes the checksums of the tables that were used.
-func (w *writer) sums() error {
+func (w *flushWriter) sums() error {
 	t := &table{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
 	for _, path := range slices.Sorted(maps.Keys(w.tables)) {
 		key := []byte(path)

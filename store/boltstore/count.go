@@ -16,7 +16,7 @@ import (
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
 	w := newRunScan(q)
 	w.tallies = &s.tallies
-	w.count = &counter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[groupKey]*store.Counted)}
+	w.count = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[groupKey]*store.Counted)}
 
 	for !w.done {
 		if err := cmp.Or(ctx.Err(), s.view(w.chunk)); err != nil {
@@ -34,8 +34,8 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 	return w.count.tally, nil
 }
 
-// A counter counts the runs of a scan from their briefs.
-type counter struct {
+// A runCounter counts the runs of a scan from their briefs.
+type runCounter struct {
 	q       *store.Query
 	by      store.Field
 	exclude []store.Unflushed
@@ -52,7 +52,7 @@ type groupKey struct {
 }
 
 // skips reports whether a run is excluded. IDs must be passed in descending order.
-func (c *counter) skips(id []byte) bool {
+func (c *runCounter) skips(id []byte) bool {
 	for len(c.exclude) > 0 {
 		switch c.exclude[0].ID.Compare(store.RunID(id)) {
 		case 0:
@@ -66,7 +66,7 @@ func (c *counter) skips(id []byte) bool {
 }
 
 // add counts a candidate run, or returns false if it must be decoded.
-func (c *counter) add(r *packedRun) bool {
+func (c *runCounter) add(r *packedRun) bool {
 	spec := r.shared
 	if spec == nil || c.q.Records() || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {
 		return false

@@ -173,7 +173,7 @@ func (h *header) readSums(tx *bbolt.Tx) error {
 	return nil
 }
 
-// compare checks each bucket's row count against its sum.
+// compare checks each bucket's row count against the count in the header.
 func (h *header) compare(found map[string]uint64) error {
 	found = maps.Clone(found)
 	for path, sum := range h.sums {

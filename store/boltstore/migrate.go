@@ -159,7 +159,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 			return err
 		}
 	}
-	return m.commit(func(*writer) error { return nil }) // an empty database needs its header too
+	return m.commit(func(*flushWriter) error { return nil }) // an empty database needs its header too
 }
 
 // copyBucket converts the rows of a bucket and verifies their checksums and sum.
@@ -177,7 +177,7 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 	got := bucketSum{runs: want.runs}
 	c := b.Cursor()
 	for key, row := c.First(); key != nil; releasePages(tx) {
-		err := m.commit(func(w *writer) error {
+		err := m.commit(func(w *flushWriter) error {
 			var runs store.Flush
 			for end := got.bytes + uint64(m.batchBytes); key != nil && got.bytes < end; key, row = c.Next() {
 				got.add(key, row)
@@ -198,8 +198,8 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 }
 
 // commit runs fill in one transaction on the new file and updates the sums.
-func (m *migration) commit(fill func(*writer) error) error {
-	w := &writer{
+func (m *migration) commit(fill func(*flushWriter) error) error {
+	w := &flushWriter{
 		rows: &arena{pool: &m.chunks}, known: m.next.sums, next: &m.next,
 		tables: make(map[string]*table), added: make(map[string][]runChange),
 	}
@@ -224,7 +224,7 @@ func (m *migration) commit(fill func(*writer) error) error {
 
 // copyRow converts and writes one row. Runs are added to pending instead,
 // because they are packed into new blocks.
-func (m *migration) copyRow(w *writer, pending *store.Flush, path string, key, row []byte) error {
+func (m *migration) copyRow(w *flushWriter, pending *store.Flush, path string, key, row []byte) error {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
 		return err
@@ -309,7 +309,7 @@ func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 
 func reencode[T any, P interface {
 	record[T]
-	codec
+	encodable
 }](body []byte, convert func(P)) ([]byte, error) {
 	rec := P(new(T))
 	if _, err := rec.UnmarshalMsg(body); err != nil {

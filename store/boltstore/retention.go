@@ -9,7 +9,7 @@ import (
 
 // retainSteps collects in w.moved the rows that outlive a dropped segment. Steps
 // share their parent's ID timestamp, so only the blocks at those times are read.
-func (w *writer) retainSteps(key store.SegmentKey, keep *store.Keep) error {
+func (w *flushWriter) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 	// Rows moved here by an earlier drop in this flush move again.
 	var left []store.ChangedRun
 	w.moved = slices.DeleteFunc(w.moved, func(c store.ChangedRun) bool {
@@ -75,7 +75,7 @@ func (w *writer) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 const timeBytes = 6
 
 // withMoved prepends the moved runs, so that newer changes override them.
-func (w *writer) withMoved(runs []store.ChangedRun) []store.ChangedRun {
+func (w *flushWriter) withMoved(runs []store.ChangedRun) []store.ChangedRun {
 	if len(w.moved) == 0 {
 		return runs
 	}

@@ -47,7 +47,7 @@ type runScan struct {
 	spec   *store.Spec // last spec checked
 	wanted bool        // whether runs of spec may match
 
-	count   *counter     // nil when listing
+	count   *runCounter  // nil when listing
 	tallies *tallyCache  // nil when listing
 	live    *blockCursor // nil if the query excludes live runs
 	low     []byte       // inclusive lower bound

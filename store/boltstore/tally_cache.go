@@ -144,7 +144,7 @@ func (p *partTally) groups() (n int) {
 }
 
 // committed updates the cache after a commit.
-func (t *tallyCache) committed(w *writer) {
+func (t *tallyCache) committed(w *flushWriter) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if time.Since(t.lastUsed) > tallyTTL {

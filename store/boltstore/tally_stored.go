@@ -26,7 +26,7 @@ const maxTallyChecks = 16
 //
 // The rows are only a cache. Each records its bucket's sum, and readers fall back
 // to scanning if a row is stale, missing or corrupt.
-func (s *Store) persistTallies(w *writer, written int) error {
+func (s *Store) persistTallies(w *flushWriter, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
 	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
 		c := history.Cursor()
@@ -73,7 +73,7 @@ func (s *Store) persistTallies(w *writer, written int) error {
 }
 
 // settled reports whether a history bucket has had no writes for settleTime.
-func (w *writer) settled(name []byte) bool {
+func (w *flushWriter) settled(name []byte) bool {
 	hour, part := parseSegmentName(name)
 	key := segmentKey(store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: part})
 	row := w.tx.Bucket([]byte(segmentsBucket)).Get(key)

@@ -18,7 +18,7 @@ const (
 
 // runs writes the runs in the order of their IDs, live ones to their bucket and
 // final ones to their segments.
-func (w *writer) runs(f *store.Flush) error {
+func (w *flushWriter) runs(f *store.Flush) error {
 	changes := bucketChanges{byPath: make(map[string]*runChanges)}
 	live := changes.of(runsBucket)
 	for _, c := range sortedRuns(w.withMoved(f.Runs)) {
@@ -127,7 +127,7 @@ func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
 }
 
 // live writes the other live records.
-func (w *writer) live(f *store.Flush) error {
+func (w *flushWriter) live(f *store.Flush) error {
 	err := cmp.Or(
 		putAll(w, schedulesBucket, randomFill, f.Schedules, textKey),
 		putAll(w, queuesBucket, randomFill, f.Queues, textKey),
@@ -160,8 +160,8 @@ func (w *writer) live(f *store.Flush) error {
 // putAll stores records in the order of their keys and deletes those that are nil.
 func putAll[K comparable, R any, P interface {
 	*R
-	codec
-}](w *writer, path string, fill float64, recs map[K]P, key func(K) []byte) error {
+	encodable
+}](w *flushWriter, path string, fill float64, recs map[K]P, key func(K) []byte) error {
 	if len(recs) == 0 {
 		return nil
 	}
@@ -184,11 +184,11 @@ func putAll[K comparable, R any, P interface {
 // A rowChange writes a row, or deletes it if rec is nil.
 type rowChange struct {
 	key []byte
-	rec codec
+	rec encodable
 }
 
 // putSorted is separate from putAll so that it is not instantiated per type.
-func (w *writer) putSorted(t *table, rows []rowChange) error {
+func (w *flushWriter) putSorted(t *table, rows []rowChange) error {
 	slices.SortFunc(rows, func(a, b rowChange) int { return bytes.Compare(a.key, b.key) })
 	for _, r := range rows {
 		if r.rec == nil {
@@ -209,7 +209,7 @@ func (w *writer) putSorted(t *table, rows []rowChange) error {
 }
 
 // ticks writes the ledger rows in key order. For equal keys the last row wins.
-func (w *writer) ticks(f *store.Flush) error {
+func (w *flushWriter) ticks(f *store.Flush) error {
 	order := make([]int, len(f.Ticks))
 	for i := range order {
 		order[i] = i
@@ -257,7 +257,7 @@ const journalChunks = 16
 
 // events appends to the journal, and drops its oldest buckets while it is above
 // its bound.
-func (w *writer) events(f *store.Flush) error {
+func (w *flushWriter) events(f *store.Flush) error {
 	if len(f.Events) == 0 {
 		return nil
 	}
@@ -297,7 +297,7 @@ func (w *writer) events(f *store.Flush) error {
 
 // journalChunks returns the paths of the journal's buckets, oldest first, and the
 // bytes in them.
-func (w *writer) journalChunks() (chunks []string, total uint64) {
+func (w *flushWriter) journalChunks() (chunks []string, total uint64) {
 	for path, sum := range w.known {
 		if parent, _ := split(path); parent == journalBucket {
 			chunks = append(chunks, path)
@@ -309,7 +309,7 @@ func (w *writer) journalChunks() (chunks []string, total uint64) {
 }
 
 // bucketSum returns a bucket's sum, including this transaction's changes.
-func (w *writer) sum(path string) bucketSum {
+func (w *flushWriter) sum(path string) bucketSum {
 	if t, used := w.tables[path]; used {
 		if t == nil {
 			return bucketSum{}

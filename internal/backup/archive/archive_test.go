@@ -301,7 +301,7 @@ func TestBackupFor_PrefersBackupNewerThanLog(t *testing.T) {
 	w.append(to)
 	w.run(20) // never archived
 	for _, index := range []int{10, 30} {
-		name := archive.Name{Started: w.time(index), Index: uint64(index), Node: "a"}.File(archive.BackupSuffix)
+		name := archive.FileName{Started: w.time(index), Index: uint64(index), Node: "a"}.File(archive.BackupSuffix)
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -341,7 +341,7 @@ func TestBackupFor_ReportsCorruptionInNewestSegment(t *testing.T) {
 	to := archive.New(dir, "a")
 	w.run(10)
 	w.begin(to)
-	copied := archive.Name{Started: w.time(10), Index: 10, Node: "a"}.File(archive.BackupSuffix)
+	copied := archive.FileName{Started: w.time(10), Index: 10, Node: "a"}.File(archive.BackupSuffix)
 	if err := os.WriteFile(filepath.Join(dir, copied), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -373,7 +373,7 @@ func TestPruneRemovedNodes_DeletesExpiredFiles(t *testing.T) {
 	day := time.Date(2026, 10, 1, 0, 0, 0, 0, time.UTC)
 	for node, started := range map[string]time.Time{"gone:1": day, "just gone": day.Add(48 * time.Hour), "here": day} {
 		for i, suffix := range []string{archive.BackupSuffix, ".log"} {
-			name := archive.Name{Started: started.Add(-time.Duration(i) * time.Hour), Index: 7, Node: node}.File(suffix)
+			name := archive.FileName{Started: started.Add(-time.Duration(i) * time.Hour), Index: 7, Node: node}.File(suffix)
 			if strings.ContainsAny(name, `:*?<>|"\\/`) {
 				t.Errorf("file name %s is invalid on Windows", name)
 			}
@@ -384,7 +384,7 @@ func TestPruneRemovedNodes_DeletesExpiredFiles(t *testing.T) {
 	}
 	gone := func(node string) bool {
 		if node == "gone:1" { // another node removes the same files
-			_ = os.Remove(filepath.Join(dir, archive.Name{Started: day, Index: 7, Node: node}.File(archive.BackupSuffix)))
+			_ = os.Remove(filepath.Join(dir, archive.FileName{Started: day, Index: 7, Node: node}.File(archive.BackupSuffix)))
 		}
 		return node != "here"
 	}

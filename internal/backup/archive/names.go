@@ -18,20 +18,20 @@ const (
 
 const timeLayout = "20060102T150405Z"
 
-// A Name is a parsed file name of the form TIME-INDEX-NODE.
-type Name struct {
+// A FileName is a parsed file name of the form TIME-INDEX-NODE.
+type FileName struct {
 	Started time.Time // to the second
 	Index   uint64    // log index of the backup or the segment's start
 	Node    string
 }
 
 // File formats the name with a suffix.
-func (n Name) File(suffix string) string {
+func (n FileName) File(suffix string) string {
 	return fmt.Sprintf("%s-%d-%s%s", n.Started.UTC().Format(timeLayout), n.Index, Escape(n.Node), suffix)
 }
 
 // parse parses a file name, and reports false for unrelated files.
-func parse(file, suffix string) (n Name, ok bool) {
+func parse(file, suffix string) (n FileName, ok bool) {
 	base, is := strings.CutSuffix(filepath.Base(file), suffix)
 	parts := strings.SplitN(base, "-", 3)
 	if !is || len(parts) != 3 {
@@ -46,7 +46,7 @@ func parse(file, suffix string) (n Name, ok bool) {
 
 // A File is a backup or a segment on disk.
 type File struct {
-	Name
+	FileName
 	Path string
 }
 
@@ -76,7 +76,7 @@ func OfNode(node string, files []File) (own []File) {
 
 // NextName returns a name that sorts after the node's existing files, even if the
 // clock was set back.
-func NextName(dir, suffix string, n Name) (string, error) {
+func NextName(dir, suffix string, n FileName) (string, error) {
 	files, err := List(dir, suffix)
 	if own := OfNode(n.Node, files); len(own) > 0 {
 		if next := own[len(own)-1].Started.Add(time.Second); n.Started.Before(next) {

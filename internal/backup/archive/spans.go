@@ -15,19 +15,19 @@ import (
 // Newest is the time that selects the latest archived state.
 var Newest = time.Unix(0, math.MaxInt64)
 
-// A Span is a time range archived without gaps.
-type Span struct {
+// A TimeRange is a period archived without gaps.
+type TimeRange struct {
 	From, To time.Time // a zero To means now
 
 	first, last uint64 // covers the entries in (first, last]
 }
 
 // Spans returns the ranges that [Archive.State] can rebuild, in order.
-func (a *Archive) Spans() (list []Span) {
+func (a *Archive) Spans() (list []TimeRange) {
 	segments := slices.SortedStableFunc(slices.Values(a.Segments), func(x, y Segment) int { return cmp.Compare(x.Index, y.Index) })
 	for _, p := range segments {
 		if len(list) == 0 || p.Index > list[len(list)-1].last {
-			list = append(list, Span{p.From, p.To, p.Index, p.Last})
+			list = append(list, TimeRange{p.From, p.To, p.Index, p.Last})
 		} else if s := &list[len(list)-1]; p.Last > s.last {
 			s.To, s.last = p.To, p.Last
 		}
@@ -49,7 +49,7 @@ func (a *Archive) ResolveEnds(node string) {
 }
 
 // Restorable returns the part of each of [Archive.Spans] that follows its first backup.
-func (a *Archive) Restorable() (list []Span) {
+func (a *Archive) Restorable() (list []TimeRange) {
 	for _, s := range a.Spans() {
 		var first *File
 		for i := range a.Backups {
@@ -72,11 +72,11 @@ func (a *Archive) Restorable() (list []Span) {
 }
 
 // has reports whether index is in the span, bounds included.
-func (s *Span) has(index uint64) bool { return s.first <= index && index <= s.last }
+func (s *TimeRange) has(index uint64) bool { return s.first <= index && index <= s.last }
 
 // lineageSpans returns the ordered spans of a, its predecessors and its successors.
 // Where they overlap the later cluster wins, as in [Archive.Covering].
-func (a *Archive) lineageSpans(spans func(*Archive) []Span) (list []Span) {
+func (a *Archive) lineageSpans(spans func(*Archive) []TimeRange) (list []TimeRange) {
 	for a.successor != nil {
 		a = a.successor
 	}
@@ -95,7 +95,7 @@ func (a *Archive) lineageSpans(spans func(*Archive) []Span) (list []Span) {
 
 // describeSpans lists the newest spans for an error message. It rounds inward, so
 // that every time shown is valid.
-func describeSpans(list []Span, what string) string {
+func describeSpans(list []TimeRange, what string) string {
 	const most = 5
 	var parts []string
 	for _, s := range list {
@@ -163,7 +163,7 @@ func (a *Archive) scanEnds() {
 }
 
 // restorable is [Archive.Restorable] for a stopped cluster.
-func restorable(a *Archive) []Span {
+func restorable(a *Archive) []TimeRange {
 	a.scanEnds()
 	return a.Restorable()
 }

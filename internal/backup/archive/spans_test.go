@@ -17,7 +17,7 @@ import (
 // addBackup creates an empty backup file; the archive reads only its name.
 func (w *fixture) addBackup(dir string, index int) {
 	w.tb.Helper()
-	name := archive.Name{Started: w.time(index), Index: uint64(index), Node: "a"}.File(archive.BackupSuffix)
+	name := archive.FileName{Started: w.time(index), Index: uint64(index), Node: "a"}.File(archive.BackupSuffix)
 	if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
 		w.tb.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func TestResolveEnds_DeadNodeDoesNotHideGap(t *testing.T) {
 func TestOpen_IgnoresConcurrentlyDeletedSegment(t *testing.T) {
 	w, dir := newFixture(t, 10), t.TempDir()
 	w.segments(dir, 1)
-	listed := filepath.Join(dir, archive.Name{Started: w.time(5), Index: 5, Node: "b"}.File(".log"))
+	listed := filepath.Join(dir, archive.FileName{Started: w.time(5), Index: 5, Node: "b"}.File(".log"))
 	if err := os.Symlink(filepath.Join(dir, "removed"), listed); err != nil {
 		t.Skip("needs a dangling symlink: ", err)
 	}

@@ -176,7 +176,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 	if err != nil {
 		return err
 	}
-	name, err := NextName(w.dir, segmentSuffix, Name{Started: time.Unix(0, started), Index: at.Index, Node: w.node})
+	name, err := NextName(w.dir, segmentSuffix, FileName{Started: time.Unix(0, started), Index: at.Index, Node: w.node})
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func (c *disconnectTracker) disconnect(ses *store.Session, at int64) {
 		return
 	}
 	c.lost[ses.ID] = true
-	c.trace.inputs = append(c.trace.inputs, input{at: max(at, ses.Seen), session: ses.ID})
+	c.trace.inputs = append(c.trace.inputs, externalEvent{at: max(at, ses.Seen), session: ses.ID})
 }
 
 // after records a reconnection when a lost worker gets a new lease.
@@ -46,7 +46,7 @@ func (c *disconnectTracker) after(events []store.Event, now int64) {
 	for i := range events {
 		if e := &events[i]; e.Kind == store.EventLeased && c.lost[e.Session] {
 			delete(c.lost, e.Session)
-			c.trace.inputs = append(c.trace.inputs, input{at: now, session: e.Session, reconnected: true})
+			c.trace.inputs = append(c.trace.inputs, externalEvent{at: now, session: e.Session, reconnected: true})
 		}
 	}
 }

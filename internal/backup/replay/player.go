@@ -151,9 +151,9 @@ func (p *Player) set(elapsed int64) {
 
 // enter applies the calls and the due worker actions as one entry, and reports
 // whether it had any commands.
-func (p *Player) enter(calls []input) (applied bool, err error) {
+func (p *Player) enter(calls []externalEvent) (applied bool, err error) {
 	var commands []store.Command
-	opened := make(map[int]*input)
+	opened := make(map[int]*externalEvent)
 	for i := range calls {
 		if calls[i].command.Kind == 0 {
 			p.setConnected(&calls[i])
@@ -239,7 +239,7 @@ func (p *Player) attach(session uint64, tasks []string, slots uint32) {
 }
 
 // setConnected disconnects or reconnects a worker.
-func (p *Player) setConnected(c *input) {
+func (p *Player) setConnected(c *externalEvent) {
 	w := p.workers[cmp.Or(p.sessions[c.session], c.session)]
 	switch {
 	case w == nil: // the session has no worker
@@ -293,14 +293,14 @@ func (w *simulatedWorker) Preempt(*store.Run, uint64) {}
 
 // script returns the actions of a run's next attempt. An unrecorded attempt
 // succeeds after the task's median duration.
-func (p *Player) script(r *store.Run) []action {
+func (p *Player) script(r *store.Run) []workerCommand {
 	n := p.granted[r.ID]
 	p.granted[r.ID]++
 	if tries := p.trace.attempts[r.ID]; n < len(tries) {
 		return tries[n].actions
 	}
 	report := store.Report{Run: r.ID, Outcome: store.OutcomeSucceeded}
-	return []action{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
+	return []workerCommand{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
 }
 
 // act returns an action's command under the replayed lease, or false if the lease

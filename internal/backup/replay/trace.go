@@ -17,14 +17,14 @@ type Trace struct {
 	start          timeBase
 	end            int64                              // ns elapsed
 	gaps           []store.Span                       // leaderless periods, ns elapsed
-	inputs         []input                            // in time order
+	inputs         []externalEvent                    // in time order
 	attempts       map[store.RunID][]*recordedAttempt // of each run, in order
 	medianDuration map[string]int64                   // of successful attempts by task, ns
 	tickRuns       map[tickKey]store.RunID
 }
 
-// An input is an external event: a command, or a worker disconnecting or reconnecting.
-type input struct {
+// An externalEvent is a command, or a worker disconnecting or reconnecting.
+type externalEvent struct {
 	at          int64         // ns elapsed
 	command     store.Command // zero for a worker event
 	session     uint64        // the worker's session, or the one that the command opened
@@ -35,11 +35,11 @@ type input struct {
 type recordedAttempt struct {
 	start   int64 // ns elapsed
 	session uint64
-	actions []action
+	actions []workerCommand
 }
 
-// An action is a command sent by a worker or handler.
-type action struct {
+// A workerCommand is a command sent by a worker or handler.
+type workerCommand struct {
 	after   int64 // ns since the attempt started
 	command store.Command
 }
@@ -96,7 +96,7 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 			}
 			done[id] = true
 			if isExternal(c) {
-				s.inputs = append(s.inputs, input{at: now.Elapsed, command: *c, session: results[i].N})
+				s.inputs = append(s.inputs, externalEvent{at: now.Elapsed, command: *c, session: results[i].N})
 			} else {
 				recordAction(leases, c, &now)
 			}
@@ -110,7 +110,7 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 		}
 	}
 
-	slices.SortStableFunc(s.inputs, func(a, b input) int { return cmp.Compare(a.at, b.at) }) // disconnections are detected late
+	slices.SortStableFunc(s.inputs, func(a, b externalEvent) int { return cmp.Compare(a.at, b.at) }) // disconnections are detected late
 	for task, all := range took {
 		slices.Sort(all)
 		s.medianDuration[task] = all[len(all)/2]
@@ -175,7 +175,7 @@ func isExternal(c *store.Command) bool {
 func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *store.Meta) {
 	add := func(fence uint64, c store.Command) {
 		if t := leases[fence]; t != nil {
-			t.actions = append(t.actions, action{max(now.Elapsed-t.start, 0), c})
+			t.actions = append(t.actions, workerCommand{max(now.Elapsed-t.start, 0), c})
 		}
 	}
 	switch c.Kind {

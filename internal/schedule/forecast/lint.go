@@ -201,7 +201,7 @@ func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, 
 		return nil, err
 	}
 
-	sum, hottest := 0, Minute{}
+	sum, hottest := 0, MinuteLoad{}
 	for _, m := range minutes {
 		if sum += m.Schedules; m.Schedules > hottest.Schedules {
 			hottest = m

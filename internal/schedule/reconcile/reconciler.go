@@ -38,11 +38,11 @@ type Reconciler struct {
 
 	// Owned by Start, and then by watchFiles.
 	sources     []*cachedSource
-	polledAt    time.Time                   // when the sources were last polled
-	icsPaths    []string                    // referenced iCalendar files
-	stamps      map[string]declarationStamp // last declared from files, by schedule ID
-	deferred    []*Definition               // file declarations to retry
-	cancelPrune context.CancelFunc          // cancels background pruning
+	polledAt    time.Time                         // when the sources were last polled
+	icsPaths    []string                          // referenced iCalendar files
+	stamps      map[string]declarationFingerprint // last declared from files, by schedule ID
+	deferred    []*Definition                     // file declarations to retry
+	cancelPrune context.CancelFunc                // cancels background pruning
 }
 
 // New returns a Reconciler for the declarations in cfg.

@@ -111,8 +111,8 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 	return handled
 }
 
-// A declarationStamp identifies a declaration, to detect changes.
-type declarationStamp struct {
+// A declarationFingerprint identifies a declaration, to detect changes.
+type declarationFingerprint struct {
 	sum    uint64 // see [store.Sum]
 	paused bool   // not covered by sum
 	owner  string
@@ -124,9 +124,9 @@ type declarationStamp struct {
 // would write a log entry per schedule and node on every edit.
 func (r *Reconciler) declareChanged(ctx context.Context, defs []*Definition) (err error) {
 	var changed []*Definition
-	stamps := make(map[string]declarationStamp, len(defs))
+	stamps := make(map[string]declarationFingerprint, len(defs))
 	for _, d := range defs {
-		id, current := d.Schedule.ID, declarationStamp{store.Sum(&d.Schedule, d.Canary), d.Schedule.Paused, d.Schedule.App, d.Schedule.Gen}
+		id, current := d.Schedule.ID, declarationFingerprint{store.Sum(&d.Schedule, d.Canary), d.Schedule.Paused, d.Schedule.App, d.Schedule.Gen}
 		if stamps[id] = current; r.stamps[id] != current {
 			changed = append(changed, d)
 			delete(r.stamps, id) // the outcome is unknown if declaring fails

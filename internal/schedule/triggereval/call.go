@@ -35,7 +35,7 @@ type callKey struct {
 
 // A triggerCall is in flight, or has a result that has not been collected.
 type triggerCall struct {
-	query   *dispatch.Query // nil for a preview
+	query   *dispatch.TriggerQuery // nil for a preview
 	began   time.Time
 	waiting int           // callers awaiting the result; guarded by callGroup.mu
 	done    chan struct{} // closed once the fields below are set
@@ -55,7 +55,7 @@ func (c *triggerCall) finished() bool {
 // do runs f, or shares the result of a pending call for an equivalent query. It
 // returns [dispatch.ErrSlow] once timeout has passed, the call has run for
 // [Timeout], or done is closed. A panic in f becomes a [*worker.PanicError].
-func (c *callGroup) do(done <-chan struct{}, timeout time.Duration, key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
+func (c *callGroup) do(done <-chan struct{}, timeout time.Duration, key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
 	for end := time.Now().Add(timeout); ; {
 		e, mine := c.enter(key, q, f)
 		finished := e.wait(done, time.Until(end))
@@ -77,7 +77,7 @@ func (c *callGroup) do(done <-chan struct{}, timeout time.Duration, key callKey,
 }
 
 // enter starts or finds the call for key, and reports whether its result is for q.
-func (c *callGroup) enter(key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (e *triggerCall, mine bool) {
+func (c *callGroup) enter(key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (e *triggerCall, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e = c.running[key]
@@ -130,7 +130,7 @@ func (c *callGroup) drop(key callKey, e *triggerCall) {
 }
 
 // busy reports whether a call for a different query is in flight.
-func (c *callGroup) busy(key callKey, q *dispatch.Query) bool {
+func (c *callGroup) busy(key callKey, q *dispatch.TriggerQuery) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := c.running[key]
@@ -138,7 +138,7 @@ func (c *callGroup) busy(key callKey, q *dispatch.Query) bool {
 }
 
 // equivalent reports whether a's result is also valid for the later query b.
-func equivalent(a, b *dispatch.Query) bool {
+func equivalent(a, b *dispatch.TriggerQuery) bool {
 	x, y := a.Schedule, b.Schedule
 	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&
 		slices.Equal(x.Decided, y.Decided) && slices.Equal(x.Waiting, y.Waiting) &&

@@ -20,7 +20,7 @@ type Config struct {
 	Peers     func() []string // the other nodes
 	// CallPeer sends a request to another node's [Evaluator.Handle].
 	CallPeer func(ctx context.Context, node string, req *Request) (*Response, error)
-	OnResult func(*dispatch.Query, dispatch.QueryResult, error)
+	OnResult func(*dispatch.TriggerQuery, dispatch.QueryResult, error)
 }
 
 // A Func builds a custom trigger from its parameters.
@@ -75,7 +75,7 @@ func (a *Evaluator) Close() {
 
 // A queryQueue is a FIFO of pending queries.
 type queryQueue struct {
-	queries []*dispatch.Query
+	queries []*dispatch.TriggerQuery
 	workers int // goroutines serving the queue
 }
 
@@ -84,7 +84,7 @@ type queryQueue struct {
 const maxWorkers = 128
 
 // Begin evaluates q asynchronously and passes the result to OnResult.
-func (a *Evaluator) Begin(q *dispatch.Query) {
+func (a *Evaluator) Begin(q *dispatch.TriggerQuery) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.ctx.Err() != nil {
@@ -112,7 +112,7 @@ func (a *Evaluator) serve(w *queryQueue) {
 }
 
 // next pops a query, or returns nil if the worker should exit.
-func (a *Evaluator) next(w *queryQueue) *dispatch.Query {
+func (a *Evaluator) next(w *queryQueue) *dispatch.TriggerQuery {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(w.queries) == 0 || a.ctx.Err() != nil {
@@ -127,7 +127,7 @@ func (a *Evaluator) next(w *queryQueue) *dispatch.Query {
 
 // First returns the first tick of a new schedule. It fails with [ErrUnavailable],
 // [ErrMissing], the context's error or the trigger's own error.
-func (a *Evaluator) First(ctx context.Context, q *dispatch.Query, timeout time.Duration) (int64, error) {
+func (a *Evaluator) First(ctx context.Context, q *dispatch.TriggerQuery, timeout time.Duration) (int64, error) {
 	bounded, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
@@ -145,7 +145,7 @@ func (a *Evaluator) First(ctx context.Context, q *dispatch.Query, timeout time.D
 
 // evaluate runs q locally if the trigger is registered here, and otherwise on a
 // peer. If an earlier local call for the schedule is stuck, it tries both.
-func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
+func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.QueryResult, error) {
 	name := q.Schedule.Trigger.Name
 	local := func(ctx context.Context) (dispatch.QueryResult, error) { return a.evalLocal(ctx, q) }
 
@@ -184,7 +184,7 @@ func (a *Evaluator) setHost(name, node string) {
 }
 
 // peerCalls returns one evalFunc per peer.
-func (a *Evaluator) peerCalls(q *dispatch.Query, name string) (list []evalFunc) {
+func (a *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []evalFunc) {
 	for _, id := range a.cfg.Peers() {
 		list = append(list, func(ctx context.Context) (dispatch.QueryResult, error) {
 			result, err := a.evalRemote(ctx, q, id)
@@ -197,7 +197,7 @@ func (a *Evaluator) peerCalls(q *dispatch.Query, name string) (list []evalFunc) 
 	return list
 }
 
-func (a *Evaluator) evalRemote(ctx context.Context, q *dispatch.Query, node string) (dispatch.QueryResult, error) {
+func (a *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerQuery, node string) (dispatch.QueryResult, error) {
 	var none dispatch.QueryResult
 	req, err := encodeRequest(q)
 	if err != nil {
@@ -213,7 +213,7 @@ func (a *Evaluator) evalRemote(ctx context.Context, q *dispatch.Query, node stri
 	return decodeResponse(resp, node)
 }
 
-func (a *Evaluator) evalLocal(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
+func (a *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.QueryResult, error) {
 	return a.calls.do(ctx.Done(), Timeout, callKey{schedule: q.Schedule.ID}, q, func() (result dispatch.QueryResult, err error) {
 		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.Env{ID: q.Schedule.ID, Cache: a.cfg.Calendars, Custom: a.custom})
 		if err != nil {

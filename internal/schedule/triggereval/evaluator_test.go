@@ -100,7 +100,7 @@ func newEvaluator(t *testing.T, m *fakeTrigger, peer func(ctx context.Context, n
 			return []string{"peer"}
 		},
 		CallPeer: peer,
-		OnResult: func(q *dispatch.Query, result dispatch.QueryResult, err error) {
+		OnResult: func(q *dispatch.TriggerQuery, result dispatch.QueryResult, err error) {
 			got.mu.Lock()
 			defer got.mu.Unlock()
 			got.results[q.Schedule.ID], got.errs[q.Schedule.ID] = result, err
@@ -112,12 +112,12 @@ func newEvaluator(t *testing.T, m *fakeTrigger, peer func(ctx context.Context, n
 }
 
 // nextTickQuery requests the first tick after noon, excluding the given minutes.
-func nextTickQuery(id, name string, except ...int64) *dispatch.Query {
+func nextTickQuery(id, name string, except ...int64) *dispatch.TriggerQuery {
 	sc := &store.Schedule{ID: id, Number: 7, Version: 1, Trigger: store.Trigger{Kind: store.TriggerCustom, Name: name}}
 	for _, at := range except {
 		sc.Trigger.Except = append(sc.Trigger.Except, store.Exclusion{Spans: []store.Span{{From: at * minute, To: at*minute + 1}}})
 	}
-	return &dispatch.Query{Kind: dispatch.QueryNext, Now: 720 * minute, Schedule: sc}
+	return &dispatch.TriggerQuery{Kind: dispatch.QueryNext, Now: 720 * minute, Schedule: sc}
 }
 
 func TestEvaluator_Begin(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Request is the wire form of a [dispatch.Query]. Unknown fields are ignored.
+// A Request is the wire form of a [dispatch.TriggerQuery]. Unknown fields are ignored.
 type Request struct {
 	Kind     dispatch.QueryKind `json:"kind"`
 	Now      int64              `json:"now"`
@@ -33,7 +33,7 @@ type Response struct {
 	Rest  bool    `json:"rest,omitempty"`
 }
 
-func encodeRequest(q *dispatch.Query) (*Request, error) {
+func encodeRequest(q *dispatch.TriggerQuery) (*Request, error) {
 	sc, err := q.Schedule.MarshalMsg(nil)
 	if err != nil {
 		return nil, fmt.Errorf("encode trigger request: %w", err)
@@ -43,7 +43,7 @@ func encodeRequest(q *dispatch.Query) (*Request, error) {
 
 // Handle evaluates a peer's request.
 func (a *Evaluator) Handle(req *Request) *Response {
-	q := &dispatch.Query{Kind: req.Kind, Now: req.Now, Excluded: req.Excluded, Schedule: new(store.Schedule)}
+	q := &dispatch.TriggerQuery{Kind: req.Kind, Now: req.Now, Excluded: req.Excluded, Schedule: new(store.Schedule)}
 	if _, err := q.Schedule.UnmarshalMsg(req.Schedule); err != nil || !q.Valid() {
 		return &Response{Unknown: true} // from a newer release
 	}

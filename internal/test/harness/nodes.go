@@ -77,7 +77,7 @@ func (n *Nodes) Use(program string) {
 	n.program = program
 }
 
-// Start starts a node, on a new port if there is a Net.
+// Start starts a node. Behind a proxy network ([Net]) it gets a new port.
 func (n *Nodes) Start(id string) (*Process, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

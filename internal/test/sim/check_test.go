@@ -59,7 +59,7 @@ func (a *historyBuilder) commit(cmds ...store.Command) {
 		a.t.Fatal(err)
 	}
 	a.st.Apply(a.index, 1, decoded)
-	a.h.Samples = append(a.h.Samples, sim.Sample{Node: "n1", Index: a.index, Digest: a.st.Digest()})
+	a.h.Samples = append(a.h.Samples, sim.DigestSample{Node: "n1", Index: a.index, Digest: a.st.Digest()})
 }
 
 func (a *historyBuilder) pass(d time.Duration) { a.now = a.now.Add(d) }
@@ -404,10 +404,10 @@ func mutations() []mutation {
 		{"handlers", "no handler returned success", func(s *sim.Trace) { s.HandlerEvents[1].Error = "no" }},
 		{"digests", "differs from a replay", func(s *sim.Trace) { s.Samples[5].Digest++ }},
 		{"historical views", "includes later entry", func(s *sim.Trace) {
-			s.Samples = append(s.Samples, sim.Sample{Index: s.Applied[5].Index, AsOf: epoch.Add(-time.Hour)})
+			s.Samples = append(s.Samples, sim.DigestSample{Index: s.Applied[5].Index, AsOf: epoch.Add(-time.Hour)})
 		}},
 		{"historical views", "omits earlier entry", func(s *sim.Trace) {
-			s.Samples = append(s.Samples, sim.Sample{Index: s.Applied[5].Index, AsOf: epoch.Add(time.Hour)})
+			s.Samples = append(s.Samples, sim.DigestSample{Index: s.Applied[5].Index, AsOf: epoch.Add(time.Hour)})
 		}},
 		{"health", "after its disk hung", func(s *sim.Trace) {
 			s.Health = append(s.Health, sim.HealthSample{Node: "n1", At: epoch, Stuck: 10 * time.Second, OK: true, Role: "leader"})

@@ -230,21 +230,21 @@ func (d *Disk) written(at entryID) (began time.Time, ok bool) {
 	return began, ok
 }
 
-// A Mount is one process's handle on a Disk, valid until the next crash.
-type Mount struct {
+// A DiskHandle is one process's handle on a Disk, valid until the next crash.
+type DiskHandle struct {
 	disk       *Disk
 	generation int
 }
 
 // Mount returns a handle for a new process.
-func (d *Disk) Mount() Mount {
+func (d *Disk) Mount() DiskHandle {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return Mount{d, d.generation}
+	return DiskHandle{d, d.generation}
 }
 
 // OpenLog opens the log.
-func (m Mount) OpenLog() (cluster.LogStore, error) {
+func (m DiskHandle) OpenLog() (cluster.LogStore, error) {
 	d := m.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -260,7 +260,7 @@ func (m Mount) OpenLog() (cluster.LogStore, error) {
 
 var errDead = errors.New("sim: this process was killed")
 
-type diskLog struct{ Mount }
+type diskLog struct{ DiskHandle }
 
 var _ cluster.LogStore = (*diskLog)(nil)
 

@@ -12,7 +12,7 @@ type History struct {
 	Log           []Entry        // committed entries, without gaps
 	Calls         []Call         // ordered by start
 	HandlerEvents []HandlerEvent // chronological
-	Samples       []Sample
+	Samples       []DigestSample
 	Health        []HealthSample
 	GateReports   []GateReport
 	Clocks        map[string][]ClockSetting // by node
@@ -145,8 +145,8 @@ const (
 	Unlocked HandlerEventKind = "unlocked"
 )
 
-// A Sample is the digest of a node's state at an index.
-type Sample struct {
+// A DigestSample is the digest of a node's state at an index.
+type DigestSample struct {
 	Node   string
 	Index  uint64
 	Digest uint64

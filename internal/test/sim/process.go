@@ -81,7 +81,7 @@ func (w *simulation) start(ctx context.Context, n *node) {
 					default:
 					}
 				}
-				w.rec.sample(Sample{Node: n.id, Index: index, Digest: digest, Stored: true})
+				w.rec.sample(DigestSample{Node: n.id, Index: index, Digest: digest, Stored: true})
 			})
 		},
 	})
@@ -139,8 +139,8 @@ func (l *process) sample() {
 		l.sim.mu.Unlock()
 	}
 
-	var v Sample
-	node.View(func(s *store.State) { v = Sample{Node: l.node.id, Index: s.Meta().Index, Digest: s.Digest()} })
+	var v DigestSample
+	node.View(func(s *store.State) { v = DigestSample{Node: l.node.id, Index: s.Meta().Index, Digest: s.Digest()} })
 	if !l.dead.Load() {
 		l.sim.rec.sample(v)
 	}

@@ -14,7 +14,7 @@ type recorder struct {
 	lines         []string
 	calls         []Call
 	handlerEvents []HandlerEvent
-	samples       []Sample
+	samples       []DigestSample
 	health        []HealthSample
 	gateReports   []GateReport
 	violations    []string
@@ -76,7 +76,7 @@ func (r *recorder) installed(node string, index uint64) {
 	r.logLocked(node, fmt.Sprintf("--- snapshot installed at index %d", index))
 }
 
-func (r *recorder) sample(s Sample) {
+func (r *recorder) sample(s DigestSample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.samples = append(r.samples, s)

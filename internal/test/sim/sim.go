@@ -53,7 +53,7 @@ type Options struct {
 	Backups string
 
 	// Restore performs point-in-time recovery onto a disk. Backups requires it.
-	Restore func(to Mount, backups string, t time.Time, node string) error
+	Restore func(to DiskHandle, backups string, t time.Time, node string) error
 
 	// New creates a process's scheduler. It must use every field of the ProcessConfig.
 	New func(l ProcessConfig) (*scheduler.Scheduler, error)

@@ -12,14 +12,14 @@ import (
 // Storage is a state store that shares the faults of its [Disk]. Commits are atomic.
 type Storage struct {
 	*memstore.Store
-	Mount
+	DiskHandle
 	seen func(index, digest uint64, installed bool) // see OpenStorage
 }
 
 // OpenStorage opens the state store. If seen is not nil, it receives the stored
 // index and digest after each commit or restore.
-func (m Mount) OpenStorage(seen func(index, digest uint64, installed bool)) *Storage {
-	return &Storage{Store: m.disk.state, Mount: m, seen: seen}
+func (m DiskHandle) OpenStorage(seen func(index, digest uint64, installed bool)) *Storage {
+	return &Storage{Store: m.disk.state, DiskHandle: m, seen: seen}
 }
 
 // guard performs a write with the disk's latency and faults.

@@ -44,7 +44,7 @@ func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 func simulate(t *testing.T, o sim.Options) sim.Report {
 	t.Helper()
 	o.New, o.ClusterNode = newSimScheduler, func(s *scheduler.Scheduler) *cluster.Node { return apitest.Root.Node(s).Replica.Raft() }
-	o.Restore = func(to sim.Mount, backups string, t time.Time, id string) error {
+	o.Restore = func(to sim.DiskHandle, backups string, t time.Time, id string) error {
 		log, err := to.OpenLog()
 		if err != nil {
 			return err
