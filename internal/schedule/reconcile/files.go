@@ -20,6 +20,7 @@ type DeclarationSet struct {
 	Generation  uint64
 	Prune       bool
 	Definitions []*Definition
+	Warnings    []schedfile.Warning
 
 	icsPaths       []string // referenced iCalendar files
 	icsFingerprint string   // taken before they were read
@@ -33,14 +34,22 @@ func (c *Config) InCode() *DeclarationSet {
 // ReadFiles parses the schedule files at path and the sources' latest contents,
 // without consulting the state. It joins all errors, each with its position.
 func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclarationSet, error) {
-	r := &setBuilder{cfg: c, set: &DeclarationSet{Owner: c.App, Generation: c.Generation}, positions: make(map[string]schedfile.Pos)}
-	names := scheduleFiles(path)
+	r := &setBuilder{
+		cfg: c, set: &DeclarationSet{Owner: c.App, Generation: c.Generation},
+		positions: make(map[string]schedfile.Pos), ics: make(map[string]icsResult),
+	}
+	names, misnamed := scheduleFiles(path)
+	for _, name := range misnamed {
+		r.set.Warnings = append(r.set.Warnings, schedfile.Warning{
+			Pos: schedfile.Pos{File: name, Line: 1, Column: 1}, Text: "the file is ignored: change its extension to lowercase",
+		})
+	}
 	if path != "" && len(names) == 0 { // the volume may not be mounted or populated yet
-		r.errs = append(r.errs, fmt.Errorf("directory %s has no schedule files: %w", path, store.ErrInvalid))
+		r.errs = append(r.errs, fmt.Errorf("directory %s has no schedule files (*.yaml, *.yml, *.json): %w", path, store.ErrInvalid))
 	}
 	for _, name := range names {
 		f, err := readFile(name)
-		r.add(f, err, r.set.readICS)
+		r.add(f, err, r.resolveICS)
 	}
 	for _, v := range sources {
 		if v.changes > 0 {
@@ -56,7 +65,8 @@ func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclarationS
 		d.Schedule.App, d.Schedule.Gen = set.Owner, set.Generation
 		d.Author = fmt.Sprintf("%s/%d", set.Owner, set.Generation)
 	}
-	return set, errors.Join(r.errs...)
+	set.icsFingerprint = r.icsFingerprint.String()
+	return set, schedfile.Join(r.errs...)
 }
 
 // A setBuilder merges schedule files into one DeclarationSet.
@@ -66,10 +76,13 @@ type setBuilder struct {
 	owner     schedfile.Pos            // where the owner is set
 	positions map[string]schedfile.Pos // by schedule ID
 	errs      []error
+
+	ics            map[string]icsResult // by path, relative to the directory that all files share
+	icsFingerprint strings.Builder
 }
 
 // add merges a file or records its error. ics resolves its iCalendar references.
-func (r *setBuilder) add(f *schedfile.File, err error, ics func(*schedfile.Except) ([]byte, error)) {
+func (r *setBuilder) add(f *schedfile.File, err error, ics icsResolver) {
 	if err != nil {
 		r.errs = append(r.errs, err)
 		return
@@ -87,6 +100,7 @@ func (r *setBuilder) add(f *schedfile.File, err error, ics func(*schedfile.Excep
 	}
 	set.Generation = max(f.Generation, set.Generation)
 	set.Prune = set.Prune || f.Prune
+	set.Warnings = append(set.Warnings, f.Warnings...)
 
 	for _, e := range f.Schedules {
 		if at, duplicate := r.positions[e.ID]; duplicate {
@@ -106,25 +120,54 @@ func (r *setBuilder) add(f *schedfile.File, err error, ics func(*schedfile.Excep
 	}
 }
 
-// readICS resolves an iCalendar reference. The path is confined to the schedule
-// file's directory, so that schedule authors cannot read arbitrary files.
-func (s *DeclarationSet) readICS(x *schedfile.Except) ([]byte, error) {
+// An icsResolver converts an iCalendar reference to an exclusion.
+type icsResolver func(*schedfile.Except) (store.Exclusion, error)
+
+type icsResult struct {
+	exclusion store.Exclusion
+	err       error
+}
+
+// resolveICS reads each referenced file once; schedules share its contents.
+func (r *setBuilder) resolveICS(x *schedfile.Except) (store.Exclusion, error) {
 	if x.Inline() {
-		return []byte(x.ICS), nil
+		return inlineICS(x)
 	}
 	dir := filepath.Dir(x.Pos.File)
-	path := filepath.Join(dir, x.ICS)
-	s.icsPaths = append(s.icsPaths, path)
-	s.icsFingerprint += fileFingerprint(path)
-	return schedfile.ReadWithin(dir, x.ICS, trigger.MaxICS)
+	result, ok := r.ics[x.ICS]
+	if !ok {
+		path := filepath.Join(dir, x.ICS)
+		r.set.icsPaths = append(r.set.icsPaths, path)
+		r.icsFingerprint.WriteString(fileFingerprint(path))
+		result.exclusion, result.err = readICS(dir, x.ICS)
+		r.ics[x.ICS] = result
+	}
+	return result.exclusion, result.err
+}
+
+// readICS reads an iCalendar file. The path is confined to dir, so that schedule
+// authors cannot read arbitrary files.
+func readICS(dir, name string) (store.Exclusion, error) {
+	data, err := schedfile.ReadWithin(dir, name, trigger.MaxICS)
+	if err != nil {
+		return store.Exclusion{}, err
+	}
+	if len(data) > trigger.MaxICS {
+		return store.Exclusion{}, fmt.Errorf("%s: %w: iCalendar file exceeds the limit of %d bytes", name, store.ErrInvalid, trigger.MaxICS)
+	}
+	x, err := ICS(data)
+	if cause, ok := errors.AsType[*trigger.ICSError](err); ok { // do not leak the file's contents
+		err = fmt.Errorf("%s: %w: %w", name, store.ErrInvalid, cause.Redacted())
+	}
+	return x, err
 }
 
 // inlineICS accepts only inline data, so that API callers cannot read local files.
-func inlineICS(x *schedfile.Except) ([]byte, error) {
+func inlineICS(x *schedfile.Except) (store.Exclusion, error) {
 	if !x.Inline() {
-		return nil, fmt.Errorf("ics %.64q must be inline iCalendar data: %w", x.ICS, store.ErrInvalid)
+		return store.Exclusion{}, fmt.Errorf("ics %.64q must be inline iCalendar data: %w", x.ICS, store.ErrInvalid)
 	}
-	return []byte(x.ICS), nil
+	return ICS([]byte(x.ICS))
 }
 
 func readFile(name string) (*schedfile.File, error) {
@@ -136,22 +179,29 @@ func readFile(name string) (*schedfile.File, error) {
 }
 
 // scheduleFiles lists the schedule files in a directory in sorted order, or returns
-// path itself if it is not a readable directory.
-func scheduleFiles(path string) []string {
+// path itself if it is not a readable directory. misnamed lists the files that are
+// skipped only because their extension is not lowercase.
+func scheduleFiles(path string) (names, misnamed []string) {
 	if path == "" {
-		return nil
+		return nil, nil
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		return []string{path}
+		return []string{path}, nil
 	}
-	var names []string
+
+	extensions := []string{".yaml", ".yml", ".json"}
 	for _, e := range entries {
-		if ext := filepath.Ext(e.Name()); ext == ".yaml" || ext == ".yml" || ext == ".json" {
-			names = append(names, filepath.Join(path, e.Name()))
+		switch name, ext := e.Name(), filepath.Ext(e.Name()); {
+		case strings.HasPrefix(name, "._"), strings.HasPrefix(name, ".#"):
+		// Skip macOS metadata and Emacs locks. Other dotfiles may declare schedules.
+		case slices.Contains(extensions, ext):
+			names = append(names, filepath.Join(path, name))
+		case slices.Contains(extensions, strings.ToLower(ext)):
+			misnamed = append(misnamed, filepath.Join(path, name))
 		}
 	}
-	return names
+	return names, misnamed
 }
 
 // fingerprint returns a string that changes when a schedule file, a source or a
@@ -161,7 +211,8 @@ func fingerprint(path string, sources []*cachedSource, named []string) string {
 	for _, v := range sources {
 		fmt.Fprintln(&b, v.changes)
 	}
-	for _, name := range slices.Concat(scheduleFiles(path), named) {
+	names, misnamed := scheduleFiles(path)
+	for _, name := range slices.Concat(names, misnamed, named) {
 		b.WriteString(fileFingerprint(name))
 	}
 	return b.String()

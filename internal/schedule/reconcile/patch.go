@@ -23,7 +23,7 @@ import (
 type schedulePatch struct {
 	*schedfile.Schedule
 	old *store.Schedule // nil for a complete definition
-	ics func(x *schedfile.Except) ([]byte, error)
+	ics icsResolver
 }
 
 // define converts a patch to a definition. Errors include their position.
@@ -234,9 +234,11 @@ func (e *schedulePatch) triggerError(field string, err error) error {
 	at := e.At(field)
 	if syntax, ok := errors.AsType[*cron.SyntaxError](err); ok && field == "cron" {
 		at.Column += syntax.Pos
+		err = explainPastedCron(e.Cron, err)
 	}
 	if _, ok := errors.AsType[*cron.ZoneError](err); ok && e.Zone != "" {
 		at, field = e.At("zone"), "zone"
+		err = suggestZone(e.Zone, err)
 	}
 	return &schedfile.Error{Pos: at, Err: err, Field: field}
 }
@@ -286,17 +288,7 @@ func (e *schedulePatch) exclusion(x *schedfile.Except) (out store.Exclusion, err
 	form(x.Window != "", func() (store.Exclusion, error) { return Window(x.Window, x.Length) })
 	form(len(x.Days) > 0, func() (store.Exclusion, error) { return Days(x.Days) })
 	form(!x.From.IsZero() || !x.To.IsZero(), func() (store.Exclusion, error) { return Blackout(x.From, x.To) })
-	form(x.ICS != "", func() (store.Exclusion, error) {
-		data, err := e.ics(x)
-		if err != nil {
-			return store.Exclusion{}, err
-		}
-		out, err := ICS(data)
-		if cause, ok := errors.AsType[*trigger.ICSError](err); ok && !x.Inline() { // do not leak the file's contents
-			err = fmt.Errorf("%s: %w: %w", x.ICS, store.ErrInvalid, cause.Redacted())
-		}
-		return out, err
-	})
+	form(x.ICS != "", func() (store.Exclusion, error) { return e.ics(x) })
 
 	if forms != 1 || x.Length != 0 && x.Window == "" {
 		return out, fmt.Errorf("exactly one of days, calendar, window and length, from and to, or ics is required: %w", store.ErrInvalid)

@@ -19,11 +19,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
+// ruleScheduleFile is the lint rule for the warnings of the schedule file parser.
+const ruleScheduleFile = "schedule-file"
+
 // A Plan is a dry run: the schedules as they would be after applying declarations.
 type Plan struct {
 	Wall      int64
 	Schedules []forecast.Schedule // sorted by ID
-	Rejected  []forecast.Finding  // declarations that would be rejected or ignored
+	Rejected  []forecast.Finding  // declarations that would be rejected, ignored or misread
 	History   forecast.History
 }
 
@@ -53,6 +56,11 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 
 	defs := proposed.Schedules
 	if files != nil {
+		for _, w := range files.Warnings {
+			f := forecast.Finding{Schedule: w.Schedule, Where: w.Pos.String()}
+			f.Severity, f.Rule, f.Text = cron.Warning, ruleScheduleFile, w.Text
+			p.Rejected = append(p.Rejected, f)
+		}
 		defs = append(slices.Clip(defs), files.Definitions...)
 		for _, f := range findUndeclared(p.records(), r.cfg.InCode(), files) {
 			if f.owner.Prune {

@@ -106,6 +106,9 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 		return ""
 	}
 
+	for _, w := range set.Warnings[:min(len(set.Warnings), schedfile.MaxReported)] {
+		r.log.Warn("possible mistake in schedule file", keyPath, w.Pos.String(), keyError, w.Text)
+	}
 	r.filesErr.Store(nil)
 	r.log.Info("schedule files applied", keyPath, r.cfg.origins(), keySchedules, len(set.Definitions))
 	return handled
@@ -180,7 +183,7 @@ func (r *Reconciler) readFiles(ctx context.Context) (*DeclarationSet, error) {
 			errs = append(errs, &schedfile.Error{Pos: at, Err: fmt.Errorf("schedule %q: %w", p.sc.ID, err)})
 		}
 	}
-	return set, errors.Join(errs...)
+	return set, schedfile.Join(errs...)
 }
 
 // onlyRunsDiffer reports whether the definitions are equal apart from their run

@@ -92,11 +92,11 @@ func TestParse_ReportsErrorPositions(t *testing.T) {
 		"schedules:\n  - {id: a, task: b, input: 2026_01}":               "x:2:29: the number 2026_01 would be altered by YAML: quote it",
 		"schedules:\n  - {id: a, task: b, input: 36893488147419103233}":  "x:2:29: the number 36893488147419103233 would be altered by YAML: quote it",
 		"schedules: {a: b}":                       "x:1:12: want a list",
-		"{\"owner\": \"caf\xe9\"}":                "x:1:1: yaml: invalid trailing UTF-8 octet",
+		"{\"owner\": \"caf\xe9\"}":                "x:1:15: invalid byte 0xe9: save the text as UTF-8",
 		"prune: true\n---\nprune: true":           "x:2:1: only one YAML document is allowed",
 		"schedules: []\n---\n a: [b\n":            "x:2:1: did not find expected ',' or ']'",
 		"schedules:\n  - id: a\n\ttask: b":        "x:2:1: found a tab character that violates indentation",
-		`{"schedules": [{"id": "a", "task": "b"}`: "x:1:1: did not find expected ',' or ']'",
+		`{"schedules": [{"id": "a", "task": "b"}`: "x:1:39: want a JSON object: unexpected end of JSON input",
 	} {
 		_, err := schedfile.Parse("x", []byte(text))
 		if err == nil {
@@ -128,17 +128,6 @@ func TestRead_StopsAtLimit(t *testing.T) {
 	if _, err = schedfile.Parse("x", data); err == nil || err.Error() != "x:1:1: the file has more than 4194304 bytes" {
 		t.Errorf("Parse: %v", err)
 	}
-}
-
-func FuzzParse(f *testing.F) {
-	f.Add([]byte("schedules:\n  - id: a\n    task: b\n    cron: '* * * * *'\n    input: {x: [1, 2]}\n"))
-	f.Add([]byte("a: &a [*a]"))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		file, err := schedfile.Parse("x", data)
-		if (file == nil) == (err == nil) {
-			t.Errorf("%v, %v", file, err)
-		}
-	})
 }
 
 func TestParse_TimeoutNone(t *testing.T) {

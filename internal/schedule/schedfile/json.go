@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -13,7 +12,7 @@ import (
 // ParseFields parses a partial schedule from a JSON object. A null field is present
 // according to [Schedule.Has], with a zero value. The error joins [*Error] values.
 func ParseFields(name string, data []byte) (*Schedule, error) {
-	p := &parser{name: name, nulls: true}
+	p := &parser{name: name}
 	switch {
 	case len(data) > MaxBytes:
 		return nil, &Error{Pos: Pos{name, 1, 1}, Err: fmt.Errorf("the fields exceed %d bytes", MaxBytes)}
@@ -21,22 +20,29 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 		return nil, p.jsonSyntaxError(data)
 	}
 
-	s := p.schedule(newJSONNodeBuilder(data, false).value(""))
-	if err := errors.Join(p.errs...); err != nil {
+	root, err := p.jsonDocument(data, false)
+	if err != nil {
+		return nil, err
+	}
+	s := p.schedule(root)
+	if err := Join(p.errs...); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
 // jsonSyntaxError returns the syntax error in data, with its position.
-func (p *parser) jsonSyntaxError(data []byte) error {
+func (p *parser) jsonSyntaxError(data []byte) *Error {
 	var none any
 	err := json.Unmarshal(data, &none)
-	t := &jsonNodeBuilder{data: data}
+	at := 0
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		t.moveTo(max(int(syntax.Offset)-1, 0))
+		at = max(int(syntax.Offset)-1, 0)
 	}
-	return &Error{Pos: Pos{p.name, t.line + 1, t.at - t.begin + 1}, Err: fmt.Errorf("want a JSON object: %w", err)}
+	if bytes.HasPrefix(data[at:], []byte("//")) || bytes.HasPrefix(data[at:], []byte("/*")) {
+		return p.errorAfter(data[:at], errors.New("JSON does not allow comments: remove the comment"))
+	}
+	return p.errorAfter(data[:at], fmt.Errorf("want a JSON object: %w", err))
 }
 
 // A jsonNodeBuilder converts JSON to YAML nodes, so that both formats share a
@@ -46,14 +52,20 @@ type jsonNodeBuilder struct {
 	dec  *json.Decoder
 	file bool // data is a file rather than a single schedule
 
-	at, line, begin int // last value's offset, 0-based line, and line start
+	at, line, begin int  // last value's offset, 0-based line, and line start
+	tooDeep         bool // conversion stopped at MaxDepth
 }
 
-// newJSONNodeBuilder requires valid JSON.
-func newJSONNodeBuilder(data []byte, file bool) *jsonNodeBuilder {
+// jsonDocument returns the root node of data, which must be valid JSON.
+func (p *parser) jsonDocument(data []byte, file bool) (*yaml.Node, error) {
+	p.isJSON = true
 	t := &jsonNodeBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), file: file}
 	t.dec.UseNumber()
-	return t
+	root := t.value("", 1)
+	if t.tooDeep {
+		return nil, p.errorAfter(data[:t.at], errTooDeep)
+	}
+	return root, nil
 }
 
 // moveTo advances the position to the given byte offset.
@@ -69,23 +81,23 @@ func (t *jsonNodeBuilder) moveTo(at int) {
 const rawTag = "!json"
 
 // rawFields may hold any JSON value. Key order affects the definition's hash, so
-// ParseFields preserves it. In files, keys are sorted as for YAML, because a
-// generator may emit them in a different order each time.
+// ParseFields preserves it.
 var rawFields = map[string]bool{".input": true, ".custom.params": true, ".steps[].input": true}
 
+// maxPath exceeds the length of all rawFields. Longer paths are truncated, so that
+// a long key is not copied for every value below it.
+const maxPath = 32
+
 // value converts the next JSON value. path identifies its field.
-func (t *jsonNodeBuilder) value(path string) *yaml.Node {
+func (t *jsonNodeBuilder) value(path string, depth int) *yaml.Node {
 	start := int(t.dec.InputOffset())
 	start += len(t.data[start:]) - len(bytes.TrimLeft(t.data[start:], ":, \t\r\n"))
 	t.moveTo(start)
 	n := &yaml.Node{Kind: yaml.ScalarNode, Line: t.line + 1, Column: t.at - t.begin + 1}
 
-	if rawFields[strings.TrimPrefix(path, ".schedules[]")] {
-		var v any = new(json.RawMessage)
-		if t.file {
-			v = new(any)
-		}
-		_ = t.dec.Decode(v)
+	if !t.file && rawFields[path] {
+		var v json.RawMessage
+		_ = t.dec.Decode(&v)
 		text, _ := json.Marshal(v) // stored JSON is always compact
 		if n.Tag, n.Value = rawTag, string(text); n.Value == "null" {
 			n.Tag = "!!null"
@@ -99,20 +111,24 @@ func (t *jsonNodeBuilder) value(path string) *yaml.Node {
 		if v == '{' {
 			n.Kind = yaml.MappingNode
 		}
-		for t.dec.More() {
+		t.tooDeep = depth > MaxDepth
+		path = path[:min(len(path), maxPath)]
+		for !t.tooDeep && t.dec.More() {
 			inner := path + "[]"
 			if v == '{' {
-				key := t.value("")
+				key := t.value("", depth+1)
 				n.Content, inner = append(n.Content, key), path+"."+key.Value
 			}
-			n.Content = append(n.Content, t.value(inner))
+			n.Content = append(n.Content, t.value(inner, depth+1))
 		}
 		_, _ = t.dec.Token() // closing delimiter
 	case string:
 		n.Tag, n.Value, n.Style = "!!str", v, yaml.DoubleQuotedStyle
 	case nil:
 		n.Tag, n.Value = "!!null", "null"
-	default: // number or boolean
+	case bool:
+		n.Tag, n.Value = "!!bool", fmt.Sprint(v)
+	default: // numbers are the only untagged scalars
 		n.Value = fmt.Sprint(v)
 	}
 	return n

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"maps"
+	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -71,17 +72,37 @@ func (p *parser) runFields(n *yaml.Node, w *RunFields, others map[string]func(*y
 				at.Column++ // skip the opening quote
 			}
 			w.Positions[name] = at
-			if p.nulls && resolveAlias(n).Tag == "!!null" {
+			if isNull(n) {
 				w.Options[name] = nil // ignored unless it is a run option
 				return
 			}
 			outer := p.field // "steps" while parsing a step
 			p.field = cmp.Or(outer, name)
 			read(n)
+			p.warnIfMisleading(name, resolveAlias(n), w.Options[name])
 			p.field = outer
 		}
 	}
 	p.fields(n, known)
+}
+
+// warnIfMisleading warns about valid values that rarely mean what they appear to.
+// option is the parsed value if the field is a run option.
+func (p *parser) warnIfMisleading(field string, n *yaml.Node, option any) {
+	switch field {
+	case "attempts":
+		if option == uint32(0) {
+			p.warn(n, `attempts: 0 selects the default: write 1 for no retries, or "unlimited"`)
+		}
+	case "timeout":
+		if option == int64(0) {
+			p.warn(n, `timeout: 0 selects the default: write "none" for no timeout`)
+		}
+	case "id", "task", "queue", "tenant", "key":
+		if strings.TrimSpace(n.Value) != n.Value {
+			p.warn(n, "%s %.64q starts or ends with white space, which is part of the name", field, n.Value)
+		}
+	}
 }
 
 func (p *parser) step(n *yaml.Node) *Step {

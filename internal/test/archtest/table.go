@@ -60,6 +60,7 @@ var Escapement = Table{
 		{Path: "store", Pure: true, May: []string{"dag"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
+		{Path: "internal/textparse", Pure: true},
 		{Path: "internal/httpbind"},
 
 		// Components.
@@ -87,7 +88,7 @@ var Escapement = Table{
 
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec"}},
+		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/runspec", "dag",

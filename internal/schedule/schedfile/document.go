@@ -1,0 +1,179 @@
+package schedfile
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/escapement-go/scheduler/internal/textparse"
+)
+
+// MaxDepth is the maximum nesting depth of lists and mappings in a file.
+const MaxDepth = 128
+
+var errTooDeep = fmt.Errorf("lists and mappings are nested more than %d levels deep", MaxDepth)
+
+// These patterns recognize common mistakes.
+var (
+	jsonStart    = regexp.MustCompile(`^\s*(\{\s*["/]|/[/*])`)
+	jsonComment  = regexp.MustCompile(`^((-?\d[\d.eE+-]*|true|false|null)\s*/[/*]|/[/*].*\s)`)
+	crontabLine  = regexp.MustCompile(`(?m)^[ \t]*([\d*][\d*/,-]*([ \t]+[\w*/,-]+){4}|@[a-z]+)[ \t]+\S`)
+	unicodeSpace = regexp.MustCompile(`(?m)^[ -]*(?:\w+:)?([^\P{Zs} ])`)
+	unquotedCron = regexp.MustCompile(`(?m)^[^#\n]*\b(?:cron|window):[ \t]+(\*[ \t/,]|@)`)
+)
+
+// document returns the root node of a YAML or JSON document.
+func (p *parser) document(data []byte) (*yaml.Node, error) {
+	if len(data) > MaxBytes {
+		return nil, p.errorAfter(nil, fmt.Errorf("the file has more than %d bytes", MaxBytes))
+	}
+	text, err := textparse.UTF8(data)
+	if err != nil {
+		return nil, p.errorAfter(text, err)
+	}
+	if json.Valid(text) {
+		// JSON with a byte order mark was once parsed as YAML. Its numbers are still
+		// normalized (1.0 becomes 1), so that hashes do not change.
+		p.verbatimNumbers = bytes.Equal(text, data)
+		return p.jsonDocument(text, true)
+	}
+
+	root, err := p.yamlDocument(text)
+	if jsonStart.Match(text) && len(p.errs) == 0 && !errors.Is(err, errTooDeep) {
+		// Some invalid JSON, such as a trailing comma, is valid YAML.
+		invalid := p.jsonSyntaxError(text)
+		if err != nil || hasJSONComment(root) {
+			return nil, invalid
+		}
+		if !strings.HasSuffix(p.name, ".yaml") && !strings.HasSuffix(p.name, ".yml") {
+			p.warnings = append(p.warnings, Warning{Pos: invalid.Pos, Text: fmt.Sprintf("%v; the file was parsed as YAML instead", invalid.Err)})
+		}
+	}
+	if (err != nil || root.Kind != yaml.MappingNode) && !bytes.Contains(text, []byte("schedules:")) {
+		if at := crontabLine.FindIndex(text); at != nil {
+			return nil, p.errorAfter(text[:at[0]], errors.New(`this is a crontab, not YAML or JSON: write each line as an entry with id, cron and task; see "Schedule files" in docs/schedules.md`))
+		}
+	}
+	return root, err
+}
+
+// hasJSONComment reports whether YAML took a // or /* comment for part of a value.
+func hasJSONComment(n *yaml.Node) bool {
+	return n.Style == 0 && jsonComment.MatchString(n.Value) || slices.ContainsFunc(n.Content, hasJSONComment)
+}
+
+func (p *parser) yamlDocument(text []byte) (*yaml.Node, error) {
+	dec := yaml.NewDecoder(bytes.NewReader(text))
+	var doc, more yaml.Node
+	switch err := dec.Decode(&doc); {
+	case errors.Is(err, io.EOF):
+		return nil, p.errorAfter(nil, errors.New("the file is empty"))
+	case err != nil:
+		return nil, p.yamlSyntaxError(text, err)
+	}
+
+	switch err := dec.Decode(&more); {
+	case err == nil:
+		p.fail(&more, errors.New("only one YAML document is allowed"))
+	case !errors.Is(err, io.EOF):
+		return nil, p.yamlSyntaxError(text, err)
+	}
+
+	// Check the limits before following any alias.
+	if p.expandedSize(&doc, 0); len(p.errs) > 0 {
+		return nil, p.errs[0]
+	}
+	p.warnAboutTags(&doc)
+	return doc.Content[0], nil
+}
+
+// warnAboutTags reports custom tags such as !include, which other tools expand.
+func (p *parser) warnAboutTags(n *yaml.Node) {
+	if n.Style&yaml.TaggedStyle != 0 && !strings.HasPrefix(n.Tag, "!!") && n.Tag != rawTag {
+		p.warn(n, "the YAML tag %.64q is ignored: remove it, or quote the value", n.Tag)
+	}
+	for _, child := range n.Content {
+		p.warnAboutTags(child)
+	}
+}
+
+// yamlSyntaxError extracts the line number from the YAML library's message, and
+// rewords the messages that hide a common cause. The library has no typed errors.
+func (p *parser) yamlSyntaxError(text []byte, err error) error {
+	at, msg := Pos{p.name, 1, 1}, err.Error()
+	if n, _ := fmt.Sscanf(msg, "yaml: line %d:", &at.Line); n == 1 {
+		msg = strings.TrimPrefix(msg, fmt.Sprintf("yaml: line %d: ", at.Line))
+	}
+
+	switch {
+	case bytes.HasPrefix(text, []byte("```")):
+		msg = "the file starts with a Markdown code fence: remove the ``` lines"
+	case strings.Contains(msg, "exceeded max depth"):
+		return &Error{Pos: at, Err: errTooDeep}
+	case strings.Contains(msg, "expected alphabetic or numeric"), strings.Contains(msg, "cannot start any token"):
+		if m := unquotedCron.FindSubmatchIndex(text); m != nil {
+			return p.errorAfter(text[:m[2]], fmt.Errorf("a YAML value cannot start with %c: put the cron expression in quotes", text[m[2]]))
+		}
+		msg += ": indent with spaces, and quote values that start with punctuation"
+	case strings.Contains(msg, "mapping values are not allowed"):
+		msg += ": check the indentation, and quote values that contain a colon"
+	case strings.Contains(msg, "unknown escape character"):
+		msg += ": use single quotes around values that contain a backslash"
+	}
+	if m := unicodeSpace.FindSubmatchIndex(text); m != nil {
+		msg += fmt.Sprintf("; line %d has the non-ASCII space %+q", 1+bytes.Count(text[:m[2]], []byte("\n")), text[m[2]:m[3]])
+	}
+	return &Error{Pos: at, Err: errors.New(msg)}
+}
+
+// Nested aliases expand exponentially, so their total size is limited to maxAliased
+// bytes. Each value counts as its length plus perValue.
+const (
+	maxAliased = 1 << 20
+	perValue   = 16
+)
+
+// expandedSize estimates the size of n in bytes with all aliases expanded. It
+// also enforces [MaxDepth].
+func (p *parser) expandedSize(n *yaml.Node, depth int) int {
+	if depth > MaxDepth && (n.Kind == yaml.MappingNode || n.Kind == yaml.SequenceNode) {
+		p.fail(n, errTooDeep)
+		return 0
+	}
+
+	size := perValue + len(n.Value)
+	if n.Kind == yaml.AliasNode {
+		whole, closed := p.anchors[n.Alias]
+		p.aliased += whole
+		if !closed && len(p.errs) == 0 {
+			p.fail(n, errors.New("the alias refers to itself"))
+		}
+		if p.aliased > maxAliased && len(p.errs) == 0 {
+			p.fail(n, fmt.Errorf("YAML aliases expand to more than %d bytes", maxAliased))
+		}
+		size += whole
+	}
+
+	for _, child := range n.Content {
+		size = min(size+p.expandedSize(child, depth+1), maxAliased+1)
+	}
+
+	if n.Anchor != "" {
+		p.anchors[n] = size
+	}
+	return size
+}
+
+func resolveAlias(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias
+	}
+	return n
+}

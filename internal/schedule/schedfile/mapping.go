@@ -1,0 +1,120 @@
+package schedfile
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/escapement-go/scheduler/internal/suggest"
+)
+
+// A pair is an entry of a mapping. Its key is a scalar.
+type pair struct{ key, value *yaml.Node }
+
+// pairs returns the entries of a mapping, with YAML merge keys (<<) expanded. The
+// mapping's own keys override merged ones, and earlier merges override later ones.
+// duplicate is called for each repeated key.
+func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []pair {
+	if n = resolveAlias(n); n.Kind != yaml.MappingNode {
+		p.fail(n, errors.New("want a mapping"))
+		return nil
+	}
+
+	var all []pair
+	var merged []*yaml.Node
+	seen := make(map[string]bool)
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key, value := resolveAlias(n.Content[i]), n.Content[i+1]
+		if seen[key.Value] {
+			duplicate(key)
+		}
+		seen[key.Value] = true
+
+		switch {
+		case key.Kind != yaml.ScalarNode:
+			p.fail(key, errors.New("a key cannot be a list or mapping: quote text that contains brackets or braces"))
+		case key.Tag != "!!merge":
+			all = append(all, pair{key, value})
+		case value.Kind == yaml.SequenceNode:
+			merged = value.Content
+		default:
+			merged = []*yaml.Node{value}
+		}
+	}
+
+	for _, source := range merged {
+		for _, e := range p.pairs(source, duplicate) {
+			if !seen[e.key.Value] {
+				seen[e.key.Value] = true
+				all = append(all, e)
+			}
+		}
+	}
+	return all
+}
+
+// fields parses a mapping, rejecting unknown and duplicate keys.
+func (p *parser) fields(n *yaml.Node, known map[string]func(*yaml.Node)) {
+	duplicate := func(key *yaml.Node) { p.fail(key, fmt.Errorf("duplicate field %.64q", key.Value)) }
+	for _, e := range p.pairs(n, duplicate) {
+		if read := known[e.key.Value]; read != nil {
+			read(e.value)
+			continue
+		}
+
+		hint, name := "", strings.ToLower(e.key.Value)
+		if known[name] == nil {
+			name = suggest.Nearest(name, maps.Keys(known))
+		}
+		if name != "" {
+			hint = fmt.Sprintf("; did you mean %q?", name)
+		} else if isBareKey(n, e) {
+			hint = ": " + bareKeyHint
+		}
+		p.fail(e.key, fmt.Errorf("unknown field %.64q%s", e.key.Value, hint))
+	}
+}
+
+// nullable changes the given field parsers to treat null as an omitted field.
+func nullable(known map[string]func(*yaml.Node)) map[string]func(*yaml.Node) {
+	for name, read := range known {
+		known[name] = func(n *yaml.Node) {
+			if !isNull(n) {
+				read(n)
+			}
+		}
+	}
+	return known
+}
+
+func (p *parser) stringMap(n *yaml.Node) map[string]string {
+	all := make(map[string]string)
+	for _, e := range p.pairs(n, p.duplicateKey) {
+		all[e.key.Value] = p.text(e.value)
+	}
+	return all
+}
+
+func (p *parser) duplicateKey(key *yaml.Node) {
+	p.fail(key, fmt.Errorf("duplicate key %.64q", key.Value))
+}
+
+// isNull reports whether n is an explicit null. A blank value is not: it often
+// comes from an unset template variable.
+func isNull(n *yaml.Node) bool {
+	n = resolveAlias(n)
+	return n.Tag == "!!null" && n.Value != ""
+}
+
+func isBlank(n *yaml.Node) bool { return n.Tag == "!!null" && n.Value == "" && n.Style == 0 }
+
+const bareKeyHint = "put a space after each colon, and quote values that contain a comma"
+
+// isBareKey reports whether e is a key without a value in a flow mapping, which is
+// how YAML parses {to:ann} and the end of {subject: Hello, world}.
+func isBareKey(mapping *yaml.Node, e pair) bool {
+	return resolveAlias(mapping).Style&yaml.FlowStyle != 0 && isBlank(e.value)
+}
