@@ -35,6 +35,7 @@ func TestDefaults_MatchConstants(t *testing.T) {
 		"Cron expression length":                byteSize(cron.MaxLength),
 		"Versions per schedule":                 store.MaxVersions,
 		"Schedule file size":                    byteSize(schedfile.MaxBytes),
+		"Schedule file nesting depth":           schedfile.MaxDepth,
 		"iCalendar file size":                   byteSize(trigger.MaxICS),
 		"Steps per run":                         store.MaxSteps,
 		"Dependencies per step":                 store.MaxNeeds,
