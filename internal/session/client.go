@@ -24,6 +24,11 @@ type ClientConfig struct {
 	Slots          int      // slots available to every priority class
 	ReportProgress bool     // send handler progress in pings; nodes are queried directly instead
 
+	// DeferLateRuns holds runs that arrive after TTL has elapsed until a pong renews
+	// it. On a slow link, pongs queue behind a large input, so the pool would release
+	// the run on every delivery.
+	DeferLateRuns bool
+
 	// OnClockSample, if set, receives the leader's wall clock minus the local one
 	// after each pong, accurate to half the round trip. It must not block.
 	OnClockSample func(offset, roundTrip time.Duration)

@@ -16,6 +16,8 @@ type clientConn struct {
 	session    uint64
 	sentCredit Credit      // last credit sent; owned by write after attach
 	offset     clockOffset // owned by read
+	renewed    int64       // send time of the last acknowledged request; owned by read
+	deferred   []*Assign   // see DeferLateRuns; owned by read, and resent by the leader after a reconnect
 
 	idle    atomic.Bool   // pinging at the idle interval
 	pingNow chan struct{} // capacity 1; requests an immediate ping
@@ -140,12 +142,19 @@ func (k *clientConn) read() error {
 
 		switch f := f.(type) {
 		case *Assign:
-			k.assign(f)
+			k.deferred = append(k.deferred, f)
+			if !k.shouldDefer() {
+				k.assignDeferred()
+			}
 		case *Cancel:
+			k.assignDeferred() // the pool can cancel only runs that it holds
 			k.cancelLeases(f.Ended)
 		case *Pong:
-			err = k.pong(f)
+			if err = k.pong(f); err == nil && !k.shouldDefer() {
+				k.assignDeferred()
+			}
 		case *Retired:
+			k.assignDeferred()
 			k.markRetired()
 		case *Refused:
 			err = k.refused(f)
@@ -157,6 +166,19 @@ func (k *clientConn) read() error {
 			return err
 		}
 	}
+}
+
+// shouldDefer reports whether too little of the TTL remains to start a new run.
+func (k *clientConn) shouldDefer() bool {
+	return k.cfg.DeferLateRuns && time.Duration(k.clock.now()-k.renewed) > k.cfg.TTL*9/10
+}
+
+func (k *clientConn) assignDeferred() {
+	for _, f := range k.deferred {
+		k.assign(f)
+	}
+	clear(k.deferred)
+	k.deferred = k.deferred[:0]
 }
 
 func (k *clientConn) assign(f *Assign) {
@@ -212,6 +234,7 @@ func (k *clientConn) pong(f *Pong) error {
 // extendDeadlines records the response to a request sent at the given time. The
 // leader considered the worker attached at or after that time.
 func (k *clientConn) extendDeadlines(sent int64) {
+	k.renewed = sent
 	ago := time.Duration(k.clock.now() - sent)
 	k.cfg.Pool.StartUntil(time.Now().Add(k.cfg.TTL - ago))
 	k.cutoff.Reset(cutoffDelay(k.cfg.TTL) - ago)

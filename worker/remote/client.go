@@ -115,7 +115,7 @@ func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]sch
 	propagation.TraceContext{}.Inject(ctx, span)
 	req := &pb.EnqueueRequest{Calls: data, Traceparent: span[traceparent]}
 	uncertain, err := c.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Enqueue_FullMethodName, req, new(pb.EnqueueResponse))
-	if _, known := errors.AsType[*nodeError](err); !known && tooLarge(err) {
+	if tooLarge(err) && !errors.Is(err, scheduler.ErrPayloadTooLarge) {
 		err = fmt.Errorf("%w for the node's gRPC server: split it, for example with slices.Chunk: %w", scheduler.ErrPayloadTooLarge, err)
 	}
 	if uncertain && errors.Is(err, scheduler.ErrConflict) {
@@ -130,7 +130,7 @@ func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]sch
 	switch {
 	case err == nil:
 		return ids, nil
-	case uncertain && shouldFailOver(err):
+	case uncertain && inconclusive(err):
 		return ids, fmt.Errorf("remote: enqueue %q: %w: %w", calls[0].Task(), scheduler.ErrOutcomeUnknown, err)
 	case uncertain: // an earlier try may still commit; wrapping the rejection would invite a duplicate enqueue
 		return ids, fmt.Errorf("remote: enqueue %q: %w: %s", calls[0].Task(), scheduler.ErrOutcomeUnknown, err.Error())
@@ -246,7 +246,7 @@ func (c *Client) Signal(ctx context.Context, run scheduler.RunID, name string, v
 // invokeAtMostOnce retries a call only while it is certain to have had no effect.
 func (c *Client) invokeAtMostOnce(ctx context.Context, method string, req, res proto.Message) (uncertain bool, err error) {
 	for {
-		uncertain, err := c.nodes.invoke(ctx, callTimeout, method, req, res)
+		uncertain, err := c.nodes.invoke(ctx, uploadTimeout(req), method, req, res)
 		if err == nil || uncertain || !shouldFailOver(err) || !clock.Sleep(ctx, maxBackoff/10) {
 			return uncertain, err
 		}
@@ -258,7 +258,7 @@ func mutationError(uncertain bool, err error, op string, args ...any) error {
 	switch {
 	case err == nil:
 		return nil
-	case uncertain && shouldFailOver(err):
+	case uncertain && inconclusive(err):
 		err = fmt.Errorf("%w: %w", scheduler.ErrOutcomeUnknown, err)
 	}
 	return callError(err, op, args...)

@@ -1,17 +1,21 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/escapement-go/scheduler"
@@ -39,7 +43,7 @@ type Config struct {
 	Patience time.Duration
 	// Dir is a directory for results that no node has acknowledged yet, so that
 	// they survive a restart within Patience. It also stores the generated Name.
-	// Each worker needs its generated. Default: results are buffered in memory.
+	// Each worker needs its own. Default: results are buffered in memory.
 	Dir string
 	// Codec must match the application's [scheduler.WithCodec]. Default: none.
 	Codec scheduler.Codec
@@ -58,16 +62,24 @@ func checkPatience(d time.Duration) error {
 	return nil
 }
 
-// A failoverConn connects to one node at a time and switches when it fails.
+// A failoverConn connects to one address at a time and switches when it fails.
+//
+// The Work stream has its own connection. On a shared one, heartbeats would queue
+// in the socket buffers behind large results, and responses behind large inputs.
 type failoverConn struct {
 	addresses []string
 	options   []grpc.DialOption
+	stalls    stallTracker
 
-	mu     sync.Mutex
-	index  int
-	conn   *grpc.ClientConn // connection to addresses[index], created lazily
-	closed bool
+	mu          sync.Mutex
+	index       int
+	calls, work *grpc.ClientConn // connections to addresses[index], created lazily
+	closed      bool
 }
+
+// serviceConfig randomizes the order of a name's addresses. Otherwise every
+// reconnect would select the first node that listens, even if it cannot serve.
+const serviceConfig = `{"loadBalancingConfig": [{"pick_first": {"shuffleAddressList": true}}]}`
 
 func newFailoverConn(cfg Config) (*failoverConn, error) {
 	if len(cfg.Addresses) == 0 {
@@ -75,6 +87,7 @@ func newFailoverConn(cfg Config) (*failoverConn, error) {
 	}
 	n := &failoverConn{addresses: slices.Clone(cfg.Addresses)}
 	n.options = append(n.options, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithDefaultServiceConfig(serviceConfig),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseSize)),
 		grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(4*flowWindow))
 	n.options = append(n.options, cfg.Dial...)
@@ -91,21 +104,26 @@ func newFailoverConn(cfg Config) (*failoverConn, error) {
 	return n, nil
 }
 
-// current returns the connection to the selected node.
-func (n *failoverConn) current() (*grpc.ClientConn, error) {
+// current returns the connection for calls to the selected address.
+func (n *failoverConn) current() (*grpc.ClientConn, error) { return n.connect(&n.calls) }
+
+// currentWork returns the connection for the Work stream.
+func (n *failoverConn) currentWork() (*grpc.ClientConn, error) { return n.connect(&n.work) }
+
+func (n *failoverConn) connect(slot **grpc.ClientConn) (*grpc.ClientConn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.closed {
 		return nil, errClosed
 	}
-	if n.conn == nil {
+	if *slot == nil {
 		conn, err := grpc.NewClient(n.addresses[n.index], n.options...)
 		if err != nil {
 			return nil, err
 		}
-		n.conn = conn
+		*slot = conn
 	}
-	return n.conn, nil
+	return *slot, nil
 }
 
 var errClosed = fmt.Errorf("the client is closed: %w", scheduler.ErrClosed)
@@ -114,20 +132,23 @@ var errClosed = fmt.Errorf("the client is closed: %w", scheduler.ErrClosed)
 // address, it reconnects and resolves the name again.
 func (n *failoverConn) failOver(conn *grpc.ClientConn) {
 	n.mu.Lock()
-	isCurrent := n.conn == conn
-	if isCurrent {
-		n.conn, n.index = nil, (n.index+1)%len(n.addresses)
+	var stale []*grpc.ClientConn
+	if conn == n.calls || conn == n.work {
+		stale = append(stale, n.calls, n.work)
+		n.calls, n.work, n.index = nil, nil, (n.index+1)%len(n.addresses)
 	}
 	n.mu.Unlock()
-	if isCurrent {
-		_ = conn.Close() // fails only if already closed
+	for _, c := range stale {
+		if c != nil {
+			_ = c.Close() // fails only if already closed
+		}
 	}
 }
 
 func (n *failoverConn) close() {
 	n.mu.Lock()
 	n.closed = true
-	conn := n.conn
+	conn := cmp.Or(n.calls, n.work)
 	n.mu.Unlock()
 	if conn != nil {
 		n.failOver(conn)
@@ -141,9 +162,22 @@ const (
 	callTimeout     = 10 * time.Second
 	longPollTimeout = 40 * time.Second // must exceed maxLongPoll
 
+	maxCallTimeout = 5 * time.Minute
+
+	minBandwidth = 8000      // bytes per second; the slowest link that timeouts allow for
+	maxUpload    = 512 << 10 // encoded bytes per batch; half of nginx's default request limit
+
 	minBackoff = 10 * time.Millisecond
 	maxBackoff = time.Second
 )
+
+// transferTime returns how long size bytes take at minBandwidth, in whole seconds.
+func transferTime(size int) time.Duration { return time.Duration(size/minBandwidth) * time.Second }
+
+// uploadTimeout returns a timeout that lets req cross a slow link in one try.
+func uploadTimeout(req proto.Message) time.Duration {
+	return callTimeout + transferTime(proto.Size(req))
+}
 
 // invoke calls the current node once. On error, uncertain reports whether the call
 // may have taken effect.
@@ -166,19 +200,33 @@ func (n *failoverConn) invoke(ctx context.Context, limit time.Duration, method s
 	if f, ok := errors.AsType[*nodeError](err); ok {
 		return f.name == unknownOutcome, err
 	}
-	return reached.Addr != nil, err
+	return reached.Addr != nil && inconclusive(err), err
 }
 
 // invokeWithRetry tries each node in turn until one responds or ctx is done.
 // uncertain reports whether an unanswered try may have taken effect.
+//
+// The limit doubles whenever a request that was sent times out. A dead node is thus
+// detected quickly, and a large request or response still crosses a slow link.
 func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
+	loop := n.stalls.loop(path.Base(method))
+	defer loop.record(nil)
+	longPoll := limit == longPollTimeout // blocks after recovering, so it would still appear stalled
+
 	var cause error
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		maybeApplied, err := n.invoke(ctx, limit, method, req, res)
+		uncertain = uncertain || maybeApplied
 		if err == nil || !shouldFailOver(err) {
 			return uncertain, err
 		}
-		if uncertain = uncertain || maybeApplied; cause == nil || ctx.Err() == nil { // prefer an earlier error to one caused by ctx
+		if !longPoll {
+			loop.record(err)
+		}
+		if maybeApplied && status.Code(err) == codes.DeadlineExceeded {
+			limit = min(2*limit, maxCallTimeout)
+		}
+		if cause == nil || ctx.Err() == nil { // prefer an earlier error to one caused by ctx
 			cause = err
 		}
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -52,6 +53,11 @@ func (w *fixture) serve(node string, s *scheduler.Scheduler, opts ...remote.Serv
 	if err != nil {
 		w.t.Fatal(err)
 	}
+	return w.serveOn(lis, s, opts...)
+}
+
+// serveOn is serve with a given listener.
+func (w *fixture) serveOn(lis net.Listener, s *scheduler.Scheduler, opts ...remote.ServerOption) (stop func()) {
 	server := grpc.NewServer(w.options...)
 	remote.Register(server, s, opts...)
 	served := make(chan error, 1)
@@ -80,7 +86,12 @@ func (w *fixture) config(process string, nodes ...string) remote.Config {
 
 func (w *fixture) client(nodes ...string) *remote.Client {
 	w.t.Helper()
-	c, err := remote.NewClient(w.config("client", nodes...))
+	return w.clientWith(w.config("client", nodes...))
+}
+
+func (w *fixture) clientWith(cfg remote.Config) *remote.Client {
+	w.t.Helper()
+	c, err := remote.NewClient(cfg)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -137,3 +148,31 @@ func result[T any](w *fixture, f scheduler.Future[T]) T {
 }
 
 func newNetwork() *sim.Network { return sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}) }
+
+// logsLines handles block by logging the requested number of lines of a given size.
+func logsLines(size int) scheduler.Option {
+	return scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
+		for range n {
+			fmt.Fprintln(scheduler.Current(ctx).Output(), strings.Repeat("x", size))
+		}
+		return n, nil
+	})
+}
+
+// awaitLines polls until a run's log has want lines, which may follow its result.
+func (w *fixture) awaitLines(id scheduler.RunID, want int, limit time.Duration) {
+	w.t.Helper()
+	ctx := w.timeout(limit)
+	for got := 0; got != want; {
+		if time.Sleep(limit / 500); ctx.Err() != nil {
+			w.t.Fatalf("log has %d lines, want %d", got, want)
+		}
+		got = 0
+		for _, err := range w.s.Logs(w.t.Context(), id, scheduler.LogFilter{}) {
+			if err != nil {
+				w.t.Fatal(err)
+			}
+			got++
+		}
+	}
+}

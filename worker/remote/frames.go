@@ -49,7 +49,7 @@ func toLeader(f session.Frame) *pb.FromWorker {
 	switch f := f.(type) {
 	case *session.Attach:
 		a := &pb.Attach{
-			Session: f.Session, Term: f.Term, Records: true,
+			Session: f.Session, Term: f.Term, Records: true, Fragments: true,
 			Credit: &pb.Credit{Any: uint32(f.Capacity), Critical: uint32(f.Reserved)},
 		}
 		for _, h := range f.Held {
@@ -143,10 +143,19 @@ func assignment(g session.Grant) *pb.Assignment {
 }
 
 // A frameDecoder decodes the leader's messages for a Go worker.
-type frameDecoder struct{ runs session.Decoder }
+type frameDecoder struct {
+	runs      session.Decoder
+	fragments reassembler
+}
 
 func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
 	switch f := m.Frame.(type) {
+	case *pb.FromLeader_Fragment:
+		whole, err := r.fragments.add(f.Fragment)
+		if whole == nil {
+			return nil, err
+		}
+		return r.fromLeader(whole)
 	case *pb.FromLeader_Attached:
 		return &session.Attached{Term: f.Attached.Term, Ended: toEnded(f.Attached.Ended)}, nil
 	case *pb.FromLeader_Refused:

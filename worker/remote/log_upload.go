@@ -16,35 +16,49 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// maxLogBatch is the target size of a log message. gRPC's default limit is 4 MiB.
-const maxLogBatch = 1 << 20
+// maxLogBatch is the target size of a Logs response, in bytes. At minBandwidth it
+// arrives within a reader's keepalive timeout.
+const maxLogBatch = 128 << 10
 
-// sendLogs uploads run logs. On error, the Sender retries the same chunks.
+// sendLogs uploads run logs. On error, the Sender retries the same chunks, and the
+// upload resumes after those already sent.
 func (w *Worker) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
-	for len(chunks) > 0 {
-		req := &pb.SayRequest{Session: w.session.Load()}
-		size := 0
-		for size < maxLogBatch && len(chunks) > 0 {
-			c := &chunks[0]
-			chunk := &pb.Speech{Run: c.Run[:], Fence: c.Fence, Attempt: uint32(c.Attempt), Offset: c.Offset}
-			for i := range c.Lines {
-				chunk.Lines = append(chunk.Lines, lineToProto(&c.Lines[i]))
-			}
-			req.Speeches = append(req.Speeches, chunk)
-			size += proto.Size(chunk) // overhead can exceed the text
-			chunks = chunks[1:]
-		}
-
-		_, err := w.client.nodes.invoke(ctx, callTimeout, pb.Workers_Say_FullMethodName, req, new(pb.SayResponse))
+	for limit := maxUpload; w.chunksSent < len(chunks); {
+		req := &pb.SayRequest{Session: w.session.Load(), Speeches: logBatch(chunks[w.chunksSent:], limit)}
+		_, err := w.client.nodes.invoke(ctx, uploadTimeout(req), pb.Workers_Say_FullMethodName, req, new(pb.SayResponse))
 		switch {
 		case err == nil:
-		case ctx.Err() != nil, shouldFailOver(err), overloaded(err), transientFailure(err):
+		case ctx.Err() != nil:
+			return err
+		case tooLarge(err) && len(req.Speeches) > 1:
+			limit = proto.Size(req) / 2
+			continue
+		case !tooLarge(err) && (shouldFailOver(err) || overloaded(err) || transientFailure(err)):
+			w.logLoop.record(err)
 			return err
 		default: // retrying cannot help
 			w.log.Warn("node rejected run logs", keyWorker, w.name, keyError, err)
 		}
+		w.logLoop.record(nil)
+		w.chunksSent += len(req.Speeches)
 	}
+	w.chunksSent = 0
 	return nil
+}
+
+// logBatch converts the leading chunks that fit in limit bytes, and at least one.
+func logBatch(chunks []runlog.Chunk, limit int) (batch []*pb.Speech) {
+	for _, c := range chunks {
+		chunk := &pb.Speech{Run: c.Run[:], Fence: c.Fence, Attempt: uint32(c.Attempt), Offset: c.Offset}
+		for i := range c.Lines {
+			chunk.Lines = append(chunk.Lines, lineToProto(&c.Lines[i]))
+		}
+		if limit -= proto.Size(chunk); limit < 0 && len(batch) > 0 {
+			break
+		}
+		batch = append(batch, chunk)
+	}
+	return batch
 }
 
 // flushLogs runs before reporting, so that a finished run's log is complete. It

@@ -35,7 +35,7 @@ func (w *Worker) poolConfig(maxPayload int) worker.Config {
 
 // dial opens a stream to the leader through the current node.
 func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
-	conn, err := w.client.nodes.current()
+	conn, err := w.client.nodes.currentWork()
 	if err != nil {
 		return nil, err
 	}
@@ -53,15 +53,18 @@ func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 		return nil, errorOf(err)
 	}
 
-	return &leaderConn{streamConn: streamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: toLeader, unpack: new(frameDecoder).fromLeader, cancel: end}, failOver: func() {
-		w.client.nodes.failOver(conn)
-	}}, nil
+	return &leaderConn{
+		streamConn: streamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: toLeader, unpack: new(frameDecoder).fromLeader, cancel: end},
+		failOver:   func() { w.client.nodes.failOver(conn) },
+		loop:       w.streamLoop,
+	}, nil
 }
 
 // A leaderConn is a Work stream that fails over when it breaks or finds no leader.
 type leaderConn struct {
 	streamConn[pb.FromLeader, pb.FromWorker]
 	failOver func()
+	loop     *retryLoop
 }
 
 func (c *leaderConn) Receive() (session.Frame, error) {
@@ -70,7 +73,11 @@ func (c *leaderConn) Receive() (session.Frame, error) {
 	case err != nil && !errors.Is(err, io.EOF), refused != nil && refused.Reason == session.RefusedNotLeading:
 		c.failOver()
 	}
-	return f, errorOf(err)
+	err = errorOf(err)
+	if _, handshake := f.(*session.Attached); !handshake { // reconnecting alone is not progress
+		c.loop.record(err)
+	}
+	return f, err
 }
 
 // report sends a batch of reports. The pool retries the same batch on error.
@@ -86,6 +93,7 @@ func (w *Worker) report(ctx context.Context, reports []store.Report) error {
 	w.flushLogs(ctx)
 	err := w.send(ctx, session, reports)
 	stop()
+	w.reportLoop.record(err)
 	if err != nil {
 		w.spool.save(w.session.Load(), w.pool.Unreported())
 		return err
@@ -132,9 +140,13 @@ func (w *Worker) send(ctx context.Context, session uint64, reports []store.Repor
 	if err != nil {
 		return err
 	}
+	if len(records) > maxUpload && len(reports) > 1 {
+		return w.sendSplit(ctx, session, reports, scheduler.ErrPayloadTooLarge)
+	}
+
 	res := new(pb.ReportResponse)
 	req := &pb.ReportRequest{Session: session, Records: records}
-	_, err = w.client.nodes.invoke(ctx, callTimeout, pb.Workers_Report_FullMethodName, req, res)
+	_, err = w.client.nodes.invoke(ctx, uploadTimeout(req), pb.Workers_Report_FullMethodName, req, res)
 	if tooLarge(err) {
 		return w.sendSplit(ctx, session, reports, err)
 	}

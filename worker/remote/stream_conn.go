@@ -21,8 +21,10 @@ type streamConn[In, Out any] struct {
 		Recv() (*In, error)
 	}
 	pack   func(f session.Frame) *Out
-	unpack func(m *In) (session.Frame, error) // returns nil for an unknown message
+	unpack func(m *In) (session.Frame, error) // returns nil for an unknown or incomplete message
 	cancel func()                             // unblocks Send and Recv
+
+	sendGrace func() time.Duration // extends the timeout of Send; may be nil
 
 	sendTimer, recvTimer *time.Timer // nil before the first frame
 	grace                session.IdleGrace
@@ -39,16 +41,20 @@ func (l *streamConn[In, Out]) armTimer(timer **time.Timer, d time.Duration) {
 
 func (l *streamConn[In, Out]) Send(f session.Frame) error {
 	l.grace.Observe(f)
-	l.armTimer(&l.sendTimer, streamTimeout)
+	timeout := streamTimeout
+	if l.sendGrace != nil {
+		timeout += l.sendGrace()
+	}
+	l.armTimer(&l.sendTimer, timeout)
 	defer l.sendTimer.Stop()
 	return l.stream.Send(l.pack(f))
 }
 
 func (l *streamConn[In, Out]) Receive() (session.Frame, error) {
-	l.armTimer(&l.recvTimer, l.grace.Extend(streamTimeout))
-	defer l.recvTimer.Stop()
 	for {
+		l.armTimer(&l.recvTimer, l.grace.Extend(streamTimeout))
 		m, err := l.stream.Recv()
+		l.recvTimer.Stop()
 		if err != nil {
 			return nil, err
 		}

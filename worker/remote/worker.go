@@ -42,6 +42,9 @@ type Worker struct {
 	log      *slog.Logger
 	process  uint64 // random ID that makes Open idempotent
 
+	streamLoop, reportLoop, logLoop *retryLoop
+	chunksSent                      int // progress of sendLogs, whose calls never overlap
+
 	started       atomic.Bool
 	session       atomic.Uint64
 	upgradedIn    atomic.Uint64                  // session in which the cluster was at this build's format level
@@ -81,6 +84,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, client: client,
 		spool: &spool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
 		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
+		streamLoop: nodes.stalls.loop("receiving runs"), reportLoop: nodes.stalls.loop("reporting results"), logLoop: nodes.stalls.loop("uploading logs"),
 	}
 	w.logs = runlog.NewSender(w.sendLogs)
 	return w, nil
@@ -200,9 +204,13 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 	w.pool = pool
 
 	w.sessionClient.Store(session.NewClient(session.ClientConfig{
-		Dial: w.dial, Session: w.session.Load, Pool: pool, ReportProgress: true, Now: w.opts.Clock.Now, Logger: w.log,
+		Dial: w.dial, Session: w.session.Load, Pool: pool, ReportProgress: true, DeferLateRuns: true, Now: w.opts.Clock.Now, Logger: w.log,
 		Slots: w.opts.Slots, DialTimeout: streamTimeout, TTL: w.patience / 2, IdlePingInterval: idlePingInterval,
-		OnClockSample: func(offset, _ time.Duration) { w.clockOffset.Store(int64(offset)) },
+		OnClockSample: func(offset, roundTrip time.Duration) {
+			if roundTrip < streamTimeout { // a pong that queued behind inputs would skew the clock
+				w.clockOffset.Store(int64(offset))
+			}
+		},
 		OnSessionLost: func(id uint64) {
 			select {
 			case w.expired <- id:
@@ -297,8 +305,10 @@ func (w *Worker) drain(ctx context.Context, pool *worker.Pool, open bool) error 
 	return nil
 }
 
-// Health returns nil while the worker can receive runs. Use it for readiness, not
-// liveness: a disconnected worker reconnects automatically.
+// Health returns nil while the worker can receive runs and deliver their results.
+// It returns [scheduler.ErrNoLeader] while disconnected, and the latest error of an
+// operation that has kept failing for ten seconds. Use it for readiness, not
+// liveness: the worker reconnects and retries automatically.
 func (w *Worker) Health() error {
 	client := w.sessionClient.Load()
 	if client == nil {
@@ -307,6 +317,9 @@ func (w *Worker) Health() error {
 	if since := client.DisconnectedSince(); !since.IsZero() && time.Since(since) > streamTimeout {
 		return fmt.Errorf("remote: worker %q has been disconnected for %v: %w",
 			w.name, time.Since(since).Round(time.Second), scheduler.ErrNoLeader)
+	}
+	if err := w.client.nodes.stalls.check(); err != nil {
+		return fmt.Errorf("remote: worker %q: %w", w.name, err)
 	}
 	return nil
 }

@@ -85,9 +85,11 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 	}
 	ctx, end := context.WithCancelCause(stream.Context())
 	records := new(atomic.Bool)
+	out := &fragmentingStream{Workers_WorkServer: stream}
 	l := &streamConn[pb.FromWorker, pb.FromLeader]{
-		stream: stream,
-		pack:   func(f session.Frame) *pb.FromLeader { return toWorker(f, records.Load()) },
+		stream:    out,
+		sendGrace: out.sendGrace,
+		pack:      func(f session.Frame) *pb.FromLeader { return toWorker(f, records.Load()) },
 		unpack: func(m *pb.FromWorker) (session.Frame, error) {
 			f := fromWorker(m)
 			hello, ok := f.(*session.Attach)
@@ -105,6 +107,7 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 			}
 			hello.Tasks, hello.Slots = ses.Tasks, int(ses.Slots)
 			records.Store(m.GetAttach().Records)
+			out.enabled.Store(m.GetAttach().Fragments)
 			return f, nil
 		},
 		cancel: func() { end(nil) },

@@ -78,7 +78,7 @@ func (x Refused_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refused_Why.Descriptor instead.
 func (Refused_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{10, 0}
+	return file_workers_proto_rawDescGZIP(), []int{11, 0}
 }
 
 type Ended_Why int32
@@ -133,7 +133,7 @@ func (x Ended_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Why.Descriptor instead.
 func (Ended_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17, 0}
+	return file_workers_proto_rawDescGZIP(), []int{18, 0}
 }
 
 type Report_Outcome int32
@@ -209,7 +209,7 @@ func (x Report_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Report_Outcome.Descriptor instead.
 func (Report_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18, 0}
+	return file_workers_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type OpenRequest struct {
@@ -528,6 +528,7 @@ type FromLeader struct {
 	//	*FromLeader_Cancel
 	//	*FromLeader_Pong
 	//	*FromLeader_Retired
+	//	*FromLeader_Fragment
 	Frame         isFromLeader_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -624,6 +625,15 @@ func (x *FromLeader) GetRetired() *Retired {
 	return nil
 }
 
+func (x *FromLeader) GetFragment() *Fragment {
+	if x != nil {
+		if x, ok := x.Frame.(*FromLeader_Fragment); ok {
+			return x.Fragment
+		}
+	}
+	return nil
+}
+
 type isFromLeader_Frame interface {
 	isFromLeader_Frame()
 }
@@ -652,6 +662,10 @@ type FromLeader_Retired struct {
 	Retired *Retired `protobuf:"bytes,6,opt,name=retired,proto3,oneof"`
 }
 
+type FromLeader_Fragment struct {
+	Fragment *Fragment `protobuf:"bytes,20,opt,name=fragment,proto3,oneof"`
+}
+
 func (*FromLeader_Attached) isFromLeader_Frame() {}
 
 func (*FromLeader_Refused) isFromLeader_Frame() {}
@@ -664,21 +678,78 @@ func (*FromLeader_Pong) isFromLeader_Frame() {}
 
 func (*FromLeader_Retired) isFromLeader_Frame() {}
 
+func (*FromLeader_Fragment) isFromLeader_Frame() {}
+
+// Fragment is part of a large FromLeader message, so that a slow transfer is not mistaken for
+// silence. Concatenate the data of consecutive fragments and decode it after the last one.
+type Fragment struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	Last          bool                   `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Fragment) Reset() {
+	*x = Fragment{}
+	mi := &file_workers_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Fragment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Fragment) ProtoMessage() {}
+
+func (x *Fragment) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Fragment.ProtoReflect.Descriptor instead.
+func (*Fragment) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Fragment) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *Fragment) GetLast() bool {
+	if x != nil {
+		return x.Last
+	}
+	return false
+}
+
 // Attach binds the stream to a session.
 type Attach struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"` // highest Attached.term seen
 	Credit        *Credit                `protobuf:"bytes,3,opt,name=credit,proto3" json:"credit,omitempty"`
-	Held          []*Lease               `protobuf:"bytes,4,rep,name=held,proto3" json:"held,omitempty"`        // assigned but not yet reported
-	Records       bool                   `protobuf:"varint,5,opt,name=records,proto3" json:"records,omitempty"` // request Assign.records; Go workers only
+	Held          []*Lease               `protobuf:"bytes,4,rep,name=held,proto3" json:"held,omitempty"`             // assigned but not yet reported
+	Records       bool                   `protobuf:"varint,5,opt,name=records,proto3" json:"records,omitempty"`      // request Assign.records; Go workers only
+	Fragments     bool                   `protobuf:"varint,20,opt,name=fragments,proto3" json:"fragments,omitempty"` // the worker accepts Fragment messages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_workers_proto_msgTypes[4]
+	mi := &file_workers_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -690,7 +761,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[4]
+	mi := &file_workers_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +774,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{4}
+	return file_workers_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Attach) GetSession() uint64 {
@@ -741,6 +812,13 @@ func (x *Attach) GetRecords() bool {
 	return false
 }
 
+func (x *Attach) GetFragments() bool {
+	if x != nil {
+		return x.Fragments
+	}
+	return false
+}
+
 // Credit sets how many runs the worker can hold at once.
 type Credit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -753,7 +831,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +843,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +856,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{5}
+	return file_workers_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Credit) GetAny() uint32 {
@@ -815,7 +893,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +905,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +918,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{6}
+	return file_workers_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Ping) GetSent() int64 {
@@ -890,7 +968,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -902,7 +980,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -915,7 +993,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{7}
+	return file_workers_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Said) GetFence() uint64 {
@@ -948,7 +1026,7 @@ type Retire struct {
 
 func (x *Retire) Reset() {
 	*x = Retire{}
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1038,7 @@ func (x *Retire) String() string {
 func (*Retire) ProtoMessage() {}
 
 func (x *Retire) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1051,7 @@ func (x *Retire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retire.ProtoReflect.Descriptor instead.
 func (*Retire) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{8}
+	return file_workers_proto_rawDescGZIP(), []int{9}
 }
 
 type Attached struct {
@@ -986,7 +1064,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -998,7 +1076,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1011,7 +1089,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{9}
+	return file_workers_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Attached) GetTerm() uint64 {
@@ -1038,7 +1116,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1128,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1141,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{10}
+	return file_workers_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Refused) GetWhy() Refused_Why {
@@ -1084,7 +1162,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1096,7 +1174,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1109,7 +1187,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{11}
+	return file_workers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Assign) GetAt() int64 {
@@ -1154,7 +1232,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1166,7 +1244,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1179,7 +1257,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{12}
+	return file_workers_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Assignment) GetRun() []byte {
@@ -1276,7 +1354,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1288,7 +1366,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1301,7 +1379,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{13}
+	return file_workers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Cancel) GetEnded() []*Ended {
@@ -1324,7 +1402,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1414,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1427,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{14}
+	return file_workers_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Pong) GetSent() int64 {
@@ -1396,7 +1474,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1408,7 +1486,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1421,7 +1499,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{15}
+	return file_workers_proto_rawDescGZIP(), []int{16}
 }
 
 type Lease struct {
@@ -1434,7 +1512,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1524,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1537,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{16}
+	return file_workers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Lease) GetRun() []byte {
@@ -1487,7 +1565,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1499,7 +1577,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,7 +1590,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17}
+	return file_workers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Ended) GetRun() []byte {
@@ -1553,7 +1631,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1565,7 +1643,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1578,7 +1656,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18}
+	return file_workers_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Report) GetRun() []byte {
@@ -1655,7 +1733,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1667,7 +1745,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1680,7 +1758,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{19}
+	return file_workers_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -1713,7 +1791,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1803,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1816,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{20}
+	return file_workers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReportResponse) GetLate() []uint32 {
@@ -1760,7 +1838,7 @@ type CheckpointRequest struct {
 
 func (x *CheckpointRequest) Reset() {
 	*x = CheckpointRequest{}
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1772,7 +1850,7 @@ func (x *CheckpointRequest) String() string {
 func (*CheckpointRequest) ProtoMessage() {}
 
 func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1785,7 +1863,7 @@ func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointRequest.ProtoReflect.Descriptor instead.
 func (*CheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{21}
+	return file_workers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CheckpointRequest) GetSession() uint64 {
@@ -1824,7 +1902,7 @@ type CheckpointResponse struct {
 
 func (x *CheckpointResponse) Reset() {
 	*x = CheckpointResponse{}
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1836,7 +1914,7 @@ func (x *CheckpointResponse) String() string {
 func (*CheckpointResponse) ProtoMessage() {}
 
 func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1849,7 +1927,7 @@ func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointResponse.ProtoReflect.Descriptor instead.
 func (*CheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{22}
+	return file_workers_proto_rawDescGZIP(), []int{23}
 }
 
 type SayRequest struct {
@@ -1862,7 +1940,7 @@ type SayRequest struct {
 
 func (x *SayRequest) Reset() {
 	*x = SayRequest{}
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +1952,7 @@ func (x *SayRequest) String() string {
 func (*SayRequest) ProtoMessage() {}
 
 func (x *SayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +1965,7 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
 func (*SayRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{23}
+	return file_workers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SayRequest) GetSession() uint64 {
@@ -1918,7 +1996,7 @@ type Speech struct {
 
 func (x *Speech) Reset() {
 	*x = Speech{}
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +2008,7 @@ func (x *Speech) String() string {
 func (*Speech) ProtoMessage() {}
 
 func (x *Speech) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +2021,7 @@ func (x *Speech) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Speech.ProtoReflect.Descriptor instead.
 func (*Speech) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{24}
+	return file_workers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Speech) GetRun() []byte {
@@ -1994,7 +2072,7 @@ type Line struct {
 
 func (x *Line) Reset() {
 	*x = Line{}
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2006,7 +2084,7 @@ func (x *Line) String() string {
 func (*Line) ProtoMessage() {}
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2019,7 +2097,7 @@ func (x *Line) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Line.ProtoReflect.Descriptor instead.
 func (*Line) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25}
+	return file_workers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Line) GetNumber() int64 {
@@ -2065,7 +2143,7 @@ type SayResponse struct {
 
 func (x *SayResponse) Reset() {
 	*x = SayResponse{}
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2077,7 +2155,7 @@ func (x *SayResponse) String() string {
 func (*SayResponse) ProtoMessage() {}
 
 func (x *SayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2090,7 +2168,7 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
 func (*SayResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{26}
+	return file_workers_proto_rawDescGZIP(), []int{27}
 }
 
 type WaitRequest struct {
@@ -2106,7 +2184,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2118,7 +2196,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2131,7 +2209,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{27}
+	return file_workers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *WaitRequest) GetSession() uint64 {
@@ -2178,7 +2256,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2190,7 +2268,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2203,7 +2281,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{28}
+	return file_workers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *WaitResponse) GetAgain() bool {
@@ -2234,7 +2312,7 @@ type StepsRequest struct {
 
 func (x *StepsRequest) Reset() {
 	*x = StepsRequest{}
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +2324,7 @@ func (x *StepsRequest) String() string {
 func (*StepsRequest) ProtoMessage() {}
 
 func (x *StepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +2337,7 @@ func (x *StepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsRequest.ProtoReflect.Descriptor instead.
 func (*StepsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{29}
+	return file_workers_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StepsRequest) GetSession() uint64 {
@@ -2397,7 +2475,7 @@ type StepsResponse struct {
 
 func (x *StepsResponse) Reset() {
 	*x = StepsResponse{}
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2409,7 +2487,7 @@ func (x *StepsResponse) String() string {
 func (*StepsResponse) ProtoMessage() {}
 
 func (x *StepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2500,7 @@ func (x *StepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsResponse.ProtoReflect.Descriptor instead.
 func (*StepsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30}
+	return file_workers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StepsResponse) GetRecord() []byte {
@@ -2469,7 +2547,7 @@ type CloseRequest struct {
 
 func (x *CloseRequest) Reset() {
 	*x = CloseRequest{}
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2559,7 @@ func (x *CloseRequest) String() string {
 func (*CloseRequest) ProtoMessage() {}
 
 func (x *CloseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2572,7 @@ func (x *CloseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseRequest.ProtoReflect.Descriptor instead.
 func (*CloseRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{31}
+	return file_workers_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CloseRequest) GetSession() uint64 {
@@ -2512,7 +2590,7 @@ type CloseResponse struct {
 
 func (x *CloseResponse) Reset() {
 	*x = CloseResponse{}
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2602,7 @@ func (x *CloseResponse) String() string {
 func (*CloseResponse) ProtoMessage() {}
 
 func (x *CloseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2615,7 @@ func (x *CloseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseResponse.ProtoReflect.Descriptor instead.
 func (*CloseResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{32}
+	return file_workers_proto_rawDescGZIP(), []int{33}
 }
 
 // EnqueueRequest enqueues runs atomically. It is idempotent.
@@ -2551,7 +2629,7 @@ type EnqueueRequest struct {
 
 func (x *EnqueueRequest) Reset() {
 	*x = EnqueueRequest{}
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2641,7 @@ func (x *EnqueueRequest) String() string {
 func (*EnqueueRequest) ProtoMessage() {}
 
 func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2654,7 @@ func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{33}
+	return file_workers_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *EnqueueRequest) GetCalls() []byte {
@@ -2601,7 +2679,7 @@ type EnqueueResponse struct {
 
 func (x *EnqueueResponse) Reset() {
 	*x = EnqueueResponse{}
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2613,7 +2691,7 @@ func (x *EnqueueResponse) String() string {
 func (*EnqueueResponse) ProtoMessage() {}
 
 func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2626,7 +2704,7 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{34}
+	return file_workers_proto_rawDescGZIP(), []int{35}
 }
 
 type RunRequest struct {
@@ -2638,7 +2716,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2650,7 +2728,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2663,7 +2741,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{35}
+	return file_workers_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RunRequest) GetRun() []byte {
@@ -2682,7 +2760,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2694,7 +2772,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2707,7 +2785,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{36}
+	return file_workers_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -2726,7 +2804,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2738,7 +2816,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2751,7 +2829,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{37}
+	return file_workers_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -2771,7 +2849,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2783,7 +2861,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2796,7 +2874,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{38}
+	return file_workers_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -2821,7 +2899,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2833,7 +2911,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2846,7 +2924,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{39}
+	return file_workers_proto_rawDescGZIP(), []int{40}
 }
 
 type SignalRequest struct {
@@ -2861,7 +2939,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2873,7 +2951,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2886,7 +2964,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{40}
+	return file_workers_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -2929,7 +3007,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2941,7 +3019,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2954,7 +3032,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{41}
+	return file_workers_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -2988,7 +3066,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3078,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3091,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{42}
+	return file_workers_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -3042,7 +3120,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3054,7 +3132,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3067,7 +3145,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{43}
+	return file_workers_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -3108,7 +3186,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3120,7 +3198,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3133,7 +3211,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{44}
+	return file_workers_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -3157,7 +3235,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3169,7 +3247,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3182,7 +3260,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{45}
+	return file_workers_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Fault) GetName() string {
@@ -3258,7 +3336,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x06credit\x18\x02 \x01(\v2\x15.escapement.v1.CreditH\x00R\x06credit\x12)\n" +
 	"\x04ping\x18\x03 \x01(\v2\x13.escapement.v1.PingH\x00R\x04ping\x12/\n" +
 	"\x06retire\x18\x04 \x01(\v2\x15.escapement.v1.RetireH\x00R\x06retireB\a\n" +
-	"\x05frame\"\xc1\x02\n" +
+	"\x05frame\"\xf8\x02\n" +
 	"\n" +
 	"FromLeader\x125\n" +
 	"\battached\x18\x01 \x01(\v2\x17.escapement.v1.AttachedH\x00R\battached\x122\n" +
@@ -3266,14 +3344,19 @@ const file_workers_proto_rawDesc = "" +
 	"\x06assign\x18\x03 \x01(\v2\x15.escapement.v1.AssignH\x00R\x06assign\x12/\n" +
 	"\x06cancel\x18\x04 \x01(\v2\x15.escapement.v1.CancelH\x00R\x06cancel\x12)\n" +
 	"\x04pong\x18\x05 \x01(\v2\x13.escapement.v1.PongH\x00R\x04pong\x122\n" +
-	"\aretired\x18\x06 \x01(\v2\x16.escapement.v1.RetiredH\x00R\aretiredB\a\n" +
-	"\x05frame\"\xa9\x01\n" +
+	"\aretired\x18\x06 \x01(\v2\x16.escapement.v1.RetiredH\x00R\aretired\x125\n" +
+	"\bfragment\x18\x14 \x01(\v2\x17.escapement.v1.FragmentH\x00R\bfragmentB\a\n" +
+	"\x05frame\"2\n" +
+	"\bFragment\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\bR\x04last\"\xc7\x01\n" +
 	"\x06Attach\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12-\n" +
 	"\x06credit\x18\x03 \x01(\v2\x15.escapement.v1.CreditR\x06credit\x12(\n" +
 	"\x04held\x18\x04 \x03(\v2\x14.escapement.v1.LeaseR\x04held\x12\x18\n" +
-	"\arecords\x18\x05 \x01(\bR\arecords\"L\n" +
+	"\arecords\x18\x05 \x01(\bR\arecords\x12\x1c\n" +
+	"\tfragments\x18\x14 \x01(\bR\tfragments\"L\n" +
 	"\x06Credit\x12\x10\n" +
 	"\x03any\x18\x01 \x01(\rR\x03any\x12\x1a\n" +
 	"\bcritical\x18\x02 \x01(\rR\bcritical\x12\x14\n" +
@@ -3503,7 +3586,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),           // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),             // 1: escapement.v1.Ended.Why
@@ -3512,115 +3595,117 @@ var file_workers_proto_goTypes = []any{
 	(*OpenResponse)(nil),       // 4: escapement.v1.OpenResponse
 	(*FromWorker)(nil),         // 5: escapement.v1.FromWorker
 	(*FromLeader)(nil),         // 6: escapement.v1.FromLeader
-	(*Attach)(nil),             // 7: escapement.v1.Attach
-	(*Credit)(nil),             // 8: escapement.v1.Credit
-	(*Ping)(nil),               // 9: escapement.v1.Ping
-	(*Said)(nil),               // 10: escapement.v1.Said
-	(*Retire)(nil),             // 11: escapement.v1.Retire
-	(*Attached)(nil),           // 12: escapement.v1.Attached
-	(*Refused)(nil),            // 13: escapement.v1.Refused
-	(*Assign)(nil),             // 14: escapement.v1.Assign
-	(*Assignment)(nil),         // 15: escapement.v1.Assignment
-	(*Cancel)(nil),             // 16: escapement.v1.Cancel
-	(*Pong)(nil),               // 17: escapement.v1.Pong
-	(*Retired)(nil),            // 18: escapement.v1.Retired
-	(*Lease)(nil),              // 19: escapement.v1.Lease
-	(*Ended)(nil),              // 20: escapement.v1.Ended
-	(*Report)(nil),             // 21: escapement.v1.Report
-	(*ReportRequest)(nil),      // 22: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),     // 23: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),  // 24: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil), // 25: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),         // 26: escapement.v1.SayRequest
-	(*Speech)(nil),             // 27: escapement.v1.Speech
-	(*Line)(nil),               // 28: escapement.v1.Line
-	(*SayResponse)(nil),        // 29: escapement.v1.SayResponse
-	(*WaitRequest)(nil),        // 30: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),       // 31: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),       // 32: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),      // 33: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),       // 34: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),      // 35: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),     // 36: escapement.v1.EnqueueRequest
-	(*EnqueueResponse)(nil),    // 37: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),         // 38: escapement.v1.RunRequest
-	(*RunResponse)(nil),        // 39: escapement.v1.RunResponse
-	(*ListRequest)(nil),        // 40: escapement.v1.ListRequest
-	(*ListResponse)(nil),       // 41: escapement.v1.ListResponse
-	(*CancelResponse)(nil),     // 42: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),      // 43: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),     // 44: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),     // 45: escapement.v1.SignalResponse
-	(*LogsRequest)(nil),        // 46: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),       // 47: escapement.v1.LogsResponse
-	(*Fault)(nil),              // 48: escapement.v1.Fault
-	nil,                        // 49: escapement.v1.OpenRequest.LabelsEntry
-	nil,                        // 50: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                        // 51: escapement.v1.Assignment.MetaEntry
+	(*Fragment)(nil),           // 7: escapement.v1.Fragment
+	(*Attach)(nil),             // 8: escapement.v1.Attach
+	(*Credit)(nil),             // 9: escapement.v1.Credit
+	(*Ping)(nil),               // 10: escapement.v1.Ping
+	(*Said)(nil),               // 11: escapement.v1.Said
+	(*Retire)(nil),             // 12: escapement.v1.Retire
+	(*Attached)(nil),           // 13: escapement.v1.Attached
+	(*Refused)(nil),            // 14: escapement.v1.Refused
+	(*Assign)(nil),             // 15: escapement.v1.Assign
+	(*Assignment)(nil),         // 16: escapement.v1.Assignment
+	(*Cancel)(nil),             // 17: escapement.v1.Cancel
+	(*Pong)(nil),               // 18: escapement.v1.Pong
+	(*Retired)(nil),            // 19: escapement.v1.Retired
+	(*Lease)(nil),              // 20: escapement.v1.Lease
+	(*Ended)(nil),              // 21: escapement.v1.Ended
+	(*Report)(nil),             // 22: escapement.v1.Report
+	(*ReportRequest)(nil),      // 23: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),     // 24: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),  // 25: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil), // 26: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),         // 27: escapement.v1.SayRequest
+	(*Speech)(nil),             // 28: escapement.v1.Speech
+	(*Line)(nil),               // 29: escapement.v1.Line
+	(*SayResponse)(nil),        // 30: escapement.v1.SayResponse
+	(*WaitRequest)(nil),        // 31: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),       // 32: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),       // 33: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),      // 34: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),       // 35: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),      // 36: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),     // 37: escapement.v1.EnqueueRequest
+	(*EnqueueResponse)(nil),    // 38: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),         // 39: escapement.v1.RunRequest
+	(*RunResponse)(nil),        // 40: escapement.v1.RunResponse
+	(*ListRequest)(nil),        // 41: escapement.v1.ListRequest
+	(*ListResponse)(nil),       // 42: escapement.v1.ListResponse
+	(*CancelResponse)(nil),     // 43: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),      // 44: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),     // 45: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),     // 46: escapement.v1.SignalResponse
+	(*LogsRequest)(nil),        // 47: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),       // 48: escapement.v1.LogsResponse
+	(*Fault)(nil),              // 49: escapement.v1.Fault
+	nil,                        // 50: escapement.v1.OpenRequest.LabelsEntry
+	nil,                        // 51: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                        // 52: escapement.v1.Assignment.MetaEntry
 }
 var file_workers_proto_depIdxs = []int32{
-	49, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	50, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	7,  // 2: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	8,  // 3: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	9,  // 4: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	11, // 5: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	12, // 6: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	13, // 7: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	14, // 8: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	16, // 9: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	17, // 10: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	18, // 11: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	8,  // 12: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	19, // 13: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	10, // 14: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	20, // 15: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
-	0,  // 16: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	15, // 17: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	51, // 18: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	20, // 19: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
-	1,  // 20: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
-	2,  // 21: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	21, // 22: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	27, // 23: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	28, // 24: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	44, // 25: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	27, // 26: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	3,  // 27: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	5,  // 28: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	22, // 29: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	24, // 30: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	26, // 31: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	30, // 32: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	32, // 33: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	34, // 34: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	36, // 35: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	38, // 36: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	38, // 37: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	40, // 38: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	38, // 39: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	43, // 40: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	46, // 41: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	4,  // 42: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	6,  // 43: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	23, // 44: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	25, // 45: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	29, // 46: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	31, // 47: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	33, // 48: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	35, // 49: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	37, // 50: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	39, // 51: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	39, // 52: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	41, // 53: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	42, // 54: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	45, // 55: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	47, // 56: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	42, // [42:57] is the sub-list for method output_type
-	27, // [27:42] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	50, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	51, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	8,  // 2: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	9,  // 3: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	10, // 4: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	12, // 5: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	13, // 6: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	14, // 7: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	15, // 8: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	17, // 9: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	18, // 10: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	19, // 11: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	7,  // 12: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	9,  // 13: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	20, // 14: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	11, // 15: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	21, // 16: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	0,  // 17: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
+	16, // 18: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	52, // 19: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	21, // 20: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	1,  // 21: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
+	2,  // 22: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
+	22, // 23: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	28, // 24: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	29, // 25: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	45, // 26: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	28, // 27: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	3,  // 28: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	5,  // 29: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	23, // 30: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	25, // 31: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	27, // 32: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	31, // 33: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	33, // 34: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	35, // 35: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	37, // 36: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	39, // 37: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	39, // 38: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	41, // 39: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	39, // 40: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	44, // 41: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	47, // 42: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	4,  // 43: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	6,  // 44: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	24, // 45: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	26, // 46: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	30, // 47: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	32, // 48: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	34, // 49: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	36, // 50: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	38, // 51: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	40, // 52: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	40, // 53: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	42, // 54: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	43, // 55: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	46, // 56: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	48, // 57: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	43, // [43:58] is the sub-list for method output_type
+	28, // [28:43] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -3641,8 +3726,9 @@ func file_workers_proto_init() {
 		(*FromLeader_Cancel)(nil),
 		(*FromLeader_Pong)(nil),
 		(*FromLeader_Retired)(nil),
+		(*FromLeader_Fragment)(nil),
 	}
-	file_workers_proto_msgTypes[29].OneofWrappers = []any{
+	file_workers_proto_msgTypes[30].OneofWrappers = []any{
 		(*StepsRequest_Add)(nil),
 		(*StepsRequest_Get)(nil),
 		(*StepsRequest_Await)(nil),
@@ -3656,7 +3742,7 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   49,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -1,0 +1,70 @@
+package remote
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/escapement-go/scheduler/internal/session"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
+)
+
+// fragmentSize is about a second of data at minBandwidth.
+const fragmentSize = 8 << 10
+
+// A fragmentingStream splits large messages to a worker. gRPC delivers only whole
+// messages, so the worker could not otherwise tell a slow link from a dead one.
+type fragmentingStream struct {
+	pb.Workers_WorkServer
+	enabled atomic.Bool // the worker accepts fragments
+}
+
+func (s *fragmentingStream) Send(m *pb.FromLeader) error {
+	if !s.enabled.Load() || proto.Size(m) <= fragmentSize {
+		return s.Workers_WorkServer.Send(m)
+	}
+	data, err := proto.Marshal(m)
+	for err == nil && len(data) > 0 {
+		n := min(len(data), fragmentSize)
+		part := &pb.Fragment{Data: data[:n], Last: n == len(data)}
+		err = s.Workers_WorkServer.Send(&pb.FromLeader{Frame: &pb.FromLeader_Fragment{Fragment: part}})
+		data = data[n:]
+	}
+	return err
+}
+
+// sendGrace returns how long flow control may block Send on a slow link: the time
+// for a full window, an input and a checkpoint. A dead worker is still detected by
+// its missing pings.
+func (s *fragmentingStream) sendGrace() time.Duration {
+	if !s.enabled.Load() {
+		return 0
+	}
+	return transferTime(flowWindow + 2*maxPayload)
+}
+
+// A reassembler joins the fragments of one stream.
+type reassembler struct{ data []byte }
+
+// add returns the message that f completes, or nil if more fragments follow.
+func (r *reassembler) add(f *pb.Fragment) (*pb.FromLeader, error) {
+	if len(r.data)+len(f.Data) > maxResponseSize {
+		return nil, fmt.Errorf("%w: fragmented message exceeds %d bytes", session.ErrProtocol, maxResponseSize)
+	}
+	r.data = append(r.data, f.Data...)
+	if !f.Last {
+		return nil, nil
+	}
+
+	m, data := new(pb.FromLeader), r.data
+	r.data = nil
+	if err := proto.Unmarshal(data, m); err != nil {
+		return nil, fmt.Errorf("%w: fragmented message: %v", session.ErrProtocol, err)
+	}
+	if m.GetFragment() != nil {
+		return nil, fmt.Errorf("%w: nested fragment", session.ErrProtocol)
+	}
+	return m, nil
+}
