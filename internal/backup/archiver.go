@@ -226,11 +226,12 @@ func (a *archiver) checkContinuity(w *archive.Writer, dir string) (ready bool, e
 	return len(entries) > 0, err // empty if not applied yet
 }
 
-// beginSegment starts a new segment. The live state is staged in the data
-// directory, because storage is blocked meanwhile and must not wait for the archive's disk.
+// beginSegment starts a new segment with a state snapshot. The snapshot is staged
+// in the data directory, because storage is blocked meanwhile and must not wait for
+// the archive's disk.
 //
-// If contiguous, the log still reaches back to the previous segment, which is first
-// extended up to the live state so that no entry falls between the two.
+// If contiguous is true, the previous segment is first extended to the snapshot's
+// index, leaving no gap.
 func (a *archiver) beginSegment(ctx context.Context, contiguous bool) (err error) {
 	if a.rotateErr != nil && time.Since(a.rotatedAt) < failureBackoff { // back off; the disk is probably still full
 		return a.rotateErr
@@ -290,7 +291,8 @@ func (a *archiver) appendUpTo(index uint64) error {
 	return nil
 }
 
-// mayRotate reports whether enough time has passed to write another live state.
+// mayRotate reports whether enough time has passed to start another segment, given
+// the cost of its state snapshot.
 func (a *archiver) mayRotate() bool { return time.Since(a.rotatedAt) > rotationCostRatio*a.rotateCost }
 
 // rescan refreshes the cached list of archive files.

@@ -33,8 +33,9 @@ type Converters[Scheduler, Option, Call, Filter, Run any] struct {
 	Override      func(Overrides) Option
 	InvalidOption func(error) Option // makes New fail with the error
 
-	// Calls encodes one or more calls. In a handler they inherit the run's tenant
-	// and, if own (sent to the handler's scheduler), cannot reuse the run's ID.
+	// Calls encodes one or more calls. In a handler they inherit the run's tenant.
+	// own means that they go to the handler's own scheduler, where they cannot
+	// reuse the run's ID.
 	Calls func(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
 	Call  func(*store.Spec, *store.NewRun) Call
 
@@ -65,8 +66,8 @@ type Overrides struct {
 
 var registered any
 
-// Register is called once, while the root package is initialized. The result
-// allows calling it from a variable declaration.
+// Register stores the converters, once, during the root package's initialization.
+// The result allows calling it from a variable declaration.
 func Register[S, O, C, F, R any](c Converters[S, O, C, F, R]) struct{} {
 	registered = c
 	return struct{}{}

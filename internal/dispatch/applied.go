@@ -112,7 +112,6 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now instant) {
 	}
 }
 
-// runPending handles a run that was enqueued or rescheduled.
 func (d *Dispatcher) runPending(st *store.State, e *store.Event, now instant) {
 	if e.Fence != 0 {
 		d.tracker.ended(e)

@@ -90,7 +90,8 @@ func (c *Canary) of(ses *store.Session) bool {
 	return ses.Labeled([]store.Pair{{Key: store.VersionLabel, Value: c.Version}})
 }
 
-// recordCanaryFailure counts a failure if why is set and a canary worker ran the attempt.
+// recordCanaryFailure counts a failed attempt if session belongs to a canary
+// worker. It does nothing if the reason, why, is empty.
 func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why string) {
 	c := r.canaries.byTask[run.Spec.Task]
 	if ses := r.sessions[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {

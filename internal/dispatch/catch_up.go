@@ -11,8 +11,9 @@ import (
 // or a restart.
 const missedAfter = int64(10 * time.Second)
 
-// decision is like verdict, but skips an armed tick that is excluded or was already
-// decided before the clock stepped back. t is nil if the next tick is not yet due.
+// decision returns the command for a schedule's due ticks, or nil if none is due,
+// and the next tick. It skips sc.Next if a calendar excludes it or it already has
+// an outcome, as after a backward clock step.
 func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
 	if _, done := sc.DecidedAt(sc.Next); done || excluded {
 		next = nextUndecided(rule, sc, sc.Next)
@@ -29,8 +30,8 @@ func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool
 	return t, t.Next
 }
 
-// verdict applies the catch-up policy to the ticks from the armed one up to now.
-// The caller sets the run ID, and Apply enforces the overlap policy.
+// verdict applies the catch-up policy to the ticks from sc.Next up to now. The
+// caller sets the run ID, and State.Apply enforces the overlap policy.
 func verdict(rule CompiledTrigger, sc *store.Schedule, now int64) *store.TickCommand {
 	t := &store.TickCommand{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next}
 	last := sc.Next
@@ -137,8 +138,8 @@ func inPause(sc *store.Schedule, tick int64) bool {
 	return sc.Pause.To != 0 && sc.Pause.From <= tick && tick <= sc.Pause.To
 }
 
-// skippedSpans returns the undecided ticks up to last as spans with the outcome of
-// like, except that ticks within a pause are marked as paused.
+// skippedSpans returns the ranges of unprocessed ticks up to last. Ranges within a
+// pause are marked as paused; the others copy their outcome from like.
 func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
 	paused := store.DecidedSpan{Outcome: store.TickPaused, Reason: store.WasPaused}
 	add := func(like store.DecidedSpan, from, to int64) {
@@ -169,7 +170,7 @@ func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like sto
 }
 
 // lastUndecided returns the latest tick up to now that has no outcome. Ticks after
-// the armed one can have outcomes if the clock stepped back and then forward.
+// sc.Next can have outcomes if the clock stepped back and then forward.
 func lastUndecided(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	last := rule.Last(sc.Next, now)
 	for {
@@ -202,8 +203,8 @@ func undecided(rule CompiledTrigger, sc *store.Schedule, first, last int64) []st
 	return spans
 }
 
-// tickAfter returns the first tick after an arbitrary time t. Intervals count from the
-// armed tick, which must not be after t.
+// tickAfter returns the first tick after an arbitrary time t. Intervals count from
+// sc.Next, which must not be after t.
 func tickAfter(rule CompiledTrigger, sc *store.Schedule, t int64) int64 {
 	return rule.Next(rule.Last(sc.Next, t))
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// followRevoked tracks the sessions whose canceled handlers may be delaying the
-// cleanup of a workflow, so that the loss of a worker ends that wait.
+// followRevoked updates the deadlines of sessions that are still running canceled
+// handlers, so that workflow cleanup does not wait forever for a lost worker.
 func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
 	for session := range r.revoked {
 		if !st.HasRevoked(session) {
@@ -50,8 +50,8 @@ func (r *leaseTracker) endRevoked(e *draftEntry) {
 	}
 }
 
-// followHeldKey counts a run against its key for as long as it holds the key
-// for its cleanup.
+// followHeldKey counts a run toward its key's concurrency limit while its cleanup
+// steps execute.
 func (r *leaseTracker) followHeldKey(run *store.Run) {
 	switch k, counted := r.heldKeys[run.ID]; {
 	case counted == run.HoldsKey():

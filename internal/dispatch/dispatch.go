@@ -176,7 +176,8 @@ func (d *Dispatcher) Detach(session uint64) {
 	d.wakeUp()
 }
 
-// SetCapacity sets how many grants a worker accepts, and how many more for Critical runs.
+// SetCapacity sets how many leases a worker accepts, and how many extra are
+// reserved for Critical runs.
 func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -218,8 +219,8 @@ func (d *Dispatcher) wakeUp() {
 	}
 }
 
-// wakeIfDueLocked wakes the loop only if it would otherwise oversleep. A needless
-// wake-up would delay the handlers that the entry starts.
+// wakeIfDueLocked wakes the loop if work is due before its timer fires. A needless
+// wake-up would compete with starting handlers for the CPU.
 func (d *Dispatcher) wakeIfDueLocked() {
 	now := d.cfg.now()
 	if d.until <= now.elapsed || now.elapsed+int64(d.nextLocked(now)) < d.until {
@@ -227,7 +228,7 @@ func (d *Dispatcher) wakeIfDueLocked() {
 	}
 }
 
-// Run requests a batch whenever a decision is due, until ctx is done.
+// Run calls Config.Kick whenever dispatch work is due, until ctx is done.
 func (d *Dispatcher) Run(ctx context.Context) {
 	for {
 		sleep := d.Next()

@@ -4,6 +4,9 @@
 // leader term, updated from applied entries, and discarded when the term ends.
 // Start reading at [Dispatcher], then prepare.go and applied.go.
 //
+// A schedule's armed tick is the next one to fire, [store.Schedule.Next]. Its
+// pending starts are the ticks and runs queued in [store.Schedule.Waiting].
+//
 // # Lock order
 //
 // Prepare, Applied and Lead are called under the state lock and then take the

@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An instant is a reading of both clocks, in ns.
+// An instant is a reading of the wall and elapsed clocks, in ns.
 type instant struct{ wall, elapsed int64 }
 
 func (c *Config) now() instant {

@@ -92,7 +92,7 @@ func (t *tenant) reorder(elapsed int64) {
 	t.moving = ranked
 }
 
-// block removes w's share from its group.
+// block excludes the tenant's runs in w's queue group from dispatch until unblock.
 func (t *tenant) block(w *runHeap) {
 	t.holding, w.share.held = true, true
 	w.share.reposition()
@@ -115,11 +115,11 @@ func (t *tenant) unblock() {
 // slots. A tenant throttled for a day must not get every slot for the next day.
 const usageWindow = 60
 
-// maxLead returns usageWindow in slot seconds.
+// maxLead returns the largest usage difference tracked between tenants, in slot seconds.
 func (f *fairShare) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
-// served records that t was granted a run. The floor rises in steps, so that
-// between steps low-usage tenants stay distinct and take turns.
+// served updates the usage after t was granted a run. It raises f.floor in large
+// steps, so that tenants with low usage do not all tie at the floor.
 func (f *fairShare) served(t *tenant) {
 	f.accrue(t)
 	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
@@ -127,7 +127,7 @@ func (f *fairShare) served(t *tenant) {
 	}
 }
 
-// accrue is [tenant.accrue], clamped to the floor.
+// accrue brings t's usage up to date and raises it to at least f.floor.
 func (f *fairShare) accrue(t *tenant) {
 	t.accrue(f.elapsed)
 	t.used = max(t.used, f.floor)
@@ -182,8 +182,9 @@ func (f *fairShare) firstServed(groups fairShareHeap[*queueGroup], at int, best 
 // stopped reports whether a queue is paused or its breaker has tripped.
 func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 
-// join raises the usage of an idle or paused tenant to the current minimum, so
-// idling earns no credit, and caps its lead. A tenant with only running runs was not idle.
+// join resets the usage of a tenant that becomes active: to at least the minimum
+// among waiting tenants, so that idling earns no credit, and at most maxLead above
+// that. A tenant with only running runs does not count as idle.
 func (f *fairShare) join(t *tenant) {
 	least := f.minUsage()
 	if math.IsInf(least, 1) {
@@ -198,7 +199,7 @@ func (f *fairShare) join(t *tenant) {
 	t.reorder(f.elapsed)
 }
 
-// joinAll joins the tenants of a queue that is about to resume.
+// joinAll calls join for each tenant of a queue that is about to resume.
 func (f *fairShare) joinAll(q *queue) {
 	for _, g := range q.groups {
 		for t := range g.of {

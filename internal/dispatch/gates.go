@@ -88,7 +88,7 @@ func (b *readyQueue) headInput(w *runHeap, now instant) gateInput {
 	}
 }
 
-// ahead returns how long before it is due the run may be granted (ns).
+// ahead returns how many ns before its due time the run may be leased.
 func (l *gateInput) ahead() int64 {
 	if l.prefetch != prefetchFull || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // rate limits are charged at grant time
 		return 0
@@ -266,8 +266,8 @@ func (l *gateInput) busy() string {
 	return fmt.Sprintf(message.AllSlotsBusy, slots, l.at.task)
 }
 
-// soleTenant returns the other, named tenant that occupies all slots available to
-// the run, or nil.
+// soleTenant returns the tenant that occupies every slot the run could use. It
+// returns nil if there is none, or if it is unnamed or the run's own.
 func (l *gateInput) soleTenant() (t *tenant) {
 	for _, has := range l.leases {
 		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *worker) bool { return w.session == has.session }) {

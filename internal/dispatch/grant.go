@@ -21,7 +21,7 @@ var (
 	leastUrgent = grantOrder{order: math.Inf(+1)}
 )
 
-// urgencyOf returns the urgency of the first run of w.
+// urgencyOf returns the dispatch sort key of the first run in w.
 func (f *fairShare) urgencyOf(w *runHeap, elapsed int64) grantOrder {
 	e := w.head()
 	return grantOrder{f.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
@@ -40,7 +40,8 @@ func (u *grantOrder) before(v *grantOrder) bool {
 	return u.id.Compare(v.id) < 0
 }
 
-// A grantPass chooses the leases of one entry, merging queued and fresh runs by urgency.
+// A grantPass chooses the runs to lease in one log entry, from the ready queue and
+// from the runs that the entry creates.
 type grantPass struct {
 	*draftEntry
 	timers  *timerQueue
@@ -68,7 +69,7 @@ func (d *Dispatcher) newGrantPass(e *draftEntry) *grantPass {
 	}
 }
 
-// grant adds leases to the entry, including for runs that its calls create.
+// grant adds lease commands to e, for queued runs and for those that calls create.
 func (d *Dispatcher) grant(e *draftEntry, calls []store.Command) {
 	g := d.newGrantPass(e)
 	for i := range calls {
@@ -86,7 +87,7 @@ func (d *Dispatcher) grant(e *draftEntry, calls []store.Command) {
 	g.finish()
 }
 
-// finish adds the leases to the entry.
+// finish adds one lease command per worker to the log entry.
 func (g *grantPass) finish() {
 	for _, session := range slices.Sorted(maps.Keys(g.leases)) { // sorted for determinism
 		g.add(store.Command{Kind: store.KindLease, Lease: g.leases[session]})
@@ -134,8 +135,8 @@ func (g *grantPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.S
 	g.grantFresh(draftRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
 }
 
-// grantFresh grants r if all gates are open, its heap is empty and no grantable run
-// is more urgent.
+// grantFresh leases a run that the log entry creates or unblocks, unless a gate
+// blocks it or a queued run takes precedence.
 func (g *grantPass) grantFresh(r draftRun) {
 	if r.spec == g.held {
 		return
@@ -190,7 +191,7 @@ func (g *grantPass) lease(l *gateInput, run store.RunID) {
 	g.left--
 }
 
-// A grantCandidate is the first run of a heap, with all gates open.
+// A grantCandidate is a queued run that is eligible for a lease.
 type grantCandidate struct {
 	heap  *runHeap
 	input gateInput

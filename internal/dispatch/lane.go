@@ -17,7 +17,8 @@ type laneKey struct {
 	requires *requirements // nil if only a handler is required
 }
 
-// A lane holds the pending runs that share a laneKey.
+// A runLane holds the pending runs that have the same queue, task, tenant and other
+// laneKey fields, with one heap per priority.
 type lane struct {
 	at     laneKey
 	queue  *queue
@@ -76,7 +77,7 @@ func (l *lane) empty() bool {
 	return true
 }
 
-// agingInterval returns the wait that raises a run by one class.
+// agingInterval returns how long (ns) a run waits before its priority rises by one level.
 func agingInterval(class store.Priority, within int64) int64 {
 	if within > 0 && class < store.Critical {
 		return max(within/int64(store.Critical-class), 1)
@@ -108,7 +109,7 @@ func queuedSince(id store.RunID, spec *store.Spec, due int64, now instant) int64
 	return min(due, max(began, due-min(agingInterval(spec.Priority, spec.Within), agingStep)/2))
 }
 
-// before orders entries of one class by when they are due, then by ID.
+// before orders runs of equal priority by due time, then by ID.
 func (a *queuedRun) before(b *queuedRun) bool {
 	if a.since != b.since {
 		return a.since < b.since
@@ -116,8 +117,8 @@ func (a *queuedRun) before(b *queuedRun) bool {
 	return a.id.Compare(b.id) < 0
 }
 
-// count returns the number of entries that satisfy first in the subtree at index
-// at, up to limit. first must be monotonic in heap order.
+// count counts the runs that match the predicate in the subtree at index at, up to
+// limit. If a run does not match, none after it in heap order may match.
 func (w *runHeap) count(at, limit int, first func(*queuedRun) bool) int {
 	if limit <= 0 || at >= len(w.entries) || !first(&w.entries[at]) {
 		return 0
@@ -181,7 +182,8 @@ func (w *runHeap) pop() queuedRun {
 	return top
 }
 
-// headChanged repositions the heap, whose new head may be due.
+// headChanged reorders w after its first run changed, and unblocks w if it was
+// waiting for that run's due time.
 func (w *runHeap) headChanged() {
 	if w.blockedBy == blocker(w) {
 		w.blockedBy = nil
@@ -189,7 +191,7 @@ func (w *runHeap) headChanged() {
 	w.reposition()
 }
 
-// block removes the heap from its tier until its head is due.
+// block excludes w from dispatch until its first run is due.
 func (w *runHeap) block(*runHeap) {
 	w.blockedBy = w
 	w.reposition()

@@ -107,7 +107,8 @@ func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	r.orphan(st, run, elapsed)
 }
 
-// take accounts for a lease that already exists in the state.
+// take builds the lease record of an already running run, and counts it toward the
+// queue, tenant and key limits.
 func (r *leaseTracker) take(run *store.Run) lease {
 	l := lease{
 		session: run.Session, fence: run.Fence, queue: r.limits.queue(run.Spec.Queue), tenant: r.fair.tenant(run.Spec.Tenant), place: run.Place,
@@ -178,8 +179,8 @@ func (r *leaseTracker) detach(session uint64) {
 	}
 }
 
-// sessionsChanged drops the workers and leases of sessions that a new session
-// ended. It reports whether a worker was removed.
+// sessionsChanged removes the workers of ended sessions and schedules the
+// revocation of their leases. It reports whether a worker was removed.
 func (r *leaseTracker) sessionsChanged(st *store.State) (gone bool) {
 	r.loadSessions(st)
 	for ses := range st.Sessions() {
@@ -247,7 +248,7 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 	}
 }
 
-// reserve accounts for a proposed lease.
+// reserve counts a lease toward the limits and its worker's load as soon as it is proposed.
 func (r *leaseTracker) reserve(run store.RunID, input *gateInput) {
 	w := input.worker
 	l := lease{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.group.uses, urgent: input.class == store.Critical}
@@ -260,7 +261,8 @@ func (r *leaseTracker) reserve(run store.RunID, input *gateInput) {
 	}
 }
 
-// leased records an applied lease's fence and queues its grant for assign.
+// leased records the fencing token of a committed lease, and queues the run for
+// delivery to its worker.
 func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 	l, known := r.leases[e.Run.ID]
 	reserved := known && l.session == e.Session
@@ -296,7 +298,7 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 	r.grants[w] = append(r.grants[w], Grant{Run: e.Run, In: r.at.until(e.Run)})
 }
 
-// assign delivers the entry's grants.
+// assign sends the newly leased runs to their workers.
 func (r *leaseTracker) assign() {
 	for w, grants := range r.grants {
 		w.Assign(grants)
@@ -364,8 +366,8 @@ func (r *leaseTracker) rejected(st *store.State, l *store.Lease, res *store.Resu
 	return runs
 }
 
-// keep restores a lease that [leaseTracker.settle] released for a report that was
-// then rejected.
+// keep tracks a running run's lease again after its completion report was rejected,
+// reverting [leaseTracker.settle].
 func (r *leaseTracker) keep(st *store.State, id store.RunID) {
 	run := st.LiveRun(id)
 	if _, known := r.leases[id]; !known && run != nil && run.State == store.Running {
@@ -394,8 +396,8 @@ func (r *leaseTracker) release(run store.RunID, l lease) {
 	}
 }
 
-// settle optimistically releases the leases of reported attempts, so that the same
-// entry can grant the next runs, and stamps the backoff of failures.
+// settle releases the leases of completed attempts before c commits, so that the
+// same log entry can reuse their slots. It also sets the retry backoff of failures.
 func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 	for i := range c.Reports {
 		rep := &c.Reports[i]

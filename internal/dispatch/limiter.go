@@ -124,7 +124,7 @@ func (lim *limiter) keyOf(r *store.Run) *keyUsage {
 	return lim.key(r.KeyID())
 }
 
-// block removes w, or its whole queue or tenant, from its tier until the gate reopens.
+// block excludes w, or its whole queue or tenant, from dispatch until gate g opens.
 func (lim *limiter) block(w *runHeap, l *gateInput, g *gate) {
 	by := g.blocker(w)
 	by.block(w)
@@ -133,7 +133,7 @@ func (lim *limiter) block(w *runHeap, l *gateInput, g *gate) {
 	}
 }
 
-// advance moves the clock forward and unblocks the gates whose time has come.
+// advance moves the clock forward and unblocks the runs whose delay has elapsed.
 func (lim *limiter) advance(elapsed int64) {
 	lim.elapsed = max(lim.elapsed, elapsed)
 	lim.fair.elapsed = lim.elapsed
@@ -162,7 +162,7 @@ type lease struct {
 // queues returns the run's queue and its tenant's queue.
 func (l *lease) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
 
-// start charges a proposed lease to its limits and rates.
+// start counts a proposed lease toward its concurrency and rate limits.
 func (lim *limiter) start(l *lease, run store.RunID) {
 	l.tenant.used += shortRun / l.tenant.weight()
 	lim.count(l, +1)
@@ -207,7 +207,7 @@ func (lim *limiter) end(l *lease) {
 	}
 }
 
-// refundRate returns one start to the rate limits.
+// refundRate returns the lease's token to the queue, tenant and key rate limiters.
 func (l *lease) refundRate() {
 	for _, q := range l.queues() {
 		q.next = q.Rate.Undo(q.next)
@@ -217,9 +217,9 @@ func (l *lease) refundRate() {
 	}
 }
 
-// startReturned refunds the rate budget of a run that did not use its start. This
-// happens when the run is requeued, not when it is reported, so that another run
-// cannot take the refund first.
+// startReturned refunds a run's unused rate limit token. It is called when the run
+// is requeued, rather than when the worker reports, so that another run cannot take
+// the token first.
 func (lim *limiter) startReturned(st *store.State, r *store.Run) {
 	l := lease{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r)}
 	l.refundRate()

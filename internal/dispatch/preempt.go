@@ -25,7 +25,8 @@ type preemptionVictim struct {
 	requested int64 // time of the preemption request, or 0
 }
 
-// critical yields the head of each Critical tier that lacks only a free worker.
+// critical calls yield for the next due Critical run of each tier, if that run is
+// waiting only for a free worker.
 func (b *readyQueue) critical(now instant, yield func(w *runHeap, l *gateInput)) {
 	for _, c := range b.index.groups {
 		for _, aging := range c.aging {
@@ -109,7 +110,7 @@ func (r *leaseTracker) preemptFor(e *draftEntry, l *gateInput, wanted int) {
 	}
 }
 
-// makesRoom reports whether freeing the resources in has would let the run fit on w.
+// makesRoom reports whether the run would fit on w if the given resources were freed.
 func (w *worker) makesRoom(l *gateInput, has []store.Use) bool {
 	for _, u := range l.group.uses {
 		left := w.capabilities.Has(u.Name) - w.used[u.Name]

@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A QueryKind selects the result of a [Query].
+// A QueryKind selects the result of a [TriggerQuery].
 type QueryKind uint8
 
 // Query kinds are sent between nodes and must not be renumbered.
@@ -27,7 +27,7 @@ type TriggerQuery struct {
 	Excluded bool  // for QueryTick: a calendar now excludes the armed tick
 }
 
-// A QueryResult is the result of a [Query].
+// A QueryResult is the result of a [TriggerQuery].
 type QueryResult struct {
 	// Tick is the command for the due ticks, without a run ID, or nil if none is due.
 	Tick *store.TickCommand
@@ -88,7 +88,7 @@ func NewQuery(st *store.State, sc *store.Schedule, kind QueryKind, now int64) *T
 	return q
 }
 
-// tickPair is a Rule consisting of an armed tick and its successor.
+// tickPair is a [CompiledTrigger] with only two consecutive ticks.
 type tickPair struct{ armed, next int64 }
 
 func (k tickPair) Next(after int64) int64 {
@@ -105,7 +105,7 @@ func (k tickPair) Last(armed, at int64) int64 {
 	return armed
 }
 
-// tickList is a Rule backed by a sorted list.
+// tickList is a [CompiledTrigger] backed by a sorted list.
 type tickList []int64
 
 func (l tickList) Next(after int64) int64 {
@@ -115,10 +115,10 @@ func (l tickList) Next(after int64) int64 {
 	return 0
 }
 
-// Last is never called.
+// Last exists only to satisfy [CompiledTrigger].
 func (tickList) Last(armed, _ int64) int64 { return armed }
 
-// cachedRule minimizes calls to a custom trigger.
+// A memoizedTrigger caches the results of a custom trigger's Next method.
 type cachedRule struct {
 	CompiledTrigger
 	known map[int64]int64
@@ -149,7 +149,7 @@ func (w *cachedRule) Last(armed, at int64) int64 {
 	return w.CompiledTrigger.Last(armed, at)
 }
 
-// list returns the first ticks of a waiting start.
+// list returns up to maxListed ticks from wait.From through wait.To.
 func (w *cachedRule) list(wait store.Wait) QueryResult {
 	var a QueryResult
 	for at := wait.From; at != 0 && at <= wait.To; at = w.Next(at) {
@@ -162,8 +162,8 @@ func (w *cachedRule) list(wait store.Wait) QueryResult {
 	return a
 }
 
-// nthBefore is like the function nthBefore, but scans forward over a window that
-// doubles until it contains n ticks.
+// nthBefore returns the earliest of the last n ticks in [first, last]. It scans
+// forward over a window that doubles until it contains n ticks.
 func (w *cachedRule) nthBefore(armed, last, first int64, n int) int64 {
 	before := w.Last(armed, last-1)
 	if before >= last {

@@ -12,9 +12,9 @@ import (
 // A queryTracker tracks outstanding queries to custom triggers and their results.
 //
 // A custom trigger may be slow, hang, panic or exist only on another node, so the
-// dispatcher never calls one. It sends a [Query] as soon as a tick is armed and
-// receives the result through [Dispatcher.Deliver]. A missing result delays only
-// its own schedule, and a failed query is retried with backoff.
+// dispatcher never calls one. It sends a [TriggerQuery] when it sets a tick's timer
+// and receives the result through [Dispatcher.Deliver]. A missing result delays
+// only its own schedule, and a failed query is retried with backoff.
 type queryTracker struct {
 	cfg     *Config
 	pending map[queryKey]*pendingQuery
@@ -158,7 +158,8 @@ func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind QueryKind) 
 	return queried.result
 }
 
-// await is like query, and also resumes the blocked decision when the result arrives.
+// await is like query, but if the result is missing, its arrival causes the
+// schedule to be processed again.
 func (a *timerQueue) await(st *store.State, sc *store.Schedule, kind QueryKind) *QueryResult {
 	result := a.query(st, sc, kind)
 	a.queries.get(sc.Number, kind).awaited = result == nil
@@ -184,7 +185,7 @@ func (d *Dispatcher) Deliver(q *TriggerQuery, result QueryResult, err error) {
 	d.wakeUp()
 }
 
-// resume requeues the decision that was waiting for q.
+// resume requeues the schedule that was waiting for the result of q.
 func (a *timerQueue) resume(q *TriggerQuery) {
 	sc := q.Schedule
 	switch q.Kind {

@@ -11,7 +11,8 @@ type priorityTier struct {
 	free   *queueGroup                // shared by all queues that cannot block
 }
 
-// A queueGroup holds a tier's runs from one queue that can block, or from all that cannot.
+// A queueGroup holds one queue's runs within a [priorityTier]. Queues without
+// settings that can block runs share a single group.
 type queueGroup struct {
 	heapPosition
 	tier   *priorityTier
@@ -27,7 +28,7 @@ type tenantShare struct {
 	heaps  fairShareHeap[*runHeap]
 }
 
-// heapPosition is an element's position in a ranking.
+// heapPosition is an element's position in a [fairShareHeap].
 type heapPosition struct {
 	at   int // -1 if absent
 	held bool
@@ -122,7 +123,7 @@ func (s *tenantShare) reposition() {
 
 func (g *queueGroup) reposition() { g.parent().put(g, len(g.shares) > 0) }
 
-// parent returns the ranking that contains the group.
+// parent returns the heap that contains the group.
 func (g *queueGroup) parent() *fairShareHeap[*queueGroup] {
 	if g.held {
 		return &g.tier.held
@@ -130,7 +131,7 @@ func (g *queueGroup) parent() *fairShareHeap[*queueGroup] {
 	return &g.tier.groups
 }
 
-// block moves the group to or from the tier's blocked ranking.
+// block excludes the group from dispatch, or includes it again if held is false.
 func (g *queueGroup) block(held bool) {
 	if g.held != held {
 		g.parent().put(g, false)

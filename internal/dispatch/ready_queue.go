@@ -145,8 +145,8 @@ func (b *readyQueue) push(r *store.Run, now instant) {
 	}
 }
 
-// admitKey checks the key limits of a run popped from the keyless lane. If they
-// block it, the run is requeued and admitKey returns false.
+// admitKey checks the per-key limits of a run that was queued in a lane shared by
+// many keys. If they block the run, it is requeued and admitKey returns false.
 func (b *readyQueue) admitKey(e *queuedRun, r *store.Run, l *gateInput) bool {
 	if e.loose == nil {
 		return true
@@ -202,8 +202,8 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	}
 }
 
-// front returns the first heap of a tier that no queue, tenant or key blocks, or
-// nil. The gate is the one that still blocks its head, if any.
+// front returns the heap with t's next run, or nil, skipping runs blocked by their
+// queue, tenant or key. It also returns any other gate that blocks that run.
 func (b *readyQueue) front(t *priorityTier, now instant) (*runHeap, gateInput, *gate) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
@@ -267,7 +267,6 @@ func (b *readyQueue) drainChanged() {
 	}
 }
 
-// setTenant applies a tenant's configuration.
 func (b *readyQueue) setTenant(set *store.Queue) {
 	if b.fair.setTenant(set) { // rate-limited runs belong to different tiers
 		b.repositionAll(func(*lane) bool { return true })

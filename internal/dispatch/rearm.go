@@ -38,7 +38,8 @@ func (a *timerQueue) followClock(e *draftEntry) (back bool) {
 	return back
 }
 
-// turnBack resets the wall clock wheel and recomputes all of its ticks.
+// turnBack rebuilds the wall-clock schedule timers after the clock stepped back,
+// and queues their ticks for recomputation.
 func (a *timerQueue) turnBack(e *draftEntry) {
 	a.held = slices.DeleteFunc(a.held, func(h heldTick) bool { return h.clock == store.Wall })
 	a.wheels[store.Wall].Reset(e.wall)
@@ -73,13 +74,13 @@ func (a *timerQueue) recompute(sc *store.Schedule) {
 	a.toRecompute = append(a.toRecompute, sc.Number)
 }
 
-// mayRecompute reports whether any queued schedule has no decision in flight.
+// mayRecompute reports whether any schedule in toRecompute has no command in flight.
 func (a *timerQueue) mayRecompute() bool {
 	return slices.ContainsFunc(a.toRecompute, func(number uint64) bool { return a.schedules.armed(number) != deciding })
 }
 
-// recomputeAll proposes new armed ticks for the queued schedules. It leaves due
-// ticks alone, and defers schedules with a decision in flight.
+// recomputeAll proposes a new next tick for each schedule in toRecompute. It leaves
+// due ticks alone, and defers schedules with a command in flight.
 func (a *timerQueue) recomputeAll(e *draftEntry) {
 	if len(a.toRecompute) == 0 {
 		return
@@ -143,8 +144,8 @@ func (a *timerQueue) nextTick(e *draftEntry, sc *store.Schedule) (int64, bool) {
 	return nextUndecided(rule, sc, e.wall), true
 }
 
-// nextIntervalTick returns the next tick of an interval whose bounds moved, keeping
-// the armed tick if it is still valid.
+// nextIntervalTick returns the next tick of an interval schedule whose start or end
+// time moved. It keeps sc.Next if that is still valid.
 func nextIntervalTick(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	every := sc.Trigger.Every
 	switch {

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A reservation keeps small runs from starving a run that needs many resources.
+// A resourceReservation keeps small runs from starving a run that needs many resources.
 //
 // One worker at a time is reserved for the most urgent such run, and gets no other
 // runs that use those resources. Since run times are unknown, the reservation

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A ruleCache caches compiled triggers. Custom triggers use a [Query] instead.
+// A ruleCache caches compiled triggers. Custom triggers use a [TriggerQuery] instead.
 type ruleCache struct {
 	cfg   *Config
 	rules map[uint64]compiledRule // by schedule number
@@ -110,8 +110,8 @@ const (
 // third tick from now, or 0 (none) if fewer remain. This keeps a hung handler from
 // blocking its schedule forever. tick is 0 for a manual run.
 //
-// Apply ignores the value if the schedule has a timeout. Only for ticks is that
-// certain here, since only they are rejected when the schedule changes in the same entry.
+// An explicit timeout overrides the result. A manual run needs the default anyway,
+// because the schedule may change in the same log entry.
 func (t *ruleCache) limit(e *draftEntry, sc *store.Schedule, tick int64) int64 {
 	if tick != 0 && sc.Spec.Timeout != 0 && (sc.Canary == nil || sc.Canary.Spec.Timeout != 0) {
 		return 0
@@ -134,8 +134,8 @@ func (t *ruleCache) limit(e *draftEntry, sc *store.Schedule, tick int64) int64 {
 	return max(at-from, minDefaultTimeout)
 }
 
-// excluded reports whether a calendar that changed before the armed tick was due
-// now excludes it. Later changes do not affect the tick.
+// excluded reports whether a calendar now excludes the tick sc.Next. Calendars
+// changed after the tick was due are ignored.
 func (t *ruleCache) excluded(st *store.State, sc *store.Schedule) bool {
 	if st.CalendarsOf(sc) == 0 {
 		return false

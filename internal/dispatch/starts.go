@@ -7,8 +7,8 @@ import (
 // maxStarts limits the number of runs that one start command creates.
 const maxStarts = 16
 
-// armWait sets the timer for a schedule's first pending start, if the schedule has
-// capacity.
+// armWait sets the timer for the first item in sc.Waiting, if the schedule can
+// start another run.
 func (a *timerQueue) armWait(sc *store.Schedule, elapsed int64) {
 	at, armed := a.waits[sc.Number]
 	if sc.Room() == 0 {
@@ -38,7 +38,7 @@ func (a *timerQueue) disarmWait(number uint64) {
 	delete(a.waits, number)
 }
 
-// freed rearms the pending starts of a schedule whose run finished.
+// freed lets r's schedule start its next queued run, now that r has finished.
 func (a *timerQueue) freed(st *store.State, r *store.Run) {
 	if r.More == nil || r.More.Schedule == "" {
 		return
@@ -48,7 +48,7 @@ func (a *timerQueue) freed(st *store.State, r *store.Run) {
 	}
 }
 
-// start proposes a schedule's first pending start, if it is eligible.
+// start proposes starting a schedule's first queued tick or run, if it is eligible.
 func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 	if a.waits[number] != due {
 		a.stale-- // it has been decided, or moved
@@ -82,8 +82,8 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 	e.add(store.Command{Kind: store.KindStart, Start: a.startCommand(e, rule, sc)})
 }
 
-// startRule returns the rule for the first pending start, or nil. In that case
-// queried reports whether a custom trigger's result is outstanding.
+// startRule returns the trigger that enumerates the ticks of sc.Waiting[0]. If rule
+// is nil, queried reports whether a custom trigger's result is outstanding.
 func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
@@ -115,7 +115,7 @@ func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule Compiled
 	return tickList(result.Ticks), true
 }
 
-// startCommand builds the command for a schedule's first pending start.
+// startCommand builds the command that starts the runs for sc.Waiting[0].
 func (a *timerQueue) startCommand(e *draftEntry, rule CompiledTrigger, sc *store.Schedule) *store.StartCommand {
 	w := sc.Waiting[0]
 	c := &store.StartCommand{Schedule: sc.ID, Wait: w}

@@ -116,7 +116,7 @@ func (b *readyQueue) heldBy(w *runHeap, now instant) string {
 // instantaneous count would make an autoscaler flap.
 const demandAhead = int64(time.Minute)
 
-// headroom is the unused capacity of a queue or tenant.
+// spareCapacity is the unused concurrency and rate budget of a queue or tenant.
 type headroom struct {
 	permits int            // free permits, capped at starts
 	starts  int            // starts within demandAhead
@@ -143,7 +143,8 @@ func (o *headroom) fraction() float64 { return min(float64(o.starts)/float64(max
 // queues returns the lane's queue and its tenant's queue.
 func (l *lane) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
 
-// demand returns how many of the lane's runs its key allows within demandAhead.
+// demand returns how many of the lane's runs the per-key limits allow to start
+// within the demandAhead window.
 func (l *lane) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
@@ -154,7 +155,7 @@ func (l *lane) demand(elapsed int64) (n int) {
 	return n
 }
 
-// addDemand adds the lane's demand to the headroom of its queue and tenant.
+// addDemand counts the lane's runs as demand on its queue and tenant.
 func (l *lane) addDemand(elapsed int64, slots uint64, open map[*queue]*headroom) {
 	none := false
 	for _, q := range l.queues() {

@@ -10,14 +10,14 @@ import (
 // deciding marks an armed tick or pending start whose command is in flight.
 const deciding = int64(-1 << 63)
 
-// A heldTick is a tick whose outcome cannot be decided until it is due.
+// A deferredTick is a tick that must not be processed before its due time.
 type heldTick struct {
 	clock    store.Clock
 	due      int64
 	schedule string
 }
 
-// armTick sets the timer of a schedule's armed tick.
+// armTick sets the timer for a schedule's next tick.
 func (a *timerQueue) armTick(st *store.State, sc *store.Schedule) {
 	if a.schedules.armed(sc.Number) == sc.Next && !sc.Paused {
 		return
@@ -76,7 +76,7 @@ func (a *timerQueue) tick(e *draftEntry, number uint64, due int64) {
 	a.decideTick(e, sc)
 }
 
-// decideHeld decides the held ticks that are due now.
+// decideHeld processes the deferred ticks that are now due.
 func (a *timerQueue) decideHeld(e *draftEntry) {
 	left := a.held[:0]
 	for _, h := range a.held {
@@ -92,8 +92,7 @@ func (a *timerQueue) decideHeld(e *draftEntry) {
 	a.held = left
 }
 
-// decideTick adds the command that decides the armed tick of sc and all after it up
-// to now.
+// decideTick adds a command to e that runs or skips each of sc's due ticks.
 func (a *timerQueue) decideTick(e *draftEntry, sc *store.Schedule) {
 	if a.triggers.isCustom(sc) {
 		a.decideCustom(e, sc)
@@ -146,7 +145,7 @@ func blameTrigger(t *store.TickCommand) {
 	}
 }
 
-// decideBy is decideTick with a given rule.
+// decideBy implements decideTick for an already compiled trigger.
 func (a *timerQueue) decideBy(e *draftEntry, rule CompiledTrigger, sc *store.Schedule) {
 	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.triggers.excluded(e.st, sc))
 	if t != nil {
@@ -160,7 +159,7 @@ func (a *timerQueue) decideBy(e *draftEntry, rule CompiledTrigger, sc *store.Sch
 	e.add(store.Command{Kind: store.KindRearm, Rearm: &store.Rearm{Ticks: []store.RearmTick{rearmed(e.st, sc, next)}}})
 }
 
-// propose adds the command that decides the armed tick of sc.
+// propose fills in a tick command's run ID and timeout, and adds it to e.
 func (a *timerQueue) propose(e *draftEntry, sc *store.Schedule, t *store.TickCommand) {
 	e.decisions++
 	a.schedules.arm(sc.Number, deciding)

@@ -77,7 +77,7 @@ func (a *timerQueue) reset() {
 	}
 }
 
-// lead creates empty wheels at the start of a leader term.
+// lead creates the timing wheels at the start of a leader term.
 func (a *timerQueue) lead(st *store.State, now instant) {
 	a.leap = st.Meta().Leap
 	// Start from the stored offset to detect clock steps between terms.

@@ -6,7 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A blocker keeps run heaps out of their tiers until they may be able to start.
+// A blocker excludes runs from dispatch while a limit, pause or due time prevents
+// them from starting.
 type blocker interface {
 	block(w *runHeap)
 	unblock()
@@ -20,7 +21,8 @@ type usage struct {
 	next    int64 // see [store.Rate.Opens]
 }
 
-// full reports whether limit blocks new starts. Resuming handlers go first.
+// full reports whether the concurrency limit is reached, counting handlers that are
+// waiting to resume.
 func (u *usage) full(limit uint32) bool {
 	return limit > 0 && u.busy() >= int(limit)
 }
@@ -83,7 +85,7 @@ func (q *queue) group(t *priorityTier) *queueGroup {
 	return g
 }
 
-// block removes w's whole group from its tier.
+// block excludes w's whole queue group from dispatch.
 func (q *queue) block(w *runHeap) { w.share.group.block(true) }
 
 func (q *queue) unblock() {

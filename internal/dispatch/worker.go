@@ -32,7 +32,8 @@ type worker struct {
 	used         map[string]int // resources in use
 }
 
-// expireEarly drops the early grants that are now due.
+// expireEarly removes the due times that have passed from w.early, so that those
+// prefetched runs count toward the worker's capacity.
 func (w *worker) expireEarly(elapsed int64) {
 	n := 0
 	for _, due := range w.early {

@@ -214,7 +214,8 @@ func (w *worker) count(l *lease, n int) {
 	}
 }
 
-// lacking returns the gate and reason if no worker is eligible for the run.
+// lacking returns the name and description of the requirement that no worker meets,
+// or empty strings if a worker is eligible.
 func (l *gateInput) lacking() (gate, what string) {
 	if len(l.group.workers) > 0 {
 		return "", ""
@@ -251,7 +252,8 @@ func (l *gateInput) lacking() (gate, what string) {
 	return "resources", fmt.Sprintf(message.NoMatchingWorker, useText(n.uses))
 }
 
-// lacks returns a predicate that is true if lacking names the given gate.
+// lacks returns a predicate that reports whether no worker meets the named
+// requirement: "handler", "labels" or "resources".
 func lacks(gate string) func(*gateInput) bool {
 	return func(l *gateInput) bool {
 		if len(l.group.workers) > 0 { // nearly always

@@ -72,7 +72,8 @@ func (rec *eventRecorder) ticked(e *store.Event) {
 	}
 }
 
-// ended records the end of an attempt, or of a run without a lease.
+// ended emits the metrics and alerts for a finished attempt, or for a run that
+// finished while pending.
 func (rec *eventRecorder) ended(st *store.State, e *store.Event) {
 	now := st.Meta()
 	if e.Outcome != store.OutcomeSucceeded {

@@ -51,8 +51,8 @@ func describeFilter(filter map[string][]string) string {
 	return text
 }
 
-// author returns the author of ctx, or nil. Below level 2 it omits the bulk
-// operation, so that bulk calls keep working during a rolling upgrade.
+// author returns the audit log author stored in ctx, or nil. Below format level 2
+// it omits the bulk operation, so that bulk calls keep working during a rolling upgrade.
 func (r *Replica) author(ctx context.Context) *store.Author {
 	by := cluster.AuthorOf(ctx)
 	if by == nil || by.Operation == 0 || r.AtLevel(store.Level2) {

@@ -51,7 +51,7 @@ const (
 
 func (l pressureLevel) String() string { return [...]string{"", "yellow", "red"}[l] }
 
-// A pressureReading is a sample taken at yellow or red.
+// A pressureReading is a load sample taken while the node is overloaded.
 type pressureReading struct {
 	level     pressureLevel
 	reason    string
@@ -90,7 +90,7 @@ const (
 	recoveryRatio  = 0.9 // fraction of a threshold
 )
 
-// metrics measures the current load.
+// metrics measures Raft log latency and heap usage.
 //
 // A single slow call and storage lag deliberately do not count, since bulk loaders
 // would rather wait than be rejected.
@@ -106,7 +106,8 @@ func (p *backpressure) metrics() []pressureMetric {
 	return all
 }
 
-// sample updates the level and returns the reading, or nil when green.
+// sample measures the load and updates the pressure level. It returns nil unless
+// the node is overloaded.
 func (p *backpressure) sample() *pressureReading {
 	all := p.metrics()
 	p.mu.Lock()
@@ -142,14 +143,14 @@ func (p *backpressure) sample() *pressureReading {
 // Shares and counts come from one pass. Comparing a share with a later count would
 // reject a sole tenant.
 func (p *backpressure) overShare() map[string]bool {
-	type part struct{ waiting, weight float64 }
-	parts := make(map[string]part)
+	type tenantLoad struct{ waiting, weight float64 }
+	parts := make(map[string]tenantLoad)
 	for t := range cluster.Walk(p.replica.raft, (*store.State).AllTenants) {
 		if t.Waiting > 0 {
-			parts[t.Name] = part{float64(t.Waiting), p.weight(t.Name)}
+			parts[t.Name] = tenantLoad{float64(t.Waiting), p.weight(t.Name)}
 		}
 	}
-	var all part
+	var all tenantLoad
 	for _, t := range parts {
 		all.waiting += t.waiting
 		all.weight += t.weight
@@ -164,8 +165,8 @@ func (p *backpressure) overShare() map[string]bool {
 	return overShare
 }
 
-// arm schedules a sample. An idle node takes none, and a stopped node can be
-// garbage collected even under memory pressure.
+// arm schedules the next load sample. Sampling is on demand, so an idle node does
+// no work and a stopped node can be garbage collected.
 func (p *backpressure) arm() {
 	if p.armed.Load() || !p.armed.CompareAndSwap(false, true) {
 		return

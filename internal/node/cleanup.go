@@ -9,10 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// retryCleanup retries the failed cleanup steps of a run, and reports whether
-// that takes the place of retrying the run itself. A run resumes only once its
-// failed compensations have succeeded. Failed Finally steps do not prevent it,
-// since a resumed run executes them again.
+// retryCleanup retries the failed cleanup steps of a run. If handled is true, the
+// caller must not also retry the run, which resumes only once its failed
+// compensations have succeeded. Failed Finally steps do not block a retry, since a
+// resumed run executes them again.
 func (r *Runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
 	st := run.Steps()
 	if st == nil || !run.Becomes().Final() {

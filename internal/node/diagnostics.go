@@ -57,8 +57,8 @@ func (d *diagnostics) stalled() []string {
 		summarize(incompatible, message.MoreIncompatibleRuns), summarize(unread, message.MoreUndecodableTasks))
 }
 
-// unschedulable describes pending runs that no live worker can execute. Only the
-// leader has any.
+// unschedulable describes pending runs that no live worker can execute. It returns
+// nil on a follower.
 func (d *diagnostics) unschedulable() (reasons []string) {
 	for of, runs := range d.dispatch.Unschedulable() {
 		reasons = append(reasons, fmt.Sprintf(message.TaskUnschedulable, runs, of.Task, cmp.Or(of.Why, message.TaskNoHandler)))

@@ -28,7 +28,7 @@ type Explanation struct {
 	SignalWait store.RunID // the step waiting for a signal, if any
 }
 
-// block sets the reason and a single closed gate.
+// block records the named gate as the only reason that the run cannot start.
 func (e *Explanation) block(name, reason string) {
 	e.Reason, e.Gates = reason, []dispatch.Gate{{Name: name, Reason: reason}}
 }
@@ -150,7 +150,7 @@ func (r *Runs) stepsReason(run *store.Run) string {
 	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + retryReason(first)
 }
 
-// retryReason gives the error after which a live step is being retried, or "".
+// retryReason describes the last error of a step that is being retried, or returns "".
 func retryReason(step *store.Run) string {
 	if step.Failures+step.Crashes == 0 || step.Becomes().Final() {
 		return ""
@@ -170,7 +170,8 @@ func waitsForSteps(run *store.Run) bool {
 	return run.Due == store.Never && (run.Step != nil || st != nil && (st.Ending != 0 || len(st.Awaits) > 0))
 }
 
-// dependencyReason explains a run for which waitsForSteps is true.
+// dependencyReason describes the steps, signal or timer that a workflow or step is
+// waiting for.
 func (r *Runs) dependencyReason(run *store.Run) string {
 	var first *store.Run
 	var more int
@@ -299,7 +300,8 @@ func (r *Runs) overlapReason(run *store.Run) (reason string) {
 	return reason
 }
 
-// yieldReason explains a leased run that has yielded its permit, or returns "".
+// yieldReason describes a running handler that has released its concurrency permit
+// to wait. It returns empty strings for other runs.
 func (r *Runs) yieldReason(id store.RunID) (gate, reason string) {
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(id)

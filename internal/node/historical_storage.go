@@ -26,7 +26,7 @@ func (*historicalStorage) Backup(io.Writer) (store.Meta, []byte, error) {
 }
 func (*historicalStorage) Close() error { return nil }
 
-// existed reports whether r was already in the history.
+// existed reports whether r had finished by log index s.upTo.
 func (s *historicalStorage) existed(r *store.Run) bool { return r.State.Final() && r.Index <= s.upTo }
 
 func (s *historicalStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
@@ -37,7 +37,7 @@ func (s *historicalStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentK
 	return r, at, err
 }
 
-// Runs merges the state's live runs with the history at that time.
+// Runs yields the matching live and finished runs as of the view's time.
 func (s *historicalStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		var live []*store.Run

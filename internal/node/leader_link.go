@@ -84,7 +84,7 @@ func (l *leaderLink) lead(term uint64) {
 	l.wake()
 }
 
-// wake makes run check the leader again.
+// wake signals the run loop that the leader may have changed.
 func (l *leaderLink) wake() { wake(l.woken) }
 
 // serve handles another node's worker session.
@@ -149,9 +149,9 @@ func (l *leaderLink) attachRemote(ctx context.Context) {
 	kept.Wait()
 }
 
-// retire stops new leases to this node's pool; the pool releases any still in
-// flight. The returned function calls cancel, which must cancel ctx, and waits for
-// the request to end.
+// retire asks the leader to stop leasing runs to this node's pool, which releases
+// any leases still in flight. cancel must cancel ctx; the returned function calls
+// it and waits for the request to end.
 func (l *leaderLink) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
 	if l.client == nil {
 		return func() {}

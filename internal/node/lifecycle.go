@@ -38,8 +38,8 @@ func newLifecycle() *lifecycle {
 	return &lifecycle{ready: make(chan struct{}), done: make(chan struct{})}
 }
 
-// Check returns an error unless calls are accepted. They are during the drain,
-// because handlers may need them to finish.
+// Check returns an error unless the node accepts calls. Calls are still accepted
+// during shutdown, because draining handlers may depend on them.
 func (l *lifecycle) Check() error {
 	select {
 	case <-l.ready:
@@ -83,7 +83,7 @@ func (l *lifecycle) finishStart(err error, onReady func()) error {
 	return nil
 }
 
-// tryAdd adds one to a group that shutdown waits for, provided the node is running.
+// tryAdd calls group.Add(1) if the node is running, and reports whether it did.
 func (l *lifecycle) tryAdd(group *sync.WaitGroup) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -246,7 +246,8 @@ func (w poolWorker) Preempt(run *store.Run, fence uint64) {
 	w.pool.Cancel(run.ID, fence, worker.ErrPreempted)
 }
 
-// journaled wraps f to journal the start of attempts that a crash would fail permanently.
+// journaled wraps f to record an attempt's start in the journal if the run would
+// not be retried after a crash.
 func (h *localWorker) journaled(f worker.Handler) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		if r := x.Run(); !r.Spec.LastChance(r.Crashes) {

@@ -96,7 +96,7 @@ type lockWaiter struct {
 	endWait context.CancelCauseFunc
 }
 
-// hold is the handler of lock runs.
+// hold is the handler of a lock's run. It wakes the caller of Lock and blocks until Unlock.
 func (l *Locks) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	found, waits := l.waiting.LoadAndDelete(x.ID())
 	if !waits {

@@ -194,7 +194,7 @@ func (n *Node) close(ctx context.Context) error {
 }
 
 // Wait blocks until ctx is done, shutdown completes, a background function fails or
-// the node is parked. It returns an error only in the last case.
+// the node permanently stops applying the log. Only the last case returns an error.
 func (n *Node) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():

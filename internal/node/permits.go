@@ -57,7 +57,7 @@ func (p *permitTracker) notify(events []store.Event) {
 	}
 }
 
-// wakeAll is called after a snapshot install, which produces no events.
+// wakeAll wakes all waiting handlers after a snapshot install, which produces no events.
 func (p *permitTracker) wakeAll() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -86,8 +86,8 @@ const yieldRetryDelay = 100 * time.Millisecond
 // shorter and cost no log entry.
 const longWait = time.Second
 
-// yield releases a run's permit until resume is closed, and returns once the run
-// holds one again.
+// yield releases a run's concurrency permit until resume is closed, and returns
+// once the permit is reacquired.
 //
 // It compares the actual and desired state after every change, so it tolerates
 // limit changes, failovers and missed events.
@@ -150,7 +150,7 @@ func isLimited(st *store.State, r *store.Run) bool {
 	return q.Limit > 0 || q.KeyLimit > 0 && r.Key != "" || st.Bounds(store.TenantQueue(r.Spec.Tenant)).Limit > 0
 }
 
-// commitYield reports whether the command succeeded and was applied locally.
+// commitYield proposes y and reports whether it succeeded and was applied locally.
 func (r *Replica) commitYield(ctx context.Context, y store.Yield) bool {
 	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindYield, Yield: &y})
 	return err == nil && res.Code == store.OK && r.raft.Promised(ctx) == nil

@@ -116,7 +116,7 @@ func (r *replayer) loadTrace() error {
 	return err
 }
 
-// applied observes a replayed entry.
+// applied passes a replayed log entry's declarations or events to the player.
 func (r *replayer) applied(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
 		r.player.Override(b)

@@ -25,7 +25,7 @@ type drainRate struct {
 // maxTrackedQueues limits the estimator's memory.
 const maxTrackedQueues = 1000
 
-// estimate returns the expected time until missing more runs fit.
+// estimate predicts how long q needs to free capacity for the given number of runs.
 func (r *retryAfterEstimator) estimate(q *store.QueueStats, missing int, now int64) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()

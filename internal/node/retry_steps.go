@@ -41,7 +41,7 @@ func (r *Runs) RetrySteps(ctx context.Context, id store.RunID, steps []store.Run
 	}
 }
 
-// checkResumable rejects a run that has not finished or still owes a compensation.
+// checkResumable rejects a run that is unfinished or has a failed compensation step.
 func (r *Runs) checkResumable(run *store.Run) error {
 	if !run.State.Final() {
 		return fmt.Errorf("the run has not finished: %w", store.ErrConflict)
@@ -78,8 +78,8 @@ func (r *Runs) withAncestors(root store.RunID, steps []store.RunID) (all []store
 	return slices.Compact(all), nil
 }
 
-// withForced prepares the row of a finished workflow so that its next retry
-// repeats its own steps among forced, and passes the list on to its children.
+// withForced returns the record of a finished workflow, marked so that its next
+// retry repeats the steps in forced, including those of child workflows.
 func (r *Runs) withForced(row *store.Run, forced []store.RunID) (*store.Run, error) {
 	if len(forced) == 0 || row.Steps() == nil {
 		return row, nil
@@ -98,7 +98,7 @@ func (r *Runs) withForced(row *store.Run, forced []store.RunID) (*store.Run, err
 	return withWaits(row, &waits), nil
 }
 
-// withWaits returns a copy of a workflow's row with another wait state.
+// withWaits returns a copy of row with its Steps.Waits field replaced.
 func withWaits(row *store.Run, waits *store.Waits) *store.Run {
 	row = new(*row)
 	row.More = new(*row.More)

@@ -173,19 +173,19 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	defer requested.Wait()
 	defer stop()
 
-	type answer struct {
+	type pageResult struct {
 		node string
 		page runlog.Page
 		err  error
 	}
 	nodes := append([]string{r.replica.id}, r.replica.otherNodes()...)
-	answers := make(chan answer, len(nodes)) // one per node
+	answers := make(chan pageResult, len(nodes)) // one per node
 	for _, node := range nodes {
 		q := r.query
 		q.After = r.cursors[node]
 		requested.Go(func() {
 			page, err := r.fetch(fetchCtx, node, q)
-			answers <- answer{node, page, err}
+			answers <- pageResult{node, page, err}
 		})
 	}
 
@@ -196,7 +196,7 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	}
 	r.merger.Unreachable = nil
 	for left := len(nodes); left > 0; {
-		var a answer
+		var a pageResult
 		select {
 		case <-ended:
 			ended = nil

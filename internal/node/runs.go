@@ -102,7 +102,8 @@ func (r *Runs) awaitUntil(ctx context.Context, id store.RunID, stop <-chan time.
 	return r.receive(ctx, ended, stop)
 }
 
-// receive waits on a waiter's channel, with the errors of [Runs.awaitUntil].
+// receive returns the next run from a [runWaiters] channel. It fails if stop fires,
+// ctx is done or the node stops.
 func (r *Runs) receive(ctx context.Context, received <-chan *store.Run, stop <-chan time.Time) (*store.Run, error) {
 	select {
 	case run, open := <-received:

@@ -13,11 +13,11 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Signal sends a signal to a run or to one of its waits, following any
-// successors, and returns the recipient.
+// Signal sends a signal to a run or signal wait step, following any continue-as-new
+// chain, and returns the recipient's ID.
 //
-// Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has finished or
-// the wait was already answered.
+// Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has finished or the
+// wait was already answered.
 func (r *Runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
 	for {
 		if next := r.liveSuccessor(id); next != nil {
@@ -58,8 +58,8 @@ func (r *Runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) 
 	}
 }
 
-// checkEncodedSignal validates a value that the state machine cannot read. What
-// this node cannot decode either is left to the handler.
+// checkEncodedSignal decodes and validates a signal's value, which the codec hides
+// from the state machine. If decoding fails, validation is left to the handler.
 func (r *Runs) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
 	if r.codec == nil {
 		return nil
@@ -76,8 +76,8 @@ func (r *Runs) checkEncodedSignal(ctx context.Context, id store.RunID, signal *s
 	return nil
 }
 
-// replacement returns the live step that replaces a withdrawn wait, or else
-// the wait itself.
+// replacement returns the step that superseded a withdrawn signal wait step, or
+// wait if there is none.
 func (r *Runs) replacement(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
@@ -169,7 +169,7 @@ func (r *Runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue)
 	}
 }
 
-// existing returns the run that prevents n from being enqueued.
+// existing returns the ID of the run that already has n's unique key or ID.
 func (r *Runs) existing(ctx context.Context, task string, n *store.NewRun) (id store.RunID, err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return id, err

@@ -102,7 +102,8 @@ func (w *runWaiters) close() {
 // wake requests a rescan after a snapshot install, which produces no events.
 func (w *runWaiters) wake() { wake(w.missed) }
 
-// watch rescans the awaited runs after each wake, until ctx is done.
+// watch notifies the waiters of runs that finished without an event. It rescans
+// after each call to wake, until ctx is done.
 func (w *runWaiters) watch(ctx context.Context, find func(store.RunID) (*store.Run, error)) {
 	for {
 		select {

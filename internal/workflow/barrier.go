@@ -21,11 +21,11 @@ func current(ctx context.Context) *Flow {
 	return nil
 }
 
-// self finds the Flow in the host's value, which embeds it.
+// self returns f, so that it can be extracted from a type that embeds it.
 func (f *Flow) self() *Flow { return f }
 
-// Sync writes the handler's declared steps before a call that blocks, or that
-// may refer to any of them.
+// Sync flushes the buffered steps of the handler that ctx belongs to. Call it
+// before an operation that blocks or may refer to those steps.
 func Sync(ctx context.Context) error {
 	if f := current(ctx); f != nil {
 		return f.beforeBlocking(ctx)
@@ -42,8 +42,8 @@ func (f *Flow) beforeBlocking(ctx context.Context) error {
 	})
 }
 
-// SyncFor writes the handler's declared steps before a call that refers to one
-// of them or to the handler's own run.
+// SyncFor is like [Sync], but flushes only if ids includes the handler's run or one
+// of its steps.
 func SyncFor(ctx context.Context, ids ...store.RunID) error {
 	f := current(ctx)
 	if f == nil || !slices.ContainsFunc(ids, func(id store.RunID) bool { return id == f.run.ID || f.Has(id) }) {

@@ -13,7 +13,7 @@ const (
 	maxBatchBytes = 1 << 20
 )
 
-// A batch buffers the steps that are not yet known to be in the log.
+// A stepBuffer holds the steps that are not yet known to be committed.
 type batch struct {
 	written uint32 // steps that the run has in the log
 	steps   []store.NewStep
@@ -33,7 +33,7 @@ type batch struct {
 	lastEncoded []byte
 }
 
-// add buffers a step of the run whose spec is parent.
+// add buffers a step. Its tenant and priority default to those of parent.
 func (b *batch) add(n store.NewStep, spec, parent *store.Spec) {
 	at, ok := b.index[spec]
 	if !ok {
@@ -52,7 +52,8 @@ func (b *batch) add(n store.NewStep, spec, parent *store.Spec) {
 	b.size += variableSize(&n)
 }
 
-// addResume buffers the resumption of a child, whose row travels in the entry.
+// addResume buffers a request to resume a child workflow. The child's record counts
+// toward the batch size.
 func (b *batch) addResume(child *store.Run) {
 	b.resume = append(b.resume, child.ID)
 	b.size += child.Msgsize()
@@ -72,7 +73,8 @@ func (b *batch) has(id store.RunID) bool {
 	return slices.Contains(b.resume, id)
 }
 
-// hasDeclared reports whether the batch holds more than recorded outcomes.
+// hasDeclared reports whether any buffered step has yet to execute, unlike an
+// inline result or marker.
 func (b *batch) hasDeclared() bool {
 	return len(b.resume) > 0 || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
 }
@@ -91,9 +93,9 @@ func (b *batch) commit(n int) {
 	}
 }
 
-// discard removes the steps that a failed attempt does not write, and returns
-// their IDs. It keeps inline results, whose work must not be repeated, and
-// cleanup steps unless they need a discarded step.
+// discard drops buffered steps after a failed attempt, and returns their IDs. It
+// keeps inline results, whose work must not be repeated, and cleanup steps that
+// depend on no dropped step.
 func (b *batch) discard() (dropped set[store.RunID]) {
 	for _, id := range b.resume {
 		dropped.add(id)

@@ -8,9 +8,9 @@ import (
 
 // declareCleanupLocked declares an Undo or Finally step.
 //
-// A pending cleanup step keeps a canceled run live until its handler has
-// returned, and survives a crash. The first is therefore written immediately,
-// unless that would start or record anything else.
+// A pending cleanup step keeps a canceled run live until its handler has returned,
+// and survives a crash. The first cleanup step is therefore written immediately,
+// unless other changes are buffered.
 func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if f.x.Ended() {
 		var cancel context.CancelFunc
@@ -38,9 +38,9 @@ func (f *Flow) inlineDone() {
 	f.inlineReturned.Broadcast()
 }
 
-// Exit is called on the handler's goroutine when the handler has returned,
-// panicked or been suspended. If the attempt was interrupted, Exit waits for the
-// inline steps on other goroutines, because its report lets cleanup start.
+// Exit must be called on the handler's goroutine when the handler returns, panics
+// or is suspended. If the attempt was interrupted, Exit waits for inline steps on
+// other goroutines, so that cleanup steps cannot overlap them.
 func (f *Flow) Exit(ctx context.Context, succeeded bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -32,8 +32,8 @@ type FinalError struct {
 func (e *FinalError) Error() string { return e.text }
 func (e *FinalError) Unwrap() error { return e.err }
 
-// Follow makes a step's result the result of the run. It returns the step's
-// record if it has already succeeded, since no later entry would deliver it.
+// Follow makes a step's result the result of the run. If the step has already
+// finished, Follow returns its record and its error, if any.
 func (f *Flow) Follow(ctx context.Context, id store.RunID) (r *store.Run, err error) {
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		result := store.NewStep{Step: store.Step{Needs: []store.RunID{id}}}

@@ -187,9 +187,9 @@ func (f *Flow) locked(ctx context.Context, do func(op context.Context) error) er
 	}())
 }
 
-// logContext returns the context for accessing the log. It ignores the caller's
-// deadline, which may have passed by the time of a replay and must not change
-// an outcome. A caller that has detached ctx from a finished attempt keeps it.
+// logContext returns the context for [StepLog] calls. That is the attempt's
+// context, since the caller's deadline must not change a replayed outcome, or ctx
+// if ctx has outlived the attempt.
 func (f *Flow) logContext(ctx context.Context) context.Context {
 	if f.x.Ended() && ctx.Err() == nil {
 		return ctx
@@ -197,9 +197,9 @@ func (f *Flow) logContext(ctx context.Context) context.Context {
 	return f.x.Context()
 }
 
-// Check returns err if it is nil or rejects the call itself. Any other error,
-// such as a lost leader or a failing codec, aborts the attempt: the handler
-// would mistake it for the failure of a step that may yet succeed.
+// Check returns err unchanged if it is nil or means that the call was invalid. Any
+// other error, such as a lost leader or a failing codec, aborts the attempt, so
+// that the handler cannot mistake it for a failed step.
 func (f *Flow) Check(ctx context.Context, err error) error {
 	if err == nil || isRejection(err) && !f.x.Ended() {
 		return err
@@ -255,7 +255,8 @@ func (f *Flow) Misfit(err error) error {
 	return err
 }
 
-// An incompatibleError makes [Flow.Check] call [Flow.Misfit] once f.mu is released.
+// An incompatibleError reports that the handler's code does not match the recorded
+// steps. [Flow.Check] passes it to [Flow.Misfit].
 type incompatibleError string
 
 func (e incompatibleError) Error() string { return string(e) }

@@ -14,8 +14,8 @@ import (
 // maxResends limits how often a command is resent after its response was lost.
 const maxResends = 3
 
-// Flush writes the buffered steps, and the outcomes that the handler has moved
-// past. Errors pass through [Flow.Check].
+// Flush writes the buffered steps and records which failures the handler has
+// handled. Errors pass through [Flow.Check].
 func (f *Flow) Flush(ctx context.Context) error { return f.locked(ctx, f.flushLocked) }
 
 // flushLocked writes until nothing is buffered.
@@ -58,13 +58,13 @@ func (f *Flow) flushLocked(ctx context.Context) error {
 	return nil
 }
 
-// bufferedLocked reports whether a buffered change affects any step.
+// bufferedLocked reports whether there are unwritten changes to the run's steps.
 func (f *Flow) bufferedLocked() bool {
 	return len(f.batch.steps)+len(f.batch.resume)+len(f.signals.withdrawing) > 0 || f.batch.next != nil
 }
 
-// commandLocked builds the next command. The log may read a command for as long
-// as its entry is in flight, so nothing that it references is modified later.
+// commandLocked builds an AddSteps command from the buffered changes. The data it
+// references must not be modified while its log entry is in flight.
 func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
 	b := &f.batch
 	add := &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: b.written, Specs: b.specs, Steps: slices.Clip(b.steps)}
@@ -119,8 +119,8 @@ func (f *Flow) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bo
 	}
 }
 
-// resolveNeedsLocked moves the finished needs of each step to the front, and
-// marks the step as skipped if one of them did not succeed.
+// resolveNeedsLocked moves each step's finished dependencies to the front of Needs,
+// and marks the step as skipped if any of them did not succeed.
 func (f *Flow) resolveNeedsLocked(ctx context.Context, steps []store.NewStep) error {
 	if !slices.ContainsFunc(steps, func(n store.NewStep) bool { return len(n.Step.Needs) > 0 }) {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A history looks up the steps of earlier attempts, and decides which of them
-// a retried run repeats. Each RetryNow of a finished run starts a generation.
+// A stepHistory looks up the steps of earlier attempts, and decides which of them a
+// retried run repeats. Each RetryNow of a finished run starts a generation.
 type history struct {
 	log        StepLog
 	run        *store.Run
@@ -27,7 +27,8 @@ type history struct {
 	beyond   set[uint32] // numbers of the other replayed steps
 }
 
-// A stepOrdering relates a step's number to replay progress.
+// A stepOrdering specifies whether replaying a step implies that all lower-numbered
+// steps have been replayed.
 type stepOrdering bool
 
 const (
@@ -35,7 +36,7 @@ const (
 	inserted   stepOrdering = false // may have been added behind later steps
 )
 
-// A stepLookup is the history of one step name.
+// A stepLookup is the result of looking up a step by name.
 type stepLookup struct {
 	id       store.RunID
 	record   *store.Run  // nil if the step has to be executed
@@ -113,7 +114,7 @@ func (h *history) latest(ctx context.Context, name string, order stepOrdering) (
 	return latest, generation, nil
 }
 
-// repeats reports whether a step of an earlier generation is executed again.
+// repeats reports whether step r, recorded before the run was retried, must execute again.
 func (h *history) repeats(r *store.Run) bool {
 	waits := h.run.Waits()
 	switch {

@@ -79,9 +79,9 @@ func (f *Flow) executeInline(ctx context.Context, in *scope, n store.NewStep, fn
 	return out, f.locked(ctx, f.flushResultLocked)
 }
 
-// prepareInlineLocked writes the records needed before an inline function has
-// its effects: cleanup steps, and the outcomes that led the handler here.
-// Failures of concurrent inline steps did not, so they remain retryable.
+// prepareInlineLocked writes what must be durable before an inline function runs:
+// cleanup steps and the outcomes that the handler has observed. Failures of
+// concurrent inline steps do not force a write, so they remain retryable.
 func (f *Flow) prepareInlineLocked(ctx context.Context) error {
 	if f.interruption != nil {
 		return f.interruption

@@ -25,8 +25,8 @@ func internalName(kind, subject string) string {
 	return "$" + kind + " " + subject
 }
 
-// addMarkerLocked buffers a marker. Unless it is flushed, it is discarded when
-// the handler fails.
+// addMarkerLocked buffers a marker, an internal step that only stores result. An
+// unflushed marker is discarded if the handler fails.
 func (f *Flow) addMarkerLocked(name string, result []byte) store.RunID {
 	n := store.NewStep{
 		Run:    store.NewRun{ID: f.history.id(name)},
@@ -65,8 +65,8 @@ func (f *Flow) sealFailure(ctx context.Context, rec failureRecord) ([]byte, erro
 	return nil, nil
 }
 
-// openFailure decodes the record of a step. Earlier releases stored only the
-// error's message.
+// openFailure decodes the stored error of a failed step. Earlier releases stored
+// only the message.
 func (f *Flow) openFailure(ctx context.Context, r *store.Run) (rec failureRecord, err error) {
 	rec.Error = &recordedError{errorKey: errorKey{Text: r.More.Error}}
 	data, err := f.host.Result(ctx, r)
@@ -76,21 +76,22 @@ func (f *Flow) openFailure(ctx context.Context, r *store.Run) (rec failureRecord
 	return rec, err
 }
 
-// A waitError gives the error of a wait an identity of its own.
+// A waitError wraps the error of a failed wait, so that it can be distinguished
+// from other occurrences of the same sentinel.
 type waitError struct{ error }
 
 func (e *waitError) Unwrap() error { return e.error }
 
-// failedWaits names the sequence of the failed waits for a subject. No wait
-// fails after one has succeeded, so successful waits need no position.
+// failedWaits returns the name of the counter that numbers the failed waits for
+// subject, a step or run. Successful waits need no number, since no later wait can fail.
 func failedWaits(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {
 	return failedWaits(subject) + " #" + strconv.Itoa(int(position))
 }
 
-// replayFailedWaitLocked returns the recorded failure of the next wait for a
-// subject, or nil if there is none.
+// replayFailedWaitLocked returns the error that an earlier attempt recorded at this
+// point while waiting for subject, a step or run. It returns nil if there is none.
 func (f *Flow) replayFailedWaitLocked(ctx context.Context, in *scope, subject string) (*failure, error) {
 	sequence := failedWaits(subject)
 	r, err := f.findMarkerLocked(ctx, failedWaitName(subject, f.scopes.positions[sequence]+1))
@@ -105,7 +106,8 @@ func (f *Flow) replayFailedWaitLocked(ctx context.Context, in *scope, subject st
 	return &failure{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
 }
 
-// recordFailedWaitLocked buffers the failure of a wait for a subject.
+// recordFailedWaitLocked buffers a record that waiting for subject failed, so that
+// a replay returns the same error.
 func (f *Flow) recordFailedWaitLocked(ctx context.Context, in *scope, subject string, cause error) (*failure, error) {
 	data, err := f.sealFailure(ctx, failureRecord{Error: recordError(cause)})
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 // maxMatcherDepth limits how deeply nested fields are recorded.
 const maxMatcherDepth = 4
 
-// A matcher is an error with an Is method.
+// An errorMatcher is an error with an Is method.
 type matcher interface{ Is(target error) bool }
 
 // A matcherRecord holds what a replay needs to call the Is method of an error.
@@ -24,7 +24,8 @@ type matcherRecord struct {
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // plain data, by path
 }
 
-// recordMatcher records the Is method of an error whose value is v.
+// recordMatcher stores the data needed to reproduce m.Is on replay. v is m's
+// dereferenced value.
 func (r *recordedError) recordMatcher(m matcher, v reflect.Value) {
 	targets := slices.Clone(standardTargets[:])
 	switch pkg := v.Type().PkgPath(); pkg {
@@ -71,7 +72,7 @@ func (m *matcherRecord) is(typeName string, target error) bool {
 	return tryIs(rebuilt.Interface().(matcher), target)
 }
 
-// tryIs calls an Is method that may dereference a field which was not recorded.
+// tryIs calls m.Is and treats a panic as false, since a rebuilt error may have nil fields.
 func tryIs(m matcher, target error) (matches bool) {
 	defer func() { _ = recover() }()
 	return m.Is(target)

@@ -13,11 +13,11 @@ import (
 // Further ones are repeated by the next retry.
 const maxCauses = 50_000
 
-// outcomes tracks the failures that the handler has observed.
+// A failureTracker tracks the step failures that the handler has observed.
 //
-// A failure is stored as handled before the handler's next durable action, so
-// it survives a retry however the run ends. If the handler fails, blame exempts
-// the failures that caused that.
+// A failure is stored as handled before the handler's next durable action, so that
+// a retry does not repeat the step. Failures that cause the handler itself to fail
+// are the exception; see blame.
 type outcomes struct {
 	failures []failure // in order of observation
 	acted    int       // how many of them preceded the last declaration
@@ -29,7 +29,7 @@ type outcomes struct {
 	dirty       bool // must be written before the handler blocks or acts
 }
 
-// A failure is an error that a wait or an inline step returned to the handler.
+// An observedFailure is an error that a wait or an inline step returned to the handler.
 type failure struct {
 	err   error
 	text  string    // replaces the message of err in the run's error, unless empty
@@ -54,7 +54,7 @@ func (o *outcomes) observe(f failure) {
 	o.keep(f.steps...)
 }
 
-// keep marks steps as handled.
+// keep marks steps as handled, so that a retry does not repeat them.
 func (o *outcomes) keep(steps ...stepRef) {
 	for _, s := range steps {
 		if s.number != 0 && !o.handled.Has(s.number) {
@@ -64,10 +64,11 @@ func (o *outcomes) keep(steps ...stepRef) {
 	}
 }
 
-// act records that the handler has declared or completed a step.
+// act marks all failures observed so far as acted on. It is called when the handler
+// declares or completes a step.
 func (o *outcomes) act() { o.acted = len(o.failures) }
 
-// newlyHandled returns the step numbers to store along with a command.
+// newlyHandled returns the numbers of the steps that add must mark as handled.
 func (o *outcomes) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	if len(o.unsaved) > 0 {
 		numbers = slices.Sorted(maps.Keys(o.unsaved))
@@ -118,9 +119,10 @@ func (o *outcomes) quotedBy(text string) (indexes []int) {
 	return indexes
 }
 
-// blame decides which failures a retry repeats: those that the handler returned
-// and any later ones, or all if it returned none, that it did not act on. An
-// attempt that is still replaying cannot tell what was acted on.
+// blame selects the failed steps that a retry repeats. returned indexes the
+// failures in the handler's error, which are always selected. Failures that the
+// handler did not act on are selected too, unless they precede all returned ones.
+// While replaying, those already stored as handled stay handled.
 func (o *outcomes) blame(returned []int, dropped set[store.RunID], replaying bool) {
 	from := o.acted
 	if len(returned) > 0 {

@@ -16,9 +16,9 @@ type statePublisher struct {
 
 // Publish makes an encoded value the run's published state.
 //
-// A replay repeats earlier calls, which must not turn the state back. A call is
-// skipped if the history proves that it was superseded. If it only may have
-// been, it is deferred until the handler blocks or does something new.
+// A replayed call must not overwrite a newer value. Calls known to be superseded
+// are skipped; those that might be are deferred until the handler blocks or
+// executes a new step.
 func (f *Flow) Publish(ctx context.Context, value []byte) error {
 	if err := f.RequireLevel2(ctx, "Publish"); err != nil {
 		return err

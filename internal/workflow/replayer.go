@@ -23,7 +23,7 @@ type Replayer struct {
 
 type replayerKey struct{}
 
-// Attach returns a context that subjects a handler to the Replayer.
+// Attach returns a context that enables forced replay for a handler.
 func (r *Replayer) Attach(ctx context.Context) context.Context {
 	return context.WithValue(ctx, replayerKey{}, r)
 }
@@ -55,7 +55,8 @@ func (f *Flow) UseReplayer(ctx context.Context) {
 	}}
 }
 
-// noteDeclaredLocked records a name, unless a replay may legitimately skip it.
+// noteDeclaredLocked records a step name that a forced replay must declare again.
+// Internal and nested steps are exempt.
 func (f *Flow) noteDeclaredLocked(name string) {
 	if f.replay != nil && f.executing == 0 && !strings.HasPrefix(name, "$") {
 		f.replay.declared = append(f.replay.declared, name)
@@ -103,8 +104,8 @@ func (r *replayedRun) missingLocked(declared map[store.RunID]string) []string {
 	return slices.Sorted(maps.Keys(missing))
 }
 
-// exit compares a successful attempt with the suspended ones before it. After a
-// failure, the next attempt may take another path.
+// exit records the steps of a suspended attempt, and reports any that a successful
+// attempt did not declare again. A failed attempt resets the record.
 func (a *forcedReplay) exit(declared map[store.RunID]string, succeeded, suspended bool) {
 	a.past.mu.Lock()
 	defer a.past.mu.Unlock()

@@ -10,15 +10,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// scopeTracker numbers the waits that are identified by position, and tracks which of
-// them occur inside inline steps. A replay skips the function of a finished
-// inline step, so it has to skip the positions used there as well.
+// A scopeTracker numbers unnamed waits in call order, and tracks which occur inside
+// inline steps. A replay skips finished inline steps, so it must also skip the
+// numbers that they used.
 type scopeTracker struct {
 	active    []*scope
 	positions map[string]uint32 // by sequence
 }
 
-// A scope is the execution of an inline step's function.
+// An inlineScope represents one call of an inline step's function.
 type scope struct {
 	parent    *scope
 	positions []store.Position
@@ -26,7 +26,6 @@ type scope struct {
 
 type scopeKey struct{}
 
-// enter starts a scope.
 func (s *scopeTracker) enter(ctx context.Context) *scope {
 	in := &scope{parent: s.of(ctx)}
 	s.active = append(s.active, in)
@@ -37,7 +36,7 @@ func (s *scopeTracker) exit(in *scope) {
 	s.active = slices.DeleteFunc(s.active, func(other *scope) bool { return other == in })
 }
 
-// of returns the caller's scope, or nil.
+// of returns the scope of the inline step that the caller is running in, or nil.
 func (s *scopeTracker) of(ctx context.Context) *scope {
 	if len(s.active) == 0 {
 		return nil
@@ -51,7 +50,8 @@ func (s *scopeTracker) of(ctx context.Context) *scope {
 	return nil
 }
 
-// advance uses up n positions of a sequence and returns the last one.
+// advance adds n to the named wait counter and returns the new value. The increment
+// is also recorded in every enclosing scope.
 func (s *scopeTracker) advance(in *scope, sequence string, n uint32) uint32 {
 	for ; in != nil; in = in.parent {
 		i := slices.IndexFunc(in.positions, func(p store.Position) bool { return p.Sequence == sequence })
@@ -67,7 +67,8 @@ func (s *scopeTracker) advance(in *scope, sequence string, n uint32) uint32 {
 	return s.positions[sequence]
 }
 
-// callInScope calls an inline function. calledInScope looks for its frame.
+// callInScope calls fn with the scope in its context. It must not be inlined,
+// because calledInScope searches the stack for it.
 //
 //go:noinline
 func callInScope(ctx context.Context, in *scope, fn InlineFunc) ([]byte, error) {

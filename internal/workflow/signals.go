@@ -104,8 +104,8 @@ func (f *Flow) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.S
 	return id, err
 }
 
-// backWaitLocked declares the step behind a wait and returns its ID. A replay
-// skips ahead over steps whose signals were rejected.
+// backWaitLocked declares the step that receives w's signal and returns its ID. A
+// replay skips steps whose signals were rejected.
 func (f *Flow) backWaitLocked(ctx context.Context, w *signalWait, n store.NewStep, order stepOrdering) (store.RunID, error) {
 	found, err := f.declareLocked(ctx, n, w.spec, order)
 	if err != nil {
@@ -129,8 +129,8 @@ func (w *signalWait) replacementName(kind string) string {
 	return fmt.Sprintf("%s #%d", internalName(kind, w.template.Step.Name), w.replacements+1)
 }
 
-// replaceLocked declares the successor of a withdrawn step. It expires when the
-// old one would have, unless the run was retried since.
+// replaceLocked declares a new step for w in place of old. The new step keeps the
+// old deadline, unless the run was retried since.
 func (f *Flow) replaceLocked(ctx context.Context, w *signalWait, old *store.Run, kind string) error {
 	n := w.template
 	n.Step.Name, n.Step.More = w.replacementName(kind), new(*n.Step.More)
@@ -143,8 +143,8 @@ func (f *Flow) replaceLocked(ctx context.Context, w *signalWait, old *store.Run,
 	return err
 }
 
-// activateLocked prepares the signal waits among ids for receiving. Waits that
-// were abandoned before these were declared no longer compete for the signal.
+// activateLocked makes the signal waits among ids ready to receive. It withdraws
+// older, abandoned waits for the same signal, which would otherwise consume it.
 func (f *Flow) activateLocked(ctx context.Context, ids []store.RunID) error {
 	s := &f.signals
 	if len(s.all) == 0 {
@@ -175,8 +175,8 @@ func (f *Flow) activateLocked(ctx context.Context, ids []store.RunID) error {
 	return nil
 }
 
-// bindNeedsLocked marks the timers and signal waits that a step needs as used,
-// and points the step at any replacements.
+// bindNeedsLocked marks the timers and signal waits that n depends on as used, and
+// updates the IDs of wait steps that were replaced.
 func (f *Flow) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
 	if len(f.signals.all)+len(f.idleTimers) == 0 {
 		return nil
@@ -194,8 +194,8 @@ func (f *Flow) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
 	return nil
 }
 
-// BindInput points the futures in a step's input, which are among needs, at the
-// steps that now back them.
+// BindInput rewrites a step's encoded input so that references to replaced signal
+// wait steps use the new IDs. needs lists the step's dependencies.
 func (f *Flow) BindInput(ctx context.Context, input []byte, needs []store.RunID) ([]byte, error) {
 	if len(needs) == 0 {
 		return input, nil
@@ -217,8 +217,8 @@ func (f *Flow) BindInput(ctx context.Context, input []byte, needs []store.RunID)
 	return input, err
 }
 
-// screenNeedLocked sets aside the undecodable signals that have already arrived
-// for a wait, before they release its first dependent.
+// screenNeedLocked rejects the undecodable signals that wait step id has already
+// received, so that they do not start a dependent step.
 func (f *Flow) screenNeedLocked(ctx context.Context, id store.RunID) error {
 	w := f.signals.byStep[id]
 	if w == nil || w.used || f.x.Ended() || f.history.replaying() || f.batch.has(w.id) && f.inboxDecodes(ctx, w) {
@@ -240,8 +240,8 @@ func (f *Flow) screenNeedLocked(ctx context.Context, id store.RunID) error {
 	}
 }
 
-// inboxDecodes reports whether w can read the signals of its name that the run
-// had when it was leased.
+// inboxDecodes reports whether w can decode all matching signals that were pending
+// when the attempt started.
 func (f *Flow) inboxDecodes(ctx context.Context, w *signalWait) bool {
 	st := f.run.Steps()
 	if st == nil || f.signals.decodable[w.spec.Task] {
@@ -262,8 +262,8 @@ func (f *Flow) inboxDecodes(ctx context.Context, w *signalWait) bool {
 	return ok
 }
 
-// screenLocked replaces a finished signal step whose signal the handler must
-// not get, and reports whether it did.
+// screenLocked replaces a finished signal wait step if it was withdrawn or its
+// signal cannot be decoded, and reports whether it did.
 func (f *Flow) screenLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
 	w := f.signals.byStep[r.ID]
 	switch {
@@ -294,8 +294,8 @@ func (f *Flow) screenLocked(ctx context.Context, r *store.Run) (replaced bool, e
 	return true, f.replaceLocked(ctx, w, r, afterRejection)
 }
 
-// withdrawalsLocked returns the scheduled withdrawals that have an effect. A
-// signal that was addressed to the step itself is meant for no other wait.
+// withdrawalsLocked returns the signal waits to withdraw in the next command. A
+// wait keeps a signal that was already handled or was sent directly to its step.
 func (f *Flow) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
 	list := slices.Clone(f.signals.rejecting)
 	for _, w := range f.signals.withdrawing {

@@ -96,8 +96,9 @@ func (f *Flow) settleRaceLocked(ctx context.Context, runs []*store.Run, winner i
 	return err
 }
 
-// waitFirst blocks until one of the steps has finished, and returns the records
-// of all. If ctx is done first, that is recorded under the name of subject.
+// waitFirst blocks until one of the steps has finished, and returns all their
+// records and that step's index. If ctx is done first, the error is recorded for
+// replay under the name of step subject.
 func (f *Flow) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
 	var missed *failure
 	err = f.locked(ctx, func(op context.Context) (err error) {
@@ -141,7 +142,7 @@ func (f *Flow) waitFirst(ctx context.Context, subject store.RunID, ids []store.R
 	return runs, first, err
 }
 
-// recordsLocked writes any buffered steps and returns the records behind ids.
+// recordsLocked flushes any buffered steps and returns the current record for each ID.
 func (f *Flow) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.Run, error) {
 	if f.bufferedLocked() {
 		if err := f.flushLocked(ctx); err != nil {
@@ -162,8 +163,8 @@ func (f *Flow) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.R
 	return runs, nil
 }
 
-// firstLocked returns the index of the step that finished first, or -1 once the
-// handler is ready to block. It updates runs.
+// firstLocked refreshes runs and returns the index of the step that finished first.
+// If none has finished, it flushes buffered changes and returns -1.
 func (f *Flow) firstLocked(ctx context.Context, ids []store.RunID, runs []*store.Run) (int, error) {
 	// The records are not a snapshot. Reading them again after one has finished
 	// reveals every step that finished before it.
@@ -187,8 +188,8 @@ func (f *Flow) firstLocked(ctx context.Context, ids []store.RunID, runs []*store
 	}
 }
 
-// earliest orders finished steps by log entry, then by the arrival of their
-// signals, then by position. It returns -1 if none has finished.
+// earliest returns the index of the step that finished first, or -1. Ties within a
+// log entry are broken by signal arrival or finish time, then by index.
 func earliest(runs []*store.Run) int {
 	at := func(r *store.Run) int64 {
 		if answer := r.Answer(); answer != nil {
@@ -287,9 +288,9 @@ func (f *Flow) giveUpLocked(missed *failure, runs []*store.Run) {
 	}
 }
 
-// abandonLocked records that the handler continues without the outcomes of
-// steps. It returns the tasks among them: if one fails later, that failure does
-// not end the run, and a retry must not repeat it.
+// abandonLocked records that the handler has stopped waiting for the given steps.
+// It returns the task steps among them, whose later failures must neither fail the
+// run nor be repeated by a retry.
 func (f *Flow) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	for _, r := range runs {
 		if w := f.signals.byStep[r.ID]; w != nil {
@@ -301,7 +302,8 @@ func (f *Flow) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	return tasks
 }
 
-// deliver observes a finished step and returns its error, if any.
+// deliver marks a finished step as seen by the handler and returns the step's
+// error, if any.
 func (f *Flow) deliver(ctx context.Context, r *store.Run) (failed error) {
 	if r.State == store.Succeeded && r.Step.Kind == store.StepTask {
 		return nil

@@ -40,7 +40,8 @@ func hasEntryAfter(f *os.File, end int64) bool {
 	return err == nil && frames.GoesOn(rest, frames.Entry)
 }
 
-// A Segment is a range of a node's log, preceded by the live state at its start.
+// A Segment is an archive file: a snapshot of the live state, followed by the log
+// entries after it.
 type Segment struct {
 	File
 	Meta store.Meta // of the live state
@@ -336,8 +337,9 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 }
 
 // State rebuilds the state just after the last entry stamped at or before t. It
-// replays from the index from, which is at most common, and holds only the history
-// since then, unflushed. check is called after each entry and can abort the replay.
+// replays the log from a snapshot whose index, returned as from, is at most common.
+// The state holds only the history since that snapshot, unflushed. check is called
+// after each entry and can abort the replay.
 //
 // Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
 func (a *Archive) State(ctx context.Context, t time.Time, common uint64, check func(*store.State) error) (state *store.State, from uint64, err error) {

@@ -13,7 +13,7 @@ import (
 )
 
 // Find opens the archives in dir, which is a cluster's directory or its parent.
-// last is the end of the chain of restores.
+// last is the archive from which no other cluster was restored.
 //
 // Errors: [store.ErrNotFound]; [store.ErrInvalid] if last is ambiguous.
 func Find(dir string) (last *Archive, all []*Archive, err error) {

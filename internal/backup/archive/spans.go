@@ -218,8 +218,9 @@ func (a *Archive) indexAt(t time.Time) (uint64, error) {
 	return a.indexBeyondLog(index, last, t)
 }
 
-// indexBeyondLog handles a log that ends at index and last, before t. It advances
-// to the newest backup up to t, and fails if a still newer segment is unreadable.
+// indexBeyondLog implements indexAt for a time t after the end of the archived log,
+// given the final entry's index and time. It uses a newer backup if one precedes t,
+// and fails if a still newer segment is unreadable.
 func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
 	for _, c := range a.Backups {
 		if c.Index > index && !c.Started.After(t) {

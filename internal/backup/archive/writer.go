@@ -94,7 +94,7 @@ func (w *Writer) scan(f *os.File) error {
 		switch {
 		case errors.Is(err, io.EOF), errors.Is(err, frames.ErrTorn):
 			if w.live == 0 {
-				return &store.CorruptError{Reason: "incomplete live state"} // not a torn write: it was synced before the rename
+				return &store.CorruptError{Reason: "archive segment has an incomplete state snapshot"} // not a torn write: it was synced before the rename
 			}
 			w.end = r.End
 			return nil
@@ -269,7 +269,7 @@ func decodeEntry(body []byte) (e store.Entry, err error) {
 		e.Term, m = binary.Uvarint(body[n:])
 	}
 	if n <= 0 || m <= 0 {
-		return e, &store.CorruptError{Reason: "an entry has no index"}
+		return e, &store.CorruptError{Reason: "archived log entry has an invalid index or term"}
 	}
 	e.Data = body[n+m:]
 	return e, nil

@@ -14,7 +14,7 @@ type disconnectTracker struct {
 	lost      map[uint64]bool
 }
 
-// before inspects an entry before it is applied.
+// before records the worker disconnections that b implies. Call it before applying b.
 func (c *disconnectTracker) before(st *store.State, b *store.Batch, leases map[uint64]*recordedAttempt) {
 	for i := range b.Commands {
 		switch x := &b.Commands[i]; {

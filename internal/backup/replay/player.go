@@ -38,7 +38,7 @@ type Player struct {
 	resized  map[*simulatedWorker]bool // slot changes not yet reported to the dispatcher
 }
 
-// An attempt is a lease held by a simulated worker.
+// A simulatedAttempt is a lease held by a simulated worker.
 type attempt struct {
 	worker  *simulatedWorker
 	began   int64 // ns elapsed
@@ -186,7 +186,8 @@ func (p *Player) enter(calls []externalEvent) (applied bool, err error) {
 	return len(results) > 0, nil
 }
 
-// resize reports slot changes, which workers cannot do from dispatcher callbacks.
+// resize reports the workers' changed slot counts to the dispatcher, which cannot
+// be called from its own callbacks.
 func (p *Player) resize() {
 	for w := range p.resized {
 		p.target.Dispatcher.SetSlots(w.session, w.slots)

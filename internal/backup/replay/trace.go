@@ -125,7 +125,7 @@ func (s *Trace) begin(r *store.Run, at int64) *recordedAttempt {
 	return t
 }
 
-// observe records an entry's events.
+// observe records the attempts, durations and scheduled run IDs in a log entry's events.
 func (s *Trace) observe(leases map[uint64]*recordedAttempt, took map[string][]int64, events []store.Event, now *store.Meta) {
 	for i := range events {
 		e := &events[i]
