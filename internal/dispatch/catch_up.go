@@ -116,7 +116,7 @@ func nthBefore(rule CompiledTrigger, sc *store.Schedule, last, first int64, n ui
 	if n == 0 {
 		return first
 	}
-	if w, walks := rule.(*cachedRule); walks {
+	if w, walks := rule.(*memoizedTrigger); walks {
 		return w.nthBefore(sc.Next, last, first, int(n))
 	}
 	at := last

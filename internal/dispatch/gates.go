@@ -27,7 +27,7 @@ type gateInput struct {
 
 	prefetch prefetchPolicy
 
-	reservation *reservation
+	reservation *resourceReservation
 
 	loadLimit int     // see [workerGroup.loadLimit]
 	worker    *worker // chosen by the last gate

@@ -19,7 +19,7 @@ type laneKey struct {
 
 // A runLane holds the pending runs that have the same queue, task, tenant and other
 // laneKey fields, with one heap per priority.
-type lane struct {
+type runLane struct {
 	at     laneKey
 	queue  *queue
 	tenant *tenant
@@ -32,7 +32,7 @@ type lane struct {
 type runHeap struct {
 	heapPosition
 	entries   []queuedRun
-	lane      *lane
+	lane      *runLane
 	class     store.Priority
 	share     *tenantShare // nil until first ranked
 	blockedBy blocker      // the blocking key, the heap itself if its head is not due, or nil
@@ -52,7 +52,7 @@ type queuedRun struct {
 }
 
 // retain and release maintain the lane counts that keep a queue, tenant and key alive.
-func (l *lane) retain() {
+func (l *runLane) retain() {
 	l.queue.lanes++
 	l.tenant.lanes++
 	if l.at.key != nil {
@@ -60,7 +60,7 @@ func (l *lane) retain() {
 	}
 }
 
-func (l *lane) release() {
+func (l *runLane) release() {
 	l.queue.lanes--
 	l.tenant.lanes--
 	if l.at.key != nil {
@@ -68,7 +68,7 @@ func (l *lane) release() {
 	}
 }
 
-func (l *lane) empty() bool {
+func (l *runLane) empty() bool {
 	for i := range l.heaps {
 		if len(l.heaps[i].entries) > 0 {
 			return false

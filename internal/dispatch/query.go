@@ -46,7 +46,7 @@ const maxListed = 256
 // their number is limited.
 func (q *TriggerQuery) Evaluate(rule CompiledTrigger) QueryResult {
 	sc := q.Schedule
-	w := &cachedRule{CompiledTrigger: rule, known: make(map[int64]int64)}
+	w := &memoizedTrigger{CompiledTrigger: rule, known: make(map[int64]int64)}
 	switch {
 	case q.Kind == QueryStarts:
 		return w.list(sc.Waiting[0])
@@ -119,7 +119,7 @@ func (l tickList) Next(after int64) int64 {
 func (tickList) Last(armed, _ int64) int64 { return armed }
 
 // A memoizedTrigger caches the results of a custom trigger's Next method.
-type cachedRule struct {
+type memoizedTrigger struct {
 	CompiledTrigger
 	known map[int64]int64
 }
@@ -127,7 +127,7 @@ type cachedRule struct {
 // maxKnown limits the size of the cache.
 const maxKnown = 1 << 16
 
-func (w *cachedRule) Next(after int64) int64 {
+func (w *memoizedTrigger) Next(after int64) int64 {
 	next, ok := w.known[after]
 	if !ok {
 		if next = w.CompiledTrigger.Next(after); len(w.known) < maxKnown {
@@ -138,7 +138,7 @@ func (w *cachedRule) Next(after int64) int64 {
 }
 
 // Last tries a short linear scan first, since usually few ticks were missed.
-func (w *cachedRule) Last(armed, at int64) int64 {
+func (w *memoizedTrigger) Last(armed, at int64) int64 {
 	for range 16 {
 		next := w.Next(armed)
 		if next == 0 || next > at {
@@ -150,7 +150,7 @@ func (w *cachedRule) Last(armed, at int64) int64 {
 }
 
 // list returns up to maxListed ticks from wait.From through wait.To.
-func (w *cachedRule) list(wait store.Wait) QueryResult {
+func (w *memoizedTrigger) list(wait store.Wait) QueryResult {
 	var a QueryResult
 	for at := wait.From; at != 0 && at <= wait.To; at = w.Next(at) {
 		if len(a.Ticks) == maxListed {
@@ -164,7 +164,7 @@ func (w *cachedRule) list(wait store.Wait) QueryResult {
 
 // nthBefore returns the earliest of the last n ticks in [first, last]. It scans
 // forward over a window that doubles until it contains n ticks.
-func (w *cachedRule) nthBefore(armed, last, first int64, n int) int64 {
+func (w *memoizedTrigger) nthBefore(armed, last, first int64, n int) int64 {
 	before := w.Last(armed, last-1)
 	if before >= last {
 		return last

@@ -190,7 +190,7 @@ func (a *timerQueue) resume(q *TriggerQuery) {
 	sc := q.Schedule
 	switch q.Kind {
 	case QueryTick:
-		a.held = append(a.held, heldTick{store.Wall, sc.Next, sc.ID})
+		a.held = append(a.held, deferredTick{store.Wall, sc.Next, sc.ID})
 	case QueryStarts:
 		if at, armed := a.waits[sc.Number]; armed && at != deciding {
 			a.wheels[store.Elapsed].Set(at, scheduleTimer(sc.Number, startDue))

@@ -25,8 +25,8 @@ type readyQueue struct {
 	fair   *fairShare
 	index  *workerIndex
 
-	lanes       map[laneKey]*lane // non-empty lanes only
-	reservation reservation
+	lanes       map[laneKey]*runLane // non-empty lanes only
+	reservation resourceReservation
 	strays      bool // see strayLocks
 	specs       store.Specs
 }
@@ -43,7 +43,7 @@ func (b *readyQueue) clear(workers map[uint64]*worker) {
 	for k := range b.limits.keys.All() {
 		k.loose = 0
 	}
-	b.lanes, b.index.interned, b.reservation = make(map[laneKey]*lane), make(map[string]*requirements), reservation{}
+	b.lanes, b.index.interned, b.reservation = make(map[laneKey]*runLane), make(map[string]*requirements), resourceReservation{}
 	b.setWorkers(workers)
 }
 
@@ -72,7 +72,7 @@ func (b *readyQueue) rankAll() {
 }
 
 // repositionAll repositions the matching lanes after a rate change.
-func (b *readyQueue) repositionAll(of func(*lane) bool) {
+func (b *readyQueue) repositionAll(of func(*runLane) bool) {
 	for _, l := range b.lanes {
 		if of(l) {
 			for c := range l.heaps {
@@ -104,16 +104,16 @@ func (b *readyQueue) setQueue(set *store.Queue) (again bool) {
 		}
 	}
 	if held != q.mayBlock() || was.Rate != set.Rate || was.KeyRate != set.KeyRate { // its lanes belong to different tiers or groups now
-		b.repositionAll(func(l *lane) bool { return l.queue == q })
+		b.repositionAll(func(l *runLane) bool { return l.queue == q })
 	}
 	q.unblock()
 	return was.Keyed() != set.Keyed() || lanePerKey(&was) != lanePerKey(set)
 }
 
-func (b *readyQueue) lane(at laneKey) *lane {
+func (b *readyQueue) lane(at laneKey) *runLane {
 	l := b.lanes[at]
 	if l == nil {
-		l = &lane{at: at, queue: b.limits.queue(at.queue), tenant: b.fair.tenant(at.tenant), group: b.index.group(at.task, at.requires)}
+		l = &runLane{at: at, queue: b.limits.queue(at.queue), tenant: b.fair.tenant(at.tenant), group: b.index.group(at.task, at.requires)}
 		if l.tenant.lanes == 0 && b.fair.contested() {
 			b.fair.join(l.tenant)
 		}
@@ -191,7 +191,7 @@ func (b *readyQueue) pop(w *runHeap) queuedRun {
 // ones are dropped later.
 func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	if r.ID == b.reservation.run {
-		b.reservation = reservation{}
+		b.reservation = resourceReservation{}
 	}
 	for _, k := range [...]*keyUsage{nil, b.limits.keyOf(r)} {
 		if l := b.lanes[b.laneOf(r, k)]; l != nil {
@@ -269,6 +269,6 @@ func (b *readyQueue) drainChanged() {
 
 func (b *readyQueue) setTenant(set *store.Queue) {
 	if b.fair.setTenant(set) { // rate-limited runs belong to different tiers
-		b.repositionAll(func(*lane) bool { return true })
+		b.repositionAll(func(*runLane) bool { return true })
 	}
 }

@@ -41,7 +41,7 @@ func (a *timerQueue) followClock(e *draftEntry) (back bool) {
 // turnBack rebuilds the wall-clock schedule timers after the clock stepped back,
 // and queues their ticks for recomputation.
 func (a *timerQueue) turnBack(e *draftEntry) {
-	a.held = slices.DeleteFunc(a.held, func(h heldTick) bool { return h.clock == store.Wall })
+	a.held = slices.DeleteFunc(a.held, func(h deferredTick) bool { return h.clock == store.Wall })
 	a.wheels[store.Wall].Reset(e.wall)
 
 	for t := range e.st.Armed() {

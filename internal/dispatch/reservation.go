@@ -13,12 +13,12 @@ import (
 // runs that use those resources. Since run times are unknown, the reservation
 // alternates between on and off, doubling the period each cycle. It eventually
 // outlasts the worker's runs, and idles at most half of its capacity.
-type reservation struct {
+type resourceReservation struct {
 	run    store.RunID
-	lane   *lane   // the run's lane; unlike its group, it survives worker changes
-	worker *worker // nil during the off phase
-	phase  int64   // length of this phase, ns
-	until  int64   // end of this phase, elapsed ns
+	lane   *runLane // the run's lane; unlike its group, it survives worker changes
+	worker *worker  // nil during the off phase
+	phase  int64    // length of this phase, ns
+	until  int64    // end of this phase, elapsed ns
 }
 
 const firstPhase = int64(30 * time.Second)
@@ -28,7 +28,7 @@ func (b *readyQueue) updateReservation(now instant) {
 	if len(b.index.interned) == 0 {
 		return
 	}
-	first, needs, in := leastUrgent, (*gateInput)(nil), (*lane)(nil)
+	first, needs, in := leastUrgent, (*gateInput)(nil), (*runLane)(nil)
 	for t := range b.index.tiers() {
 		w, lk, g := b.front(t, now)
 		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.needsResources() {
@@ -42,9 +42,9 @@ func (b *readyQueue) updateReservation(now instant) {
 	s := &b.reservation
 	switch {
 	case needs == nil:
-		*s = reservation{}
+		*s = resourceReservation{}
 	case s.run != first.id || s.lane != in:
-		*s = reservation{run: first.id, lane: in, worker: needs.nearest(), phase: firstPhase, until: now.elapsed + firstPhase}
+		*s = resourceReservation{run: first.id, lane: in, worker: needs.nearest(), phase: firstPhase, until: now.elapsed + firstPhase}
 	case s.worker != nil && !slices.Contains(needs.group.workers, s.worker): // it detached
 		s.worker = needs.nearest()
 	case now.elapsed < s.until:
@@ -76,7 +76,7 @@ func (l *gateInput) nearest() (best *worker) {
 }
 
 // excludes reports whether the run would use resources reserved on w.
-func (s *reservation) excludes(w *worker, l *gateInput) bool {
+func (s *resourceReservation) excludes(w *worker, l *gateInput) bool {
 	return s.worker == w && s.lane.group != l.group && slices.ContainsFunc(l.group.uses, func(u store.Use) bool {
 		return slices.ContainsFunc(s.lane.group.uses, func(kept store.Use) bool { return kept.Name == u.Name })
 	})

@@ -59,7 +59,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 	}
 
 	ready := make(map[string]ReadyRuns)
-	open := make(map[*queue]*headroom)
+	open := make(map[*queue]*spareCapacity)
 	for _, l := range d.ready.lanes {
 		l.addDemand(now.elapsed, d.limits.slots, open)
 	}
@@ -117,14 +117,14 @@ func (b *readyQueue) heldBy(w *runHeap, now instant) string {
 const demandAhead = int64(time.Minute)
 
 // spareCapacity is the unused concurrency and rate budget of a queue or tenant.
-type headroom struct {
+type spareCapacity struct {
 	permits int            // free permits, capped at starts
 	starts  int            // starts within demandAhead
 	demand  int            // runs competing for them
 	taken   map[*queue]int // permits assigned, by queue; see startable
 }
 
-func (q *queue) headroom(elapsed int64, slots uint64) *headroom {
+func (q *queue) headroom(elapsed int64, slots uint64) *spareCapacity {
 	end := elapsed + demandAhead
 	limit := q.Rate.RoomUntil(q.next, elapsed, end)
 	switch {
@@ -134,18 +134,20 @@ func (q *queue) headroom(elapsed int64, slots uint64) *headroom {
 		limit = min(limit, 1)
 	}
 	places := freePermits(q.Limit, q.executing(slots)+int(q.permits[store.PlaceResuming]))
-	return &headroom{permits: min(places, limit), starts: limit, taken: make(map[*queue]int)}
+	return &spareCapacity{permits: min(places, limit), starts: limit, taken: make(map[*queue]int)}
 }
 
 // fraction returns the fraction of the demand that may start.
-func (o *headroom) fraction() float64 { return min(float64(o.starts)/float64(max(o.demand, 1)), 1) }
+func (o *spareCapacity) fraction() float64 {
+	return min(float64(o.starts)/float64(max(o.demand, 1)), 1)
+}
 
 // queues returns the lane's queue and its tenant's queue.
-func (l *lane) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
+func (l *runLane) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
 
 // demand returns how many of the lane's runs the per-key limits allow to start
 // within the demandAhead window.
-func (l *lane) demand(elapsed int64) (n int) {
+func (l *runLane) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
 	}
@@ -156,7 +158,7 @@ func (l *lane) demand(elapsed int64) (n int) {
 }
 
 // addDemand counts the lane's runs as demand on its queue and tenant.
-func (l *lane) addDemand(elapsed int64, slots uint64, open map[*queue]*headroom) {
+func (l *runLane) addDemand(elapsed int64, slots uint64, open map[*queue]*spareCapacity) {
 	none := false
 	for _, q := range l.queues() {
 		if open[q] == nil {
@@ -176,7 +178,7 @@ func (l *lane) addDemand(elapsed int64, slots uint64, open map[*queue]*headroom)
 // enough workers, and how many within demandAhead. Rate budget is split
 // proportionally, and a tenant's permits count in each of its queues, so the totals
 // do not depend on lane order.
-func (l *lane) startable(elapsed int64, open map[*queue]*headroom) (at int, follow float64) {
+func (l *runLane) startable(elapsed int64, open map[*queue]*spareCapacity) (at int, follow float64) {
 	own, tenant := open[l.queue], open[&l.tenant.queue]
 	if own.permits == 0 || tenant.permits == 0 {
 		return 0, 0

@@ -11,7 +11,7 @@ import (
 const deciding = int64(-1 << 63)
 
 // A deferredTick is a tick that must not be processed before its due time.
-type heldTick struct {
+type deferredTick struct {
 	clock    store.Clock
 	due      int64
 	schedule string
@@ -70,7 +70,7 @@ func (a *timerQueue) tick(e *draftEntry, number uint64, due int64) {
 	clock := sc.Trigger.TickClock()
 	if due > e.on(clock) && sc.Contended() {
 		// The previous run may still finish in time, so do not decide early.
-		a.held = append(a.held, heldTick{clock, due, sc.ID})
+		a.held = append(a.held, deferredTick{clock, due, sc.ID})
 		return
 	}
 	a.decideTick(e, sc)

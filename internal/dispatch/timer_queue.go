@@ -26,7 +26,7 @@ type timerQueue struct {
 
 	schedules   scheduleTable
 	waits       map[uint64]int64 // timer of the first pending start (elapsed ns), by schedule number
-	held        []heldTick       // ticks that must not be decided early
+	held        []deferredTick   // ticks that must not be decided early
 	toRecompute []uint64         // schedule numbers whose next tick must be recomputed
 	triggers    ruleCache
 	queries     queryTracker

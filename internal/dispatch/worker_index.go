@@ -275,7 +275,7 @@ func (l *gateInput) needsResources() bool {
 		return false
 	}
 	bare := *l
-	bare.group, bare.reservation = &workerGroup{workers: l.group.workers}, new(reservation)
+	bare.group, bare.reservation = &workerGroup{workers: l.group.workers}, new(resourceReservation)
 	return bare.choose() != nil
 }
 

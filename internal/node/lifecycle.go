@@ -17,17 +17,17 @@ type lifecycle struct {
 	done  chan struct{} // closed when shutdown completes
 
 	mu          sync.Mutex
-	phase       phase
+	phase       lifecyclePhase
 	step        string                  // current startup or shutdown step
 	abort       context.CancelFunc      // cancels startup
 	cancelDrain context.CancelCauseFunc // nil until the drain begins
 	err         error                   // shutdown result; set before done is closed
 }
 
-type phase int
+type lifecyclePhase int
 
 const (
-	idle phase = iota
+	idle lifecyclePhase = iota
 	starting
 	running
 	stopping
@@ -110,7 +110,7 @@ func (l *lifecycle) markStopped(err error) {
 }
 
 // status returns the current phase and startup or shutdown step.
-func (l *lifecycle) status() (phase, string) {
+func (l *lifecycle) status() (lifecyclePhase, string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.phase, l.step

@@ -14,7 +14,7 @@ const (
 )
 
 // A stepBuffer holds the steps that are not yet known to be committed.
-type batch struct {
+type stepBuffer struct {
 	written uint32 // steps that the run has in the log
 	steps   []store.NewStep
 	sent    int // length of the prefix of steps that was sent with unknown outcome
@@ -34,7 +34,7 @@ type batch struct {
 }
 
 // add buffers a step. Its tenant and priority default to those of parent.
-func (b *batch) add(n store.NewStep, spec, parent *store.Spec) {
+func (b *stepBuffer) add(n store.NewStep, spec, parent *store.Spec) {
 	at, ok := b.index[spec]
 	if !ok {
 		if b.index == nil {
@@ -54,17 +54,17 @@ func (b *batch) add(n store.NewStep, spec, parent *store.Spec) {
 
 // addResume buffers a request to resume a child workflow. The child's record counts
 // toward the batch size.
-func (b *batch) addResume(child *store.Run) {
+func (b *stepBuffer) addResume(child *store.Run) {
 	b.resume = append(b.resume, child.ID)
 	b.size += child.Msgsize()
 }
 
-func (b *batch) full() bool {
+func (b *stepBuffer) full() bool {
 	return len(b.steps)+len(b.resume) >= maxBatchSteps || b.size >= maxBatchBytes
 }
 
 // has reports whether a step is buffered.
-func (b *batch) has(id store.RunID) bool {
+func (b *stepBuffer) has(id store.RunID) bool {
 	for i := range slices.Backward(b.steps) { // usually the last one
 		if b.steps[i].Run.ID == id {
 			return true
@@ -75,16 +75,16 @@ func (b *batch) has(id store.RunID) bool {
 
 // hasDeclared reports whether any buffered step has yet to execute, unlike an
 // inline result or marker.
-func (b *batch) hasDeclared() bool {
+func (b *stepBuffer) hasDeclared() bool {
 	return len(b.resume) > 0 || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
 }
 
-func (b *batch) hasCleanup() bool {
+func (b *stepBuffer) hasCleanup() bool {
 	return slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.When != store.StepNow })
 }
 
 // commit removes the first n steps, which are now in the log.
-func (b *batch) commit(n int) {
+func (b *stepBuffer) commit(n int) {
 	b.written += uint32(n)
 	b.steps, b.sent, b.size = b.steps[n:], 0, 0
 	if len(b.steps) == 0 {
@@ -96,7 +96,7 @@ func (b *batch) commit(n int) {
 // discard drops buffered steps after a failed attempt, and returns their IDs. It
 // keeps inline results, whose work must not be repeated, and cleanup steps that
 // depend on no dropped step.
-func (b *batch) discard() (dropped set[store.RunID]) {
+func (b *stepBuffer) discard() (dropped set[store.RunID]) {
 	for _, id := range b.resume {
 		dropped.add(id)
 	}

@@ -62,7 +62,7 @@ func recordNode(err error, budget *int) *recordedError {
 		return r
 	}
 	r.recordValue(v)
-	if m, ok := err.(matcher); ok {
+	if m, ok := err.(errorMatcher); ok {
 		r.recordMatcher(m, v)
 	}
 	for _, child := range unwrap(err) {

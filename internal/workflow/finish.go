@@ -100,7 +100,7 @@ func (f *Flow) Finish(ctx context.Context, err error, next *store.Continuation) 
 
 // finalize makes err permanent if it wraps a recorded failure, and refers to
 // failed steps by name.
-func (o *outcomes) finalize(err error, wrapped []int, dropped set[store.RunID]) error {
+func (o *failureTracker) finalize(err error, wrapped []int, dropped set[store.RunID]) error {
 	var recorded int
 	var renames []string
 	for _, i := range wrapped {

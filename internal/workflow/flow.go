@@ -26,9 +26,9 @@ type Flow struct {
 
 	mu       sync.Mutex             // guards all below
 	declared map[store.RunID]string // step names used by this attempt
-	history  history
-	batch    batch
-	outcomes outcomes
+	history  stepHistory
+	batch    stepBuffer
+	outcomes failureTracker
 	signals  signalWaits
 	scopes   scopeTracker
 	level    uint16 // 0 until queried

@@ -13,7 +13,7 @@ import (
 
 // A stepHistory looks up the steps of earlier attempts, and decides which of them a
 // retried run repeats. Each RetryNow of a finished run starts a generation.
-type history struct {
+type stepHistory struct {
 	log        StepLog
 	run        *store.Run
 	generation uint32
@@ -44,8 +44,8 @@ type stepLookup struct {
 	first    store.RunID // see [store.Step].First
 }
 
-func newHistory(run *store.Run, log StepLog) history {
-	h := history{log: log, run: run}
+func newHistory(run *store.Run, log StepLog) stepHistory {
+	h := stepHistory{log: log, run: run}
 	if run.More != nil {
 		h.generation = run.More.Revived
 	}
@@ -59,10 +59,10 @@ func newHistory(run *store.Run, log StepLog) history {
 }
 
 // id returns the ID that a new step of this name gets.
-func (h *history) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
+func (h *stepHistory) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
 
 // find looks up a step, given its name and h.id(name).
-func (h *history) find(ctx context.Context, id store.RunID, name string, order stepOrdering) (stepLookup, error) {
+func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, order stepOrdering) (stepLookup, error) {
 	found := stepLookup{id: id}
 	if h.total == 0 {
 		return found, nil
@@ -88,7 +88,7 @@ func (h *history) find(ctx context.Context, id store.RunID, name string, order s
 
 // latest returns the most recent record of a step, or nil, and advances the
 // replay position.
-func (h *history) latest(ctx context.Context, name string, order stepOrdering) (latest *store.Run, generation uint32, err error) {
+func (h *stepHistory) latest(ctx context.Context, name string, order stepOrdering) (latest *store.Run, generation uint32, err error) {
 	if err := h.catchUp(ctx); err != nil {
 		return nil, 0, err
 	}
@@ -115,7 +115,7 @@ func (h *history) latest(ctx context.Context, name string, order stepOrdering) (
 }
 
 // repeats reports whether step r, recorded before the run was retried, must execute again.
-func (h *history) repeats(r *store.Run) bool {
+func (h *stepHistory) repeats(r *store.Run) bool {
 	waits := h.run.Waits()
 	switch {
 	case waits.Withdrawn.Has(r.Step.Number):
@@ -130,7 +130,7 @@ func (h *history) repeats(r *store.Run) bool {
 
 // cleanedUp reports whether r is a Finally step, or a Finally step has cleaned
 // up after r or after a step that r needs.
-func (h *history) cleanedUp(r *store.Run) bool {
+func (h *stepHistory) cleanedUp(r *store.Run) bool {
 	stale := r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) ||
 		slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.stale[need] })
 	if stale {
@@ -140,7 +140,7 @@ func (h *history) cleanedUp(r *store.Run) bool {
 }
 
 // replaying reports whether an earlier attempt got further than this one has.
-func (h *history) replaying() bool {
+func (h *stepHistory) replaying() bool {
 	for n := h.position + 1; n <= h.total; n++ {
 		if !h.beyond[n] {
 			return true
@@ -149,7 +149,7 @@ func (h *history) replaying() bool {
 	return false
 }
 
-func (h *history) catchUp(ctx context.Context) error {
+func (h *stepHistory) catchUp(ctx context.Context) error {
 	if h.caughtUp {
 		return nil
 	}

@@ -25,7 +25,7 @@ type InlineOutcome struct {
 // Inline calls fn unless the step has a recorded outcome. A result is written
 // before Inline returns. An error is only written if the handler continues.
 func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out InlineOutcome, err error) {
-	var in *scope
+	var in *inlineScope
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
 	err = f.locked(ctx, func(op context.Context) error {
 		found, err := f.claimLocked(op, name, sequential)
@@ -55,7 +55,7 @@ func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out Inli
 }
 
 // executeInline calls an inline function and records its outcome.
-func (f *Flow) executeInline(ctx context.Context, in *scope, n store.NewStep, fn InlineFunc) (out InlineOutcome, err error) {
+func (f *Flow) executeInline(ctx context.Context, in *inlineScope, n store.NewStep, fn InlineFunc) (out InlineOutcome, err error) {
 	defer f.inlineDone()
 	name := n.Step.Name
 	value, failed := callInScope(ctx, in, fn)
@@ -102,7 +102,7 @@ func (f *Flow) prepareInlineLocked(ctx context.Context) error {
 	return nil // the next flush reports the invalid step
 }
 
-func (f *Flow) addInlineLocked(in *scope, n store.NewStep) {
+func (f *Flow) addInlineLocked(in *inlineScope, n store.NewStep) {
 	f.scopes.exit(in)
 	if len(in.positions) > 0 {
 		n.Step.More = &store.StepMore{Positions: slices.Clone(in.positions)}
@@ -112,7 +112,7 @@ func (f *Flow) addInlineLocked(in *scope, n store.NewStep) {
 }
 
 // failInline buffers the error of an inline function.
-func (f *Flow) failInline(ctx context.Context, in *scope, n store.NewStep, value []byte, failed error) (InlineOutcome, error) {
+func (f *Flow) failInline(ctx context.Context, in *inlineScope, n store.NewStep, value []byte, failed error) (InlineOutcome, error) {
 	if f.x.Ended() || errors.Is(failed, worker.ErrLeaseLost) { // a shutdown is not the step's failure
 		return InlineOutcome{Err: f.abort(ctx, failed)}, nil
 	}
@@ -137,13 +137,13 @@ func (f *Flow) failInline(ctx context.Context, in *scope, n store.NewStep, value
 		f.addInlineLocked(in, n)
 		f.batch.failedOn.add(goroutineName())
 		f.batch.failedOnHandler = f.batch.failedOnHandler || f.x.OnOwnGoroutine()
-		f.outcomes.observe(failure{err: failed, steps: steps, original: true, scope: in.parent})
+		f.outcomes.observe(observedFailure{err: failed, steps: steps, original: true, scope: in.parent})
 		return nil
 	})
 	return InlineOutcome{Err: failed}, err
 }
 
-func (f *Flow) replayInlineLocked(ctx context.Context, in *scope, r *store.Run) (InlineOutcome, error) {
+func (f *Flow) replayInlineLocked(ctx context.Context, in *inlineScope, r *store.Run) (InlineOutcome, error) {
 	if r.Step.Kind != store.StepValue {
 		return InlineOutcome{}, misfitf("step %q was a run of task %q, but this release executes it inline", r.Step.Name, r.Spec.Task)
 	}
@@ -171,6 +171,6 @@ func (f *Flow) replayInlineLocked(ctx context.Context, in *scope, r *store.Run) 
 		// a run, and the handler may have acted on that.
 		failed = f.host.FailureWithCause(r, rec.Error)
 	}
-	f.outcomes.observe(failure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
+	f.outcomes.observe(observedFailure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
 	return InlineOutcome{Replayed: true, Value: rec.Value, Err: failed}, nil
 }

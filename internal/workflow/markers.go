@@ -92,7 +92,7 @@ func failedWaitName(subject string, position uint32) string {
 
 // replayFailedWaitLocked returns the error that an earlier attempt recorded at this
 // point while waiting for subject, a step or run. It returns nil if there is none.
-func (f *Flow) replayFailedWaitLocked(ctx context.Context, in *scope, subject string) (*failure, error) {
+func (f *Flow) replayFailedWaitLocked(ctx context.Context, in *inlineScope, subject string) (*observedFailure, error) {
 	sequence := failedWaits(subject)
 	r, err := f.findMarkerLocked(ctx, failedWaitName(subject, f.scopes.positions[sequence]+1))
 	if r == nil {
@@ -103,18 +103,18 @@ func (f *Flow) replayFailedWaitLocked(ctx context.Context, in *scope, subject st
 		return nil, err
 	}
 	f.scopes.advance(in, sequence, 1)
-	return &failure{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
+	return &observedFailure{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
 }
 
 // recordFailedWaitLocked buffers a record that waiting for subject failed, so that
 // a replay returns the same error.
-func (f *Flow) recordFailedWaitLocked(ctx context.Context, in *scope, subject string, cause error) (*failure, error) {
+func (f *Flow) recordFailedWaitLocked(ctx context.Context, in *inlineScope, subject string, cause error) (*observedFailure, error) {
 	data, err := f.sealFailure(ctx, failureRecord{Error: recordError(cause)})
 	if err != nil {
 		return nil, err
 	}
 	id := f.addMarkerLocked(failedWaitName(subject, f.scopes.advance(in, failedWaits(subject), 1)), data)
-	return &failure{err: cause, steps: []stepRef{{id: id}}}, nil
+	return &observedFailure{err: cause, steps: []stepRef{{id: id}}}, nil
 }
 
 // Version returns the recorded version of a code change. If there is none, it

@@ -12,7 +12,7 @@ import (
 const maxMatcherDepth = 4
 
 // An errorMatcher is an error with an Is method.
-type matcher interface{ Is(target error) bool }
+type errorMatcher interface{ Is(target error) bool }
 
 // A matcherRecord holds what a replay needs to call the Is method of an error.
 // Its JSON form is a storage format.
@@ -26,7 +26,7 @@ type matcherRecord struct {
 
 // recordMatcher stores the data needed to reproduce m.Is on replay. v is m's
 // dereferenced value.
-func (r *recordedError) recordMatcher(m matcher, v reflect.Value) {
+func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
 	targets := slices.Clone(standardTargets[:])
 	switch pkg := v.Type().PkgPath(); pkg {
 	case "syscall", "net", "net/http", reflect.TypeFor[worker.Execution]().PkgPath():
@@ -69,11 +69,11 @@ func (m *matcherRecord) is(typeName string, target error) bool {
 			_ = json.Unmarshal(data, field.Addr().Interface()) // stays zero if its type has changed
 		}
 	})
-	return tryIs(rebuilt.Interface().(matcher), target)
+	return tryIs(rebuilt.Interface().(errorMatcher), target)
 }
 
 // tryIs calls m.Is and treats a panic as false, since a rebuilt error may have nil fields.
-func tryIs(m matcher, target error) (matches bool) {
+func tryIs(m errorMatcher, target error) (matches bool) {
 	defer func() { _ = recover() }()
 	return m.Is(target)
 }

@@ -25,7 +25,7 @@ var matcherTypes = sync.OnceValue(func() map[qualifiedName]reflect.Type {
 	sections, offsets := typelinks()
 	for i, section := range sections {
 		for _, offset := range offsets[i] {
-			if t := toType(unsafe.Add(section, offset)); t.Kind() == reflect.Pointer && t.Implements(reflect.TypeFor[matcher]()) {
+			if t := toType(unsafe.Add(section, offset)); t.Kind() == reflect.Pointer && t.Implements(reflect.TypeFor[errorMatcher]()) {
 				types[qualifiedName{t.Elem().PkgPath(), t.Elem().String()}] = t.Elem()
 			}
 		}

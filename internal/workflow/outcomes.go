@@ -18,9 +18,9 @@ const maxCauses = 50_000
 // A failure is stored as handled before the handler's next durable action, so that
 // a retry does not repeat the step. Failures that cause the handler itself to fail
 // are the exception; see blame.
-type outcomes struct {
-	failures []failure // in order of observation
-	acted    int       // how many of them preceded the last declaration
+type failureTracker struct {
+	failures []observedFailure // in order of observation
+	acted    int               // how many of them preceded the last declaration
 
 	handled     store.StepSet // as stored
 	savedCauses []store.RunID // as stored
@@ -30,7 +30,7 @@ type outcomes struct {
 }
 
 // An observedFailure is an error that a wait or an inline step returned to the handler.
-type failure struct {
+type observedFailure struct {
 	err   error
 	text  string    // replaces the message of err in the run's error, unless empty
 	steps []stepRef // what to repeat for a different outcome; first its own record
@@ -38,7 +38,7 @@ type failure struct {
 	// original marks an error that came straight from an inline function. It
 	// may be a sentinel that the handler also returns for other reasons.
 	original bool
-	scope    *scope // that encloses the inline step
+	scope    *inlineScope // that encloses the inline step
 }
 
 // A stepRef identifies a step. The number is 0 for inline steps and markers,
@@ -49,13 +49,13 @@ type stepRef struct {
 }
 
 // observe records that a failure is about to be returned to the handler.
-func (o *outcomes) observe(f failure) {
+func (o *failureTracker) observe(f observedFailure) {
 	o.failures = append(o.failures, f)
 	o.keep(f.steps...)
 }
 
 // keep marks steps as handled, so that a retry does not repeat them.
-func (o *outcomes) keep(steps ...stepRef) {
+func (o *failureTracker) keep(steps ...stepRef) {
 	for _, s := range steps {
 		if s.number != 0 && !o.handled.Has(s.number) {
 			o.unsaved.add(s.number)
@@ -66,10 +66,10 @@ func (o *outcomes) keep(steps ...stepRef) {
 
 // act marks all failures observed so far as acted on. It is called when the handler
 // declares or completes a step.
-func (o *outcomes) act() { o.acted = len(o.failures) }
+func (o *failureTracker) act() { o.acted = len(o.failures) }
 
 // newlyHandled returns the numbers of the steps that add must mark as handled.
-func (o *outcomes) newlyHandled(add *store.AddSteps) (numbers []uint32) {
+func (o *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	if len(o.unsaved) > 0 {
 		numbers = slices.Sorted(maps.Keys(o.unsaved))
 	}
@@ -82,7 +82,7 @@ func (o *outcomes) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 }
 
 // commit records that an update, which may be nil, was written.
-func (o *outcomes) commit(u *store.WaitUpdate) {
+func (o *failureTracker) commit(u *store.WaitUpdate) {
 	o.unsaved, o.dirty = nil, false
 	if u != nil {
 		o.handled, o.savedCauses = o.handled.With(u.Handled...), u.Causes
@@ -91,7 +91,7 @@ func (o *outcomes) commit(u *store.WaitUpdate) {
 
 // wrappedBy returns the indexes of the failures in err's tree, ascending. If
 // several inline functions returned the same value, the latest one matches.
-func (o *outcomes) wrappedBy(err error) (indexes []int) {
+func (o *failureTracker) wrappedBy(err error) (indexes []int) {
 	if len(o.failures) == 0 {
 		return nil
 	}
@@ -110,7 +110,7 @@ func (o *outcomes) wrappedBy(err error) (indexes []int) {
 
 // quotedBy returns the indexes of the failed steps whose IDs appear in text, as
 // they do when a handler formats their errors with %v.
-func (o *outcomes) quotedBy(text string) (indexes []int) {
+func (o *failureTracker) quotedBy(text string) (indexes []int) {
 	for i, f := range o.failures {
 		if strings.Contains(text, f.steps[0].id.String()) {
 			indexes = append(indexes, i)
@@ -123,7 +123,7 @@ func (o *outcomes) quotedBy(text string) (indexes []int) {
 // failures in the handler's error, which are always selected. Failures that the
 // handler did not act on are selected too, unless they precede all returned ones.
 // While replaying, those already stored as handled stay handled.
-func (o *outcomes) blame(returned []int, dropped set[store.RunID], replaying bool) {
+func (o *failureTracker) blame(returned []int, dropped set[store.RunID], replaying bool) {
 	from := o.acted
 	if len(returned) > 0 {
 		from = max(from, returned[0])

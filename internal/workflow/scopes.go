@@ -14,34 +14,34 @@ import (
 // inline steps. A replay skips finished inline steps, so it must also skip the
 // numbers that they used.
 type scopeTracker struct {
-	active    []*scope
+	active    []*inlineScope
 	positions map[string]uint32 // by sequence
 }
 
 // An inlineScope represents one call of an inline step's function.
-type scope struct {
-	parent    *scope
+type inlineScope struct {
+	parent    *inlineScope
 	positions []store.Position
 }
 
 type scopeKey struct{}
 
-func (s *scopeTracker) enter(ctx context.Context) *scope {
-	in := &scope{parent: s.of(ctx)}
+func (s *scopeTracker) enter(ctx context.Context) *inlineScope {
+	in := &inlineScope{parent: s.of(ctx)}
 	s.active = append(s.active, in)
 	return in
 }
 
-func (s *scopeTracker) exit(in *scope) {
-	s.active = slices.DeleteFunc(s.active, func(other *scope) bool { return other == in })
+func (s *scopeTracker) exit(in *inlineScope) {
+	s.active = slices.DeleteFunc(s.active, func(other *inlineScope) bool { return other == in })
 }
 
 // of returns the scope of the inline step that the caller is running in, or nil.
-func (s *scopeTracker) of(ctx context.Context) *scope {
+func (s *scopeTracker) of(ctx context.Context) *inlineScope {
 	if len(s.active) == 0 {
 		return nil
 	}
-	if in, ok := ctx.Value(scopeKey{}).(*scope); ok {
+	if in, ok := ctx.Value(scopeKey{}).(*inlineScope); ok {
 		return in
 	}
 	if calledInScope() { // the function uses the handler's context instead of its own
@@ -52,7 +52,7 @@ func (s *scopeTracker) of(ctx context.Context) *scope {
 
 // advance adds n to the named wait counter and returns the new value. The increment
 // is also recorded in every enclosing scope.
-func (s *scopeTracker) advance(in *scope, sequence string, n uint32) uint32 {
+func (s *scopeTracker) advance(in *inlineScope, sequence string, n uint32) uint32 {
 	for ; in != nil; in = in.parent {
 		i := slices.IndexFunc(in.positions, func(p store.Position) bool { return p.Sequence == sequence })
 		if i < 0 {
@@ -71,7 +71,7 @@ func (s *scopeTracker) advance(in *scope, sequence string, n uint32) uint32 {
 // because calledInScope searches the stack for it.
 //
 //go:noinline
-func callInScope(ctx context.Context, in *scope, fn InlineFunc) ([]byte, error) {
+func callInScope(ctx context.Context, in *inlineScope, fn InlineFunc) ([]byte, error) {
 	return fn(context.WithValue(ctx, scopeKey{}, in))
 }
 

@@ -18,7 +18,7 @@ type signalWait struct {
 	template store.NewStep
 	spec     *store.Spec
 	decodes  func(value []byte) bool
-	scope    *scope
+	scope    *inlineScope
 
 	replacements int
 	withdrawn    *store.Run // the current step, once it is being withdrawn

@@ -100,7 +100,7 @@ func (f *Flow) settleRaceLocked(ctx context.Context, runs []*store.Run, winner i
 // records and that step's index. If ctx is done first, the error is recorded for
 // replay under the name of step subject.
 func (f *Flow) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
-	var missed *failure
+	var missed *observedFailure
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		if err := f.activateLocked(op, ids); err != nil {
 			return err
@@ -281,7 +281,7 @@ func (f *Flow) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Dur
 
 // giveUpLocked records a failed wait and abandons the steps it was waiting for.
 // It does nothing if missed is nil.
-func (f *Flow) giveUpLocked(missed *failure, runs []*store.Run) {
+func (f *Flow) giveUpLocked(missed *observedFailure, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
 		f.outcomes.observe(*missed)
@@ -333,7 +333,7 @@ func (f *Flow) observeLocked(ctx context.Context, r *store.Run) (failed, err err
 		return nil, err
 	}
 	failed = f.host.Failure(r)
-	f.outcomes.observe(failure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, errors.Unwrap(failed)), steps: steps})
+	f.outcomes.observe(observedFailure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, errors.Unwrap(failed)), steps: steps})
 	return failed, nil
 }
 

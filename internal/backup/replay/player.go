@@ -31,7 +31,7 @@ type Player struct {
 
 	sessions map[uint64]uint64           // recorded ID to replayed ID
 	workers  map[uint64]*simulatedWorker // by replayed session ID
-	attempts map[uint64]*attempt
+	attempts map[uint64]*simulatedAttempt
 	granted  map[store.RunID]int
 	actions  actionQueue
 	added    int                       // actions queued so far
@@ -39,7 +39,7 @@ type Player struct {
 }
 
 // A simulatedAttempt is a lease held by a simulated worker.
-type attempt struct {
+type simulatedAttempt struct {
 	worker  *simulatedWorker
 	began   int64 // ns elapsed
 	yielded bool  // the handler has released its slot
@@ -49,7 +49,7 @@ type attempt struct {
 func NewPlayer(s *Trace, initial *store.State, tasks []string) *Player {
 	p := &Player{
 		trace: s, tasks: tasks, now: s.start.elapsed, Outcomes: newOutcomes(), overridden: make(map[string]bool),
-		sessions: make(map[uint64]uint64), workers: make(map[uint64]*simulatedWorker), attempts: make(map[uint64]*attempt), granted: make(map[store.RunID]int),
+		sessions: make(map[uint64]uint64), workers: make(map[uint64]*simulatedWorker), attempts: make(map[uint64]*simulatedAttempt), granted: make(map[store.RunID]int),
 		resized: make(map[*simulatedWorker]bool),
 	}
 	for ses := range initial.Sessions() {
@@ -271,7 +271,7 @@ func (w *simulatedWorker) Assign(grants []dispatch.Grant) {
 		if p.attempts[g.Run.Fence] != nil {
 			continue
 		}
-		a := &attempt{worker: w, began: p.now + max(int64(g.In), 0)}
+		a := &simulatedAttempt{worker: w, began: p.now + max(int64(g.In), 0)}
 		p.attempts[g.Run.Fence] = a
 		for _, x := range p.script(g.Run) {
 			p.added++
@@ -337,7 +337,7 @@ func (p *Player) act(d *scheduledAction) (c store.Command, ok bool) {
 }
 
 // setYielded frees or retakes the attempt's slot.
-func (a *attempt) setYielded(yielded bool) {
+func (a *simulatedAttempt) setYielded(yielded bool) {
 	if a.yielded == yielded {
 		return
 	}
