@@ -85,9 +85,9 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a.proposals = &proposalStore{sched: s, log: c.Logger, records: records.Open[Proposal](s, "advisor.proposals")}
 	a.analyzer = &analyzer{
 		sched: s, log: c.Logger, budget: a.budget, redact: redact, history: a.history, proposals: a.proposals,
-		last: make(chan evaluation, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
+		last: make(chan ruleEvaluation, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
 	}
-	a.analyzer.last <- evaluation{}
+	a.analyzer.last <- ruleEvaluation{}
 	a.reports = &reportBuilder{sched: s, budget: a.budget, redact: redact, history: a.history, analyzer: a.analyzer}
 
 	a.planner = &planner{sched: s, budget: a.budget, redact: redact, proposals: a.proposals}

@@ -42,13 +42,13 @@ type ruleInput struct {
 	days      []dayRollup // oldest first, ending with today
 }
 
-// A rule detects one kind of problem.
-type rule struct {
+// An analysisRule detects one kind of problem.
+type analysisRule struct {
 	name string
 	find func(a *analyzer, ctx context.Context, s *ruleInput) ([]Finding, error)
 }
 
-var rules = []rule{
+var rules = []analysisRule{
 	{"lint", (*analyzer).checkLint},
 	{"failing", (*analyzer).checkFailureRates},
 	{"slower", (*analyzer).checkDurations},
@@ -69,7 +69,7 @@ type analyzer struct {
 	history   *statsHistory
 	proposals *proposalStore
 
-	last chan evaluation // holds the latest evaluation; receiving from it acts as a lock
+	last chan ruleEvaluation // holds the latest evaluation; receiving from it acts as a lock
 
 	mu            sync.Mutex           // guards the fields below
 	disabledUntil map[string]time.Time // rules that panicked
@@ -97,7 +97,8 @@ func (a *analyzer) findings(ctx context.Context) (found []Finding, err error) {
 	return found, err
 }
 
-// partialFindings converts an error to a warning if any findings are available.
+// partialFindings is like findings, but if some rules fail while others produce
+// findings, it returns the error as a warning.
 func (a *analyzer) partialFindings(ctx context.Context) (found []Finding, warning string, err error) {
 	found, err = a.findings(ctx)
 	if err != nil && len(found) > 0 {
@@ -106,9 +107,9 @@ func (a *analyzer) partialFindings(ctx context.Context) (found []Finding, warnin
 	return found, "", err
 }
 
-// An evaluation is one pass over the rules. If its caller is canceled, the next
-// caller resumes it.
-type evaluation struct {
+// A ruleEvaluation holds the progress and results of one pass over the analysis
+// rules, so that a canceled pass can be resumed.
+type ruleEvaluation struct {
 	input *ruleInput
 	next  int // index of the next rule
 	found []Finding
@@ -117,12 +118,12 @@ type evaluation struct {
 	ended time.Time
 }
 
-func (l *evaluation) done() bool { return l.input != nil && l.next == len(rules) }
+func (l *ruleEvaluation) done() bool { return l.input != nil && l.next == len(rules) }
 
 // evaluate returns cached findings or runs the rules, one caller at a time.
 func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	const cacheFactor, maxResumeAge = 9, time.Hour
-	var l evaluation
+	var l ruleEvaluation
 	select {
 	case l = <-a.last:
 		defer func() { a.last <- l }()
@@ -135,7 +136,7 @@ func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
 		return slices.Clone(l.found), l.err
 	}
 	if l.done() || l.input != nil && now.Sub(l.input.now) > maxResumeAge {
-		l = evaluation{}
+		l = ruleEvaluation{}
 	}
 	err := a.resume(throttle(ctx, a.budget), &l)
 	l.ended = time.Now()
@@ -148,7 +149,7 @@ func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
 
 // resume runs the remaining rules and stores their errors in l. It fails only if
 // the input cannot be loaded or ctx is done.
-func (a *analyzer) resume(ctx context.Context, l *evaluation) (err error) {
+func (a *analyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
 	if l.input == nil {
 		if l.input, err = a.loadInput(ctx); err != nil {
 			return err
@@ -187,7 +188,7 @@ func (a *analyzer) loadInput(ctx context.Context) (*ruleInput, error) {
 }
 
 // runRule evaluates one rule. A rule that panics is disabled for a day.
-func (a *analyzer) runRule(ctx context.Context, r rule, s *ruleInput) (found []Finding, err error) {
+func (a *analyzer) runRule(ctx context.Context, r analysisRule, s *ruleInput) (found []Finding, err error) {
 	a.mu.Lock()
 	disabled := s.now.Before(a.disabledUntil[r.name])
 	a.mu.Unlock()

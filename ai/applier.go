@@ -105,7 +105,8 @@ func (ca *changeApplier) changeSchedule(ctx context.Context, p *Proposal, at int
 	return ca.versionWithNote(ctx, p.Schedule, at, note)
 }
 
-// versionWithNote returns the latest version above after that has the note, or 0.
+// versionWithNote returns the newest schedule version that is greater than after
+// and has the given change note, or 0 if there is none.
 func (ca *changeApplier) versionWithNote(ctx context.Context, id string, after int, note string) (version int, err error) {
 	for v, err := range ca.sched.ScheduleVersions(ctx, id) {
 		if errors.Is(err, scheduler.ErrNotFound) {
@@ -121,7 +122,8 @@ func (ca *changeApplier) versionWithNote(ctx context.Context, id string, after i
 	return version, nil
 }
 
-// setLimit changes a queue's limit, or returns [ErrStale] if it no longer equals from.
+// setLimit changes the concurrency limit of p's queue. It returns [ErrStale] if the
+// current limit matches neither from nor to.
 func (ca *changeApplier) setLimit(ctx context.Context, p *Proposal, from, to json.RawMessage, note, by string) error {
 	q, err := findQueue(scheduler.Linearizable(ctx), ca.sched, p.Queue) // preserve other settings, even if just changed elsewhere
 	if err != nil {

@@ -21,16 +21,16 @@ const (
 // withCanary returns the change with canary settings added. The scheduler promotes
 // or discards the canary itself.
 func (p *Proposal) withCanary() json.RawMessage {
-	set := make(fields)
+	set := make(definitionFields)
 	if err := json.Unmarshal(p.Set, &set); err != nil {
 		panic(fmt.Sprintf("ai: fields of proposal %s: %v", p.ID, err)) // unreachable: validated when proposed
 	}
-	set["canary"] = fields{"share": canaryShare, "runs": canaryRuns, "failures": allowedFailures(p.Watch.Before.Lost)}
+	set["canary"] = definitionFields{"share": canaryShare, "runs": canaryRuns, "failures": allowedFailures(p.Watch.Before.Lost)}
 	return set.json()
 }
 
-// allowedFailures returns the most canary failures that are not significantly worse
-// than the baseline. With too little history, as for a weekly payroll, it allows none.
+// allowedFailures returns how many canary runs may fail without being significantly
+// worse than the baseline rate. It returns 0 if the baseline has too few runs.
 func allowedFailures(before stat.Share) (n int) {
 	if before.Of < canaryRuns {
 		return 0

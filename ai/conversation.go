@@ -154,8 +154,8 @@ func (t *conversation) chat(ctx context.Context, tools []Tool) (Reply, error) {
 	return reply, nil
 }
 
-// tokensLeft returns the budget of the next request. The final one, which has no
-// tools, always gets at least a fifth of the total.
+// tokensLeft returns the token budget of the next model request. A fifth of the
+// total is reserved for the final request, which has no tools.
 func (t *conversation) tokensLeft(tools []Tool) int {
 	all := t.budget.Tokens
 	if len(tools) == 0 {
@@ -271,7 +271,7 @@ func (t *conversation) callTool(ctx context.Context, c Call) (text json.RawMessa
 	return text, proposal
 }
 
-// answer emits the final step.
+// answer emits reply as the conversation's final step and returns that step.
 func (t *conversation) answer(reply Reply) Step {
 	if reply.Truncated {
 		t.emit(Step{Kind: "note", Text: "the answer was cut off at the token limit; increase Config.Window or ask a narrower question"})
@@ -296,11 +296,11 @@ func subjectOf(c Call) (about Subject) {
 	return about
 }
 
-// claims matches the quotes and IDs in an answer, which must come from a source.
+// claims matches the quotations, run IDs and proposal IDs in a model's answer.
 var claims = regexp.MustCompile("\"[^\"\n]{8,}\"|“[^”\n]{8,}”|`[^`\n]{8,}`|\\b[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}\\b|\\bp-[2-9a-z]{5}\\b")
 
-// unsupportedClaims returns the claims that do not occur in sources, so that nobody
-// acts on a hallucinated error.
+// unsupportedClaims returns the quotations and IDs in answer that do not occur in
+// sources and may be hallucinated.
 func unsupportedClaims(answer, sources string) (list []string) {
 	sources = strings.ToLower(strings.ReplaceAll(sources, `\"`, `"`))
 	for _, claim := range claims.FindAllString(answer, -1) {

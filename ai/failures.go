@@ -117,7 +117,8 @@ type traitExtractor struct {
 	schedules map[string]scheduler.Schedule // loaded on demand
 }
 
-// newTraitExtractor loads the connected workers. Former workers are unknown.
+// newTraitExtractor returns an extractor with the details of the currently
+// connected workers.
 func newTraitExtractor(ctx context.Context, sched *scheduler.Scheduler) (traitExtractor, error) {
 	s := traitExtractor{sched, make(map[string]scheduler.Worker), make(map[string]scheduler.Schedule)}
 	workers, err := sched.Workers(ctx)
@@ -127,7 +128,8 @@ func newTraitExtractor(ctx context.Context, sched *scheduler.Scheduler) (traitEx
 	return s, err
 }
 
-// traits omits the attempt number, which is an effect of failure rather than a cause.
+// traits returns attributes of r, such as its queue and worker. It omits the
+// attempt number, which is an effect of failure rather than a cause.
 func (s *traitExtractor) traits(ctx context.Context, r *scheduler.Run) []string {
 	const young = 10 * time.Minute
 	list := []string{"queue " + r.Queue, fmt.Sprintf("the hour from %02d:00 UTC", r.ID.Time().UTC().Hour())}
@@ -162,7 +164,8 @@ func (s *traitExtractor) traits(ctx context.Context, r *scheduler.Run) []string 
 
 func (g *Failure) retriesNeverHelp() bool { return g.Retried >= 30 && g.Recovered == 0 }
 
-// summary returns text to append to an unterminated sentence.
+// summary describes the most common error and the traits correlated with failure. A
+// non-empty result starts with ". " so that it can follow a sentence.
 func (f *Failures) summary() string {
 	if len(f.Groups) == 0 {
 		return ""

@@ -25,7 +25,7 @@ const (
 	dayFinalAfter = 30 * time.Hour // by then, nearly all of a day's runs and retries have finished
 )
 
-// hourRollup holds each task's trailing run durations as of one hour.
+// hourRollup maps each task to its run durations in the 6 and 24 hours before a given hour.
 type hourRollup map[string]durationWindows
 
 // durationWindows is the run count and median in µs for the last 6 hours, then for
@@ -50,7 +50,7 @@ func (sh *statsHistory) computeHour(ctx context.Context, end time.Time) (hourRol
 
 var succeeded = []scheduler.RunState{scheduler.Succeeded}
 
-// dayRollup aggregates one UTC day.
+// dayRollup holds the run statistics of one UTC day.
 type dayRollup struct {
 	Tasks map[string]taskStats `json:"tasks"`
 
@@ -60,7 +60,7 @@ type dayRollup struct {
 	Mean [2]float64 `json:"mean"`
 }
 
-// taskStats covers a task's runs that were enqueued on one day.
+// taskStats holds the counts and durations of a task's runs enqueued on one day.
 type taskStats struct {
 	Runs    int           `json:"n"`
 	Failed  int           `json:"f,omitzero"`
@@ -156,8 +156,8 @@ func busiest[V any, N cmp.Ordered](tasks map[string]V, runs func(V) N) map[strin
 	return kept
 }
 
-// lastDays returns up to n complete days and today, oldest first, omitting leading
-// empty days.
+// lastDays returns the statistics of up to n complete days and today, oldest first,
+// omitting leading empty days.
 func (sh *statsHistory) lastDays(ctx context.Context, now time.Time, n int) (days []dayRollup, err error) {
 	today := now.UTC().Truncate(24 * time.Hour)
 	for i := n; i > 0; i-- {

@@ -143,8 +143,8 @@ func (h *httpAPI) serveProposal(ctx context.Context, _ Caller, in proposalPath) 
 	return h.proposals.get(ctx, in.ID)
 }
 
-// authorize returns the caller if it has the right. Callers restricted to a tenant
-// may use only the tools.
+// authorize identifies the caller. It returns a forbiddenError if the caller lacks
+// the given right or is restricted to a tenant.
 func authorize(r *http.Request, who func(r *http.Request) (Caller, error), right Right) (Caller, error) {
 	c, err := who(r)
 	if err == nil && (c.Right < right || c.Tenant != "") {

@@ -145,7 +145,7 @@ func (h Health) worseThan(before Health) string {
 	return ""
 }
 
-// health measures a proposal's schedule or queue over a time range.
+// health returns the failure and skip rates of p's schedule or queue in a time range.
 func (m *changeMonitor) health(ctx context.Context, p *Proposal, from, to time.Time) (h Health, err error) {
 	all := scheduler.RunFilter{From: from, To: to}
 	if p.Queue != "" {

@@ -69,7 +69,8 @@ var tunableFields = []string{
 // the damage of a bad change.
 var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "catch_up_age", "catch_up_count", "catch_up_pace"}
 
-// canaryFields affect runs rather than ticks, so two versions can alternate.
+// canaryFields are the schedule fields that a canary may change. They do not affect
+// tick times, so two versions can alternate.
 var canaryFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after"}
 
 // planChange validates a schedule change and records its predicted effect in p.
@@ -161,13 +162,14 @@ func checkTunable(before, set map[string]json.RawMessage) error {
 	return nil
 }
 
-// checkMagnitude rejects more than doubling or halving a number that is not at its default.
+// checkMagnitude rejects a change that more than doubles or halves a numeric
+// schedule field, unless the field has its default value.
 func (pl *planner) checkMagnitude(ctx context.Context, p *Proposal, before map[string]json.RawMessage, definition json.RawMessage) error {
 	var after, baseline map[string]json.RawMessage
 	if err := json.Unmarshal(definition, &after); err != nil {
 		return fmt.Errorf("decode schedule definition: %w", err)
 	}
-	far := make(fields)
+	far := make(definitionFields)
 	for _, name := range numericFields {
 		if prev, is := numericValue(before[name]), numericValue(after[name]); prev > 0 && (2*is < prev || is > 2*prev) {
 			far[name] = nil

@@ -72,7 +72,8 @@ func (ps *proposalStore) list(ctx context.Context, states ...State) iter.Seq2[Pr
 	}
 }
 
-// getOpen returns a proposal if the named user can still decide it.
+// getOpen returns a proposal for review. It fails if the proposal is closed or
+// expired, or if the reviewer name by is empty.
 func (ps *proposalStore) getOpen(ctx context.Context, id, by string) (r records.Record[Proposal], err error) {
 	if r, err = ps.records.Get(ctx, id); err != nil {
 		return r, err

@@ -38,7 +38,7 @@ func limitOf(set json.RawMessage) int {
 	return q.Limit
 }
 
-func limitChange(n int) json.RawMessage { return fields{"limit": n}.json() }
+func limitChange(n int) json.RawMessage { return definitionFields{"limit": n}.json() }
 
 // planQueue validates a change to a queue's limit.
 func (pl *planner) planQueue(ctx context.Context, p *Proposal) error {

@@ -17,8 +17,8 @@ import (
 // A runSource is a task and, for scheduled runs, its schedule.
 type runSource struct{ schedule, task string }
 
-// checkRecentRuns detects short backoffs and slow workers in one scan of the last
-// week's newest runs.
+// checkRecentRuns scans the last week's newest runs for retry backoffs that are too
+// short and for slow workers.
 func (a *analyzer) checkRecentRuns(ctx context.Context, s *ruleInput) (found []Finding, err error) {
 	retries := make(map[runSource][]stat.Retry)
 	took := make(map[string]map[string][]time.Duration) // by worker and task
@@ -91,7 +91,7 @@ func (s *ruleInput) checkBackoff(by runSource, retries []stat.Retry) *Finding {
 		return nil // already fixed
 	}
 
-	set := fields{"backoff": backoff.String()}
+	set := definitionFields{"backoff": backoff.String()}
 	if limit, _ := time.ParseDuration(is.Max); limit > 0 && limit < backoff {
 		set["max_backoff"] = backoff.String()
 	}
@@ -163,7 +163,7 @@ func (a *analyzer) spreadHotMinute(ctx context.Context, s *ruleInput, hot time.T
 		busy -= b.busy
 		found = append(found, Finding{
 			Rule: string(scheduler.RuleHotMinute), Severity: "warning", Schedule: b.sc.ID, Task: b.sc.Task, Text: why,
-			draft: &Draft{Schedule: b.sc.ID, Version: b.sc.Version, Set: fields{"cron": b.cron}.json(), Why: why, By: "rule:" + string(scheduler.RuleHotMinute)},
+			draft: &Draft{Schedule: b.sc.ID, Version: b.sc.Version, Set: definitionFields{"cron": b.cron}.json(), Why: why, By: "rule:" + string(scheduler.RuleHotMinute)},
 		})
 	}
 	return found, nil

@@ -63,8 +63,8 @@ func (a *analyzer) hasSkipped(id string) bool {
 	return a.skipping[id]
 }
 
-// mayOverlap is a cheap prefilter: the schedule has an active run, or had failures
-// or runs longer than its interval.
+// mayOverlap reports whether sc has an active run, or its task recently failed or
+// ran longer than the tick interval. It avoids reading every ledger.
 func (s *ruleInput) mayOverlap(sc *scheduler.Schedule) bool {
 	next, err := sc.Trigger.Next(s.now, 2)
 	if err != nil || len(next) < 2 {
@@ -89,9 +89,9 @@ type scheduleWeek struct {
 	attempts attemptStats
 }
 
-// loadScheduleWeek assumes that a skipped tick would have taken as long as the
-// previous run. It counts attempts only since the schedule last changed, since the
-// timeout may have differed before.
+// loadScheduleWeek loads a schedule's last week of ticks and attempts. A skipped
+// tick gets the duration of the previous successful run. Attempts from before the
+// last schedule change are ignored, as their timeout may have differed.
 func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule, now time.Time) (w scheduleWeek, err error) {
 	id, from := sc.ID, now.Add(-lastWeek)
 	runs := make(map[scheduler.RunID]stat.Start)
@@ -172,8 +172,8 @@ func policyOf(definition json.RawMessage) (p stat.Policy) {
 	return p
 }
 
-// draftOverlapFix tries a shorter timeout, then queuing one tick. It returns nil if
-// neither recovers enough ticks.
+// draftOverlapFix drafts a change that reduces skipped ticks: a shorter timeout or
+// else overlap queue(1). It returns nil if neither helps enough.
 func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week scheduleWeek) *Draft {
 	before := policyOf(sc.Definition())
 	if before.Overlap != "" && before.Overlap != "skip" {
@@ -187,7 +187,7 @@ func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week scheduleWeek) *
 		with := before
 		with.Timeout = timeout
 		if o := stat.Replay(week.ticks, with); helps(as, o) {
-			d.Set, d.Evidence = fields{"timeout": timeout.String()}.json(), facts
+			d.Set, d.Evidence = definitionFields{"timeout": timeout.String()}.json(), facts
 			d.Why = "hung runs block later ticks, and successful runs finish well within this timeout"
 			return d
 		}
@@ -196,14 +196,15 @@ func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week scheduleWeek) *
 	with := before
 	with.Overlap, with.Queue = "queue", 1
 	if o := stat.Replay(week.ticks, with); helps(as, o) {
-		d.Set = fields{"overlap": "queue(1)"}.json()
+		d.Set = definitionFields{"overlap": "queue(1)"}.json()
 		d.Why = "a tick that overlaps briefly can be queued instead of skipped"
 		return d
 	}
 	return nil
 }
 
-// helps reports whether a change recovers enough ticks without terminating more runs.
+// helps reports whether a simulated change avoids enough skipped ticks without
+// terminating more runs.
 func helps(before, after stat.Outcome) bool {
 	return after.Ended <= before.Ended && float64(before.Skipped-after.Skipped) >= max(minRecovered*float64(before.Skipped), 1)
 }

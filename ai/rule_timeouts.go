@@ -76,7 +76,7 @@ func (s *ruleInput) checkTimeout(sc *scheduler.Schedule, week attemptStats) *Fin
 	default:
 		return nil
 	}
-	f.draft = &Draft{Schedule: sc.ID, Version: sc.Version, Set: fields{"timeout": to.String()}.json(), Evidence: facts, Why: f.Text, By: "rule:timeout"}
+	f.draft = &Draft{Schedule: sc.ID, Version: sc.Version, Set: definitionFields{"timeout": to.String()}.json(), Evidence: facts, Why: f.Text, By: "rule:timeout"}
 	return f
 }
 

@@ -51,7 +51,7 @@ func (a *analyzer) draftCatchUpPace(ctx context.Context, s *ruleInput, id string
 	took := s.days[len(s.days)-1].Tasks[s.schedules[i].Task].Median
 	pace := max(5*took/time.Duration(slots), time.Second).Round(time.Second)
 	return &Draft{
-		Schedule: id, Version: s.schedules[i].Version, Set: fields{"catch_up_pace": pace.String()}.json(), By: "rule:" + string(scheduler.RuleStorm),
+		Schedule: id, Version: s.schedules[i].Version, Set: definitionFields{"catch_up_pace": pace.String()}.json(), By: "rule:" + string(scheduler.RuleStorm),
 		Why: fmt.Sprintf("after an outage, all missed ticks would start at once; a pace of %v uses a fifth of the %d slots", pace, slots),
 	}, nil
 }
@@ -65,10 +65,10 @@ func totalSlots(ctx context.Context, sched *scheduler.Scheduler) (n int, err err
 	return n, err
 }
 
-// fields is a partial definition in schedule file form.
-type fields map[string]any
+// definitionFields is a partial schedule or queue definition, keyed by field name.
+type definitionFields map[string]any
 
-func (f fields) json() json.RawMessage {
+func (f definitionFields) json() json.RawMessage {
 	data, err := json.Marshal(f)
 	if err != nil {
 		panic(fmt.Sprintf("ai: fields %v: %v", f, err)) // unreachable: values are strings and numbers

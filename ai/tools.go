@@ -101,8 +101,8 @@ func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.R
 	return bytes.TrimSpace(b.Bytes()), err
 }
 
-// tool derives a tool's schema from its input struct. The "about" tag describes a
-// field, and fields without omitzero are required.
+// tool creates a Tool whose input schema is derived from In. The "about" tag
+// describes a field, and fields without omitzero are required.
 func tool[In any](name string, right Right, about string, call func(ts *toolset, ctx context.Context, c Caller, in In) (any, error)) Tool {
 	return Tool{
 		Name: name, Right: right, About: about, Input: schemaOf(reflect.TypeFor[In]()),
@@ -156,5 +156,5 @@ func schemaOf(t reflect.Type) json.RawMessage {
 	return data
 }
 
-// allTools is sent with every model request, so a test limits its size.
+// allTools lists every tool. It is sent with model requests, so a test limits its size.
 var allTools = slices.Concat(readTools, proposalTools)

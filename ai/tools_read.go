@@ -34,7 +34,8 @@ func allTenants(t Tool) Tool {
 	return t
 }
 
-// visibleSchedule treats another tenant's schedule as not found.
+// visibleSchedule returns a schedule, or [scheduler.ErrNotFound] if it is outside
+// the caller's tenant.
 func (ts *toolset) visibleSchedule(ctx context.Context, c Caller, id string) (scheduler.Schedule, error) {
 	sc, err := findSchedule(ctx, ts.sched, id)
 	if err == nil && c.Tenant != "" && sc.Tenant != c.Tenant {
@@ -51,9 +52,9 @@ func (c Caller) restrict(f scheduler.RunFilter) scheduler.RunFilter {
 	return f
 }
 
-type none struct{}
+type noArguments struct{}
 
-type overview struct {
+type overviewResult struct {
 	Health   scheduler.Health `json:"health"`
 	Stats    scheduler.Stats  `json:"stats"`
 	Slots    int              `json:"slots"`
@@ -62,7 +63,7 @@ type overview struct {
 	LastHour map[string]int   `json:"last_hour,omitempty"` // runs by state
 }
 
-func (ts *toolset) overview(ctx context.Context, _ Caller, _ none) (any, error) {
+func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, error) {
 	stats, err := ts.sched.Stats(ctx)
 	if err != nil {
 		return nil, err
@@ -83,10 +84,10 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ none) (any, error) 
 		states[c.State.String()] = c.N
 	}
 	found, warning, err := ts.analyzer.partialFindings(ctx)
-	return overview{ts.sched.Health(ctx), stats, slots, found[:min(len(found), 5)], warning, states}, err
+	return overviewResult{ts.sched.Health(ctx), stats, slots, found[:min(len(found), 5)], warning, states}, err
 }
 
-// A page is part of a list.
+// A page is a possibly truncated list in a tool result or HTTP response.
 type page[T any] struct {
 	List  []T    `json:"list"`
 	More  string `json:"more,omitzero"`  // how to get the rest
@@ -346,7 +347,8 @@ func (ts *toolset) taskStats(ctx context.Context, _ Caller, in struct {
 	return list, nil
 }
 
-// byDay reads the retained run history, since rollups are not kept per schedule.
+// byDay returns daily statistics for the last n days. It reads the run history,
+// since rollups are not stored per schedule.
 func (ts *toolset) byDay(ctx context.Context, filter scheduler.RunFilter, now time.Time, n int) ([]periodStats, error) {
 	list := make([]periodStats, n)
 	for i := range list {

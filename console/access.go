@@ -48,8 +48,8 @@ func intersectScope(asked, scope []string) ([]string, bool) {
 	return both, len(both) > 0
 }
 
-// hideConflictingRun removes the holder of a unique key from err if that run is out
-// of scope. Unique keys are shared across tenants.
+// hideConflictingRun removes the run ID from a unique key error if that run is
+// outside the caller's scope. Unique keys are shared across tenants.
 func hideConflictingRun(q *request, sched *scheduler.Scheduler, err error) error {
 	e, held := errors.AsType[*scheduler.UniqueError](err)
 	if !held || q.scope.unrestricted() {

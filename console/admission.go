@@ -12,8 +12,9 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// admission identifies the caller and enforces the limits common to all routes.
-type admission struct {
+// An admissionController identifies the caller and enforces the limits common to
+// all routes.
+type admissionController struct {
 	sched   *scheduler.Scheduler
 	config  *Config
 	redact  *redactor
@@ -26,7 +27,7 @@ type admission struct {
 const requestTimeout = 30 * time.Second
 
 // begin creates the state of a request. The caller must call end.
-func (a *admission) begin(route route, w http.ResponseWriter, r *http.Request) (q *request, end func()) {
+func (a *admissionController) begin(route route, w http.ResponseWriter, r *http.Request) (q *request, end func()) {
 	limit := requestTimeout
 	if route.streams() {
 		limit = math.MaxInt64
@@ -59,7 +60,7 @@ func (a *admission) begin(route route, w http.ResponseWriter, r *http.Request) (
 
 // check applies the checks that do not depend on the target: CSRF, content type,
 // read-only mode and the write rate limit.
-func (a *admission) check(q *request) error {
+func (a *admissionController) check(q *request) error {
 	if q.route.method != http.MethodGet {
 		if err := a.csrf.Check(q.http); err != nil {
 			return fmt.Errorf("%w: %w", errOrigin, err)
@@ -84,7 +85,7 @@ func (a *admission) check(q *request) error {
 
 // catchUp waits up to two seconds for this node to apply the log index that the
 // client has seen. This provides monotonic reads behind a load balancer.
-func (a *admission) catchUp(r *http.Request) error {
+func (a *admissionController) catchUp(r *http.Request) error {
 	text := r.Header.Get("Escapement-Index")
 	if text == "" {
 		return nil
@@ -109,8 +110,9 @@ func (a *admission) catchUp(r *http.Request) error {
 	return nil
 }
 
-// acquireSearch takes the user's search permit until the request ends.
-func (a *admission) acquireSearch(q *request) error {
+// acquireSearch waits until the user has no other search in progress, and blocks
+// further searches until the request ends.
+func (a *admissionController) acquireSearch(q *request) error {
 	if len(q.cleanups) > 0 {
 		return nil // already held
 	}

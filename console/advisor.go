@@ -19,18 +19,18 @@ import (
 // advisor covers all tenants and queues, so it requires an unrestricted scope.
 type advisorProxy struct {
 	sched     *scheduler.Scheduler
-	admission *admission
+	admission *admissionController
 	denials   *denialLog
 	next      http.Handler
 }
 
 // ServeHTTP authorizes a request and forwards it to the advisor.
 func (p *advisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	route := route{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[none]()}
+	route := route{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[noContent]()}
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/ask"):
-		route.action = ReadInput               // the model may quote run logs
-		route.out = reflect.TypeFor[*stream]() // no request timeout
+		route.action = ReadInput                       // the model may quote run logs
+		route.out = reflect.TypeFor[*streamResponse]() // no request timeout
 	case r.Method != http.MethodGet:
 		route.action = ChangeSchedule
 	}
@@ -70,7 +70,8 @@ func (p *advisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(withoutInputs(response.Bytes())) // the client may have disconnected
 }
 
-// rejectAsOf keeps a historical page from reading or deciding current proposals.
+// rejectAsOf returns an error if the as_of parameter is set, because the advisor
+// serves only current data.
 func rejectAsOf(q *request) error {
 	asOf, err := q.takeParam("as_of")
 	if asOf != "" {

@@ -25,7 +25,7 @@ type alertInput struct {
 	proposals     []openProposal
 }
 
-// alertRules is deliberately short, to avoid alert fatigue.
+// alertRules generate the overview's alerts. They are few, to avoid alert fatigue.
 var alertRules = []func(*alertInput) []Need{healthAlerts, causeAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
 
 // alertLevels is ordered by decreasing severity.
@@ -46,8 +46,8 @@ func evaluateAlerts(s *alertInput) []Need {
 	return all
 }
 
-// covers reports whether n makes o redundant: o is a health warning about the same
-// task or schedule, or reports failed ticks of a task that n reports as failing.
+// covers reports whether alert n makes alert o redundant: o is a health warning
+// about the same task or schedule, or reports failed ticks of the task failing in n.
 func (n *Need) covers(o *Need) bool {
 	switch o.Kind {
 	case "health":

@@ -2,8 +2,8 @@ package console
 
 import "time"
 
-// none marks a route without input or output.
-type none struct{}
+// noContent is the input or output type of a route that has none.
+type noContent struct{}
 
 // Meta describes the server and the caller's permissions.
 type Meta struct {

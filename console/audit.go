@@ -94,7 +94,7 @@ type exportQuery struct {
 }
 
 // export returns a recording for schedulertest.Replay.
-func (h *auditHandler) export(q *request, in exportQuery) (*stream, error) {
+func (h *auditHandler) export(q *request, in exportQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, fmt.Errorf("%w: export requires an unrestricted scope", errForbidden)
 	}
@@ -109,7 +109,7 @@ func (h *auditHandler) export(q *request, in exportQuery) (*stream, error) {
 	if err := h.sched.Export(q.ctx(), f, in.From, in.To); err != nil {
 		return nil, err
 	}
-	return &stream{
+	return &streamResponse{
 		media: "application/octet-stream", file: "escapement-" + in.From.UTC().Format("2006-01-02T1504") + ".log",
 		write: func(w io.Writer, flush func() error) error {
 			if _, err := f.Seek(0, io.SeekStart); err != nil {

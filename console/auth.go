@@ -41,8 +41,8 @@ func (c *Config) challenge(h http.Header) {
 	}
 }
 
-// secretMatches compares digests, so that timing reveals neither the secret nor
-// its length. An empty secret matches nothing.
+// secretMatches reports whether given equals a non-empty secret. It compares
+// digests, so that timing reveals neither the secret nor its length.
 func secretMatches(secret, given string) bool {
 	want, got := sha256.Sum256([]byte(secret)), sha256.Sum256([]byte(given))
 	return secret != "" && subtle.ConstantTimeCompare(want[:], got[:]) == 1

@@ -16,10 +16,10 @@ type bulkHandler struct {
 	config *Config
 	redact *redactor
 	runner *bulkRunner
-	keys   *keyTable
+	keys   *idempotencyTable
 }
 
-// target includes only the filter fields that have a single value.
+// target returns the authorization target, made of the filter's single-valued fields.
 func (in *bulkInput) target(*handlerSet, *request) (Target, error) {
 	return in.runsFilter.asTarget(), nil
 }

@@ -126,7 +126,7 @@ func (b *bulkRunner) applyAll(o *bulkOperation, f runMatcher) error {
 	return b.applyBatch(o, next)
 }
 
-// batchSize returns how many runs to change next. A batch shares log entries.
+// batchSize returns how many runs to retry or cancel in the next batch.
 func (o *bulkOperation) batchSize() int {
 	switch {
 	case o.state.Done == 0 && o.first > 0:
@@ -245,7 +245,8 @@ func (b *bulkRunner) register(ctx context.Context, o *bulkOperation) (bool, erro
 	return false, nil
 }
 
-// add tracks o unless it is a duplicate or the concurrency limit is reached.
+// add tracks o and returns true, unless o is a duplicate or too many operations are
+// running.
 func (b *bulkRunner) add(o *bulkOperation) (added bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -274,7 +275,7 @@ func (b *bulkRunner) add(o *bulkOperation) (added bool, err error) {
 	return true, nil
 }
 
-// prune deletes records that have not changed for a day.
+// prune deletes the records of operations that have not been updated for a day.
 func (b *bulkRunner) prune(ctx context.Context) {
 	for r, err := range b.records.All(ctx) {
 		if err == nil && time.Since(r.Changed) > 24*time.Hour {

@@ -77,7 +77,8 @@ func (c *untypedCache) get(q *request, ttl time.Duration, load func(context.Cont
 	}
 }
 
-// stale returns the outcome of the previous refresh.
+// stale returns the cached value and error regardless of age, or errSlow if no
+// refresh has finished.
 func (c *untypedCache) stale() (any, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -136,8 +137,8 @@ func (c *untypedCache) finish(busy chan struct{}, err error) {
 	close(busy)
 }
 
-// cachedIfUnrestricted uses the cache only for unrestricted users, whose results
-// are identical.
+// cachedIfUnrestricted returns the result of load. It caches the result only for
+// users with an unrestricted scope, who all see the same data.
 func cachedIfUnrestricted[T any](q *request, c *cache[T], ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
 	if q.scope.unrestricted() {
 		return c.get(q, ttl, load)
@@ -235,14 +236,15 @@ const (
 	maxTTL    = 30 * time.Second // limit to which the budget extends a TTL
 )
 
-// extend lengthens ttl by the factor by which the budget is exceeded.
+// extend returns ttl, lengthened in proportion to how far cache refreshes exceed
+// their CPU budget.
 func (t *refreshBudget) extend(ttl time.Duration) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return min(time.Duration(float64(ttl)*max(1, t.cores/cpuBudget)), max(ttl, maxTTL))
 }
 
-// record updates a cache's load after a refresh that took d.
+// record updates a cache's estimated CPU use after a refresh that took d.
 func (t *refreshBudget) record(key any, d, ttl time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -13,7 +13,7 @@ type calendarHandler struct {
 	sched *scheduler.Scheduler
 }
 
-func (h *calendarHandler) list(q *request, _ none) (Calendars, error) {
+func (h *calendarHandler) list(q *request, _ noContent) (Calendars, error) {
 	names, err := h.sched.Calendars(q.ctx())
 	if names == nil {
 		names = []string{}
@@ -35,25 +35,25 @@ func (h *calendarHandler) get(q *request, in calendarPath) (out calendar, err er
 
 var errCalendarScope = fmt.Errorf("%w: calendars are shared, so changing one requires an unrestricted scope", errForbidden)
 
-func (h *calendarHandler) set(q *request, in calendarInput) (none, error) {
+func (h *calendarHandler) set(q *request, in calendarInput) (noContent, error) {
 	if !q.scope.unrestricted() {
-		return none{}, errCalendarScope
+		return noContent{}, errCalendarScope
 	}
 	parts := make([]scheduler.Calendar, len(in.Body.Except))
 	for i := range in.Body.Except {
 		var err error
 		if parts[i], err = in.Body.Except[i].calendar(); err != nil {
-			return none{}, err
+			return noContent{}, err
 		}
 	}
-	return none{}, h.sched.SetCalendar(q.ctx(), in.Name, scheduler.Calendars(parts...))
+	return noContent{}, h.sched.SetCalendar(q.ctx(), in.Name, scheduler.Calendars(parts...))
 }
 
-func (h *calendarHandler) delete(q *request, in calendarPath) (none, error) {
+func (h *calendarHandler) delete(q *request, in calendarPath) (noContent, error) {
 	if !q.scope.unrestricted() {
-		return none{}, errCalendarScope
+		return noContent{}, errCalendarScope
 	}
-	return none{}, h.sched.DeleteCalendar(q.ctx(), in.Name)
+	return noContent{}, h.sched.DeleteCalendar(q.ctx(), in.Name)
 }
 
 func (p *calendarPart) calendar() (scheduler.Calendar, error) {

@@ -63,8 +63,8 @@ func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher,
 	return list, nil
 }
 
-// refineCause adds a cause's newest run. For a recent cause it also makes First
-// exact, which the aggregates give only to the hour.
+// refineCause fills in c's newest run. If c first occurred recently, it also
+// replaces the hour in c.First with the exact time.
 func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filters ...scheduler.RunFilter) error {
 	look := func(hour time.Time, limit int) error {
 		for _, f := range filters {

@@ -14,7 +14,7 @@ type clusterHandler struct {
 
 var errClusterScope = fmt.Errorf("%w: cluster status requires an unrestricted scope", errForbidden)
 
-func (h *clusterHandler) get(q *request, _ none) (out Cluster, err error) {
+func (h *clusterHandler) get(q *request, _ noContent) (out Cluster, err error) {
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
@@ -57,6 +57,6 @@ func clusterMembers(q *request, sched *scheduler.Scheduler, health *scheduler.He
 	return rows, err
 }
 
-func (h *clusterHandler) removeNode(q *request, in nodePath) (none, error) {
-	return none{}, h.sched.RemoveNode(q.ctx(), in.ID)
+func (h *clusterHandler) removeNode(q *request, in nodePath) (noContent, error) {
+	return noContent{}, h.sched.RemoveNode(q.ctx(), in.ID)
 }

@@ -22,7 +22,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 	}
 
 	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &denialLog{sched: s}}
-	rt.admission = &admission{sched: s, config: &c, redact: &redactor{&c}, budget: &refreshBudget{spawn: newSpawner(s), log: log}}
+	rt.admission = &admissionController{sched: s, config: &c, redact: &redactor{&c}, budget: &refreshBudget{spawn: newSpawner(s), log: log}}
 
 	for i, r := range rt.live.routes {
 		rt.mux.Handle(r.method+" /api/v1/"+r.path, rt.routeHandler(i))
@@ -39,14 +39,14 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 	return rt
 }
 
-// A router is the console's entry point. Every API request passes through the
-// same stages, so no handler can skip one:
+// A router is the console's entry point. Every API request passes through the same
+// stages, so no handler can skip one:
 //
-//	authenticate → admission.check → selectView → view.admit → handler
+//	authenticate → admission.check → selectView → admit → handler
 type router struct {
 	config    *Config
 	mux       *http.ServeMux // matches paths relative to the mount point
-	admission *admission
+	admission *admissionController
 	denials   *denialLog
 	live      *handlerSet
 }
@@ -71,7 +71,7 @@ func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	rt.mux.ServeHTTP(w, inner)
 }
 
-// routeHandler serves entry i of the route table, which is the same in every view.
+// routeHandler returns the HTTP handler for entry i of the route table.
 //
 //nolint:contextcheck // q carries the context
 func (rt *router) routeHandler(i int) http.HandlerFunc {

@@ -58,8 +58,8 @@ func (d *denialLog) record(q *request, err error) {
 	}
 }
 
-// count tracks a denial. It returns the target under which it was counted, and
-// whether it is the first there.
+// count records a denied request. It returns the target it was counted under ("" if
+// too many are tracked) and whether this is that target's first denial.
 func (d *denialLog) count(key denialKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -86,8 +86,8 @@ func (d *denialLog) count(key denialKey, target string) (_ string, first bool) {
 	return target, !tracked
 }
 
-// flushRepeats periodically writes the repeat count until it is zero. It flushes
-// immediately on shutdown.
+// flushRepeats periodically logs the number of repeated denials for a target, until
+// they stop. It flushes immediately on shutdown.
 func (d *denialLog) flushRepeats(ctx context.Context, q *request, reason error, key denialKey, target string) {
 	wait := time.NewTicker(denialFlushInterval)
 	defer wait.Stop()
@@ -104,7 +104,8 @@ func (d *denialLog) flushRepeats(ctx context.Context, q *request, reason error, 
 	}
 }
 
-// take returns and resets a target's repeat count, and forgets the target if it was zero.
+// take returns and resets the number of unlogged denials for a target. If there are
+// none, it stops tracking the target.
 func (d *denialLog) take(key denialKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 // enqueueHandler serves the routes that create runs, all of them idempotently.
 type enqueueHandler struct {
 	sched *scheduler.Scheduler
-	keys  *keyTable
+	keys  *idempotencyTable
 }
 
 func (in *enqueueInput) target(v *handlerSet, _ *request) (Target, error) {
@@ -39,8 +39,8 @@ func (s *submission) asTarget() Target {
 	return Target{Task: cmp.Or(s.Task, s.Name), Queue: cmp.Or(s.Queue, scheduler.DefaultQueue), Tenant: s.Tenant}
 }
 
-// enqueue derives the run ID from the idempotency key, so a retried request finds
-// the original run.
+// enqueue creates a run. Its ID comes from the idempotency key, so a retried
+// request returns the original run.
 func (h *enqueueHandler) enqueue(q *request, in enqueueInput) (Run, error) {
 	if in.Body.ID.IsZero() {
 		id, err := h.keys.resolve(q)
@@ -65,8 +65,8 @@ func (s *submission) matches(r *scheduler.Run) bool {
 	return r.Task == s.asTarget().Task && sameJSON(r.Input, firstJSON(s.Input, s.Payload))
 }
 
-// result converts the outcome of an enqueue to a response. If the key is taken,
-// same reports whether the existing run matches this request.
+// result converts the outcome of an enqueue to a response. If a run with the ID key
+// already exists, it is returned only if the function same accepts it.
 func (h *enqueueHandler) result(q *request, key, id scheduler.RunID, same func(*scheduler.Run) bool, err error) (Run, error) {
 	switch {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):
@@ -155,9 +155,8 @@ func (h *enqueueHandler) enqueueMany(q *request, in enqueueManyInput) (Runs, err
 	return out, nil
 }
 
-// batchKey resolves a batch's idempotency key. Unlike other routes, runs/many has
-// always accepted a UUIDv7 of any age. An old one is treated like any other
-// string, unless it has already created runs.
+// batchKey resolves a batch's idempotency key. For compatibility it accepts an
+// expired UUIDv7, which it treats as an opaque key unless it has already created runs.
 func (h *enqueueHandler) batchKey(q *request) (scheduler.RunID, error) {
 	key, err := scheduler.ParseRunID(q.idempotencyKey())
 	if err != nil || !keyExpired(key) {

@@ -20,11 +20,11 @@ type eventHandler struct {
 	feed     changeFeed
 }
 
-func (h *eventHandler) subscribe(q *request, in eventsQuery) (*stream, error) {
+func (h *eventHandler) subscribe(q *request, in eventsQuery) (*streamResponse, error) {
 	if len(in.Topics) == 0 {
 		in.Topics = []string{"runs", "schedules", "queues", "health"}
 	}
-	topics := make([]*topic, len(in.Topics))
+	topics := make([]*topicSubscription, len(in.Topics))
 	for i, name := range in.Topics {
 		var err error
 		if topics[i], err = newTopic(name); err != nil {
@@ -34,7 +34,7 @@ func (h *eventHandler) subscribe(q *request, in eventsQuery) (*stream, error) {
 
 	if !q.scope.unrestricted() {
 		// Global topics would reveal other tenants' activity.
-		if topics = slices.DeleteFunc(topics, func(t *topic) bool { return !h.inScope(q, t) }); len(topics) == 0 {
+		if topics = slices.DeleteFunc(topics, func(t *topicSubscription) bool { return !h.inScope(q, t) }); len(topics) == 0 {
 			return nil, fmt.Errorf("%w: a restricted scope can subscribe only to its own runs and schedules", errForbidden)
 		}
 	}
@@ -52,7 +52,7 @@ func (h *eventHandler) subscribe(q *request, in eventsQuery) (*stream, error) {
 	}
 
 	ctx, cancel := h.shutdown.watch(q.http)
-	return &stream{media: "text/event-stream", write: func(w io.Writer, flush func() error) error {
+	return &streamResponse{media: "text/event-stream", write: func(w io.Writer, flush func() error) error {
 		defer cancel()
 		defer h.feed.unsubscribe(l)
 		return h.listen(ctx, l, func(event string, m *Message) error {
@@ -65,7 +65,7 @@ func (h *eventHandler) subscribe(q *request, in eventsQuery) (*stream, error) {
 }
 
 // inScope reports whether a topic is a single run or schedule in the caller's scope.
-func (h *eventHandler) inScope(q *request, t *topic) (may bool) {
+func (h *eventHandler) inScope(q *request, t *topicSubscription) (may bool) {
 	var err error
 	switch {
 	case !t.run.IsZero():
@@ -129,7 +129,7 @@ func (h *eventHandler) listen(ctx context.Context, l *subscriber, send func(even
 }
 
 // journal long-polls for events and returns them as JSON Lines.
-func (h *eventHandler) journal(q *request, in journalQuery) (*stream, error) {
+func (h *eventHandler) journal(q *request, in journalQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, errForbidden
 	}
@@ -149,7 +149,7 @@ func (h *eventHandler) journal(q *request, in journalQuery) (*stream, error) {
 		break
 	}
 
-	return &stream{media: "application/jsonl", write: func(w io.Writer, flush func() error) error {
+	return &streamResponse{media: "application/jsonl", write: func(w io.Writer, flush func() error) error {
 		enc := json.NewEncoder(w)
 		again := time.NewTicker(pollInterval)
 		defer again.Stop()

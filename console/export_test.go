@@ -53,7 +53,7 @@ func MaskJSON(data string) string {
 // Caches is a set of caches that share a refresh budget.
 type Caches struct {
 	all  refreshBudget
-	each [10]cache[none]
+	each [10]cache[noContent]
 }
 
 // RefreshInBackground makes refreshes asynchronous.
@@ -65,7 +65,7 @@ func (m *Caches) RefreshInBackground() {
 // Get reads cache i and calls load if it is stale.
 func (m *Caches) Get(i int, age time.Duration, load func()) error {
 	q := &request{http: new(http.Request), budget: &m.all, started: time.Now()}
-	_, err := m.each[i].get(q, age, func(context.Context) (none, error) { load(); return none{}, nil })
+	_, err := m.each[i].get(q, age, func(context.Context) (noContent, error) { load(); return noContent{}, nil })
 	return err
 }
 

@@ -39,12 +39,12 @@ type changeFeed struct {
 
 // A subscriber is the feed's state for one stream.
 type subscriber struct {
-	topics  []*topic
+	topics  []*topicSubscription
 	release func() // releases its stream permit
 }
 
-// A topic is one subscription of a stream, with a flag for undelivered changes.
-type topic struct {
+// A topicSubscription tracks whether a topic has changes not yet sent to a stream.
+type topicSubscription struct {
 	name     string
 	run      scheduler.RunID // set for "run:{id}"
 	schedule string          // set for "schedule:{id}"
@@ -53,8 +53,8 @@ type topic struct {
 
 var topicKinds = []string{"runs", "schedules", "queues", "health", "run", "schedule"}
 
-func newTopic(name string) (*topic, error) {
-	t := &topic{name: name}
+func newTopic(name string) (*topicSubscription, error) {
+	t := &topicSubscription{name: name}
 	kind, id, hasID := strings.Cut(name, ":")
 	if !slices.Contains(topicKinds, kind) || hasID != (kind == "run" || kind == "schedule") || hasID && id == "" {
 		return nil, invalid("unknown topic %q", name)
@@ -69,7 +69,7 @@ func newTopic(name string) (*topic, error) {
 	return t, nil
 }
 
-func (t *topic) matches(e *scheduler.Event) bool {
+func (t *topicSubscription) matches(e *scheduler.Event) bool {
 	switch t.name {
 	case "runs":
 		return !e.Run.IsZero()
@@ -86,7 +86,7 @@ func (t *topic) matches(e *scheduler.Event) bool {
 
 // subscribe adds a stream that has seen the log up to the given index, or 0 if it
 // is new. The caller must unsubscribe.
-func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topic, seen uint64) (*subscriber, error) {
+func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topicSubscription, seen uint64) (*subscriber, error) {
 	release, err := f.limiter.acquire(user)
 	if err != nil {
 		return nil, fmt.Errorf("%w: poll instead", err)
@@ -104,7 +104,7 @@ func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topic
 
 	// A reconnecting client that is behind refetches everything.
 	if seen != 0 && seen != f.index {
-		l.markChanged(func(*topic) bool { return true })
+		l.markChanged(func(*topicSubscription) bool { return true })
 	}
 	return l, nil
 }
@@ -152,29 +152,29 @@ func (f *changeFeed) pollLocked(ctx context.Context) error {
 		if n++; n > maxEventsPerPoll || gone {
 			flood = true
 			f.index = f.sched.Health(ctx).Applied
-			f.notifyLocked(func(t *topic) bool { return t.name != "health" })
+			f.notifyLocked(func(t *topicSubscription) bool { return t.name != "health" })
 			break
 		}
 		f.index = e.Index
-		f.notifyLocked(func(t *topic) bool { return t.matches(&e) })
+		f.notifyLocked(func(t *topicSubscription) bool { return t.matches(&e) })
 	}
 
 	// Membership events may have been skipped during a flood, so refresh health after it.
 	health, over := f.healthSummary(ctx), f.flood && !flood
 	if health != f.health || over {
-		f.notifyLocked(func(t *topic) bool { return t.name == "health" })
+		f.notifyLocked(func(t *topicSubscription) bool { return t.name == "health" })
 	}
 	f.health, f.flood = health, flood
 	return nil
 }
 
-func (f *changeFeed) notifyLocked(which func(*topic) bool) {
+func (f *changeFeed) notifyLocked(which func(*topicSubscription) bool) {
 	for l := range f.subscribers {
 		l.markChanged(which)
 	}
 }
 
-func (l *subscriber) markChanged(which func(*topic) bool) {
+func (l *subscriber) markChanged(which func(*topicSubscription) bool) {
 	for _, t := range l.topics {
 		t.changed = t.changed || which(t)
 	}

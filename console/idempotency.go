@@ -25,7 +25,7 @@ const (
 	keyEntrySize  = keyHashSize + len(scheduler.RunID{})
 )
 
-// A keyTable turns an Idempotency-Key into the ID of the run or operation that
+// A idempotencyTable turns an Idempotency-Key into the ID of the run or operation that
 // the request creates. The scheduler rejects a second use of that ID.
 //
 // A UUIDv7 is its own ID. Other keys cannot simply be hashed into one, because an
@@ -33,16 +33,16 @@ const (
 // in a replicated hash table first, so a retry gets the same ID on any node,
 // wherever the first request failed. Each bucket is a record that lists (key hash,
 // ID) entries, oldest first. Writes drop expired entries; nothing else prunes.
-type keyTable struct {
+type idempotencyTable struct {
 	buckets *records.Space[[]byte]
 }
 
-func newKeyTable(s *scheduler.Scheduler) *keyTable {
-	return &keyTable{buckets: records.Open[[]byte](s, "console.idempotency")}
+func newIdempotencyTable(s *scheduler.Scheduler) *idempotencyTable {
+	return &idempotencyTable{buckets: records.Open[[]byte](s, "console.idempotency")}
 }
 
 // resolve returns the ID for a request's key, or a new ID if it has none.
-func (t *keyTable) resolve(q *request) (scheduler.RunID, error) {
+func (t *idempotencyTable) resolve(q *request) (scheduler.RunID, error) {
 	if q.idempotencyKey() == "" {
 		return scheduler.NewRunID(), nil
 	}
@@ -57,7 +57,7 @@ func (t *keyTable) resolve(q *request) (scheduler.RunID, error) {
 }
 
 // reserve returns the ID stored for a user's key, creating it if necessary.
-func (t *keyTable) reserve(ctx context.Context, user, key string) (scheduler.RunID, error) {
+func (t *idempotencyTable) reserve(ctx context.Context, user, key string) (scheduler.RunID, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s%s", len(user), user, key))
 	hash, name := [keyHashSize]byte(sum[:]), strconv.Itoa(int(binary.BigEndian.Uint16(sum[keyHashSize:])%keyBuckets))
 
@@ -83,7 +83,8 @@ func (t *keyTable) reserve(ctx context.Context, user, key string) (scheduler.Run
 	}
 }
 
-// findOrAddKey returns the ID of a key and, if the key is new, the bucket to store.
+// findOrAddKey returns the run ID stored for hash in bucket. If there is none, it
+// generates an ID and also returns the updated bucket.
 func findOrAddKey(bucket []byte, hash [keyHashSize]byte) (id scheduler.RunID, updated []byte) {
 	for ; len(bucket) >= keyEntrySize; bucket = bucket[keyEntrySize:] {
 		if id = scheduler.RunID(bucket[keyHashSize:]); keyExpired(id) {
@@ -104,7 +105,8 @@ func keyExpired(id scheduler.RunID) bool { return time.Since(id.Time()) > keyLif
 
 func (q *request) idempotencyKey() string { return q.http.Header.Get("Idempotency-Key") }
 
-// signalKey returns the request's key, hashed if the scheduler would reject it.
+// signalKey returns the request's idempotency key, hashed if it is too long or has
+// invalid characters.
 func (q *request) signalKey() string {
 	key := q.idempotencyKey()
 	if !isValidName(key) {

@@ -35,12 +35,12 @@ var logFormats = map[string]struct {
 	"text":   {"text/plain; charset=utf-8", writeText},
 }
 
-func (h *logHandler) get(q *request, in logQuery) (*stream, error) {
+func (h *logHandler) get(q *request, in logQuery) (*streamResponse, error) {
 	form, known := logFormats[in.As]
 	if !known {
 		return nil, invalid("parameter as must be text or events, got %q", in.As)
 	}
-	out, live := &stream{media: form.media}, in.As == "events"
+	out, live := &streamResponse{media: form.media}, in.As == "events"
 	if in.As == "text" {
 		out.file = fmt.Sprintf("%s-%v.log", in.run.Task, in.ID)
 	}

@@ -22,7 +22,7 @@ type metaHandler struct {
 // globalFeatures require an unrestricted scope.
 var globalFeatures = []string{"advisor", "audit", "export", "journal", "nodes", "settings"}
 
-func (h *metaHandler) get(q *request, _ none) (Meta, error) {
+func (h *metaHandler) get(q *request, _ noContent) (Meta, error) {
 	health := h.sched.Health(q.ctx())
 	m := Meta{
 		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
@@ -60,7 +60,7 @@ func buildVersion() string {
 }
 
 // openapi serves the document that openapi_test.go generates from the route table.
-func (h *metaHandler) openapi(*request, none) (json.RawMessage, error) {
+func (h *metaHandler) openapi(*request, noContent) (json.RawMessage, error) {
 	return assets()["openapi.json"].plain, nil
 }
 
@@ -80,7 +80,7 @@ func listFeatures(s *scheduler.Scheduler, routes []route, advisor bool) (feature
 	return slices.Compact(features)
 }
 
-func (h *metaHandler) settings(q *request, _ none) (Settings, error) {
+func (h *metaHandler) settings(q *request, _ noContent) (Settings, error) {
 	if !q.scope.unrestricted() {
 		return Settings{}, errForbidden
 	}

@@ -203,9 +203,9 @@ func (d *document) operation(r *route) object {
 
 	response := object{"description": "Success"}
 	switch r.out {
-	case reflect.TypeFor[none]():
+	case reflect.TypeFor[noContent]():
 		response["description"] = "Done"
-	case reflect.TypeFor[*stream]():
+	case reflect.TypeFor[*streamResponse]():
 		response["content"] = object{"text/event-stream": object{"schema": d.schema(reflect.TypeFor[Message]())}}
 		switch r.path {
 		case "journal":

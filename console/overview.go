@@ -30,7 +30,7 @@ type overviewHandler struct {
 // overviewWindow is the period that the overview's metrics cover.
 const overviewWindow = 15 * time.Minute
 
-func (h *overviewHandler) get(q *request, _ none) (Overview, error) {
+func (h *overviewHandler) get(q *request, _ noContent) (Overview, error) {
 	ctx := q.ctx()
 	out := Overview{Next: []NextTick{}, Longest: []Run{}, States: make(map[string]int)}
 	s := &alertInput{now: h.now(), health: h.sched.Health(ctx)}
@@ -204,8 +204,8 @@ type openProposal struct {
 	Created time.Time
 }
 
-// openProposals returns nil if the advisor fails or is slow, so that it never
-// blocks the overview. A late response is cached for the next request.
+// openProposals returns the proposals awaiting review, or nil if the advisor fails
+// or is slow. A late response is cached for the next request.
 func (h *overviewHandler) openProposals(q *request) []openProposal {
 	if h.advisor == nil || !q.scope.unrestricted() {
 		return nil

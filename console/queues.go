@@ -25,8 +25,8 @@ type queueHandler struct {
 
 var errQueueScope = fmt.Errorf("%w: the queue is shared with tenants outside your scope", errForbidden)
 
-// target hides out-of-scope queues. Users restricted to certain tenants may read a
-// queue but not change it.
+// target returns the queue's authorization target. An out-of-scope queue is not
+// found, and users restricted to certain tenants may not change a queue.
 func (p *queuePath) target(_ *handlerSet, q *request) (Target, error) {
 	on := Target{Queue: p.Name}
 	switch {
@@ -38,7 +38,7 @@ func (p *queuePath) target(_ *handlerSet, q *request) (Target, error) {
 	return on, nil
 }
 
-func (h *queueHandler) list(q *request, _ none) (Queues, error) {
+func (h *queueHandler) list(q *request, _ noContent) (Queues, error) {
 	all, _, err := h.backlog(q)
 	if err == nil {
 		err = h.addThroughput(q, all)
@@ -128,8 +128,8 @@ type queueHeads struct {
 	unschedulable []scheduler.Run
 }
 
-// loadHeads queries the leader's backlog, and returns nothing if there is no
-// leader. Inputs are omitted.
+// loadHeads fetches the oldest ready runs from the leader, without their inputs.
+// The result is empty if there is no leader.
 func (h *queueHandler) loadHeads(ctx context.Context) (queueHeads, error) {
 	f := queueHeads{oldest: make(map[string]scheduler.Run), gates: make(map[string]map[string]int)}
 	waits := func(id scheduler.RunID) (scheduler.Run, bool) {

@@ -45,7 +45,8 @@ type request struct {
 
 func (q *request) ctx() context.Context { return q.http.Context() }
 
-// anonymousRequest describes a request that was denied before reaching a route.
+// anonymousRequest wraps a request that was denied before routing, so that the
+// denial can be logged.
 func anonymousRequest(r *http.Request) *request {
 	return &request{http: r, route: route{action: Read}, from: remoteHost(r)}
 }
@@ -68,11 +69,11 @@ func (q *request) limitKey() string { return cmp.Or(q.user, q.from) }
 // respond writes a handler's output. The ETag is the resource version, if any,
 // followed by a hash of the body.
 func (q *request) respond(out any) {
-	if _, empty := out.(none); empty {
+	if _, empty := out.(noContent); empty {
 		q.w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	if s, ok := out.(*stream); ok {
+	if s, ok := out.(*streamResponse); ok {
 		s.send(q)
 		return
 	}

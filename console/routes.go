@@ -26,7 +26,7 @@ func on[In, Out any](pattern string, action Action, summary string, handler func
 	}
 }
 
-func (r *route) streams() bool { return r.out == reflect.TypeFor[*stream]() }
+func (r *route) streams() bool { return r.out == reflect.TypeFor[*streamResponse]() }
 
 // routeTable returns every API route, bound to the handlers of v.
 func routeTable(v *handlerSet) []route {

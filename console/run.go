@@ -116,9 +116,9 @@ func (h *runHandler) signal(q *request, in signalInput) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, err)
 }
 
-// withApprover sets "by" in a signal that decodes as a [scheduler.Approval], so
-// that a named user cannot decide as someone else. Like handlers, it ignores the
-// case of field names. A value with only "by" counts too, as it decodes to a rejection.
+// withApprover sets "by" to user in a signal that decodes as a
+// [scheduler.Approval], to prevent impersonation. Field names are case-insensitive.
+// A value with only "by" is included, because it decodes as a rejection.
 func withApprover(value json.RawMessage, user string) json.RawMessage {
 	var fields map[string]json.RawMessage // raw, to preserve large numbers
 	if user == "" || json.Unmarshal(value, &fields) != nil || json.Unmarshal(value, new(scheduler.Approval)) != nil {
@@ -146,7 +146,7 @@ func withApprover(value json.RawMessage, user string) json.RawMessage {
 	return text
 }
 
-// runSummary returns the list form of a run.
+// runSummary is like runDetail but omits payloads and attempts, for use in lists.
 func (q *request) runSummary(r scheduler.Run) Run {
 	row := q.runDetail(r)
 	row.Input, row.Result, row.Published, row.UnreadSignals, row.Attempts = nil, nil, nil, nil, nil
@@ -226,7 +226,8 @@ func isRetrying(r *scheduler.Run) bool {
 	return r.State == scheduler.Scheduled && r.Failures+r.Crashes > 0
 }
 
-// attemptDuration returns the duration of a run's last attempt, so far if it is running.
+// attemptDuration returns the duration of r's last attempt, or the elapsed time if
+// it is still running.
 func attemptDuration(r *scheduler.Run) time.Duration {
 	switch {
 	case r.Started.IsZero():

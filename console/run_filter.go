@@ -77,7 +77,7 @@ func (c *runMatcher) parseStates(words []string) error {
 	return nil
 }
 
-// matches applies the conditions that RunFilter does not cover.
+// matches reports whether r meets the conditions that RunFilter does not cover.
 func (c *runMatcher) matches(r *scheduler.Run) bool {
 	if c.none { // RunFilter has lost its scope and may return other users' runs
 		return false
@@ -91,8 +91,8 @@ func (c *runMatcher) matches(r *scheduler.Run) bool {
 	return len(c.text) == 0 || c.containsText(r)
 }
 
-// containsText searches only what the caller can read. Matching redacted values
-// would let them be guessed one character at a time.
+// containsText reports whether r's error, input or result contains the search text
+// after redaction, so that searches cannot be used to guess secrets.
 func (c *runMatcher) containsText(r *scheduler.Run) bool {
 	if text := string(c.text); strings.Contains(r.Error, text) && strings.Contains(maskText(r.Error), text) {
 		return true

@@ -88,9 +88,8 @@ func (h *runHandler) fill(q *request, page *RunPage, f *runMatcher, filter runsF
 	return nil
 }
 
-// timeSlices splits a filter's time range, newest first. The scheduler yields
-// nothing while it skips non-matching runs, so slice boundaries are where a sparse
-// scan can stop. Slices grow while reads are fast.
+// timeSlices splits f into consecutive time ranges, newest first, so that a scan
+// with few matches can check its deadline between them. Ranges grow while reads are fast.
 func timeSlices(f scheduler.RunFilter, end time.Time) iter.Seq[scheduler.RunFilter] {
 	for _, bound := range []time.Time{f.To, f.Before.Time()} {
 		if !bound.IsZero() && bound.After(time.UnixMilli(0)) && bound.Before(end) {

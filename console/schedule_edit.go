@@ -124,8 +124,8 @@ func (h *scheduleEditor) revert(q *request, in schedulePath) (Schedule, error) {
 	return h.reload(q, in.ID, h.sched.RevertSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) delete(q *request, in schedulePath) (none, error) {
-	return none{}, h.sched.DeleteSchedule(q.ctx(), in.ID)
+func (h *scheduleEditor) delete(q *request, in schedulePath) (noContent, error) {
+	return noContent{}, h.sched.DeleteSchedule(q.ctx(), in.ID)
 }
 
 func (h *scheduleEditor) backfill(q *request, in backfillInput) (Backfilled, error) {

@@ -50,7 +50,7 @@ func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
 	return on
 }
 
-// pinScope sets the queue and tenant explicitly.
+// pinScope writes the target's queue and tenant to f, overriding the task's defaults.
 func (f Fields) pinScope(on Target) {
 	f["queue"], _ = json.Marshal(on.Queue)
 	f["tenant"], _ = json.Marshal(on.Tenant)

@@ -21,7 +21,8 @@ type bringBack struct {
 	At time.Time `json:"at"`
 }
 
-// target resolves the historical schedule. The handler authorizes the current one.
+// target loads the schedule as of the requested time and returns its authorization
+// target. The handler authorizes the current schedule.
 func (in *restoreInput) target(v *handlerSet, q *request) (Target, error) {
 	on := Target{Schedule: in.ID}
 	if in.Body.At.IsZero() {

@@ -11,7 +11,8 @@ import (
 // A schedule may define steps instead of a task. Each step enqueues its own runs,
 // so each is authorized and redacted separately.
 
-// parseSteps ignores errors, which the scheduler reports more precisely.
+// parseSteps decodes a schedule's steps. It ignores errors, which the scheduler
+// reports more precisely.
 func parseSteps(list json.RawMessage) (steps []Fields) {
 	_ = json.Unmarshal(list, &steps)
 	return steps

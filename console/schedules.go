@@ -109,7 +109,7 @@ func (h *scheduleHandler) get(q *request, in schedulePath) (Schedule, error) {
 	return row, err
 }
 
-// summarize adds a schedule's recent and upcoming ticks.
+// summarize returns the API form of s, with its recent and upcoming ticks.
 func (h *scheduleHandler) summarize(q *request, s scheduler.Schedule, past, coming int) (Schedule, error) {
 	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(&s, coming)}
 	if len(row.Soon) > 0 {
@@ -177,7 +177,8 @@ func (h *scheduleHandler) versions(q *request, in schedulePath) (Versions, error
 	return out, nil
 }
 
-// findings caches lint results for a minute, because linting reads up to 10,000 runs.
+// findings returns the schedule linter's results. They are cached for a minute,
+// because linting reads up to 10,000 runs.
 func (h *scheduleHandler) findings(q *request) ([]Finding, error) {
 	return h.lintCache.get(q, time.Minute, func(ctx context.Context) ([]Finding, error) {
 		all, err := h.sched.Lint(ctx)
@@ -189,7 +190,7 @@ func (h *scheduleHandler) findings(q *request) ([]Finding, error) {
 	})
 }
 
-func (h *scheduleHandler) lint(q *request, _ none) (Findings, error) {
+func (h *scheduleHandler) lint(q *request, _ noContent) (Findings, error) {
 	all, err := h.findings(q)
 	if err != nil || q.scope.unrestricted() {
 		return Findings{Findings: all}, err

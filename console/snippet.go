@@ -66,7 +66,7 @@ func goFilterFields(f *runMatcher) string {
 	return b.String()
 }
 
-// goDuration uses an integer multiple of a unit, since 1.5 * time.Second does not compile.
+// goDuration formats d as a Go expression, such as 1500 * time.Millisecond.
 func goDuration(d time.Duration) string {
 	switch {
 	case d%time.Second == 0:

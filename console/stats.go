@@ -86,7 +86,7 @@ func (h *statsHandler) pulse(q *request, in pulseQuery) (Pulse, error) {
 }
 
 // tasks lists the tasks of the last day's runs, schedules and workers.
-func (h *statsHandler) tasks(q *request, _ none) (Tasks, error) {
+func (h *statsHandler) tasks(q *request, _ noContent) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
 	f, err := runsFilter{From: h.now().AddDate(0, 0, -1)}.matcher(q)
 	if err != nil {

@@ -56,7 +56,7 @@ func (sc *statsCache) lastHour(q *request, f runMatcher) ([]Count, error) {
 	return slices.Concat(before.counts, slices.DeleteFunc(slices.Clone(now), func(c Count) bool { return !newer(c) })), err
 }
 
-// minuteCounts covers the runs enqueued before until.
+// minuteCounts holds per-minute run counts up to a cutoff time.
 type minuteCounts struct {
 	counts []Count
 	until  time.Time

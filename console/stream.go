@@ -15,14 +15,14 @@ const (
 	writeTimeout      = 10 * time.Second // per message
 )
 
-// A stream is a response that is written incrementally, without the request timeout.
-type stream struct {
+// A streamResponse is written incrementally, without the request timeout.
+type streamResponse struct {
 	write func(w io.Writer, flush func() error) error
 	media string
 	file  string // download file name; "" to display inline
 }
 
-func (s *stream) send(q *request) {
+func (s *streamResponse) send(q *request) {
 	h := q.w.Header()
 	h.Set("Content-Type", s.media)
 	h.Set("Cache-Control", "no-store")

@@ -12,8 +12,8 @@ type tenantHandler struct {
 	sched *scheduler.Scheduler
 }
 
-// target hides all tenants from users restricted to certain queues, because a
-// tenant spans queues.
+// target returns the tenant's authorization target. Users restricted to certain
+// queues can see no tenant, because a tenant spans queues.
 func (p *tenantPath) target(_ *handlerSet, q *request) (Target, error) {
 	if len(q.scope.Queues) > 0 || !matchesAny(q.scope.Tenants, p.Name) {
 		return Target{Tenant: p.Name}, scheduler.ErrNotFound

@@ -57,7 +57,8 @@ func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n in
 	}
 }
 
-// withRun adds the state of a tick's run and also returns the run's duration.
+// withRun returns the API form of t, including its run's state, and the run's
+// duration if it has finished.
 func (h *tickHandler) withRun(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick) (Tick, time.Duration, error) {
 	out := Tick{
 		Mark:  Mark{At: t.Nominal, Outcome: t.Outcome, Run: t.Run, Trial: t.Version != 0 && t.Version == s.Trial},
@@ -196,8 +197,8 @@ func (d *Day) add(t *Tick, late time.Duration) {
 	}
 }
 
-// tickNear returns the first tick within the second or millisecond that at
-// specifies, or at itself. Interval ticks have nanosecond precision, which users omit.
+// tickNear returns the time of the first tick within a millisecond after at (a
+// second, if at has no fraction), or else at. Users rarely give nanoseconds.
 func (h *tickHandler) tickNear(q *request, id string, at time.Time) (time.Time, error) {
 	within := time.Millisecond
 	if at.Nanosecond() == 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// preview reports an invalid trigger in a successful response, since editors call
-// it as the user types.
+// preview returns a trigger's description and next ticks. Validation errors are
+// part of a successful response, since editors call it as the user types.
 func (h *tickHandler) preview(_ *request, in triggerInput) (TriggerPreview, error) {
 	from := in.Body.From
 	if from.IsZero() {
@@ -45,8 +45,8 @@ func (h *tickHandler) preview(_ *request, in triggerInput) (TriggerPreview, erro
 	return TriggerPreview{Fault: fault}, nil
 }
 
-// needsZone reports whether t is a cron expression that specifies no time zone,
-// so that a schedule would evaluate it in the scheduler's.
+// needsZone reports whether t is a cron expression without a time zone, to which
+// the scheduler's default zone applies.
 func (t *triggerFields) needsZone() bool {
 	if t.Zone != "" || strings.HasPrefix(strings.TrimSpace(t.Cron), "@every") {
 		return false

@@ -44,8 +44,8 @@ func (s *submission) validate(prefix string) error {
 	return nil
 }
 
-// checkNewNames applies checkTrimmed to a queue or tenant that the submission
-// would create. Existing names stay valid.
+// checkNewNames rejects surrounding whitespace in the name of a queue or tenant
+// that the submission would create. Existing names stay valid.
 func (s *submission) checkNewNames(ctx context.Context, sched *scheduler.Scheduler, prefix string) error {
 	queue, tenant := checkTrimmed(prefix+"queue", s.Queue), checkTrimmed(prefix+"tenant", s.Tenant)
 	if queue == nil && tenant == nil {
@@ -105,7 +105,7 @@ func (in *calendarInput) validate() error {
 	return nil
 }
 
-// checkNewNames applies checkTrimmed to the names that a schedule change
+// checkNewNames rejects surrounding whitespace in the names that a schedule change
 // introduces. Existing names stay valid.
 func checkNewNames(before, after Target) error {
 	for _, name := range []struct{ field, before, after string }{
@@ -118,8 +118,8 @@ func checkNewNames(before, after Target) error {
 	return nil
 }
 
-// checkTrimmed rejects a name such as "default ", which would create a second
-// queue that looks like the first and has none of its limits.
+// checkTrimmed rejects a name with surrounding whitespace. "default " would create
+// a look-alike queue without the original's limits.
 func checkTrimmed(field, name string) error {
 	if name != strings.TrimSpace(name) {
 		return invalidField(field, "must not start or end with whitespace, got %.80q", name)

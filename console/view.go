@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A handlerSet is the set of handlers for one scheduler: the live one, or a read-only
-// reconstruction from [scheduler.Scheduler.At]. Each view has its own caches, so
+// A handlerSet holds the API handlers for one view of the scheduler: live, or
+// historical from [scheduler.Scheduler.At]. Each set has its own caches, so
 // handlers need no special support for historical requests.
 type handlerSet struct {
 	sched   *scheduler.Scheduler
@@ -57,7 +57,7 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *handlerSet {
 	return v
 }
 
-// newView wires the handlers to their dependencies.
+// newView creates the API handlers for s.
 func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSet {
 	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, new(shutdownWatcher)
 	v := &handlerSet{
@@ -67,7 +67,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSe
 		logs:      &logHandler{sched: s, shutdown: shutdown},
 		reports:   &statsHandler{sched: s, now: now, stats: stats},
 		runs:      &runHandler{sched: s, now: now, stats: stats},
-		enqueues:  &enqueueHandler{sched: s, keys: newKeyTable(s)},
+		enqueues:  &enqueueHandler{sched: s, keys: newIdempotencyTable(s)},
 		runner:    &bulkRunner{sched: s, records: records.Open[Operation](s, "console.operations")},
 		ticks:     &tickHandler{sched: s, now: now},
 		workflows: &workflowHandler{sched: s, index: workflowIndex{sched: s, now: now}},
@@ -120,7 +120,8 @@ func (v *handlerSet) admit(q *request, in any) error {
 	return checkPreconditions(q, v, in)
 }
 
-// selectView consumes the as_of parameter and returns the view that serves the request.
+// selectView removes the as_of parameter from the request and returns the handlers
+// for that time, or v if it is empty.
 func (v *handlerSet) selectView(q *request) (*handlerSet, error) {
 	text, err := q.takeParam("as_of")
 	if text == "" { // a historical page sends an empty as_of to address the present

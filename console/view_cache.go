@@ -45,7 +45,7 @@ func (p *viewCache) open(ctx context.Context, t time.Time) (*handlerSet, error) 
 	}
 }
 
-// entry returns the entry for t and reports whether the caller must fill it.
+// entry finds or creates the entry for t. If first is true, the caller must call fill.
 func (p *viewCache) entry(t time.Time) (x *viewEntry, first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,7 +76,7 @@ func (p *viewCache) fill(ctx context.Context, x *viewEntry) {
 	p.loading.Lock()
 	defer p.loading.Unlock()
 	if !p.contains(x) { // evicted while queued, typically as a user drags the timeline
-		x.err = fmt.Errorf("superseded by requests for other times: %w", errBusy)
+		x.err = fmt.Errorf("historical view request superseded by requests for other times: %w", errBusy)
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)

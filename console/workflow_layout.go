@@ -144,7 +144,8 @@ func stem(name string) string {
 	return strings.TrimRight(name, "0123456789")
 }
 
-// mergeSteps represents a group by the member whose state most needs attention.
+// mergeSteps combines a group of steps into one graph node, which shows the most
+// urgent of their states.
 func mergeSteps(group []scheduler.Run, row func(scheduler.Run) Run) Step {
 	worst := []scheduler.RunState{
 		scheduler.Failed, scheduler.Running, scheduler.Assigned, scheduler.Ready, scheduler.Scheduled, scheduler.Blocked,

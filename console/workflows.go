@@ -113,7 +113,7 @@ func (f *workflowIndex) names(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-func (h *workflowHandler) list(q *request, _ none) (Workflows, error) {
+func (h *workflowHandler) list(q *request, _ noContent) (Workflows, error) {
 	out := Workflows{Workflows: []WorkflowTask{}}
 	list, err := h.index.list(q.ctx())
 	if err != nil {

@@ -206,7 +206,7 @@ func (b *Box) lockClause() string {
 
 // idCondition returns an IN condition that matches rows. It pads the list to a
 // power of two to limit the number of distinct prepared statements.
-func idCondition(rows []row) (condition string, args []any) {
+func idCondition(rows []claimedRow) (condition string, args []any) {
 	size := 1
 	for size < len(rows) {
 		size *= 2

@@ -9,12 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/telemetry"
 )
 
-// dropDuplicates resolves the first row, whose unique key belongs to holder, and
-// all others with the same task and key. It returns the remaining rows. One
-// rejection suffices, because all the rows were committed before it.
-func dropDuplicates(rows []*row, holder scheduler.RunID) []*row {
+// dropDuplicates marks rows[0], and every row with the same task and unique key, as
+// a duplicate of the run holder. It returns the other rows. One rejection covers
+// all the duplicates, because they were committed before it.
+func dropDuplicates(rows []*claimedRow, holder scheduler.RunID) []*claimedRow {
 	first := rows[0]
-	return slices.DeleteFunc(rows, func(r *row) bool {
+	return slices.DeleteFunc(rows, func(r *claimedRow) bool {
 		if r.task != first.task || r.unique != first.unique {
 			return false
 		}
@@ -45,7 +45,7 @@ type duplicateSummary struct {
 }
 
 // add records the duplicates among deleted rows.
-func (d *duplicateReporter) add(deleted []row) {
+func (d *duplicateReporter) add(deleted []claimedRow) {
 	for _, row := range deleted {
 		if row.duplicateOf.IsZero() {
 			continue

@@ -26,7 +26,7 @@ type onceCall struct {
 	name string
 }
 
-// record counts a successful call and warns about the first repetition.
+// record counts a successful [Once] call and warns the first time an attempt reuses name.
 func (t *onceTracker) record(ctx context.Context, db *sql.DB, name string) {
 	if x := worker.Current(ctx); x != nil && t.increment(x, onceCall{db, name}) == 2 {
 		x.Logger().WarnContext(ctx, "outbox.Once name reused within an attempt; returning the first result without repeating the writes", keyName, name)

@@ -261,7 +261,8 @@ const (
 	keyTask   = "task"
 )
 
-// setStatus records a delivery error, logging only transitions.
+// setStatus stores the latest delivery error, or nil, and logs when delivery stalls
+// or recovers.
 func (r *relay) setStatus(err error) {
 	stalled := ""
 	if err != nil {

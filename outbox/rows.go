@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A row is a call claimed by the relay.
-type row struct {
+// A claimedRow is an outbox row that the relay has claimed for delivery.
+type claimedRow struct {
 	id    string
 	task  string
 	call  scheduler.Call
@@ -31,12 +31,12 @@ const (
 	maxBytes = 2 << 20
 )
 
-// never is the due time of a row that was set aside.
+// never is the due time of a rejected row that is no longer retried.
 const never = math.MaxInt64
 
 // claimRows claims due rows, oldest first. It durably marks them as tried, so that
 // later relays can tell that their runs may exist.
-func (r *relay) claimRows(ctx context.Context) ([]row, error) {
+func (r *relay) claimRows(ctx context.Context) ([]claimedRow, error) {
 	// The table is usually empty, so check before starting a transaction.
 	now := r.now()
 	found := 0
@@ -65,12 +65,12 @@ func (r *relay) claimRows(ctx context.Context) ([]row, error) {
 
 // read selects a batch and then loads its bodies. A single query would transfer all
 // 1,000 bodies even if only a few fit, and could time out.
-func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]row, error) {
+func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]claimedRow, error) {
 	rows, err := r.selectDue(ctx, tx, now)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	at := make(map[string]*row, len(rows))
+	at := make(map[string]*claimedRow, len(rows))
 	for i := range rows {
 		at[rows[i].id] = &rows[i]
 	}
@@ -96,7 +96,7 @@ func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]row, err
 }
 
 // selectDue locks due rows and returns one batch of them, without bodies.
-func (r *relay) selectDue(ctx context.Context, tx querier, now time.Time) ([]row, error) {
+func (r *relay) selectDue(ctx context.Context, tx querier, now time.Time) ([]claimedRow, error) {
 	found, err := tx.QueryContext(ctx,
 		r.box.sql("SELECT id, task, length(body), tried, tries FROM {box} WHERE due <= ? ORDER BY due, id LIMIT ?")+r.box.lockClause(), now.UnixMilli(), r.batchSize)
 	if err != nil {
@@ -104,9 +104,9 @@ func (r *relay) selectDue(ctx context.Context, tx querier, now time.Time) ([]row
 	}
 	defer found.Close() //nolint:errcheck // Err reports the error
 
-	var rows []row
+	var rows []claimedRow
 	for size := 0; size < maxBytes && found.Next(); {
-		row, length := row{taken: now.UnixMilli()}, 0
+		row, length := claimedRow{taken: now.UnixMilli()}, 0
 		if err := found.Scan(&row.id, &row.task, &length, &row.tried, &row.tries); err != nil {
 			return nil, err
 		}
@@ -126,7 +126,7 @@ func earliestDelivery(tried int64) int64 {
 }
 
 // deliver enqueues rows and records their outcomes.
-func (r *relay) deliver(ctx context.Context, rows []row) error {
+func (r *relay) deliver(ctx context.Context, rows []claimedRow) error {
 	enqueueCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	err := r.enqueue(enqueueCtx, rows)
@@ -139,11 +139,11 @@ func (r *relay) deliver(ctx context.Context, rows []row) error {
 // errDeferred marks a row that was claimed but not submitted.
 var errDeferred = errors.New("deferred to the next round")
 
-// enqueue submits rows strictly in order and records each outcome in its row. A
-// rejection applies to a whole call, so the call size is halved until the
+// enqueue submits rows strictly in order and records each outcome in its row. The
+// scheduler rejects a batch as a whole, so the batch size is halved until the
 // offending row is isolated, and doubled after each success.
-func (r *relay) enqueue(ctx context.Context, rows []row) error {
-	var pending []*row
+func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
+	var pending []*claimedRow
 	for i := range rows {
 		if rows[i].err == nil {
 			rows[i].err = errDeferred
@@ -186,7 +186,7 @@ func (r *relay) enqueue(ctx context.Context, rows []row) error {
 }
 
 // resolve sets the outcome of the first n rows and returns the rest.
-func resolve(rows []*row, n int, err error) []*row {
+func resolve(rows []*claimedRow, n int, err error) []*claimedRow {
 	for _, row := range rows[:n] {
 		row.err = err
 	}
@@ -194,9 +194,9 @@ func resolve(rows []*row, n int, err error) []*row {
 }
 
 // settle deletes delivered rows and reschedules the rest.
-func (r *relay) settle(ctx context.Context, rows []row) error {
-	var done, later, unsure []row
-	rejected := make(map[rejection][]row)
+func (r *relay) settle(ctx context.Context, rows []claimedRow) error {
+	var done, later, unsure []claimedRow
+	rejected := make(map[rejection][]claimedRow)
 	now := r.now()
 	for _, row := range rows {
 		switch {
@@ -226,11 +226,12 @@ func (r *relay) settle(ctx context.Context, rows []row) error {
 	return err
 }
 
-// untried clears the tried mark if this claim set it, for deliveries that certainly failed.
+// untried is a SQL assignment that resets the tried column if the current claim set
+// it. It is for deliveries that certainly created no run.
 const untried = "tried = CASE WHEN tried = ? THEN 0 ELSE tried END"
 
 // execRows executes a statement that ends in WHERE on the given rows.
-func (r *relay) execRows(ctx context.Context, statement string, rows []row, args ...any) error {
+func (r *relay) execRows(ctx context.Context, statement string, rows []claimedRow, args ...any) error {
 	if len(rows) == 0 {
 		return nil
 	}
@@ -252,10 +253,10 @@ type rejection struct {
 	reason string
 }
 
-// rejectionOf computes a row's next try, with exponential backoff from one second.
-// Even an unknown task is retried for a while, since a deploy may be adding its
-// handler. Temporary errors never set a row aside.
-func rejectionOf(row row, now time.Time) rejection {
+// rejectionOf returns a rejected row's retry state, with exponential backoff from
+// one second. Even an unknown task is retried for a while, since a deploy may be
+// adding its handler. Temporary errors are retried indefinitely.
+func rejectionOf(row claimedRow, now time.Time) rejection {
 	reason := strings.ReplaceAll(row.err.Error(), "\x00", "")
 	reason = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
 	rej := rejection{tries: row.tries + 1, reason: reason}
@@ -280,7 +281,7 @@ func isPermanent(err error) bool {
 }
 
 // reject logs and stores a rejection.
-func (r *relay) reject(ctx context.Context, rej rejection, rows []row) error {
+func (r *relay) reject(ctx context.Context, rej rejection, rows []claimedRow) error {
 	first := rows[0]
 	switch {
 	case rej.due == never:

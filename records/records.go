@@ -42,7 +42,7 @@ type Record[T any] struct {
 // not be created, and s may be started later.
 func Open[T any](s *scheduler.Scheduler, space string) *Space[T] { return &Space[T]{s, space} }
 
-// Get returns a record. Errors: [scheduler.ErrNotFound].
+// Get returns the record with the given key, or [scheduler.ErrNotFound].
 func (sp *Space[T]) Get(ctx context.Context, key string) (Record[T], error) {
 	n, err := sp.node(ctx)
 	if err != nil {
@@ -130,5 +130,5 @@ func (sp *Space[T]) view(r *store.Record) (Record[T], error) {
 }
 
 func (sp *Space[T]) failed(verb, key string, err error) error {
-	return fmt.Errorf("records: %s %q of %q: %w", verb, key, sp.name, err)
+	return fmt.Errorf("records: %s %q in space %q: %w", verb, key, sp.name, err)
 }

@@ -14,7 +14,7 @@ import (
 // one more attempt. The test fails if the task is unknown or the failure is never injected.
 func (s *Scheduler) FailNext(task string, err error) {
 	s.t.Helper()
-	if err := behind.Node(s.Scheduler).Replica.CheckTask(task); err != nil {
+	if err := internals.Node(s.Scheduler).Replica.CheckTask(task); err != nil {
 		s.t.Errorf("FailNext: %v", err)
 		return
 	}
@@ -61,7 +61,7 @@ func (s *Scheduler) CrashWorker() (lost int) {
 	ctx := s.t.Context()
 	for r, err := range s.Runs(ctx, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}}) {
 		if err == nil {
-			err = behind.Node(s.Scheduler).Replica.Call(ctx, store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{
+			err = internals.Node(s.Scheduler).Replica.Call(ctx, store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{
 				Run: store.RunID(r.ID), Fence: r.Fence, Reason: store.WorkerLost, Backoff: int64(time.Second),
 			}})
 		}

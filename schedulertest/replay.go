@@ -55,7 +55,7 @@ func Replay(tb testing.TB, file string, opts ...scheduler.Option) (then *schedul
 	}
 	defer f.Close() //nolint:errcheck // it was only read
 
-	then, all, err := behind.Replay(tb.Context(), bufio.NewReader(f), opts)
+	then, all, err := internals.Replay(tb.Context(), bufio.NewReader(f), opts)
 	if then == nil {
 		tb.Fatalf("%s: %v", file, err)
 	}

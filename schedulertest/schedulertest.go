@@ -12,8 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
-// behind provides access to scheduler internals.
-var behind = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
+// internals provides access to unexported parts of the scheduler.
+var internals = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // A Scheduler extends [scheduler.Scheduler] with test controls and assertions.
 type Scheduler struct {
@@ -57,7 +57,7 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
 			scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
 		}, opts...)
-		s.opts = append(s.opts, behind.Override(bridge.Overrides{SingleNode: true})) // networking does not work in virtual time
+		s.opts = append(s.opts, internals.Override(bridge.Overrides{SingleNode: true})) // networking does not work in virtual time
 		s.start()
 		t.Cleanup(s.stop)
 		f(t, s)
@@ -81,7 +81,7 @@ func (s *Scheduler) Outage(d time.Duration) {
 		s.t.Fatal("Outage requires scheduler.WithDataDir (any path), because in-memory state is lost on restart")
 	}
 
-	s.shutDown(behind.Node(s.Scheduler).DrainTimeout())
+	s.shutDown(internals.Node(s.Scheduler).DrainTimeout())
 	time.Sleep(d)
 	s.start()
 }
@@ -89,7 +89,7 @@ func (s *Scheduler) Outage(d time.Duration) {
 func (s *Scheduler) start() {
 	s.t.Helper()
 	made, err := scheduler.New(s.opts...)
-	if err == nil && !s.moved && behind.Node(made).Dir() != "" {
+	if err == nil && !s.moved && internals.Node(made).Dir() != "" {
 		s.moved = true
 		s.opts = append(s.opts, scheduler.WithDataDir(s.t.TempDir()))
 		made, err = scheduler.New(s.opts...)

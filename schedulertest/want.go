@@ -46,7 +46,7 @@ func (s *Scheduler) WantRuns(t *testing.T, task string, n int) {
 		fmt.Fprintf(&list, "\n\t%s  %v  %s  %s", clock(at), r.State, r.Input, r.Error)
 	}
 
-	if err := behind.Node(s.Scheduler).Replica.CheckTask(task); err != nil && len(have) == 0 {
+	if err := internals.Node(s.Scheduler).Replica.CheckTask(task); err != nil && len(have) == 0 {
 		t.Errorf("want %d runs: %v", n, err)
 		return
 	}

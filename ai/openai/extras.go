@@ -13,14 +13,15 @@ var standardFields = []string{
 	"role", "content", "refusal", "annotations", "audio", "tool_calls", "function_call", "index", "id", "type", "function",
 }
 
-// extras holds the vendor-specific fields of a message or tool call. Servers
-// require some of them in later requests, such as DeepSeek's reasoning_content
-// and Gemini's extra_content.
-type extras map[string]json.RawMessage
+// vendorFields holds the nonstandard fields of a message or tool call. Servers
+// require some of them in later requests, such as DeepSeek's reasoning_content and
+// Gemini's extra_content.
+type vendorFields map[string]json.RawMessage
 
-// extrasOf returns the merged extras of JSON objects, or nil if there are none.
+// extrasOf merges the vendor-specific fields of JSON objects. It returns nil if
+// there are none.
 func extrasOf(objects ...string) json.RawMessage {
-	e := make(extras)
+	e := make(vendorFields)
 	for _, object := range objects {
 		e.merge(object)
 	}
@@ -29,9 +30,9 @@ func extrasOf(objects ...string) json.RawMessage {
 
 // merge adds the fields of a streamed delta. Strings and arrays are concatenated,
 // and other values are replaced.
-func (e extras) merge(object string) {
+func (e vendorFields) merge(object string) {
 	var compact bytes.Buffer
-	var delta extras
+	var delta vendorFields
 	if json.Compact(&compact, []byte(object)) != nil || json.Unmarshal(compact.Bytes(), &delta) != nil {
 		return
 	}
@@ -53,7 +54,7 @@ func (e extras) merge(object string) {
 	}
 }
 
-func (e extras) encode() json.RawMessage {
+func (e vendorFields) encode() json.RawMessage {
 	if len(e) == 0 {
 		return nil
 	}

@@ -78,7 +78,7 @@ func New(c Config) *Model {
 
 // intercept is SDK middleware that caps the response size and records error
 // responses, of which the SDK parses only OpenAI's format.
-func (t *turn) intercept(r *http.Request, next option.MiddlewareNext) (*http.Response, error) {
+func (t *chatAttempt) intercept(r *http.Request, next option.MiddlewareNext) (*http.Response, error) {
 	t.rejection = nil
 	res, err := next(r)
 	if err != nil || res.Body == nil {
@@ -127,7 +127,7 @@ func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) 
 
 	quirks, discarded, badCalls := known, 0, 0
 	for {
-		t := &turn{request: &r, quirks: quirks, text: text}
+		t := &chatAttempt{request: &r, quirks: quirks, text: text}
 		reply, err := t.send(ctx, m)
 		quirks = t.workaround()
 		switch {
@@ -148,7 +148,8 @@ func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) 
 	}
 }
 
-// admit returns the current quirks, or an error if the circuit breaker is open.
+// admit returns the server's known incompatibilities, or an error if the circuit
+// breaker is open.
 func (m *Model) admit() (serverQuirks, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -167,7 +168,7 @@ func (m *Model) remember(quirks serverQuirks) {
 	m.quirks, m.quirksExpire = quirks, time.Now().Add(quirkLifetime)
 }
 
-// record updates the circuit breaker.
+// record updates the circuit breaker with the outcome of a request.
 func (m *Model) record(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

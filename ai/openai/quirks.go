@@ -23,7 +23,7 @@ var (
 )
 
 // workaround returns the compatibility settings with which to retry a failed request.
-func (t *turn) workaround() serverQuirks {
+func (t *chatAttempt) workaround() serverQuirks {
 	q, e := t.quirks, t.rejection
 	switch {
 	case t.malformed:

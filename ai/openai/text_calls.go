@@ -27,7 +27,7 @@ const maxParseAttempts = 100
 
 // extractCalls parses tool calls written as JSON in a reply: bare, fenced or
 // between tags. It returns the text only if there are none.
-func (t *turn) extractCalls(text string) (calls []ai.Call, rest string) {
+func (t *chatAttempt) extractCalls(text string) (calls []ai.Call, rest string) {
 	at := 0
 	for range maxParseAttempts {
 		from := strings.IndexByte(text[at:], '{')

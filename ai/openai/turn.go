@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/ai"
 )
 
-// A turn is one request to the server.
-type turn struct {
+// A chatAttempt holds the state of one Chat Completions request.
+type chatAttempt struct {
 	request *ai.Request
 	quirks  serverQuirks
 	text    func(chunk string) bool
@@ -30,7 +30,7 @@ type turn struct {
 	malformed    bool         // the reply was empty or had a call with invalid JSON
 }
 
-func (t *turn) send(ctx context.Context, m *Model) (ai.Reply, error) {
+func (t *chatAttempt) send(ctx context.Context, m *Model) (ai.Reply, error) {
 	p := openai.ChatCompletionNewParams{Model: m.name, Messages: t.messages()}
 	if limit := int64(t.request.Most); limit > 0 && t.quirks.completionTokens {
 		p.MaxCompletionTokens = param.NewOpt(limit)
@@ -86,9 +86,9 @@ func (t *turn) send(ctx context.Context, m *Model) (ai.Reply, error) {
 	return reply, nil
 }
 
-// cost returns the tokens that the turn used, estimating them if the server
+// cost returns the tokens that the request used, estimating them if the server
 // generated a reply without reporting usage.
-func (t *turn) cost(reply ai.Reply) int {
+func (t *chatAttempt) cost(reply ai.Reply) int {
 	if reply.In > 0 || t.rejection != nil && !t.rejection.isBadCall() {
 		return reply.In + reply.Out
 	}
@@ -106,7 +106,7 @@ func tokens(u openai.CompletionUsage) (in, out int) {
 }
 
 // complete sends a non-streaming request.
-func (t *turn) complete(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (ai.Reply, error) {
+func (t *chatAttempt) complete(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (ai.Reply, error) {
 	res, err := m.service.New(ctx, p, option.WithMiddleware(t.intercept))
 	if err != nil {
 		return ai.Reply{}, err
@@ -126,12 +126,12 @@ func (t *turn) complete(ctx context.Context, m *Model, p openai.ChatCompletionNe
 	return reply, nil
 }
 
-func (t *turn) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (reply ai.Reply, err error) {
+func (t *chatAttempt) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (reply ai.Reply, err error) {
 	p.StreamOptions.IncludeUsage = param.NewOpt(true)
 	s := m.service.NewStreaming(ctx, p, option.WithMiddleware(t.intercept))
 	defer func() { _ = s.Close() }()
 	var text strings.Builder
-	extra, emitted := make(extras), 0
+	extra, emitted := make(vendorFields), 0
 
 	for s.Next() {
 		chunk := s.Current()
@@ -193,7 +193,7 @@ func mergeDelta(calls []ai.Call, chunk openai.ChatCompletionChunkChoiceDeltaTool
 	return calls
 }
 
-func (t *turn) messages() (list []openai.ChatCompletionMessageParamUnion) {
+func (t *chatAttempt) messages() (list []openai.ChatCompletionMessageParamUnion) {
 	thinking := false
 	for i, m := range t.request.Messages {
 		switch m.Role {
@@ -226,7 +226,7 @@ func (t *turn) messages() (list []openai.ChatCompletionMessageParamUnion) {
 	return list
 }
 
-func (t *turn) assistant(m ai.Message) openai.ChatCompletionMessageParamUnion {
+func (t *chatAttempt) assistant(m ai.Message) openai.ChatCompletionMessageParamUnion {
 	if t.quirks.noTools || len(m.Calls) == 0 {
 		for _, c := range m.Calls {
 			m.Text += fmt.Sprintf("{\"tool\": %q, \"input\": %s}\n", c.Tool, c.Input)
@@ -246,9 +246,9 @@ func (t *turn) assistant(m ai.Message) openai.ChatCompletionMessageParamUnion {
 }
 
 // extraFields returns the vendor-specific fields to send back. It is never nil.
-func (t *turn) extraFields(extra json.RawMessage) map[string]any {
+func (t *chatAttempt) extraFields(extra json.RawMessage) map[string]any {
 	fields := make(map[string]any)
-	var decoded extras
+	var decoded vendorFields
 	if t.quirks.noExtras || json.Unmarshal(extra, &decoded) != nil {
 		return fields
 	}

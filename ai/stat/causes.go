@@ -69,7 +69,7 @@ func Causes(cases []Case) []Cause {
 	return found
 }
 
-// A Share is a proportion: Bad out of Of.
+// A Share is a failure ratio: Bad counts the failures among Of cases.
 type Share struct{ Bad, Of int }
 
 func (s Share) plus(bad, of int) Share { return Share{s.Bad + bad, s.Of + of} }

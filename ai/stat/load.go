@@ -40,7 +40,7 @@ func Expect(past []float64, hours int) []Expectation {
 	return list
 }
 
-// predict returns the point forecasts.
+// predict returns the expected run counts of the hours that follow past.
 func predict(past []float64, hours int) []float64 {
 	baseline := func(at int) float64 { // median of the same hour in earlier weeks
 		var same []float64
@@ -93,5 +93,6 @@ func backtestErrors(past []float64) [7]float64 {
 	return most
 }
 
-// scale normalizes errors, which grow with the square root of the count.
+// scale returns the divisor that normalizes forecast errors, which grow with the
+// square root of the run count.
 func scale(runs, mean float64) float64 { return math.Sqrt(max(runs, mean/20) + 1) }

@@ -93,7 +93,7 @@ func (w *dataset) report(ctx context.Context, s *boltstore.Store, began time.Tim
 	return nil
 }
 
-// A queryCase generates a fresh query for each repetition.
+// A queryCase is a database query to benchmark.
 type queryCase struct {
 	name  string
 	query func() *store.Query
@@ -139,7 +139,7 @@ func (q *queryCase) measure(ctx context.Context, s *boltstore.Store) error {
 		spread.Ms(spent/time.Duration(*repeat)), got)
 
 	if q.want >= 0 && got != q.want {
-		return fmt.Errorf("%d runs, want %d", got, q.want)
+		return fmt.Errorf("query returned %d runs, want %d", got, q.want)
 	}
 	return nil
 }

@@ -77,7 +77,8 @@ func pages(ctx context.Context, h http.Handler) error {
 	return nil
 }
 
-// firstOf returns the times to the first response and the first complete one.
+// firstOf polls path and returns the time until the first response and until the
+// first response with complete counts.
 func firstOf(ctx context.Context, h http.Handler, path string) (first, known time.Duration, err error) {
 	for began := time.Now(); ; {
 		_, whole, err := get(ctx, h, path)
@@ -114,7 +115,7 @@ const consoles = 10
 // light is a task with negligible cost.
 var light = scheduler.NewTask[int, int]("bench.light")
 
-// openConsoles alternates passes with zero and ten open overview pages.
+// openConsoles compares scheduler performance with zero and ten open consoles.
 func openConsoles(ctx context.Context, p *program.Program, s *scheduler.Scheduler, h http.Handler) error {
 	server := httptest.NewServer(h)
 	defer server.Close()

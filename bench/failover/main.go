@@ -132,7 +132,7 @@ func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.Child) {
 	}
 }
 
-// count reads the ledger. A gap is a tick with a missing or duplicate outcome.
+// count summarizes the schedule's tick outcomes. Gaps counts missing or duplicate outcomes.
 func count(ctx context.Context, s *scheduler.Scheduler) (t ledgerSummary, err error) {
 	var last time.Time
 	for tick, err := range s.Ticks(scheduler.Linearizable(ctx), schedule, time.Time{}, time.Unix(0, math.MaxInt64)) {
@@ -222,7 +222,8 @@ func (t *testCluster) await(ctx context.Context, what string, is func() bool) er
 	}
 }
 
-// steady waits until all nodes run and follow one leader, and returns it.
+// steady waits until all nodes are running and agree on a leader, and returns the
+// leader's ID.
 func (t *testCluster) steady(ctx context.Context) (leader string, err error) {
 	err = t.await(ctx, "a cluster of three", func() bool {
 		leader = t.leader[t.ids[0]]
@@ -278,7 +279,7 @@ func run(ctx context.Context, p *program.Program) error {
 	return t.verify(ctx)
 }
 
-// round stops the leader, measures the gap and restarts it.
+// round stops the leader, measures how long ticks are interrupted, and restarts the node.
 func (t *testCluster) round(ctx context.Context, gracefully bool) (gap time.Duration, err error) {
 	leader, err := t.steady(ctx)
 	if err != nil {

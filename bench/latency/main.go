@@ -29,14 +29,14 @@ var (
 	length = flag.Duration("d", 0, "duration of the start measurement (default 10s)")
 )
 
-// A ping is 256 bytes as JSON.
-type ping struct {
+// A pingInput is a task input whose JSON encoding is 256 bytes.
+type pingInput struct {
 	N   int    `json:"n"`
 	Pad string `json:"p"`
 }
 
 var (
-	task = scheduler.NewJob[ping]("ping")
+	task = scheduler.NewJob[pingInput]("ping")
 	pad  = strings.Repeat("x", 240)
 )
 
@@ -52,7 +52,7 @@ func (s *startRecorder) reset(n int) {
 	s.at = make([]time.Time, n)
 }
 
-func (s *startRecorder) started(_ context.Context, in ping) error {
+func (s *startRecorder) started(_ context.Context, in pingInput) error {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,7 +84,8 @@ func run(ctx context.Context, p *program.Program) error {
 	}, scheduler.WithFunc(task, began.started), scheduler.WithMeterProvider(m))
 }
 
-// idle alternates calls with raw log appends, so both see the same disk conditions.
+// idle measures Enqueue latency on an idle node. It interleaves raw log appends as
+// a baseline under the same disk conditions.
 func idle(ctx context.Context, p *program.Program, s *scheduler.Scheduler, raw *rawlog.Log, m *meter.Meter) error {
 	n := *number
 	if n == 0 {
@@ -102,7 +103,7 @@ func idle(ctx context.Context, p *program.Program, s *scheduler.Scheduler, raw *
 		}
 
 		began := time.Now()
-		if _, err := task.Enqueue(ctx, s, ping{1 << 20, pad}); err != nil {
+		if _, err := task.Enqueue(ctx, s, pingInput{1 << 20, pad}); err != nil {
 			return err
 		}
 		call := time.Since(began)
@@ -157,7 +158,7 @@ func paced(ctx context.Context, p *program.Program, s *scheduler.Scheduler, hand
 		}
 		wg.Go(func() {
 			called[i] = time.Now()
-			_, errs[i] = task.Enqueue(ctx, s, ping{i, pad})
+			_, errs[i] = task.Enqueue(ctx, s, pingInput{i, pad})
 			returned[i] = time.Now()
 		})
 	}

@@ -65,7 +65,7 @@ type startRecorder struct {
 	ran  []tickStart
 }
 
-// A tickStart is evaluated once the clock offset is known.
+// A tickStart records when a tick's run was due and when it started.
 type tickStart struct {
 	id      scheduler.RunID
 	at, due time.Time
@@ -92,12 +92,13 @@ func (r *startRecorder) print(title string, want int) error {
 	fmt.Printf("\n%s\n  lateness: %v, early %d\n    first %s, p1 %s, p10 %s, p25 %s, p75 %s ms\n", title, s, s.Below(0),
 		spread.Ms(s.At(0)), spread.Ms(s.At(1)), spread.Ms(s.At(10)), spread.Ms(s.At(25)), spread.Ms(s.At(75)))
 	if len(s) != want {
-		return fmt.Errorf("%d starts, want %d", len(s), want)
+		return fmt.Errorf("%d runs started, want %d", len(s), want)
 	}
 	return nil
 }
 
-// dueTimes returns a steady rate with random offsets, to cancel out timer rounding.
+// dueTimes returns due times at a steady rate, with random offsets to cancel out
+// timer rounding.
 func dueTimes(first time.Time) []time.Time {
 	random := rand.New(rand.NewPCG(1, 2))
 	step := time.Second / time.Duration(*rate)
@@ -147,7 +148,7 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler, times []time.Time) err
 	return nil
 }
 
-// at enqueues all runs before the first is due.
+// at measures the start lateness of runs that are all enqueued in advance.
 func at(ctx context.Context, p *program.Program) error {
 	var r startRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
@@ -169,7 +170,8 @@ func at(ctx context.Context, p *program.Program) error {
 	})
 }
 
-// stream enqueues each run individually, a second before it is due.
+// stream measures the start lateness of runs that are each enqueued a second before
+// they are due.
 func stream(ctx context.Context, p *program.Program) error {
 	var r startRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
@@ -213,7 +215,7 @@ func stream(ctx context.Context, p *program.Program) error {
 	})
 }
 
-// every creates -rate schedules that each fire once per second.
+// every measures the start lateness of -rate schedules that fire once per second.
 func every(ctx context.Context, p *program.Program) error {
 	var r startRecorder
 	handler := func(ctx context.Context, _ int) error {

@@ -34,8 +34,8 @@ const (
 	none = "\t_ = t\n"
 )
 
-// A result holds ticks/s and CPU microseconds per tick.
-type result struct{ rate, cost float64 }
+// A passResult holds ticks/s and CPU microseconds per tick.
+type passResult struct{ rate, cost float64 }
 
 func main() { program.Main(run) }
 
@@ -53,13 +53,13 @@ func run(ctx context.Context, p *program.Program) error {
 	}
 
 	fmt.Printf("\n%d ticks at one second\n", *number)
-	var kept, not []result
+	var kept, not []passResult
 	for range *rounds {
 		for _, turn := range []struct {
 			bin   string
 			args  []string
 			label string
-			to    *[]result
+			to    *[]passResult
 		}{{with, nil, "ledger", &kept}, {without, []string{"-no-rows"}, "no rows", &not}} {
 			f, err := measure(ctx, p.Dir, turn.bin, turn.args...)
 			if err != nil {
@@ -70,14 +70,14 @@ func run(ctx context.Context, p *program.Program) error {
 		}
 	}
 
-	rate := func(f result) float64 { return f.rate }
-	cost := func(f result) float64 { return f.cost }
+	rate := func(f passResult) float64 { return f.rate }
+	cost := func(f passResult) float64 { return f.cost }
 	fmt.Printf("  medians: %.1f %% fewer ticks/s, %.1f %% more CPU time with the ledger\n",
 		100*(1-median(kept, rate)/median(not, rate)), 100*(median(kept, cost)/median(not, cost)-1))
 	return nil
 }
 
-func median(of []result, value func(result) float64) float64 {
+func median(of []passResult, value func(passResult) float64) float64 {
 	all := make([]float64, len(of))
 	for i, f := range of {
 		all[i] = value(f)
@@ -86,7 +86,8 @@ func median(of []result, value func(result) float64) float64 {
 	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
 }
 
-// build compiles both variants.
+// build compiles the schedules benchmark with and without ledger rows and returns
+// the paths of the binaries.
 func build(ctx context.Context, dir string) (with, without string, err error) {
 	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/escapement-go/scheduler").Output()
 	if err != nil {
@@ -126,7 +127,7 @@ func compile(ctx context.Context, flags ...string) error {
 	return nil
 }
 
-func measure(ctx context.Context, dir, bin string, args ...string) (f result, err error) {
+func measure(ctx context.Context, dir, bin string, args ...string) (f passResult, err error) {
 	lead := 5*time.Second + time.Duration(*number)*100*time.Microsecond
 	args = append(args, "-dir", dir, "-n", fmt.Sprint(*number), "-callers", "256", "-lead", fmt.Sprint(lead))
 	out, err := exec.CommandContext(ctx, bin, args...).CombinedOutput()
@@ -135,7 +136,7 @@ func measure(ctx context.Context, dir, bin string, args ...string) (f result, er
 	}
 	_, value, found := strings.Cut(string(out), "until flushed: ")
 	if !found {
-		return f, fmt.Errorf("no result in %s", out)
+		return f, fmt.Errorf("benchmark output contains no result: %s", out)
 	}
 	_, err = fmt.Sscanf(value, "%f ticks/s, %f", &f.rate, &f.cost)
 	return f, err

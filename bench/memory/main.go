@@ -161,7 +161,7 @@ func runPart(ctx context.Context, began time.Time, watch conditions.Watch) error
 // reopened prints the restart time and verifies the recovered count.
 func reopened(ctx context.Context, s *scheduler.Scheduler, ready time.Duration, watch conditions.Watch, got, want int, err error) error {
 	if err == nil && got != want {
-		err = fmt.Errorf("recovered %d, want %d", got, want)
+		err = fmt.Errorf("recovered %d runs or schedules after restart, want %d", got, want)
 	}
 	fmt.Printf("  reopened: ready %.2fs after the process began, %v\n", ready.Seconds(), watch)
 	printMemory("as opened")

@@ -56,7 +56,7 @@ func run(ctx context.Context, p *program.Program) error {
 	return measureRecovery(ctx, p)
 }
 
-// compare alternates passes with and without archiving.
+// compare prints the CPU time per run with and without backups.
 func compare(ctx context.Context, p *program.Program, name string, call func(context.Context, *scheduler.Scheduler, int) error, n int) error {
 	fmt.Printf("\n%s\n", name)
 	var costs [2][]float64 // CPU µs per run, without and with archiving

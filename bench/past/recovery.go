@@ -28,7 +28,8 @@ func (s *startRecorder) handle(_ context.Context, due time.Time) (string, error)
 	return "", nil
 }
 
-// during calls do while runs start for d, and returns their lateness.
+// during enqueues one timed run per millisecond of d, calls do while they execute,
+// and returns their start lateness.
 func (s *startRecorder) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.Sample, error) {
 	s.mu.Lock()
 	s.late = nil
@@ -82,7 +83,7 @@ func measureRecovery(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-// measureAt alternates passes with and without concurrent At calls.
+// measureAt prints the latency of Scheduler.At and its effect on start lateness.
 func (s *startRecorder) measureAt(ctx context.Context, p *program.Program, on *scheduler.Scheduler) error {
 	waiting, ended := program.Pick(p, *live, 1000), program.Pick(p, *number, 10_000)
 	for left := waiting; left > 0; left -= 1000 {

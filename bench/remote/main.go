@@ -78,7 +78,7 @@ func serve(ctx context.Context, p *program.Program, do func(s *scheduler.Schedul
 	}, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(nothing.Name(), late.Name(), hold.Name()))
 }
 
-// throughput alternates passes with a local and a remote worker.
+// throughput compares the runs per second of a local and a remote worker.
 func throughput(ctx context.Context, p *program.Program) error {
 	n := program.Pick(p, *number, 5000)
 	fmt.Printf("\nEnqueueMany of 1,000 from one goroutine, 256 B inputs, until the last result is committed\n")
@@ -257,7 +257,7 @@ func kill(ctx context.Context, p *program.Program, again bool) (took time.Durati
 		if !again {
 			name = "b"
 		}
-		var second *child
+		var second *workerProcess
 		if !again {
 			if second, err = spawn(ctx, childConfig{Address: address, Names: []string{name}}); err != nil {
 				return err

@@ -54,10 +54,10 @@ type childRequest struct {
 type childEvent struct {
 	Attached bool      // all workers are connected
 	Held     time.Time // when a hold run started
-	Usage    *usage
+	Usage    *resourceUsage
 }
 
-type usage struct {
+type resourceUsage struct {
 	CPU    time.Duration
 	Memory conditions.Memory
 }
@@ -106,21 +106,21 @@ func work(c *harness.Child) error {
 				return err
 			}
 		default:
-			c.Report(childEvent{Usage: &usage{conditions.CPU(), conditions.ReadMemory()}})
+			c.Report(childEvent{Usage: &resourceUsage{conditions.CPU(), conditions.ReadMemory()}})
 		}
 	}
 	return nil
 }
 
-// A child is the parent's handle to a worker process.
-type child struct {
+// A workerProcess is the parent's handle to a child that runs remote workers.
+type workerProcess struct {
 	*harness.Process
 	events chan childEvent
 }
 
 // spawn starts a process, and waits until its workers are attached.
-func spawn(ctx context.Context, p childConfig) (*child, error) {
-	c := &child{events: make(chan childEvent, 16)} // exceeds any burst of events
+func spawn(ctx context.Context, p childConfig) (*workerProcess, error) {
+	c := &workerProcess{events: make(chan childEvent, 16)} // exceeds any burst of events
 	var err error
 	c.Process, err = harness.Spawn("", "worker", p, func(line []byte) {
 		var w childEvent
@@ -133,13 +133,13 @@ func spawn(ctx context.Context, p childConfig) (*child, error) {
 	}
 	if w, err := c.next(ctx); err != nil || !w.Attached {
 		c.Kill()
-		return nil, errors.Join(err, fmt.Errorf("a process was not attached: %+v", w))
+		return nil, errors.Join(err, fmt.Errorf("worker process failed to connect; first event: %+v", w))
 	}
 	return c, nil
 }
 
 // next returns the process's next event.
-func (c *child) next(ctx context.Context) (childEvent, error) {
+func (c *workerProcess) next(ctx context.Context) (childEvent, error) {
 	select {
 	case w := <-c.events:
 		return w, nil
@@ -150,13 +150,13 @@ func (c *child) next(ctx context.Context) (childEvent, error) {
 	}
 }
 
-func (c *child) usage(ctx context.Context) (usage, error) {
+func (c *workerProcess) usage(ctx context.Context) (resourceUsage, error) {
 	if err := c.Send(childRequest{}); err != nil {
-		return usage{}, err
+		return resourceUsage{}, err
 	}
 	w, err := c.next(ctx)
 	if err != nil || w.Usage == nil {
-		return usage{}, errors.Join(err, fmt.Errorf("unexpected worker event %+v", w))
+		return resourceUsage{}, errors.Join(err, fmt.Errorf("unexpected worker event %+v", w))
 	}
 	return *w.Usage, nil
 }

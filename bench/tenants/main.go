@@ -85,7 +85,7 @@ func run(ctx context.Context, p *program.Program) error {
 	}, opts...)
 }
 
-// fill pauses the other tenant and enqueues its backlog.
+// fill pauses the tenant "other" and enqueues a backlog of n runs for it.
 func fill(ctx context.Context, s *scheduler.Scheduler, n int) error {
 	calls := make([]scheduler.Call, 1000)
 	for i := range calls {
@@ -102,7 +102,8 @@ func fill(ctx context.Context, s *scheduler.Scheduler, n int) error {
 	return nil
 }
 
-// compare alternates the two cases to even out machine load.
+// compare prints start latency with and without another tenant's backlog,
+// alternating passes to even out machine load.
 func compare(ctx context.Context, w *waitRecorder, without, with *scheduler.Scheduler, d time.Duration) error {
 	var all [2]spread.Sample
 	var ended [2]int64
@@ -137,7 +138,7 @@ func compare(ctx context.Context, w *waitRecorder, without, with *scheduler.Sche
 	return nil
 }
 
-// busy measures while closed-loop callers keep every slot occupied.
+// busy calls measure while another tenant keeps every worker slot occupied.
 func busy(ctx context.Context, s *scheduler.Scheduler, w *waitRecorder, d time.Duration) (spread.Sample, error) {
 	loadCtx, stop := context.WithCancel(ctx)
 	var callers sync.WaitGroup
@@ -155,7 +156,7 @@ func busy(ctx context.Context, s *scheduler.Scheduler, w *waitRecorder, d time.D
 	return measure(ctx, s, w, d)
 }
 
-// measure enqueues the quiet tenant's runs for d.
+// measure enqueues runs for the tenant "quiet" for d and returns their start latencies.
 func measure(ctx context.Context, s *scheduler.Scheduler, w *waitRecorder, d time.Duration) (spread.Sample, error) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		run, err := ping.Enqueue(ctx, s, time.Now().UnixNano())

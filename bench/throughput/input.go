@@ -24,33 +24,33 @@ type invoice struct {
 	Note     string  `json:"note"`
 }
 
-var inputs = map[string]input{
-	"text": typedInput[string]{scheduler.NewJob[string]("text"), strings.Repeat("x", inputBytes-2)},
-	"struct": typedInput[invoice]{scheduler.NewJob[invoice]("struct"), invoice{
+var inputs = map[string]workload{
+	"text": typedWorkload[string]{scheduler.NewJob[string]("text"), strings.Repeat("x", inputBytes-2)},
+	"struct": typedWorkload[invoice]{scheduler.NewJob[invoice]("struct"), invoice{
 		Number: 20260417, Customer: "Jane Appleseed", Email: "jane.appleseed@example.com", Amount: 1249.95, Currency: "EUR",
 		Note: "Deliver to the back door, please; ring twice. " + strings.Repeat("x", 69),
 	}},
 }
 
-// An input provides the calls and handler for one payload type.
-type input interface {
+// A workload provides the calls and handler for one payload type.
+type workload interface {
 	call(opts ...scheduler.RunOption) scheduler.Call
 	handler(done *cpuSampler) scheduler.Option
 }
 
-type typedInput[In any] struct {
+type typedWorkload[In any] struct {
 	task scheduler.Task[In, scheduler.None]
 	in   In
 }
 
-func (k typedInput[In]) call(opts ...scheduler.RunOption) scheduler.Call {
+func (k typedWorkload[In]) call(opts ...scheduler.RunOption) scheduler.Call {
 	if *attempts > 0 {
 		opts = append(opts, scheduler.Retry(scheduler.Backoff{Attempts: uint32(*attempts)}))
 	}
 	return k.task.With(k.in, opts...)
 }
 
-func (k typedInput[In]) handler(done *cpuSampler) scheduler.Option {
+func (k typedWorkload[In]) handler(done *cpuSampler) scheduler.Option {
 	return scheduler.WithFunc(k.task, func(context.Context, In) error {
 		if *takes > 0 {
 			time.Sleep(*takes)
@@ -79,7 +79,7 @@ func (w *cpuSampler) begin() {
 	w.last = conditions.CPU()
 }
 
-// add counts a run.
+// add counts an executed run and samples CPU time every readEvery runs.
 func (w *cpuSampler) add() {
 	if w.executed.Add(1)%readEvery != 0 {
 		return

@@ -251,7 +251,7 @@ func (a *runBudget) take(n int) int {
 	return max(0, min(n, n+int(a.left.Add(-int64(n)))))
 }
 
-// callLog records the calls of a pass.
+// callLog records the latencies and run IDs of a benchmark's enqueue calls.
 type callLog struct {
 	rejected atomic.Int64
 
@@ -269,7 +269,7 @@ func (c *callLog) verify(ctx context.Context, s *scheduler.Scheduler, executed i
 		return err
 	}
 	if n := int64(c.n()); st.Live != 0 || st.History != n || executed < n {
-		return fmt.Errorf("%d runs enqueued: %d live, %d in history, %d executed", n, st.Live, st.History, executed)
+		return fmt.Errorf("run count mismatch: %d enqueued, %d unfinished, %d in history, %d executed", n, st.Live, st.History, executed)
 	}
 	for i := 0; i < c.n(); i += max(1, c.n()/500) {
 		r, err := s.Get(ctx, c.ids[i])
@@ -277,7 +277,7 @@ func (c *callLog) verify(ctx context.Context, s *scheduler.Scheduler, executed i
 			return err
 		}
 		if r.State != scheduler.Succeeded || len(r.Input) != inputBytes {
-			return fmt.Errorf("run %v is %v with %d bytes", r.ID, r.State, len(r.Input))
+			return fmt.Errorf("unexpected result for run %v: state %v, input of %d bytes", r.ID, r.State, len(r.Input))
 		}
 	}
 	return nil

@@ -10,29 +10,29 @@ import (
 	"strings"
 )
 
-// A schema is the subset of JSON Schema that openapi.json uses to describe types.
-type schema struct {
-	Ref        string            `json:"$ref"`
-	Type       any               `json:"type"` // a type name or a list of them
-	Enum       []json.RawMessage `json:"enum"`
-	OneOf      []schema          `json:"oneOf"`
-	Items      *schema           `json:"items"`
-	Properties map[string]schema `json:"properties"`
-	Required   []string          `json:"required"`
-	Values     *schema           `json:"additionalProperties"`
+// A jsonSchema is the subset of JSON Schema that openapi.json uses to describe types.
+type jsonSchema struct {
+	Ref        string                `json:"$ref"`
+	Type       any                   `json:"type"` // a type name or a list of them
+	Enum       []json.RawMessage     `json:"enum"`
+	OneOf      []jsonSchema          `json:"oneOf"`
+	Items      *jsonSchema           `json:"items"`
+	Properties map[string]jsonSchema `json:"properties"`
+	Required   []string              `json:"required"`
+	Values     *jsonSchema           `json:"additionalProperties"`
 }
 
 // UnmarshalJSON also accepts the boolean schemas, which carry no type.
-func (s *schema) UnmarshalJSON(data []byte) error {
+func (s *jsonSchema) UnmarshalJSON(data []byte) error {
 	if text := string(data); text == "true" || text == "false" {
 		return nil
 	}
-	type plain schema
+	type plain jsonSchema
 	return json.Unmarshal(data, (*plain)(s))
 }
 
 // typeScript returns the TypeScript type for s, nested at the given indent.
-func (s *schema) typeScript(indent string) string {
+func (s *jsonSchema) typeScript(indent string) string {
 	if s == nil {
 		return "unknown"
 	}
@@ -61,7 +61,7 @@ func (s *schema) typeScript(indent string) string {
 }
 
 // union returns the alternatives of s, or nil if it has a single type.
-func (s *schema) union(indent string) (members []string) {
+func (s *jsonSchema) union(indent string) (members []string) {
 	for _, value := range s.Enum {
 		members = append(members, string(value))
 	}
@@ -77,7 +77,7 @@ func (s *schema) union(indent string) (members []string) {
 	return members
 }
 
-func (s *schema) object(indent string) string {
+func (s *jsonSchema) object(indent string) string {
 	if len(s.Properties) == 0 {
 		return "Record<string, " + s.Values.typeScript(indent) + ">"
 	}
@@ -99,7 +99,7 @@ func generateTypes() ([]byte, error) {
 		return nil, err
 	}
 	var document struct {
-		Components struct{ Schemas map[string]*schema }
+		Components struct{ Schemas map[string]*jsonSchema }
 	}
 	if err := json.Unmarshal(data, &document); err != nil {
 		return nil, fmt.Errorf("parse openapi.json: %w", err)

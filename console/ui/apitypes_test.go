@@ -19,7 +19,7 @@ func TestSchema_ConvertsToTypeScript(t *testing.T) {
 			"{\n  id: string;\n  ok?: boolean;\n}",
 		},
 	} {
-		var s schema
+		var s jsonSchema
 		if err := json.Unmarshal([]byte(tc.schema), &s); err != nil {
 			t.Fatal(err)
 		}

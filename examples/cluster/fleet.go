@@ -18,24 +18,24 @@ import (
 	"time"
 )
 
-// A fleet manages the three node processes.
-type fleet struct {
+// A nodeSupervisor manages the three node processes.
+type nodeSupervisor struct {
 	dir   string
 	peers []string // "a=127.0.0.1:4711", …
-	nodes map[string]*process
-	lines chan line // node output; dropped when the buffer is full
+	nodes map[string]*nodeProcess
+	lines chan outputLine // node output; dropped when the buffer is full
 }
 
-type process struct {
+type nodeProcess struct {
 	cmd   *exec.Cmd
 	stdin io.WriteCloser
 	ended chan struct{}
 }
 
-type line struct{ node, text string }
+type outputLine struct{ node, text string }
 
-func newFleet(dir string) (*fleet, error) {
-	f := &fleet{dir: dir, nodes: make(map[string]*process), lines: make(chan line, 1024)} // holds the output between calls to await
+func newNodeSupervisor(dir string) (*nodeSupervisor, error) {
+	f := &nodeSupervisor{dir: dir, nodes: make(map[string]*nodeProcess), lines: make(chan outputLine, 1024)} // holds the output between calls to await
 	var held []net.Listener
 	for _, id := range ids {
 		ln, err := hold()
@@ -53,7 +53,8 @@ func newFleet(dir string) (*fleet, error) {
 	return f, nil
 }
 
-// hold reserves a port below the ephemeral range, so it stays free during restarts.
+// hold listens on a random port below the ephemeral range, where outgoing
+// connections cannot take it while a node restarts.
 func hold() (ln net.Listener, err error) {
 	for range 100 {
 		ln, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 30_000+rand.IntN(2768)))
@@ -64,7 +65,7 @@ func hold() (ln net.Listener, err error) {
 	return ln, err
 }
 
-func (f *fleet) running(id string) bool {
+func (f *nodeSupervisor) running(id string) bool {
 	p := f.nodes[id]
 	if p == nil {
 		return false
@@ -78,7 +79,7 @@ func (f *fleet) running(id string) bool {
 }
 
 // start re-executes this program as a node.
-func (f *fleet) start(id string) error {
+func (f *nodeSupervisor) start(id string) error {
 	if f.running(id) {
 		return fmt.Errorf("node %s is already running", id)
 	}
@@ -96,7 +97,7 @@ func (f *fleet) start(id string) error {
 		return err
 	}
 
-	p := &process{cmd: cmd, stdin: stdin, ended: make(chan struct{})}
+	p := &nodeProcess{cmd: cmd, stdin: stdin, ended: make(chan struct{})}
 	f.nodes[id] = p
 	fmt.Printf("[%s] process %d\n", id, cmd.Process.Pid)
 
@@ -105,7 +106,7 @@ func (f *fleet) start(id string) error {
 		for in := bufio.NewScanner(out); in.Scan(); {
 			fmt.Printf("[%s] %s\n", id, in.Text())
 			select {
-			case f.lines <- line{id, in.Text()}:
+			case f.lines <- outputLine{id, in.Text()}:
 			default:
 			}
 		}
@@ -124,8 +125,8 @@ func (f *fleet) start(id string) error {
 	return nil
 }
 
-// do executes a command.
-func (f *fleet) do(text string) error {
+// do executes a user command, such as "kill a".
+func (f *nodeSupervisor) do(text string) error {
 	words := strings.Fields(text)
 	if len(words) == 0 {
 		return nil
@@ -161,7 +162,7 @@ func (f *fleet) do(text string) error {
 
 // await waits for node by, or any node if by is empty, to print a line that starts
 // with word. It returns that node's ID.
-func (f *fleet) await(ctx context.Context, word, by string) (id string, err error) {
+func (f *nodeSupervisor) await(ctx context.Context, word, by string) (id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
@@ -177,7 +178,7 @@ func (f *fleet) await(ctx context.Context, word, by string) (id string, err erro
 }
 
 // close stops all nodes gracefully, killing them after ten seconds.
-func (f *fleet) close() {
+func (f *nodeSupervisor) close() {
 	for _, p := range f.nodes {
 		_ = p.cmd.Process.Signal(syscall.SIGCONT)
 		_ = p.stdin.Close()

@@ -45,7 +45,7 @@ func main() {
 }
 
 func run(ctx context.Context, dir string, once bool) error {
-	f, err := newFleet(dir)
+	f, err := newNodeSupervisor(dir)
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func run(ctx context.Context, dir string, once bool) error {
 }
 
 // demo kills the leader once.
-func demo(ctx context.Context, f *fleet) error {
+func demo(ctx context.Context, f *nodeSupervisor) error {
 	leader, err := f.await(ctx, "became leader", "")
 	if err != nil {
 		return err

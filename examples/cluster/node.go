@@ -114,7 +114,7 @@ func runCommand(ctx context.Context, s *scheduler.Scheduler, what string) error 
 	case "ticks":
 		return ledger(ctx, s)
 	}
-	return errors.New("unknown")
+	return errors.New("unknown command")
 }
 
 // enqueue enqueues three runs and prints their results.

@@ -4,5 +4,6 @@ package main
 
 import "syscall"
 
-// exitWithParent relies on the node exiting when its standard input closes.
+// exitWithParent returns nil on this platform. Nodes still exit when their standard
+// input closes.
 func exitWithParent() *syscall.SysProcAttr { return nil }

@@ -25,7 +25,7 @@ type shop struct {
 	dir      string
 	password string // for the console
 	peers    []cluster.Peer
-	world
+	simulatedServices
 
 	mu    sync.Mutex // guards nodes
 	nodes map[string]*node
@@ -74,7 +74,8 @@ func open(ctx context.Context, dir, password string) (*shop, error) {
 	return h, nil
 }
 
-// hold reserves a port below the ephemeral range, so it stays free during restarts.
+// hold listens on a random port below the ephemeral range, where outgoing
+// connections cannot take it while a node restarts.
 func hold() (ln net.Listener, err error) {
 	for range 100 {
 		ln, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 30_000+rand.IntN(2768)))

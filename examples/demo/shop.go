@@ -50,8 +50,8 @@ var (
 // Editors is the approval required to publish a catalog.
 var Editors = scheduler.NewSignal[scheduler.Approval]("editors")
 
-// world holds the state of simulated external services.
-type world struct {
+// simulatedServices holds the state of simulated external services.
+type simulatedServices struct {
 	expired atomic.Bool // the payment provider's certificate has expired
 }
 

@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// A fleet manages the worker processes.
-type fleet struct {
+// A workerSupervisor manages the worker processes.
+type workerSupervisor struct {
 	address string // of the scheduler
-	workers map[string]*process
+	workers map[string]*workerProcess
 }
 
-type process struct {
+type workerProcess struct {
 	cmd   *exec.Cmd
 	stdin io.WriteCloser // closing it stops the worker
 }
 
 // do executes a command: kill, stop or start, followed by a worker's name.
-func (f *fleet) do(line string) error {
+func (f *workerSupervisor) do(line string) error {
 	do, name, _ := strings.Cut(line, " ")
 	p := f.workers[name]
 	switch {
@@ -46,7 +46,7 @@ func (f *fleet) do(line string) error {
 }
 
 // start re-executes this program as a worker.
-func (f *fleet) start(name string) error {
+func (f *workerSupervisor) start(name string) error {
 	cmd := exec.Command(os.Args[0], "-worker", name, "-node", f.address)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	stdin, err := cmd.StdinPipe()
@@ -57,12 +57,12 @@ func (f *fleet) start(name string) error {
 		return err
 	}
 	fmt.Printf("[%s] process %d\n", name, cmd.Process.Pid)
-	f.workers[name] = &process{cmd: cmd, stdin: stdin}
+	f.workers[name] = &workerProcess{cmd: cmd, stdin: stdin}
 	return nil
 }
 
 // close stops all workers.
-func (f *fleet) close() {
+func (f *workerSupervisor) close() {
 	for name := range f.workers {
 		_ = f.do("stop " + name)
 	}

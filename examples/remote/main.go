@@ -93,7 +93,7 @@ func serve(ctx context.Context, once bool) error {
 	go func() { _ = server.Serve(listener) }() // exits on Stop
 	fmt.Println("listening for workers on", listener.Addr())
 
-	f := &fleet{address: listener.Addr().String(), workers: make(map[string]*process)}
+	f := &workerSupervisor{address: listener.Addr().String(), workers: make(map[string]*workerProcess)}
 	for _, name := range []string{"a", "b"} {
 		if err := f.do("start " + name); err != nil {
 			return err
@@ -114,7 +114,7 @@ func serve(ctx context.Context, once bool) error {
 }
 
 // listen executes commands from standard input.
-func listen(ctx context.Context, s *scheduler.Scheduler, f *fleet) error {
+func listen(ctx context.Context, s *scheduler.Scheduler, f *workerSupervisor) error {
 	fmt.Println("kill N, stop N, start N, enqueue, quit")
 	lines := make(chan string)
 	go func() { // exits at the end of input
@@ -162,7 +162,7 @@ func resize(ctx context.Context, s *scheduler.Scheduler) error {
 
 // demo kills a worker mid-run. Restarting it under the same name releases its
 // leases immediately.
-func demo(ctx context.Context, s *scheduler.Scheduler, f *fleet) error {
+func demo(ctx context.Context, s *scheduler.Scheduler, f *workerSupervisor) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	if err := f.do("stop b"); err != nil { // ensure that worker a gets the run

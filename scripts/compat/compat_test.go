@@ -211,7 +211,7 @@ func TestCompareContracts_RejectsEmptyBaseline(t *testing.T) {
 }
 
 func TestReport_CountsBreaksAndErrorsAsFailures(t *testing.T) {
-	err := report(t.Output(), []check{
+	err := report(t.Output(), []compatCheck{
 		{"breaks", func() ([]string, error) { return []string{"removed"}, nil }},
 		{"errors", func() ([]string, error) { return nil, errors.New("unreadable") }},
 		{"passes", func() ([]string, error) { return nil, nil }},

@@ -31,7 +31,7 @@ func compareContracts(extract func(fs.FS) (contract, error), released, current f
 		return nil, fmt.Errorf("baseline: %w", err)
 	}
 	if len(was) == 0 {
-		return nil, errors.New("baseline defines nothing")
+		return nil, errors.New("baseline contains no API elements to compare")
 	}
 	now, err := extract(current)
 	if err != nil {

@@ -19,7 +19,7 @@ type frozenPath struct {
 	movedTo string // current location, if different
 }
 
-// frozenPaths grows with each release; see docs/releasing.md.
+// frozenPaths lists the test data of released formats; see docs/releasing.md.
 var frozenPaths = []frozenPath{
 	{commit: "d5bda56b", path: "cluster/seglog/testdata/v1"},
 	{commit: "d5bda56b", path: "internal/archive/testdata", movedTo: "internal/backup/archive/testdata"},

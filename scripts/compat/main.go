@@ -19,9 +19,9 @@ import (
 	"slices"
 )
 
-// A check returns one line per breaking change. An error means that the
+// A compatCheck returns one line per breaking change. An error means that the
 // comparison could not be made, which also fails the run.
-type check struct {
+type compatCheck struct {
 	name string
 	run  func() ([]string, error)
 }
@@ -59,7 +59,7 @@ func run(ctx context.Context, repo, baseline string) (err error) {
 	}
 
 	protocol := func(tree fs.FS) (contract, error) { return protocolContract(ctx, tree) }
-	return report(os.Stdout, []check{
+	return report(os.Stdout, []compatCheck{
 		{"HTTP API", func() ([]string, error) { return compareOpenAPI(released, current) }},
 		{"advisor HTTP API", func() ([]string, error) { return compareContracts(advisorContract, released, current) }},
 		{"gRPC protocol", func() ([]string, error) { return compareContracts(protocol, released, current) }},
@@ -73,7 +73,7 @@ func run(ctx context.Context, repo, baseline string) (err error) {
 
 // report runs every check, prints the results and returns an error if any
 // check failed.
-func report(w io.Writer, checks []check) error {
+func report(w io.Writer, checks []compatCheck) error {
 	failed := 0
 	for _, c := range checks {
 		problems, err := c.run()

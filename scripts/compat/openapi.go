@@ -16,28 +16,28 @@ const openAPIFile = "console/dist/openapi.json"
 
 const schemaPrefix = "#/components/schemas/"
 
-type object = map[string]any
+type jsonObject = map[string]any
 
-// A direction determines which schema changes are safe: the server may accept
-// more in a request, and may guarantee more in a response.
-type direction int
+// A messageDirection determines which schema changes are safe: the server may
+// accept more in a request, and may guarantee more in a response.
+type messageDirection int
 
 const (
-	request direction = iota
+	request messageDirection = iota
 	response
 )
 
 // An openAPIDiff compares two OpenAPI documents. It works on plain JSON because
 // the baseline has a dangling reference, which validating loaders reject.
 type openAPIDiff struct {
-	oldSchemas, newSchemas object
+	oldSchemas, newSchemas jsonObject
 	visited                map[schemaUse]bool
 	breaks                 []string
 }
 
 type schemaUse struct {
 	name string
-	dir  direction
+	dir  messageDirection
 }
 
 // compareOpenAPI lists the changes that break an HTTP client, including one
@@ -54,13 +54,13 @@ func compareOpenAPI(released, current fs.FS) ([]string, error) {
 		newSchemas: child(now, "components", "schemas"),
 		visited:    make(map[schemaUse]bool),
 	}
-	d.members("", child(was, "paths"), child(now, "paths"), func(path string, was, now object) {
+	d.members("", child(was, "paths"), child(now, "paths"), func(path string, was, now jsonObject) {
 		d.members(path+" ", was, now, d.operation)
 	})
 	return d.breaks, nil
 }
 
-func readOpenAPI(tree fs.FS) (doc object, err error) {
+func readOpenAPI(tree fs.FS) (doc jsonObject, err error) {
 	data, err := fs.ReadFile(tree, openAPIFile)
 	if err != nil {
 		return nil, err
@@ -74,11 +74,11 @@ func readOpenAPI(tree fs.FS) (doc object, err error) {
 	return doc, nil
 }
 
-func (d *openAPIDiff) operation(at string, was, now object) {
+func (d *openAPIDiff) operation(at string, was, now jsonObject) {
 	d.unchanged(at, was, now, "operationId", "x-action")
 
 	oldParams, newParams := parameters(was), parameters(now)
-	d.members(at+" ", oldParams, newParams, func(at string, was, now object) {
+	d.members(at+" ", oldParams, newParams, func(at string, was, now jsonObject) {
 		d.unchanged(at, was, now, "style", "explode")
 		d.schema(at, child(was, "schema"), child(now, "schema"), request)
 	})
@@ -88,18 +88,18 @@ func (d *openAPIDiff) operation(at string, was, now object) {
 
 	d.stillOptional(at+" request", child(was, "requestBody"), child(now, "requestBody"))
 	d.body(at+" request", child(was, "requestBody"), child(now, "requestBody"), request)
-	d.members(at+" response ", child(was, "responses"), child(now, "responses"), func(at string, was, now object) {
+	d.members(at+" response ", child(was, "responses"), child(now, "responses"), func(at string, was, now jsonObject) {
 		d.body(at, was, now, response)
 	})
 }
 
-func (d *openAPIDiff) body(at string, was, now object, dir direction) {
-	d.members(at+" ", child(was, "content"), child(now, "content"), func(at string, was, now object) {
+func (d *openAPIDiff) body(at string, was, now jsonObject, dir messageDirection) {
+	d.members(at+" ", child(was, "content"), child(now, "content"), func(at string, was, now jsonObject) {
 		d.schema(at, child(was, "schema"), child(now, "schema"), dir)
 	})
 }
 
-func (d *openAPIDiff) schema(at string, was, now object, dir direction) {
+func (d *openAPIDiff) schema(at string, was, now jsonObject, dir messageDirection) {
 	if ref, ok := was["$ref"].(string); ok {
 		name := strings.TrimPrefix(ref, schemaPrefix)
 		target := child(d.oldSchemas, name)
@@ -109,7 +109,7 @@ func (d *openAPIDiff) schema(at string, was, now object, dir direction) {
 		d.unchanged(at, was, now, "$ref")
 		if use := (schemaUse{name, dir}); !d.visited[use] {
 			d.visited[use] = true
-			d.members("schema ", object{name: target}, d.newSchemas, func(at string, was, now object) {
+			d.members("schema ", jsonObject{name: target}, d.newSchemas, func(at string, was, now jsonObject) {
 				d.schema(at, was, now, dir)
 			})
 		}
@@ -128,7 +128,7 @@ func (d *openAPIDiff) schema(at string, was, now object, dir direction) {
 	} else {
 		d.guaranteesNoLess(at, was, now)
 	}
-	d.members(at+".", child(was, "properties"), child(now, "properties"), func(at string, was, now object) {
+	d.members(at+".", child(was, "properties"), child(now, "properties"), func(at string, was, now jsonObject) {
 		d.schema(at, was, now, dir)
 	})
 	for _, keyword := range []string{"items", "additionalProperties"} {
@@ -137,14 +137,14 @@ func (d *openAPIDiff) schema(at string, was, now object, dir direction) {
 		}
 	}
 	for _, keyword := range []string{"oneOf", "anyOf", "allOf"} {
-		d.members(at+" "+keyword+" ", byIndex(was[keyword]), byIndex(now[keyword]), func(at string, was, now object) {
+		d.members(at+" "+keyword+" ", byIndex(was[keyword]), byIndex(now[keyword]), func(at string, was, now jsonObject) {
 			d.schema(at, was, now, dir)
 		})
 	}
 }
 
 // acceptsNoLess reports constraints that reject a previously valid request.
-func (d *openAPIDiff) acceptsNoLess(at string, was, now object) {
+func (d *openAPIDiff) acceptsNoLess(at string, was, now jsonObject) {
 	for _, field := range difference(now["required"], was["required"]) {
 		d.report("%s.%v: now required", at, field)
 	}
@@ -171,9 +171,9 @@ func (d *openAPIDiff) acceptsNoLess(at string, was, now object) {
 	}
 }
 
-// guaranteesNoLess reports changes to what a client may assume of a response.
-// Clients must tolerate new fields and new enum values.
-func (d *openAPIDiff) guaranteesNoLess(at string, was, now object) {
+// guaranteesNoLess reports changes to a response schema that break clients. New
+// fields and enum values are allowed.
+func (d *openAPIDiff) guaranteesNoLess(at string, was, now jsonObject) {
 	for _, field := range difference(was["required"], now["required"]) {
 		d.report("%s.%v: no longer always present", at, field)
 	}
@@ -188,7 +188,7 @@ func (d *openAPIDiff) guaranteesNoLess(at string, was, now object) {
 }
 
 // members reports the object members removed since the baseline, and compares the rest.
-func (d *openAPIDiff) members(prefix string, was, now object, compare func(at string, was, now object)) {
+func (d *openAPIDiff) members(prefix string, was, now jsonObject, compare func(at string, was, now jsonObject)) {
 	for name := range was {
 		if _, ok := now[name]; ok {
 			compare(prefix+name, child(was, name), child(now, name))
@@ -198,7 +198,7 @@ func (d *openAPIDiff) members(prefix string, was, now object, compare func(at st
 	}
 }
 
-func (d *openAPIDiff) unchanged(at string, was, now object, keywords ...string) {
+func (d *openAPIDiff) unchanged(at string, was, now jsonObject, keywords ...string) {
 	for _, keyword := range keywords {
 		if !reflect.DeepEqual(was[keyword], now[keyword]) {
 			d.report("%s: %s changed from %v to %v", at, keyword, was[keyword], now[keyword])
@@ -206,7 +206,7 @@ func (d *openAPIDiff) unchanged(at string, was, now object, keywords ...string) 
 	}
 }
 
-func (d *openAPIDiff) stillOptional(at string, was, now object) {
+func (d *openAPIDiff) stillOptional(at string, was, now jsonObject) {
 	if was["required"] != true && now["required"] == true {
 		d.report("%s: now required", at)
 	}
@@ -217,25 +217,25 @@ func (d *openAPIDiff) report(format string, args ...any) {
 }
 
 // child returns the object at a path of keys, or nil if there is none.
-func child(o object, keys ...string) object {
+func child(o jsonObject, keys ...string) jsonObject {
 	for _, key := range keys {
-		o, _ = o[key].(object)
+		o, _ = o[key].(jsonObject)
 	}
 	return o
 }
 
 // parameters returns the parameters of an operation by location and name.
-func parameters(operation object) object {
-	named := object{}
+func parameters(operation jsonObject) jsonObject {
+	named := jsonObject{}
 	for _, p := range asList(operation["parameters"]) {
-		param, _ := p.(object)
+		param, _ := p.(jsonObject)
 		named[fmt.Sprint(param["in"], " parameter ", param["name"])] = param
 	}
 	return named
 }
 
-func byIndex(list any) object {
-	indexed := object{}
+func byIndex(list any) jsonObject {
+	indexed := jsonObject{}
 	for i, element := range asList(list) {
 		indexed[fmt.Sprint(i)] = element
 	}
@@ -247,7 +247,7 @@ func difference(a, b any) []any {
 	return slices.DeleteFunc(slices.Clone(asList(a)), func(v any) bool { return slices.Contains(asList(b), v) })
 }
 
-// asList treats a single value as a list of one, as the type keyword does.
+// asList returns v as a slice, wrapping a single value.
 func asList(v any) []any {
 	if list, ok := v.([]any); ok || v == nil {
 		return list

@@ -40,8 +40,8 @@ var (
 
 var kinds = []string{"none", "busy", "hung"}
 
-// A pass holds the results of one measurement.
-type pass struct {
+// A passResult holds the results of one measurement.
+type passResult struct {
 	p50, p99, p999 time.Duration // lateness
 	rate           float64       // runs per second
 	cpu            time.Duration // process CPU time per run
@@ -56,7 +56,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 
-	all := make(map[string][]pass)
+	all := make(map[string][]passResult)
 	fmt.Println("advisor   lateness p50      p99    p99.9   runs/s     CPU/run   findings")
 	for range *passes {
 		for _, kind := range kinds {
@@ -71,20 +71,20 @@ func main() {
 
 	fmt.Println("\nmedians")
 	for _, kind := range kinds {
-		show(kind, pass{
-			median(all[kind], func(p pass) time.Duration { return p.p50 }), median(all[kind], func(p pass) time.Duration { return p.p99 }),
-			median(all[kind], func(p pass) time.Duration { return p.p999 }), median(all[kind], func(p pass) float64 { return p.rate }),
-			median(all[kind], func(p pass) time.Duration { return p.cpu }), median(all[kind], func(p pass) int64 { return p.asked }),
+		show(kind, passResult{
+			median(all[kind], func(p passResult) time.Duration { return p.p50 }), median(all[kind], func(p passResult) time.Duration { return p.p99 }),
+			median(all[kind], func(p passResult) time.Duration { return p.p999 }), median(all[kind], func(p passResult) float64 { return p.rate }),
+			median(all[kind], func(p passResult) time.Duration { return p.cpu }), median(all[kind], func(p passResult) int64 { return p.asked }),
 		})
 	}
 }
 
-func show(kind string, p pass) {
+func show(kind string, p passResult) {
 	ms := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 	fmt.Printf("%-7s %11.3f ms %8.3f %8.3f %8.0f %8.1f µs %10d\n", kind, ms(p.p50), ms(p.p99), ms(p.p999), p.rate, float64(p.cpu)/1000, p.asked)
 }
 
-func median[T int64 | float64 | time.Duration](all []pass, of func(pass) T) T {
+func median[T int64 | float64 | time.Duration](all []passResult, of func(passResult) T) T {
 	var list []T
 	for _, p := range all {
 		list = append(list, of(p))
@@ -94,7 +94,7 @@ func median[T int64 | float64 | time.Duration](all []pass, of func(pass) T) T {
 }
 
 // measure runs one pass on a fresh node.
-func measure(ctx context.Context, kind string) (p pass, err error) {
+func measure(ctx context.Context, kind string) (p passResult, err error) {
 	dir, err := os.MkdirTemp("", "advisor-")
 	if err != nil {
 		return p, err

@@ -56,7 +56,7 @@ type meteredContext struct {
 	slice time.Duration
 }
 
-// Err pauses if the slice is used up, then returns the parent's error.
+// Err sleeps if the current time slice is used up, then returns the parent context's error.
 func (c *meteredContext) Err() error {
 	if err := c.Context.Err(); err != nil {
 		return err
@@ -69,8 +69,8 @@ func (c *meteredContext) Err() error {
 	return c.Context.Err()
 }
 
-// charge accounts for a finished slice and returns the pause it requires, or
-// zero if the slice is not used up.
+// charge deducts the current time slice from the budget and returns how long to
+// pause. It returns zero if the slice is not used up.
 func (c *meteredContext) charge() time.Duration {
 	b, now := c.budget, time.Now()
 	b.mu.Lock()

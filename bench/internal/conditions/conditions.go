@@ -16,7 +16,7 @@ import (
 // fsyncs is how many durable writes are measured.
 const fsyncs = 200
 
-// Print writes the conditions to w, measuring fsync latency in dir.
+// Print writes the machine's hardware, load and fsync latency in dir to w.
 func Print(w io.Writer, dir string) error {
 	fmt.Fprintf(w, "conditions: %s %s/%s, %d cores (GOMAXPROCS %d), %s, kernel %s\n",
 		runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.GOMAXPROCS(0), model(), kernel())

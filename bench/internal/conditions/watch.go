@@ -13,7 +13,7 @@ type Watch struct {
 	own, busy time.Duration
 }
 
-// Begin starts a watch.
+// Begin starts measuring CPU use.
 func Begin() Watch { return Watch{time.Now(), CPU(), busy()} }
 
 // CPU returns this process's CPU time since Begin.

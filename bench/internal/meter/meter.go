@@ -43,7 +43,7 @@ func New(keep ...string) *Meter {
 }
 
 // Meter implements [metric.MeterProvider].
-func (m *Meter) Meter(string, ...metric.MeterOption) metric.Meter { return instruments{of: m} }
+func (m *Meter) Meter(string, ...metric.MeterOption) metric.Meter { return histogramFactory{of: m} }
 
 // Take returns and clears a histogram's values.
 func (m *Meter) Take(name string) []float64 {
@@ -70,43 +70,45 @@ func (m *Meter) add(name string, v float64) {
 	m.values[name] = append(m.values[name], v)
 }
 
-type instruments struct {
+type histogramFactory struct {
 	noop.Meter
 	of *Meter
 }
 
 // Float64Histogram implements [metric.Meter].
-func (i instruments) Float64Histogram(name string, _ ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
+func (i histogramFactory) Float64Histogram(name string, _ ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
 	if !i.of.keep[name] {
 		return noop.Float64Histogram{}, nil
 	}
-	return floats{of: i.of, name: name}, nil
+	return floatHistogram{of: i.of, name: name}, nil
 }
 
 // Int64Histogram implements [metric.Meter].
-func (i instruments) Int64Histogram(name string, _ ...metric.Int64HistogramOption) (metric.Int64Histogram, error) {
+func (i histogramFactory) Int64Histogram(name string, _ ...metric.Int64HistogramOption) (metric.Int64Histogram, error) {
 	if !i.of.keep[name] {
 		return noop.Int64Histogram{}, nil
 	}
-	return ints{of: i.of, name: name}, nil
+	return intHistogram{of: i.of, name: name}, nil
 }
 
-type floats struct {
+type floatHistogram struct {
 	embedded.Float64Histogram
 	of   *Meter
 	name string
 }
 
-func (f floats) Record(_ context.Context, v float64, _ ...metric.RecordOption) { f.of.add(f.name, v) }
-func (f floats) Enabled(context.Context) bool                                  { return true }
+func (f floatHistogram) Record(_ context.Context, v float64, _ ...metric.RecordOption) {
+	f.of.add(f.name, v)
+}
+func (f floatHistogram) Enabled(context.Context) bool { return true }
 
-type ints struct {
+type intHistogram struct {
 	embedded.Int64Histogram
 	of   *Meter
 	name string
 }
 
-func (i ints) Record(_ context.Context, v int64, _ ...metric.RecordOption) {
+func (i intHistogram) Record(_ context.Context, v int64, _ ...metric.RecordOption) {
 	i.of.add(i.name, float64(v))
 }
-func (i ints) Enabled(context.Context) bool { return true }
+func (i intHistogram) Enabled(context.Context) bool { return true }

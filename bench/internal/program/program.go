@@ -23,7 +23,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster/boltlog"
 )
 
-// A Program is a running benchmark.
+// A Program holds the settings common to all benchmarks.
 type Program struct {
 	Once bool   // run a short smoke test
 	Dir  string // temporary working directory
@@ -79,7 +79,7 @@ func withTempDir(parent string, do func(dir string) error) (err error) {
 	return do(dir)
 }
 
-// Pick returns short with -once, and full otherwise.
+// Pick returns short if the -once flag is set, and full otherwise.
 func Pick[T any](p *Program, full, short T) T {
 	if p.Once {
 		return short
