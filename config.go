@@ -170,7 +170,6 @@ func (c *config) clone() *config {
 	return &d
 }
 
-// addError records a validation error, if err is not nil.
 func (c *config) addError(err error) {
 	if err != nil {
 		c.errs = append(c.errs, err)

@@ -79,7 +79,8 @@ func annotate(err *error, op string, args ...any) {
 	}
 }
 
-// opError is like annotate, for hot paths where deferred arguments would allocate.
+// opError returns err prefixed with "scheduler:" and the operation. Hot paths use
+// it instead of annotate, whose deferred arguments allocate.
 func opError(err error, op string, args ...any) error {
 	return fmt.Errorf("scheduler: %s: %w", fmt.Sprintf(op, args...), toPublicError(err))
 }

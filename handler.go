@@ -19,7 +19,6 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// checkDecodes checks that input can be decoded as an In.
 func checkDecodes[In any](input []byte) error {
 	var in In
 	return json.Unmarshal(input, &in)
@@ -52,7 +51,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			_, _ = flowOf(ctx) // cancel steps that an earlier release declared and this one does not
 		}
 		out, err := callHandler(ctx, x, f, in)
-		if steps, ok := x.Flow(nil).(*flow); ok {
+		if steps, ok := x.Flow(nil).(*workflowHost); ok {
 			var continued bool
 			if continued, err = steps.finish(ctx, err); continued {
 				return nil, nil
@@ -86,7 +85,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
-		steps, ok := x.Flow(nil).(*flow)
+		steps, ok := x.Flow(nil).(*workflowHost)
 		if !ok {
 			return
 		}
@@ -120,7 +119,8 @@ type unknownFieldWarner struct {
 	warned atomic.Bool
 }
 
-// shouldCheck samples inputs, because checking one costs more than decoding it.
+// shouldCheck reports whether to check this input for unknown fields. Inputs are
+// sampled, because the check costs more than decoding.
 func (l *unknownFieldWarner) shouldCheck() bool {
 	const all = 1000
 	n := l.inputs.Add(1)
@@ -329,8 +329,8 @@ func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f fun
 	return batchOption(func() Option { return WithHandler(task, worker.NewBatch(n, wait, perInputErrors(f)).Do) })
 }
 
-// batchOption registers a batch handler. It creates one per scheduler, because the runs
-// in a batch must belong to the same worker pool.
+// batchOption returns an option that creates a separate batch handler for each
+// scheduler, because the runs in a batch must share a worker pool.
 func batchOption(handler func() Option) Option {
 	return option(func(c *config) {
 		handler().applyScheduler(c)

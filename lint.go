@@ -157,9 +157,9 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Pl
 	return p, started, err
 }
 
-// with returns the declarations to plan. Before Start they include c's own
-// schedules; afterward those are stored and may be redeclared. Files and sources
-// form one set, so overriding one of them includes the others.
+// with merges c with the given options into the declarations for a dry run. c's own
+// schedules are included only before Start; afterward they are stored. Files and
+// sources form one set, so overriding any includes the rest.
 func (c *config) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil

@@ -422,7 +422,6 @@ func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	return r.withDecodedResult(ctx, c)
 }
 
-// withDecodedResult returns the run with its result decoded.
 func (r Run) withDecodedResult(ctx context.Context, c Client) (Run, error) {
 	result, err := worker.Open(ctx, c.Codec(), r, r.Result)
 	if err != nil {

@@ -21,8 +21,8 @@ type RunOption interface {
 
 type runOption func(*settings)
 
-func (f runOption) applyRun(s *settings)         { f(s) }
-func (f runOption) applySchedule(d *scheduleDef) { d.how = append(d.how, f) }
+func (f runOption) applyRun(s *settings)             { f(s) }
+func (f runOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, f) }
 
 // settings holds resolved run options. After encode it is shared and immutable.
 type settings struct {
@@ -64,7 +64,8 @@ func (s *settings) apply(opts []RunOption) {
 	}
 }
 
-// encode sets raw. It omits the key so that many runs can share one spec.
+// encode caches the encoded spec in s.raw, without the concurrency key so that many
+// runs can share it.
 func (s *settings) encode() {
 	bare := s.spec
 	bare.Key = ""
@@ -82,8 +83,8 @@ func (k keyOption) applyRun(s *settings) {
 	s.spec.Key = string(k)
 }
 
-func (k keyOption) applySchedule(d *scheduleDef) { d.how = append(d.how, k) }
-func (k keyOption) applyStep(s *stepSettings)    { s.run = append(s.run, k) }
+func (k keyOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, k) }
+func (k keyOption) applyStep(s *stepSettings)        { s.run = append(s.run, k) }
 
 func (name tenantOption) applyRun(s *settings) {
 	s.check(runspec.CheckUnreservedName("tenant name", string(name)))
@@ -93,11 +94,11 @@ func (name tenantOption) applyRun(s *settings) {
 	s.spec.Tenant = string(name)
 }
 
-func (name tenantOption) applySchedule(d *scheduleDef) { d.how = append(d.how, name) }
-func (name tenantOption) applyStep(s *stepSettings)    { s.run = append(s.run, name) }
+func (name tenantOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, name) }
+func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.run, name) }
 
-// like is the fast path for options that set only a key or tenant. It returns
-// shared settings and the key, avoiding a copy per call.
+// like returns shared settings and the concurrency key if opts set only a key or
+// tenant, which avoids a copy per call. Otherwise shared is false.
 func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool) {
 	of = s
 	for _, o := range opts {
@@ -139,7 +140,6 @@ func (t *tenantCache) of(s *settings, name tenantOption) *settings {
 	return set
 }
 
-// with returns a copy of s with more options applied.
 func (s *settings) with(opts []RunOption) *settings {
 	n := *s
 	n.tenants = nil

@@ -216,7 +216,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	return s.Enqueue(ctx, Call{settings: set.with(opts), input: input})
 }
 
-// callOf is the inverse of newEnqueue for one run.
+// callOf rebuilds the Call for one run of an enqueue command.
 func callOf(spec *store.Spec, n *store.NewRun) Call {
 	set := &settings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried}
 	set.spec.Key = n.Key

@@ -23,15 +23,15 @@ import (
 // as can every [RunOption] except [In], [At], [WithID] and [Unique]. It overrides
 // the same option on the trigger or call.
 type ScheduleOption interface {
-	applySchedule(*scheduleDef)
+	applySchedule(*scheduleBuilder)
 }
 
-type scheduleOption func(*scheduleDef)
+type scheduleOption func(*scheduleBuilder)
 
-func (f scheduleOption) applySchedule(d *scheduleDef) { f(d) }
+func (f scheduleOption) applySchedule(d *scheduleBuilder) { f(d) }
 
-// scheduleDef accumulates schedule options.
-type scheduleDef struct {
+// scheduleBuilder accumulates schedule options.
+type scheduleBuilder struct {
 	def  reconcile.Definition
 	when []TriggerOption // override the trigger's options
 	how  []RunOption     // override the call's options
@@ -79,7 +79,7 @@ func (p OverlapPolicy) String() string {
 
 // Overlap sets the schedule's overlap policy. Default: [OverlapSkip].
 func Overlap(p OverlapPolicy) ScheduleOption {
-	return scheduleOption(func(d *scheduleDef) {
+	return scheduleOption(func(d *scheduleBuilder) {
 		d.def.Schedule.Overlap, d.def.Schedule.QueueMax = store.Overlap(p), uint32(p>>overlapBits)
 	})
 }
@@ -108,7 +108,7 @@ type CatchUp struct {
 	Pace     time.Duration // CatchUpAll only: minimum time between catch-up starts
 }
 
-func (c CatchUp) applySchedule(d *scheduleDef) {
+func (c CatchUp) applySchedule(d *scheduleBuilder) {
 	sc := &d.def.Schedule
 	sc.CatchUp, sc.MaxAge, sc.Pace = store.CatchUp(c.Policy), int64(c.MaxAge), int64(c.Pace)
 	sc.MaxCount = uint32(max(min(c.MaxCount, math.MaxInt32), -1)) // out-of-range values remain invalid
@@ -117,12 +117,12 @@ func (c CatchUp) applySchedule(d *scheduleDef) {
 // MaxRuns stops a schedule after its ticks have created n runs, not counting manual
 // runs and backfills. Raising n later restarts it. The default, 0, means no limit.
 func MaxRuns(n int) ScheduleOption {
-	return scheduleOption(func(d *scheduleDef) { d.def.Schedule.MaxRuns = uint64(n) })
+	return scheduleOption(func(d *scheduleBuilder) { d.def.Schedule.MaxRuns = uint64(n) })
 }
 
 // Paused creates the schedule paused. It has no effect on an existing schedule.
 func Paused() ScheduleOption {
-	return scheduleOption(func(d *scheduleDef) { d.def.Schedule.Paused = true })
+	return scheduleOption(func(d *scheduleBuilder) { d.def.Schedule.Paused = true })
 }
 
 // WithScheduleFile declares the schedules in a YAML or JSON file, or in a
@@ -177,7 +177,7 @@ func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)
 
 // newDefinition builds and validates a schedule definition.
 func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*reconcile.Definition, error) {
-	d := &scheduleDef{}
+	d := &scheduleBuilder{}
 	d.def.Schedule.ID = id
 	for _, o := range opts {
 		if o == nil {

@@ -272,7 +272,7 @@ var _ = bridge.Register(bridge.Converters[*Scheduler, Option, Call, RunFilter, R
 	Settings: func(s *Scheduler) []bridge.Setting { return componentsOf(s).cfg.settings() },
 })
 
-// check returns an error unless calls are accepted.
+// check returns an error if the scheduler is nil or not accepting calls.
 func (s *Scheduler) check() error {
 	if s == nil {
 		return errNoClient

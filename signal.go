@@ -167,7 +167,8 @@ func (g Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ Run
 	return sender.SendSignal(ctx, req)
 }
 
-// sealSignal applies the client's codec, which may choose its key by the run.
+// sealSignal encodes a signal value with the client's codec. It fetches the
+// recipient first, because the encryption key may depend on the run.
 func sealSignal(ctx context.Context, c Client, id RunID, value []byte) ([]byte, error) {
 	if c.Codec() == nil {
 		return value, nil

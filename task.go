@@ -130,7 +130,6 @@ func (c Call) Task() string {
 	return c.settings.spec.Task
 }
 
-// with returns a copy of c with opts applied.
 func (c Call) with(opts []RunOption) Call {
 	if c.err != nil || c.settings == nil || len(opts) == 0 {
 		return c

@@ -125,7 +125,6 @@ func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) it
 	}
 }
 
-// openLedger opens the ledger of a schedule.
 func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.View, error) {
 	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err

@@ -32,8 +32,8 @@ type TriggerOption interface {
 
 type triggerOption func(*Trigger)
 
-func (f triggerOption) applyTrigger(t *Trigger)      { f(t) }
-func (f triggerOption) applySchedule(d *scheduleDef) { d.when = append(d.when, f) }
+func (f triggerOption) applyTrigger(t *Trigger)          { f(t) }
+func (f triggerOption) applySchedule(d *scheduleBuilder) { d.when = append(d.when, f) }
 
 func newTrigger(data store.Trigger, err error, opts []TriggerOption) Trigger {
 	t := Trigger{data: data, err: err}

@@ -24,15 +24,15 @@ func By(ctx context.Context, author, note string) context.Context {
 	return cluster.By(ctx, &store.Author{Name: author, Note: note})
 }
 
-type attribution struct{ author, note string }
+type changeAuthor struct{ author, note string }
 
 // attributionOf returns the validated attribution set by [By], if any.
-func attributionOf(ctx context.Context) (attribution, error) {
+func attributionOf(ctx context.Context) (changeAuthor, error) {
 	by := cluster.AuthorOf(ctx)
 	if by == nil {
-		return attribution{}, nil
+		return changeAuthor{}, nil
 	}
-	return attribution{by.Name, by.Note}, by.Check()
+	return changeAuthor{by.Name, by.Note}, by.Check()
 }
 
 // Canary is a [ScheduleOption] that rolls out a change gradually. The new version
@@ -52,7 +52,7 @@ type Canary struct {
 	Runs       int           // promote after this many finished runs; 0 waits for [Scheduler.PromoteSchedule]
 }
 
-func (c Canary) applySchedule(d *scheduleDef) {
+func (c Canary) applySchedule(d *scheduleBuilder) {
 	d.def.Canary = reconcile.NewCanary(c.Share, c.Failures, c.MaxLatency, c.Runs)
 	if len(c.Tenants) > 0 {
 		d.how = append(d.how, runOption(func(s *settings) {
@@ -116,7 +116,7 @@ func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[S
 	}
 }
 
-// changes compares two definitions.
+// changes lists the fields that differ between two schedule definitions.
 func changes(a, b *store.Schedule) (list []Change) {
 	from, to := fields(a), fields(b)
 	for _, name := range slices.Sorted(maps.Keys(to)) {

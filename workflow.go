@@ -14,9 +14,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A StepOption configures a step. Every [RunOption] is one, except [Unique] and
-// [WithID]. [In] counts from when the step's needs have succeeded. With [At],
-// which requires format level 2, the step waits for both its needs and the time.
+// A StepOption configures a step. Every [RunOption] except [Unique] and [WithID] is
+// accepted. [In] counts from when the step's dependencies have succeeded. With
+// [At], which requires format level 2, the step waits for both its dependencies and
+// the time.
 type StepOption interface{ applyStep(*stepSettings) }
 
 type stepOption func(*stepSettings)
@@ -45,7 +46,7 @@ func newStepSettings(opts []StepOption) *stepSettings {
 }
 
 // Needs starts a step only after the given steps have succeeded, in addition to
-// those whose results it receives. If one of them does not, it is skipped.
+// those whose results it receives. If any is unsuccessful, the step is skipped.
 func Needs(steps ...interface{ ID() RunID }) StepOption {
 	return stepOption(func(s *stepSettings) {
 		for _, other := range steps {
@@ -287,7 +288,7 @@ func Version(ctx context.Context, change string, latest int) (version int, err e
 func (t Task[In, Out]) ContinueAsNew(ctx context.Context, in In) error {
 	f, err := flowOf(ctx)
 	if err == nil {
-		var next *continuation
+		var next *continueAsNewError
 		if next, err = f.newContinuation(ctx, t.With(in)); err == nil {
 			return next
 		}

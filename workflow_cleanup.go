@@ -30,7 +30,6 @@ type FailedCleanup struct {
 	Retrying bool   `json:"retrying,omitzero"` // a retry is in progress
 }
 
-// failedCleanupOf returns the failures that a run has recorded.
 func failedCleanupOf(steps *store.Steps) (failed []FailedCleanup) {
 	for _, c := range steps.FailedCleanup {
 		failed = append(failed, FailedCleanup{Run: RunID(c.Run), Step: c.Name, Undo: c.Undo})
@@ -38,8 +37,8 @@ func failedCleanupOf(steps *store.Steps) (failed []FailedCleanup) {
 	return failed
 }
 
-// unresolved brings recorded failures up to date. The record of a finished run
-// does not change when its cleanup is retried, so the steps are consulted.
+// unresolved returns the recorded cleanup failures that have not succeeded since.
+// It reads each step, because a retry does not update the finished parent.
 func (s *Scheduler) unresolved(recorded []FailedCleanup) (failed []FailedCleanup) {
 	for _, c := range recorded {
 		step, err := componentsOf(s).node.Runs.Find(store.RunID(c.Run))
@@ -51,8 +50,8 @@ func (s *Scheduler) unresolved(recorded []FailedCleanup) (failed []FailedCleanup
 	return failed
 }
 
-// retriedAlone reports whether [Scheduler.RetryMany] retries a finished step:
-// it is failed cleanup, and no ancestor that would retry it matches the filter.
+// retriedAlone reports whether [Scheduler.RetryMany] must retry a step directly: it
+// is a failed cleanup step that no ancestor matching f would retry.
 func (s *Scheduler) retriedAlone(step *Run, f *RunFilter) bool {
 	if !step.Undo && !step.Finally || !slices.Contains([]RunState{Failed, Expired}, step.State) {
 		return false

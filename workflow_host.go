@@ -26,9 +26,9 @@ type remoteHost interface {
 	MaxPayload() int
 }
 
-// A flow connects the steps of an attempt to the public API. It implements
+// A workflowHost connects the steps of an attempt to the public API. It implements
 // [workflow.Host].
-type flow struct {
+type workflowHost struct {
 	*workflow.Flow
 	attempt    *worker.Execution
 	client     Client
@@ -36,17 +36,17 @@ type flow struct {
 	maxPayload int
 }
 
-// flowOf returns the flow of the calling handler, creating it on first use.
-func flowOf(ctx context.Context) (*flow, error) {
+// flowOf returns the calling handler's workflowHost, creating it on first use.
+func flowOf(ctx context.Context) (*workflowHost, error) {
 	x := worker.Current(ctx)
 	if x == nil {
 		return nil, errNoHandler
 	}
-	if f, ok := x.Flow(nil).(*flow); ok {
+	if f, ok := x.Flow(nil).(*workflowHost); ok {
 		return f, nil
 	}
 
-	f := &flow{attempt: x}
+	f := &workflowHost{attempt: x}
 	switch host := x.Host().(type) {
 	case *Scheduler:
 		f.client, f.log, f.maxPayload = host, componentsOf(host).node.Runs.StepLog(x.ID()), componentsOf(host).cfg.MaxPayload
@@ -57,10 +57,10 @@ func flowOf(ctx context.Context) (*flow, error) {
 	}
 	f.Flow = workflow.NewFlow(x, f.log, f)
 	f.UseReplayer(ctx)
-	return x.Flow(func() any { return f }).(*flow), nil
+	return x.Flow(func() any { return f }).(*workflowHost), nil
 }
 
-func (f *flow) Result(ctx context.Context, step *store.Run) ([]byte, error) {
+func (f *workflowHost) Result(ctx context.Context, step *store.Run) ([]byte, error) {
 	switch {
 	case step.More == nil:
 		return nil, nil
@@ -75,22 +75,22 @@ func (f *flow) Result(ctx context.Context, step *store.Run) ([]byte, error) {
 	return run.Result, err
 }
 
-func (*flow) Failure(step *store.Run) error { return newRunError(ended(step)) }
-func (*flow) ValueSpec() *store.Spec        { return &inlineSettings.spec }
-func (f *flow) MaxPayload() int             { return f.maxPayload }
+func (*workflowHost) Failure(step *store.Run) error { return newRunError(ended(step)) }
+func (*workflowHost) ValueSpec() *store.Spec        { return &inlineSettings.spec }
+func (f *workflowHost) MaxPayload() int             { return f.maxPayload }
 
-func (*flow) FailureWithCause(step *store.Run, cause error) error {
+func (*workflowHost) FailureWithCause(step *store.Run, cause error) error {
 	return &RunError{Run: RunID(step.ID), Err: cause}
 }
 
-func (*flow) AttemptError(err error) error {
+func (*workflowHost) AttemptError(err error) error {
 	if busy, ok := errors.AsType[*OverloadedError](toPublicError(err)); ok && busy.RetryAfter > 0 {
 		return worker.Snooze(busy.RetryAfter)
 	}
 	return err
 }
 
-// ended returns the public form of a finished run, which needs no clock.
+// ended converts the record of a finished run to a Run.
 func ended(r *store.Run) Run { return view(r, 0, 0) }
 
 // declareStep declares a task or a timer. noun describes it in errors.
@@ -111,7 +111,7 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 }
 
 // newStep validates a call and converts it to a step.
-func (f *flow) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
+func (f *workflowHost) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
 	if err := cmp.Or(o.err, call.check(f.maxPayload), runspec.CheckName("step name", name)); err != nil {
 		return n, nil, err
 	}
@@ -144,7 +144,7 @@ func (f *flow) newStep(ctx context.Context, name string, call Call, o *stepSetti
 
 // encodeInput applies the codec to the input of a step. A reference to the
 // result of another step stays readable.
-func (f *flow) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
+func (f *workflowHost) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
 	if f.client.Codec() == nil || bytes.HasPrefix(call.input, []byte(resultOf)) {
 		return call.input, nil
 	}
@@ -159,7 +159,7 @@ func (f *flow) encodeInput(ctx context.Context, name string, call Call) ([]byte,
 	return f.encode(ctx, r, call.input)
 }
 
-func (f *flow) EncodeResult(ctx context.Context, value []byte) ([]byte, error) {
+func (f *workflowHost) EncodeResult(ctx context.Context, value []byte) ([]byte, error) {
 	if f.client.Codec() == nil {
 		return value, nil
 	}
@@ -168,7 +168,7 @@ func (f *flow) EncodeResult(ctx context.Context, value []byte) ([]byte, error) {
 
 // encode applies the codec. A handler that has timed out or was canceled may
 // still record inline results and declare cleanup.
-func (f *flow) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
+func (f *workflowHost) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
 	lasting, cancel := f.attempt.Lasting(ctx)
 	defer cancel()
 	data, err := worker.Seal(lasting, f.client.Codec(), r, plain)
@@ -182,18 +182,18 @@ func (f *flow) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) 
 	return worker.Seal(final, f.client.Codec(), r, plain)
 }
 
-// undecodable releases the attempt, since another release may be able to decode
-// the result of the step.
-func (f *flow) undecodable(step string, err error) error {
+// undecodable reports a step result that this release cannot decode. The run is
+// retried without using an attempt, since another release may succeed.
+func (f *workflowHost) undecodable(step string, err error) error {
 	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
 }
 
-// A continuation is the error of [Task.ContinueAsNew].
-type continuation struct{ next store.Continuation }
+// A continueAsNewError carries a [Task.ContinueAsNew] request out of a handler.
+type continueAsNewError struct{ next store.Continuation }
 
-func (*continuation) Error() string { return "scheduler: continue as new" }
+func (*continueAsNewError) Error() string { return "scheduler: continue as new" }
 
-func (f *flow) newContinuation(ctx context.Context, call Call) (*continuation, error) {
+func (f *workflowHost) newContinuation(ctx context.Context, call Call) (*continueAsNewError, error) {
 	switch err := call.check(f.maxPayload); {
 	case err != nil:
 		return nil, Permanent(err)
@@ -212,20 +212,20 @@ func (f *flow) newContinuation(ctx context.Context, call Call) (*continuation, e
 	if err := runspec.CheckPayload(input, nil, f.maxPayload); err != nil {
 		return nil, Permanent(err)
 	}
-	return &continuation{store.Continuation{Run: store.RunID(NewRunID()), Fence: f.attempt.Fence(), Input: input}}, nil
+	return &continueAsNewError{store.Continuation{Run: store.RunID(NewRunID()), Fence: f.attempt.Fence(), Input: input}}, nil
 }
 
 // finish completes the attempt after its handler has returned err.
-func (f *flow) finish(ctx context.Context, err error) (continued bool, _ error) {
-	if c, ok := errors.AsType[*continuation](err); ok && !c.next.Run.IsZero() { // zero if replayed from an inline step
+func (f *workflowHost) finish(ctx context.Context, err error) (continued bool, _ error) {
+	if c, ok := errors.AsType[*continueAsNewError](err); ok && !c.next.Run.IsZero() { // zero if replayed from an inline step
 		err = f.Finish(ctx, nil, &c.next)
 		return err == nil, err
 	}
 	return false, f.Finish(ctx, err, nil)
 }
 
-// checkFor is check for a call that refers to a run, which may be a step that
-// the calling handler has only declared.
+// checkFor verifies that the scheduler accepts calls. If id is a step that the
+// calling handler has declared but not committed, it commits the step.
 func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
 	if err := s.check(); err != nil {
 		return err
@@ -233,8 +233,8 @@ func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
 	return workflow.SyncFor(ctx, store.RunID(id))
 }
 
-// checkAndSync is check for a call that blocks, or that may refer to any step
-// of the calling handler.
+// checkAndSync verifies that the scheduler accepts calls, and commits the calling
+// handler's declared steps, which the call may wait for or query.
 func (s *Scheduler) checkAndSync(ctx context.Context) error {
 	if err := s.check(); err != nil {
 		return err
@@ -242,7 +242,6 @@ func (s *Scheduler) checkAndSync(ctx context.Context) error {
 	return workflow.Sync(ctx)
 }
 
-// stepKind returns [Run].StepKind.
 func stepKind(s *store.Step) string {
 	switch {
 	case s.Marker:

@@ -77,7 +77,6 @@ func (s *State) apply(c *Command) Result {
 	return s.applyAudited(c)
 }
 
-// execute dispatches a command to the method that implements it.
 func (s *State) execute(c *Command) Result {
 	switch c.Kind {
 	case KindEnqueue:

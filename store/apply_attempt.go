@@ -259,7 +259,6 @@ func (s *attemptRules) endLease(e *EndLease) Result {
 	return Result{}
 }
 
-// checkpoint stores a handler's progress.
 func (s *attemptRules) checkpoint(c *Checkpoint) Result {
 	r := s.runs.live[c.Run]
 	if r == nil || r.State != Running || r.Fence != c.Fence {
@@ -273,7 +272,7 @@ func (s *attemptRules) checkpoint(c *Checkpoint) Result {
 	return Result{}
 }
 
-// yield releases the concurrency permit of a waiting handler, or reacquires it.
+// yield releases or reacquires the concurrency permit of a waiting handler.
 func (s *attemptRules) yield(y *Yield) Result {
 	r := s.runs.live[y.Run]
 	if r == nil || r.State != Running || r.Fence != y.Fence {
@@ -295,7 +294,6 @@ func (s *attemptRules) yield(y *Yield) Result {
 	return Result{}
 }
 
-// setPermit publishes a run's new permit state.
 func (s *attemptRules) setPermit(r *Run, p RunPlace, kind EventKind) {
 	n := *r
 	n.Place = p

@@ -54,7 +54,6 @@ func (s *scheduleRules) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	return Result{N: c.Version}
 }
 
-// endCanary promotes or reverts a canary on request.
 func (s *scheduleRules) endCanary(c *EndCanary) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
@@ -90,7 +89,8 @@ func (s *scheduleRules) resolveCanary(n *Schedule, promote bool, how string) {
 	n.Canary, n.ChangedAt = nil, s.meta.Wall
 }
 
-// scoreCanary counts a finished run toward promoting or reverting n's canary.
+// scoreCanary counts the finished run r toward the canary thresholds of schedule n,
+// and promotes or reverts the canary once a threshold is reached.
 func (s *scheduleRules) scoreCanary(n *Schedule, r *Run) {
 	c := n.Canary
 	if c == nil || r.More.Version != c.Version || r.State == Canceled {
@@ -115,7 +115,7 @@ func (s *scheduleRules) scoreCanary(n *Schedule, r *Run) {
 	s.emit(Event{Kind: EventScheduleSet, Schedule: n})
 }
 
-// saveVersion writes a version and deletes the one beyond MaxVersions.
+// saveVersion stores a schedule version, retaining only the last MaxVersions.
 func (s *scheduleRules) saveVersion(v *ScheduleVersion) {
 	s.dirty.Versions[VersionKey{v.Number, v.Version}] = v
 	if v.Version > MaxVersions {
@@ -123,7 +123,6 @@ func (s *scheduleRules) saveVersion(v *ScheduleVersion) {
 	}
 }
 
-// deleteVersions deletes a schedule's version history.
 func (s *scheduleRules) deleteVersions(sc *Schedule) {
 	for v := sc.Last; v > 0 && v+MaxVersions > sc.Last; v-- {
 		s.dirty.Versions[VersionKey{sc.Number, v}] = nil

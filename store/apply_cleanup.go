@@ -18,7 +18,7 @@ func (s *Step) Owner() RunID {
 	return s.Parent
 }
 
-// path orders the steps of one owner.
+// path returns the step numbers from the owner down to s, for use as a sort key.
 func (s *Step) path() []uint32 {
 	if s.Adoption != nil {
 		return s.Adoption.Path
@@ -31,8 +31,9 @@ func (r *Run) cleanupFailed() bool {
 	return r.Step.When != StepNow && (r.State == Failed || r.State == Expired)
 }
 
-// retryableCleanup reports whether a finished step may be retried on its own.
-// One that was skipped, or canceled before it started, may never have been due.
+// retryableCleanup reports whether r is a finished cleanup step that can be retried
+// by its own ID. Steps that were skipped, or canceled before starting, cannot:
+// their preconditions may never have been met.
 func (r *Run) retryableCleanup() bool {
 	return r.cleanupFailed() || r.Step.When != StepNow && r.State == Canceled && r.begun()
 }
@@ -93,12 +94,12 @@ func (s *finisher) handOverUndo(child *Run, f *stepGroup) {
 	})
 }
 
-// inherit passes what a finished step leaves behind to its owner: handlers that
-// have not returned, and failed cleanup. A finished step is also progress, so
-// it resets the retry budget of the owner's handler.
+// inherit transfers a finished step's revoked leases and cleanup failures to the
+// run that owns it. A regular step also counts as progress, which resets the
+// owner's retry budget.
 func (s *finisher) inherit(step *Run) {
-	leases := s.stepIndex.stillRevoked(s.stepIndex.bequeathed[step.ID])
-	delete(s.stepIndex.bequeathed, step.ID)
+	leases := s.stepIndex.stillRevoked(s.stepIndex.leasesForOwner[step.ID])
+	delete(s.stepIndex.leasesForOwner, step.ID)
 	owner := s.runs.live[step.Step.Owner()]
 	if owner == nil {
 		s.stepIndex.forgetRevoked(leases...)
@@ -149,11 +150,10 @@ func (s *finisher) mayRetryCleanup(row *Run) Result {
 	return Result{}
 }
 
-// retryCleanup publishes a revived cleanup step, which then waits for its turn.
+// retryCleanup makes a finished cleanup step live again and queues it.
 //
-// An owner that has finished stays finished. Reviving it would report its
-// outcome twice, and would fail whenever a newer run has taken its unique key
-// or its schedule.
+// A finished owner stays finished. Reviving it would report its outcome twice, and
+// would fail if a newer run has taken its unique key or its schedule.
 func (s *finisher) retryCleanup(n *Run) {
 	step := *n.Step
 	step.node = &stepNode{run: n.ID}
@@ -214,15 +214,15 @@ func (s *finisher) mayHoldKey(r *Run) bool {
 	return true
 }
 
-// waitsForUnrelated reports whether a handler is waiting although its run has
-// no step in progress.
+// waitsForUnrelated reports whether r's handler is waiting for a run outside its
+// workflow: it has yielded its permit but has no live steps.
 func (s *stepIndex) waitsForUnrelated(r *Run) bool {
 	f := s.byParent[r.ID]
 	return r.Place == PlaceYielded && (f == nil || f.live == 0)
 }
 
-// releaseKeys makes a run and its ancestors give up their keys, when one of the
-// conditions of [finisher.mayHoldKey] no longer holds.
+// releaseKeys releases the concurrency keys that a run and its ancestors hold
+// during cleanup, to avoid a deadlock; see [finisher.mayHoldKey].
 func (s *finisher) releaseKeys(id RunID) {
 	for r := s.runs.live[id]; r != nil; r = s.runs.live[r.Step.Owner()] {
 		if r.HoldsKey() {

@@ -84,7 +84,6 @@ func (s *enqueuer) mayEnqueue(e *Enqueue, specs []*Spec) Result {
 	return Result{}
 }
 
-// add adds a validated run.
 func (s *enqueuer) add(n *NewRun, spec *Spec) {
 	r := &Run{
 		ID: n.ID, Spec: spec, Input: nilIfEmpty(n.Input), Key: n.Key,
@@ -237,7 +236,7 @@ func (s *enqueuer) revive(c *RunCommand) {
 		}
 		return
 	}
-	s.scheduleRules.rejoin(&n)
+	s.scheduleRules.addRetriedRun(&n)
 	s.runs.publish(nil, &n, EventRescheduled)
 }
 
@@ -277,7 +276,7 @@ func (v *duplicateChecker) holder(key string, id RunID) (RunID, bool) {
 	return RunID{}, false
 }
 
-// nilIfEmpty normalizes b to the value that decoding would produce.
+// nilIfEmpty returns nil for an empty slice, as decoding a record would.
 func nilIfEmpty(b []byte) []byte {
 	if len(b) == 0 {
 		return nil

@@ -109,7 +109,6 @@ func (c *RunCommand) notLive() Result {
 	return Result{Code: CodeNotFound, Run: c.ID}
 }
 
-// pauseRun pauses or resumes a run on request.
 func (s *finisher) pauseRun(c *RunCommand, pause bool) Result {
 	r := s.runs.live[c.ID]
 	if r == nil {
@@ -188,7 +187,7 @@ func (s *finisher) finalize(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = s.meta.Wall, s.meta.Index, PlaceHeld
 	s.passOnRevoked(r, n, outcome)
 	if n.More != nil && n.More.Schedule != "" {
-		s.scheduleRules.recordFailing(n)
+		s.scheduleRules.setFailureStreak(n)
 	}
 	next := s.successor(n)
 	seg := s.history.addRun(n)
@@ -204,7 +203,7 @@ func (s *finisher) finalize(r, n *Run, outcome Outcome) {
 	}
 
 	if m := n.More; m != nil && m.Schedule != "" {
-		s.scheduleRules.leave(n)
+		s.scheduleRules.removeFinishedRun(n)
 	}
 	ev := Event{Kind: EventFinished, Run: n, Outcome: outcome}
 	if r.State == Running {
@@ -216,8 +215,8 @@ func (s *finisher) finalize(r, n *Run, outcome Outcome) {
 	}
 }
 
-// deferFinish keeps r live if it must wait for its steps before becoming n, and
-// reports whether it did.
+// deferFinish reports whether r must wait for its steps before finishing. If so, it
+// records the outcome from the final record n and keeps the run live.
 func (s *finisher) deferFinish(r, n *Run, outcome Outcome) bool {
 	f := s.stepIndex.byParent[r.ID]
 	if f == nil || f.live+f.liveCleanup == 0 && (n.Steps() == nil || n.Steps().Follow.IsZero()) {
@@ -303,8 +302,8 @@ func (s *finisher) orphaned(r *Run) bool {
 	return parent == nil || parent.Steps().Ending > Succeeded
 }
 
-// blocksCleanup reports whether r or an ancestor is orphaned. Cleanup waits for
-// such a step, so it is not retried.
+// blocksCleanup reports whether r is a regular step, at any depth, of a failed or
+// canceled run. Cleanup waits for such a step, so it is not retried.
 func (s *finisher) blocksCleanup(r *Run) bool {
 	for ; r != nil && r.Step != nil && r.Step.When == StepNow; r = s.runs.live[r.Step.Parent] {
 		if s.orphaned(r) {
@@ -334,8 +333,8 @@ func (s *finisher) expedite(run *Run, all bool) (n int, more bool) {
 	return n, false
 }
 
-// cancelIfOrphaned cancels an orphaned step that is no longer executing, unless
-// cleanup needs its result.
+// cancelIfOrphaned cancels a pending step of a failed or canceled run, unless a
+// cleanup step needs its result.
 func (s *finisher) cancelIfOrphaned(id RunID) {
 	if r := s.runs.live[id]; r != nil && r.State != Running && s.orphaned(r) && !s.neededByCleanup(r) {
 		s.cancel(r, canceledWithParent)
@@ -348,7 +347,8 @@ func (s *finisher) cleaningUp(r *Run) bool {
 	return st != nil && (st.Ending > Succeeded || st.Ending == Succeeded && s.stepIndex.byParent[r.ID].live == 0)
 }
 
-// continueCanceling cancels the next batch of steps of runs marked Steps.Cut.
+// continueCanceling cancels the next batch of steps of workflows that were too
+// large to cancel in one log entry.
 func (s *finisher) continueCanceling() {
 	for left := maxCancelBatch; left > 0 && len(s.stepIndex.canceling) > 0; {
 		id := s.stepIndex.canceling[0]

@@ -2,8 +2,8 @@ package store
 
 import "slices"
 
-// followUp drains the work lists of finished steps and concluding runs. Processing
-// either list may add to the other.
+// followUp propagates the effects of finished steps to their dependents and
+// parents, repeating until no more runs finish.
 func (s *finisher) followUp() {
 	if len(s.stopped) > 0 {
 		s.settleStopped()
@@ -83,8 +83,8 @@ func (s *finisher) release(r *Run) {
 	}
 }
 
-// makeDue starts the delay and deadlines of an unpublished step. Timers and signal
-// waits never become due; they expire.
+// makeDue sets the due time and deadlines of a step whose dependencies have
+// succeeded, modifying r in place. Timers and signal waits get no due time.
 func (s *finisher) makeDue(r *Run) {
 	due := s.after(r.Step.Delay)
 	timed := r.Step.At != 0 && r.Step.At > s.meta.Wall

@@ -47,8 +47,8 @@ func (s *stepRules) recipient(a *AddSteps) (*Run, Code) {
 	return r, OK
 }
 
-// amend replaces the row of a finished run with n, whose Steps are unpublished.
-// It emits no event, because the run's outcome has already been reported.
+// amend replaces a finished run's history row with n after its canceled handler
+// added steps. It emits no event, because the outcome was already reported.
 func (s *stepRules) amend(n *Run, a *AddSteps) {
 	st := n.More.Steps
 	for i := range a.Steps {

@@ -1,13 +1,14 @@
 package store
 
-// tickLedger gives each tick exactly one outcome, as a history row and a decided
-// span in its schedule. Its methods modify unpublished schedules.
+// tickLedger records exactly one outcome per tick, both as a history row and in
+// [Schedule].Decided. Its methods modify a schedule copy that the caller stores.
 type tickLedger struct {
 	*base
 	history *segmentTable
 }
 
-// record writes a ledger row and marks its ticks as decided or loose.
+// record writes the outcome t to the ledger. Its ticks go to n.Decided or, if they
+// may still fire after the clock is set back, to n.Loose.
 func (s *tickLedger) record(n *Schedule, t Tick) {
 	s.announce(n, &t)
 
@@ -23,7 +24,7 @@ func (s *tickLedger) record(n *Schedule, t Tick) {
 	n.decide(t)
 }
 
-// write writes the ledger row of reserved ticks.
+// write records the outcome of ticks that were passed to reserve earlier.
 func (s *tickLedger) write(n *Schedule, t Tick) {
 	s.announce(n, &t)
 	s.writeTick(t)
@@ -35,7 +36,7 @@ func (s *tickLedger) reserve(n *Schedule, from, to int64) {
 	n.decide(Tick{From: from, To: to})
 }
 
-// announce timestamps t and emits its event.
+// announce fills in the ledger number, version and timestamps of t, and emits a tick event.
 func (s *tickLedger) announce(n *Schedule, t *Tick) {
 	if t.Schedule == 0 {
 		t.Schedule, _ = n.Ledgers()

@@ -6,19 +6,19 @@ import (
 	"slices"
 )
 
-// startVerdict is the overlap policy's decision on a start.
-type startVerdict uint8
+// overlapDecision is the result of applying the overlap policy to a new run.
+type overlapDecision uint8
 
 const (
-	startsNow     startVerdict = iota
-	startsNever                // skipped
-	startsLater                // queued
-	startsInstead              // replaces the live runs
+	startsNow     overlapDecision = iota
+	startsNever                   // skipped
+	startsLater                   // queued
+	startsInstead                 // replaces the live runs
 )
 
 // mayStart applies the overlap policy to a new tick, manual start or retry. by is
 // the blocking run. Queued starts use [Schedule.Room] instead.
-func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict startVerdict) {
+func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict overlapDecision) {
 	if !sc.Contended() {
 		return RunID{}, startsNow
 	}
@@ -37,7 +37,7 @@ func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict startVerdict) {
 	return by, startsNever
 }
 
-// skipReason explains the verdict startsNever.
+// skipReason returns the message for a start that the overlap policy rejects.
 func (sc *Schedule) skipReason() string {
 	if sc.Overlap == OverlapQueue {
 		return fmt.Sprintf("an earlier run has not ended, and the queue of %d is full", sc.QueueMax)
@@ -48,7 +48,7 @@ func (sc *Schedule) skipReason() string {
 // maxWaiting limits the length of Schedule.Waiting.
 const maxWaiting = 4096
 
-// wait queues w after all starts of the same or a lower kind.
+// wait inserts w into the schedule's queued starts, ordered by kind, then arrival.
 func (sc *Schedule) wait(w Wait) {
 	at, _ := slices.BinarySearchFunc(sc.Waiting, w.Kind+1, func(o Wait, k WaitKind) int { return cmp.Compare(o.Kind, k) })
 	sc.Waiting = slices.Concat(sc.Waiting[:at], []Wait{w}, sc.Waiting[at:])

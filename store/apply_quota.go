@@ -40,7 +40,7 @@ func (s *queueTable) demands(specs []*Spec, runs []NewRun) []*quotaDemand {
 	return all
 }
 
-// peek is like ensure, but does not add an unknown queue to the table.
+// peek returns the named queue, or an empty placeholder that is not stored.
 func (s *queueTable) peek(name string) *queueState {
 	if q := s.byName[name]; q != nil {
 		return q

@@ -23,8 +23,8 @@ import (
 // of the format: replicas must agree on it.
 const StopTimeout = 10 * time.Minute
 
-// A revocation is an entry in the index of revoked leases.
-type revocation struct {
+// A revokedLeaseEntry is an entry in the index of revoked leases.
+type revokedLeaseEntry struct {
 	RevokedLease
 	holder RunID // the run that lists the lease
 }
@@ -57,7 +57,7 @@ func (s *stepIndex) indexRevoked(holder RunID, leases ...RevokedLease) {
 		if !s.Revoked(l) {
 			s.revokedBySession[l.Session]++
 		}
-		s.revoked[l.Fence] = revocation{l, holder}
+		s.revoked[l.Fence] = revokedLeaseEntry{l, holder}
 	}
 }
 
@@ -73,7 +73,7 @@ func (s *stepIndex) forgetRevoked(leases ...RevokedLease) {
 	}
 }
 
-// stillRevoked returns those of the leases that are in the index.
+// stillRevoked filters leases to those whose handlers have not stopped yet.
 func (s *stepIndex) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
 	for _, l := range leases {
 		if s.Revoked(l) {
@@ -83,8 +83,8 @@ func (s *stepIndex) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
 	return left
 }
 
-// revokedBy returns the lease of r if the outcome takes it from a handler that
-// has not returned.
+// revokedBy returns r's lease if outcome cancels or times out a running attempt,
+// and nil otherwise or below format level 2.
 func (s *finisher) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !s.AtLevel(Level2) {
 		return nil
@@ -92,8 +92,8 @@ func (s *finisher) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	return []RevokedLease{{r.ID, r.Fence, r.Session}}
 }
 
-// awaitStop adds leases to the unpublished Steps of a run and restarts its stop
-// timer.
+// awaitStop makes a run's cleanup wait for the handlers of the revoked leases, and
+// restarts its [StopTimeout]. It modifies st in place.
 func (s *finisher) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	if s.passed(st.StopBy) {
 		s.stepIndex.forgetRevoked(st.Revoked...)
@@ -107,8 +107,8 @@ func (s *finisher) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	s.stepIndex.indexRevoked(id, leases...)
 }
 
-// passOnRevoked takes the revoked leases from r, which is finishing as n. A
-// step leaves them for [finisher.inherit].
+// passOnRevoked clears the revoked leases from n, the final record of r. If r is a
+// step, they are saved for [finisher.inherit] to transfer to its owner.
 func (s *finisher) passOnRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
@@ -124,7 +124,7 @@ func (s *finisher) passOnRevoked(r, n *Run, outcome Outcome) {
 
 	if leases = append(leases, s.revokedBy(r, outcome)...); len(leases) > 0 {
 		s.stepIndex.indexRevoked(r.ID, leases...)
-		s.stepIndex.bequeathed[r.ID] = leases
+		s.stepIndex.leasesForOwner[r.ID] = leases
 	}
 }
 
@@ -138,8 +138,8 @@ func (s *finisher) handlerStopped(l RevokedLease) {
 	s.stepIndex.forgetRevoked(l)
 }
 
-// settleStopped updates each run for which the command has stopped handlers,
-// once however many they were.
+// settleStopped removes the leases of stopped handlers from their runs, with one
+// update per run, so that cleanup can proceed.
 func (s *finisher) settleStopped() {
 	slices.SortFunc(s.stopped, RunID.Compare)
 	for _, id := range slices.Compact(s.stopped) {
@@ -151,8 +151,8 @@ func (s *finisher) settleStopped() {
 	s.stopped = s.stopped[:0]
 }
 
-// stopDeadline returns when the cleanup of a run stops waiting, ns elapsed, or
-// 0 if the run's own handler is not over.
+// stopDeadline returns the elapsed time, in ns, at which cleanup stops waiting for
+// canceled handlers, or 0 if the run's outcome is not decided yet.
 func (r *Run) stopDeadline() int64 {
 	if st := r.Steps(); st != nil && st.Ending != 0 {
 		return st.StopBy
@@ -160,11 +160,11 @@ func (r *Run) stopDeadline() int64 {
 	return 0
 }
 
-// stopWaiting gives up on the revoked leases of a run, and cancels the steps
-// that were allowed [StopTimeout] to finish.
+// stopWaiting handles the expiry of [StopTimeout]: it discards the run's revoked
+// leases and cancels the steps that were given that long to finish.
 //
-// A run that had neither to wait for gives up its key: its cleanup may depend on
-// another run of that key in a way that [finisher.mayHoldKey] cannot see.
+// If there were none of either, it releases the run's concurrency key, to break any
+// deadlock that [finisher.mayHoldKey] could not detect.
 func (s *finisher) stopWaiting(r *Run) {
 	s.stepIndex.forgetRevoked(r.Steps().Revoked...)
 	s.updateSteps(r, func(st *Steps) {
@@ -185,8 +185,7 @@ func (s *finisher) stopWaiting(r *Run) {
 	}
 }
 
-// hasWork reports whether a run has a step whose own handler is not over,
-// other than cleanup steps.
+// hasWork reports whether a run has a non-cleanup step with no outcome yet.
 func (s *stepIndex) hasWork(id RunID) bool {
 	for step := range s.LiveSteps(id) {
 		if !step.Becomes().Final() {

@@ -139,7 +139,8 @@ func (s *scheduleRules) create(n *Schedule, next, before int64) {
 	n.Done = cmp.Or(before, now)
 }
 
-// change carries the tick state of old over to n and drops any canary.
+// change turns the new definition n into the next version of old, keeping the tick
+// history and dropping any canary. next is the first tick of n's trigger.
 func (s *scheduleRules) change(n, old *Schedule, next int64) {
 	def, app, gen, sum := n.definition(), n.App, n.Gen, n.Declared
 	*n = *old
@@ -209,9 +210,9 @@ func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 		sc.MaxCount == 0 && (sc.MaxAge == 0 || now-old.Next <= sc.MaxAge) && len(left) == 1 && left[0] == Span{old.Next, now}
 }
 
-// refreshUnstarted applies a new declaration to the unstarted runs of n. After an
-// outage, the missed tick is decided before the new program, which may correct its
-// input, has declared anything.
+// refreshUnstarted copies the schedule's new input and options to its unstarted
+// runs. After an outage, catch-up runs are created before a new release, which may
+// correct their input, declares its schedules.
 func (s *scheduleRules) refreshUnstarted(n *Schedule) {
 	for _, id := range n.Live {
 		r := s.runs.live[id]
@@ -246,8 +247,8 @@ func sameRequirements(a, b *Spec) bool {
 	return a.Task == b.Task && a.Queue == b.Queue && a.Tenant == b.Tenant && a.Key == b.Key && a.Priority == b.Priority && slices.Equal(a.Uses, b.Uses)
 }
 
-// switchTrigger starts a new decided span in n after a trigger change, and swaps
-// ledgers if the clock changed.
+// switchTrigger restarts n's tick tracking at the current time after a trigger
+// change. Each clock has its own ledger, so a change of clock also swaps ledgers.
 func (s *scheduleRules) switchTrigger(n, old *Schedule) {
 	was, is := old.Trigger.TickClock(), n.Trigger.TickClock()
 	if was != is {
@@ -286,7 +287,6 @@ func (s *scheduleRules) redeclare(sc, as *Schedule) {
 	s.schedules.publish(&n)
 }
 
-// pause pauses a schedule, or resumes it.
 func (s *scheduleRules) pause(p *PauseSchedule) Result {
 	old := s.schedules.Schedule(p.ID)
 	if old == nil {
@@ -315,7 +315,8 @@ func (s *scheduleRules) pause(p *PauseSchedule) Result {
 	return Result{N: s.startingSoon(old)}
 }
 
-// startingSoon returns how long, in ns, runs dispatched early may still start.
+// startingSoon returns the ns until the last of the schedule's runs that were
+// created ahead of time becomes due, or 0 if there are none.
 func (s *scheduleRules) startingSoon(sc *Schedule) (ns uint64) {
 	for _, id := range sc.Live {
 		r := s.runs.live[id]
@@ -364,7 +365,8 @@ func (s *scheduleRules) dropOverdueTicks(n *Schedule, reason string) {
 	}
 }
 
-// armDelay arms the next fixed-delay tick of n if it has no live runs.
+// armDelay sets the next tick of a fixed-delay schedule, or clears it while the
+// schedule has unfinished runs.
 func (s *scheduleRules) armDelay(n *Schedule) {
 	n.Next = 0
 	if len(n.Live) > 0 || n.exhausted() {
@@ -379,15 +381,15 @@ func (s *scheduleRules) armDelay(n *Schedule) {
 	}
 }
 
-// retire disarms n and drops its queued ticks once it has reached MaxRuns.
+// retire clears the next and queued ticks of a schedule that reached MaxRuns.
 func (s *scheduleRules) retire(n *Schedule) {
 	n.Next = 0
 	s.dropQueuedTicks(n, "the schedule had made its last run")
 }
 
-// recordFailing stores the schedule's consecutive failure count in an unpublished
-// final run.
-func (s *scheduleRules) recordFailing(r *Run) {
+// setFailureStreak records on the finishing run r how many runs of its schedule
+// have failed in a row, including r if it failed. It modifies r in place.
+func (s *scheduleRules) setFailureStreak(r *Run) {
 	failing := uint32(0)
 	if sc := s.schedules.of(r); sc != nil && (r.State == Failed || r.State == Succeeded) {
 		failing = sc.Failing
@@ -401,12 +403,12 @@ func (s *scheduleRules) recordFailing(r *Run) {
 	}
 }
 
-// leave removes a finished run from its schedule. This may arm the schedule or its
-// dependents, and promote or revert a canary.
-func (s *scheduleRules) leave(r *Run) {
+// removeFinishedRun removes r from its schedule. This may set the next tick of the
+// schedule or its dependents, and promote or revert a canary.
+func (s *scheduleRules) removeFinishedRun(r *Run) {
 	old := s.schedules.of(r)
 	if old == nil {
-		s.leaveDeleted(r)
+		s.recordSuccessInTombstone(r)
 		return
 	}
 
@@ -446,9 +448,9 @@ func (s *scheduleRules) leave(r *Run) {
 	}
 }
 
-// leaveDeleted records a success in a tombstone, so that a recreated schedule does
-// not repeat the period.
-func (s *scheduleRules) leaveDeleted(r *Run) {
+// recordSuccessInTombstone records a successful run of a deleted schedule, so that
+// a recreated schedule does not cover the same time range again.
+func (s *scheduleRules) recordSuccessInTombstone(r *Run) {
 	if r.State != Succeeded || r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
 		return
 	}
@@ -457,11 +459,12 @@ func (s *scheduleRules) leaveDeleted(r *Run) {
 	s.schedules.setDeleted(&n)
 }
 
-// rejoin adds an unpublished revived run to its schedule, as live or queued.
-func (s *scheduleRules) rejoin(r *Run) {
+// addRetriedRun adds r back to its schedule, queued if the overlap policy
+// requires. It may modify r, which the caller then stores.
+func (s *scheduleRules) addRetriedRun(r *Run) {
 	old := s.schedules.of(r)
 	if old == nil {
-		s.rejoinDeleted(r)
+		s.addRetriedRunToTombstone(r)
 		return
 	}
 
@@ -475,9 +478,9 @@ func (s *scheduleRules) rejoin(r *Run) {
 	s.schedules.publish(&n)
 }
 
-// rejoinDeleted records a revived run in a tombstone, so that a recreated schedule
-// sees it as live.
-func (s *scheduleRules) rejoinDeleted(r *Run) {
+// addRetriedRunToTombstone records a retried run of a deleted schedule, so that a
+// recreated schedule counts it as live.
+func (s *scheduleRules) addRetriedRunToTombstone(r *Run) {
 	if r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
 		return
 	}
@@ -486,8 +489,8 @@ func (s *scheduleRules) rejoinDeleted(r *Run) {
 	s.schedules.setDeleted(&n)
 }
 
-// advanceDone records a success at a nominal time. Done moves backward only if it
-// is in the future, which means that the clock has since been corrected.
+// advanceDone sets n.Done, the nominal time of the latest success. It moves
+// backward only from the future, which means that the clock was corrected.
 func (s *scheduleRules) advanceDone(n *Schedule, nominal int64) {
 	if nominal > n.Done || n.Done > s.now(n.Trigger.TickClock())+maxAhead {
 		n.Done = nominal
@@ -502,7 +505,8 @@ func (s *scheduleRules) nominal(sc *Schedule, r *Run) int64 {
 	return r.Created + s.now(sc.Trigger.TickClock()) - s.meta.Wall
 }
 
-// rearm moves the armed ticks that are unchanged since the leader read them.
+// rearm reschedules the next tick of each listed schedule, skipping schedules that
+// have changed since the leader read them.
 func (s *scheduleRules) rearm(m *Rearm) Result {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]

@@ -87,9 +87,9 @@ func (s *stepRules) deliver(r *Run, message Signal) Result {
 	return s.buffer(r, message)
 }
 
-// bypassesHandler reports whether a signal for a wait takes effect before the
-// run's handler sees it. Otherwise the handler validates it, because its type
-// may have changed since it declared the wait.
+// bypassesHandler reports whether a signal sent to the step wait takes effect
+// before run's handler reads it. If not, validation is left to the handler, whose
+// signal type may have changed since it declared the step.
 func (s *stepRules) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || s.stepIndex.needed(wait)
 }

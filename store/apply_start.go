@@ -181,13 +181,12 @@ func (s *startRules) lapsed(sc *Schedule, w *Wait, tick int64) bool {
 	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
 }
 
-// tooOld reports whether a catch-up tick that is late ns overdue exceeds MaxAge.
-// Under CatchUpAll, age is checked only when ticks are queued.
+// tooOld reports whether a catch-up tick's delay, late (ns), exceeds MaxAge. Under
+// CatchUpAll, age is checked only when ticks are queued.
 func (sc *Schedule) tooOld(w *Wait, late int64) bool {
 	return w.Kind == WaitMissed && sc.CatchUp != CatchUpAll && sc.MaxAge > 0 && late > sc.MaxAge
 }
 
-// backfill queues past ticks.
 func (s *startRules) backfill(c *Backfill) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
@@ -300,15 +299,15 @@ func (s *startRules) newRun(sc *Schedule, of RunNow) *Run {
 	return r
 }
 
-// clampPeriod gives an unpublished run an empty period if a later manual run has
-// covered it. A Done in the future came from a wrong clock and is ignored.
+// clampPeriod empties the time range that the new run r covers (Since to Nominal)
+// if a later manual run has covered it. A future n.Done, from a wrong clock, is ignored.
 func (s *startRules) clampPeriod(n *Schedule, r *Run) {
 	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxAhead {
 		m.Since = m.Nominal
 	}
 }
 
-// spawn publishes a new run and adds it to the unpublished n.
+// spawn stores the new run r and adds it to n.Live. The caller stores n.
 func (s *startRules) spawn(n *Schedule, r *Run) {
 	r.setDeadline(r.Due)
 	s.runs.replace(nil, r)
@@ -316,17 +315,17 @@ func (s *startRules) spawn(n *Schedule, r *Run) {
 	s.emit(Event{Kind: EventEnqueued, Run: r})
 }
 
-// queueRun publishes a new run of n that waits for its turn, and at least until
-// the given elapsed time.
+// queueRun stores the new run r and queues it behind the schedule's active runs. It
+// starts no earlier than notBefore, in ns elapsed.
 func (s *startRules) queueRun(n *Schedule, r *Run, notBefore int64) {
 	r.Due, r.More.ExpireAt = Never, 0
 	s.runs.publish(nil, r, EventEnqueued)
 	n.wait(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
 }
 
-// replaceLive cancels the live runs of n, which is not yet published, and
-// reports whether their replacement may start. It may not while they clean up.
-// An earlier replacement that is still waiting for that is canceled too.
+// replaceLive cancels the schedule's live runs and any queued replacement. It
+// reports whether a new run may start now, which it cannot while canceled runs
+// still have cleanup steps. The caller stores n.
 func (s *startRules) replaceLive(n *Schedule) (free bool) {
 	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID

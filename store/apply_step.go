@@ -241,7 +241,8 @@ func (s *stepRules) followStep(n *Run, rep *Report) bool {
 	return true
 }
 
-// mayFollow reports whether id is finished or a regular step of r.
+// mayFollow reports whether r can take its result from the run id, which must be
+// finished or a non-cleanup step of r.
 func (s *stepRules) mayFollow(r *Run, id RunID) bool {
 	other := s.runs.live[id]
 	return other == nil || other.Step != nil && other.Step.Parent == r.ID && other.Step.When == StepNow

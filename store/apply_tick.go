@@ -17,7 +17,7 @@ const TooOld = "it was older than the schedule allows"
 // WasPaused is the reason for a tick that a pause delayed or suppressed.
 const WasPaused = "the schedule was paused"
 
-// tick decides the armed tick of a schedule, and those that were missed since.
+// tick records the outcomes of a schedule's due ticks and sets its next tick.
 func (s *startRules) tick(t *TickCommand) Result {
 	old := s.schedules.Schedule(t.Schedule)
 	switch {
@@ -62,7 +62,8 @@ func (s *startRules) tick(t *TickCommand) Result {
 	return Result{}
 }
 
-// fire decides the command's nominal tick.
+// fire applies the overlap policy and quotas to the tick at t.Nominal. It creates a
+// run, queues the tick, or records why the tick did not run.
 func (s *startRules) fire(n *Schedule, t *TickCommand) {
 	tick := Tick{From: t.Nominal, To: t.Nominal, Reason: t.Reason}
 	clock := n.Trigger.TickClock()
@@ -141,7 +142,7 @@ func (s *startRules) fire(n *Schedule, t *TickCommand) {
 
 // checkQuota returns a rejection if the queue or tenant cannot accept another run
 // of n, or else nil. Pending runs that it would replace are discounted.
-func (s *startRules) checkQuota(spec *Spec, n *Schedule, verdict startVerdict) *Result {
+func (s *startRules) checkQuota(spec *Spec, n *Schedule, verdict overlapDecision) *Result {
 	for _, q := range s.runs.queues.of(spec) {
 		more := 1
 		if verdict == startsInstead {
@@ -201,7 +202,8 @@ func (t *TickCommand) stale(sc *Schedule) bool {
 		t.Nominal != 0 && sc.decided(t.Nominal, t.Nominal)
 }
 
-// ordered reports whether the ticks ascend from the armed one.
+// ordered reports whether the command's ticks ascend from t.Armed, and its run ID
+// and jitter are valid.
 func (t *TickCommand) ordered(sc *Schedule) bool {
 	last := t.Armed - 1
 	for _, d := range t.Spans {

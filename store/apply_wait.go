@@ -26,13 +26,13 @@ func usesWaitAny(c *Command) bool {
 	return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.AwaitsAny })
 }
 
-// onlyRecordsWaits reports whether a command is bookkeeping rather than progress.
+// onlyRecordsWaits reports whether a records only wait outcomes and adds no work.
 func (a *AddSteps) onlyRecordsWaits() bool {
 	return (a.Waits != nil || len(a.Steps) > 0) && !slices.ContainsFunc(a.Steps, func(n NewStep) bool { return !n.Step.Marker })
 }
 
-// mayUpdateWaits validates a.Waits, and adds the children that it resumes to
-// the steps that others may need. Under a revoked lease, only Handled applies.
+// mayUpdateWaits validates a.Waits and adds the child workflows that it resumes to
+// needable, the valid dependencies. Under a revoked lease, only Handled applies.
 func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
@@ -76,8 +76,8 @@ func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepW
 	return Result{}
 }
 
-// updateWaits applies the part of a validated update that changes the run's own
-// unpublished record.
+// updateWaits applies u, which must be valid, to the wait state and signal inbox.
+// It modifies st in place.
 func (st *Steps) updateWaits(u *WaitUpdate) {
 	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil { // most workflows
 		st.Waits = &noWaits
@@ -105,7 +105,8 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	}
 }
 
-// updateWaitSteps applies the part of a validated update that changes steps.
+// updateWaitSteps cancels the signal waits that u withdraws, redelivers their
+// signals, and resumes the child workflows that u lists.
 func (s *stepRules) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
 		if r := s.runs.live[w.Step]; r != nil && r.IsSignalWait() && r.Step.Parent == run {
@@ -129,8 +130,8 @@ func (s *stepRules) updateWaitSteps(run RunID, u *WaitUpdate) {
 	}
 }
 
-// resumeChild publishes a revived child workflow. Its parent has not observed
-// the outcome that it will have now.
+// resumeChild makes a retried child workflow live again, and marks its outcome as
+// not yet handled by the parent.
 func (s *finisher) resumeChild(n *Run) {
 	parent, step := s.runs.live[n.Step.Parent], *n.Step
 	step.More, step.node = &StepMore{Resumed: parent.More.Revived}, s.stepIndex.ensure(n.ID).parent
@@ -161,8 +162,8 @@ func (s *stepIndex) awaitSteps(r *Run) {
 	}
 }
 
-// stopAwaiting unregisters a handler from the steps that lost its race, so that
-// they do not end a later wait.
+// stopAwaiting unregisters r from the remaining steps of a completed WaitAny, so
+// that they cannot wake the handler during a later wait.
 func (s *stepIndex) stopAwaiting(r *Run) {
 	for _, id := range r.Steps().Awaits {
 		if step := s.runs.live[id]; step != nil {
@@ -172,18 +173,18 @@ func (s *stepIndex) stopAwaiting(r *Run) {
 	}
 }
 
-// CanContinue reports whether a run may continue as a new one. A parent or a
-// schedule would take its end for the end of the work.
+// CanContinue reports whether the run may use continue-as-new. Steps and scheduled
+// runs may not, because their parent or schedule would consider the work complete.
 func (r *Run) CanContinue() bool { return r.Step == nil && (r.More == nil || r.More.Schedule == "") }
 
-// continues reports whether a run gets a successor when it finishes.
+// continues reports whether the run succeeded with a continue-as-new request.
 func (r *Run) continues() bool {
 	next := r.Waits().Next
 	return next != nil && next.Fence == r.Fence && r.Becomes() == Succeeded
 }
 
-// successor returns the unpublished run that continues n, or nil. It moves the
-// unread signals out of n, which is final and not yet published.
+// successor builds the continue-as-new run that replaces n, or returns nil. It
+// modifies n, moving the unread signals to the new run, and stores neither.
 func (s *finisher) successor(n *Run) *Run {
 	if !n.continues() || s.runs.live[n.Waits().Next.Run] != nil {
 		return nil
@@ -203,7 +204,7 @@ func (s *finisher) successor(n *Run) *Run {
 	return next
 }
 
-// startSuccessor publishes a successor. It replaces a run that was already
+// startSuccessor stores a continue-as-new run. Its predecessor was already
 // admitted, so no quota applies.
 func (s *finisher) startSuccessor(next *Run) {
 	if next.More.Unique != "" {
@@ -216,8 +217,8 @@ func (s *finisher) startSuccessor(next *Run) {
 	}
 }
 
-// cancelSuccessor ends the chain of a run that has succeeded but is still
-// cleaning up. Its successor is canceled as soon as it is created.
+// cancelSuccessor marks the pending continue-as-new run of r, which is still
+// cleaning up, to be canceled as soon as it is created.
 func (s *finisher) cancelSuccessor(r *Run, reason string) {
 	s.updateSteps(s.pause(r, false), func(st *Steps) {
 		w := st.waits()
@@ -237,6 +238,6 @@ func (s *runTable) countSuccessor(r *Run, by int) {
 	}
 }
 
-// LiveSuccessor returns the live run that continues the chain which began with
-// origin, or nil.
+// LiveSuccessor returns the current run of the continue-as-new chain that began
+// with origin, or nil.
 func (s *runTable) LiveSuccessor(origin RunID) *Run { return s.live[s.successors[origin]] }

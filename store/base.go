@@ -28,9 +28,10 @@ func newBase() *base {
 // Meta returns the state's position and clocks.
 func (s *base) Meta() Meta { return s.meta }
 
-// advanceClocks moves the clocks to an entry's timestamps. It returns a correction
-// if the entry settles a leap that was too long, or else nil.
-func (s *base) advanceClocks(b *Batch) *leapCorrection {
+// advanceClocks moves the clocks to an entry's timestamps. If the entry reports
+// that an earlier clock jump ([Leap]) went too far, it returns the adjustment to
+// apply to stored times, and otherwise nil.
+func (s *base) advanceClocks(b *Batch) *clockJumpAdjuster {
 	before := s.meta
 	s.meta.Wall = b.Wall
 	s.meta.Elapsed = max(before.Elapsed, b.Elapsed)
@@ -58,7 +59,7 @@ func (s *base) advanceClocks(b *Batch) *leapCorrection {
 	return nil
 }
 
-// now returns the stamped time of a clock.
+// now returns the current log entry's timestamp on clock c.
 func (s *base) now(c Clock) int64 {
 	if c == Wall {
 		return s.meta.Wall
@@ -71,7 +72,7 @@ func (s *base) after(d int64) int64 {
 	return s.meta.Elapsed + min(max(d, 0), math.MaxInt64-s.meta.Elapsed)
 }
 
-// until returns the nanoseconds until r is due by the stamped clocks.
+// until returns the ns from the current log entry until r is due.
 func (s *base) until(r *Run) int64 {
 	if r.Clock == Wall {
 		return r.Due - s.meta.Wall
@@ -82,12 +83,12 @@ func (s *base) until(r *Run) int64 {
 // elapsedAt converts a time on clock c to elapsed time.
 func (s *base) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
 
-// passed reports whether an elapsed time has certainly been reached, as
-// irreversible decisions require.
+// passed reports whether the elapsed time t has been reached, other than by an
+// unconfirmed clock jump ([Leap]). Irreversible decisions require this.
 func (s *base) passed(t int64) bool { return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) }
 
-// expired reports whether a run has certainly expired. During an unsettled leap it
-// may only be barred from starting; see [RunMore.expiredBy].
+// expired reports whether a run's start deadline has certainly passed. Unlike
+// [RunMore.expiredBy], it does not trust an unconfirmed clock jump.
 func (s *base) expired(m *RunMore) bool { return m.ExpireAt != 0 && s.passed(m.ExpireAt) }
 
 func (s *base) emit(e Event) {

@@ -43,9 +43,9 @@ type Moment struct {
 // Ahead returns Wall minus Elapsed, which is constant while both clocks are correct.
 func (m Moment) Ahead() int64 { return m.Wall - m.Elapsed }
 
-// FalseLeap returns the ns by which m.Leap was too long, given a verified reading
-// now. It compares with the last verified reading, since the wall clock may have
-// been wrong at shutdown, or else with the last entry before the leap.
+// FalseLeap returns the ns by which the clock jump m.Leap exceeded the real
+// downtime, given verified clocks now. The baseline is the last verified reading,
+// since the clock may have been wrong at shutdown, or else the last entry before the jump.
 func (m *Meta) FalseLeap(now Moment) int64 {
 	before := Moment{m.Leap.Wall, m.Leap.Over[0].From}
 	if m.Known != nil {
@@ -54,17 +54,17 @@ func (m *Meta) FalseLeap(now Moment) int64 {
 	return max(before.Ahead()-now.Ahead(), 0)
 }
 
-// A leapCorrection shifts timestamps from before a leap by its excess, because the
-// elapsed clock itself never goes back.
-type leapCorrection struct {
+// A clockJumpAdjuster moves stored times forward after the elapsed clock jumped
+// too far (see [Leap]), because that clock itself never goes back.
+type clockJumpAdjuster struct {
 	*Leap
 	by []int64 // shift in ns for each span of the leap
 }
 
-// correction attributes the excess to the newest spans first. Older spans
-// accumulate the shifts of all later ones.
-func (l *Leap) correction(excess int64) *leapCorrection {
-	c := &leapCorrection{l, make([]int64, len(l.Over))}
+// correction returns the adjuster for a jump that went excess ns too far. The
+// excess is taken from the newest spans first, and also shifts all older spans.
+func (l *Leap) correction(excess int64) *clockJumpAdjuster {
+	c := &clockJumpAdjuster{l, make([]int64, len(l.Over))}
 	sum := int64(0)
 	for i, s := range slices.Backward(l.Over) {
 		part := min(excess, s.To-s.From)
@@ -77,7 +77,7 @@ func (l *Leap) correction(excess int64) *leapCorrection {
 
 // shift corrects an elapsed time. A time within the leap is always shifted; a later
 // one only if old indicates that it was computed before the leap.
-func (c *leapCorrection) shift(t int64, old bool) int64 {
+func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	by := int64(0)
 	if i := c.span(t); i >= 0 {
 		by = c.by[i]
@@ -88,7 +88,7 @@ func (c *leapCorrection) shift(t int64, old bool) int64 {
 }
 
 // shiftPast corrects the timestamp of a past event.
-func (c *leapCorrection) shiftPast(t int64) int64 {
+func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 	for i, s := range c.Over {
 		if t <= s.From {
 			return t + c.by[i]
@@ -98,11 +98,11 @@ func (c *leapCorrection) shiftPast(t int64) int64 {
 }
 
 // old reports whether a wall time precedes the leap.
-func (c *leapCorrection) old(wall int64) bool { return wall <= c.Wall }
+func (c *clockJumpAdjuster) old(wall int64) bool { return wall <= c.Wall }
 
-// correctLeap shifts all elapsed timestamps. It costs O(live runs), but only runs
-// after a full restart with a wrong wall clock.
-func (s *State) correctLeap(c *leapCorrection) {
+// correctLeap adjusts all stored elapsed times after an excessive clock jump. It
+// costs O(live runs), but only follows a full restart with a wrong wall clock.
+func (s *State) correctLeap(c *clockJumpAdjuster) {
 	s.queueTable.meters.correctLeap(c) // first, because replacing a run evicts a meter that appears idle
 	s.runTable.correctLeap(c)
 	s.uniqueTable.correctLeap(c)
@@ -110,7 +110,7 @@ func (s *State) correctLeap(c *leapCorrection) {
 	s.segmentTable.correctLeap(c)
 }
 
-func (s *runTable) correctLeap(c *leapCorrection) {
+func (s *runTable) correctLeap(c *clockJumpAdjuster) {
 	for _, r := range s.live { // order does not matter
 		if n := c.run(r, s.meta.Elapsed); n != nil {
 			s.replace(r, n)
@@ -118,7 +118,7 @@ func (s *runTable) correctLeap(c *leapCorrection) {
 	}
 }
 
-func (s *uniqueTable) correctLeap(c *leapCorrection) {
+func (s *uniqueTable) correctLeap(c *clockJumpAdjuster) {
 	for key, u := range s.byKey { // order does not matter
 		r := s.runs.live[u.Holder]
 		n := &Unique{Key: key, Holder: u.Holder, Until: c.shift(u.Until, c.old(u.Holder.Time().UnixNano()))}
@@ -137,7 +137,7 @@ func (s *uniqueTable) correctLeap(c *leapCorrection) {
 	}
 }
 
-func (s *scheduleTable) correctLeap(c *leapCorrection) {
+func (s *scheduleTable) correctLeap(c *clockJumpAdjuster) {
 	for id := range s.byID {
 		// A tick that is already due is decided unchanged; later ones derive from it.
 		if sc := s.Schedule(id); sc.Trigger.TickClock() == Elapsed && sc.Next > s.meta.Elapsed && c.armedBeforeLeap(sc) {
@@ -154,7 +154,7 @@ func (s *scheduleTable) correctLeap(c *leapCorrection) {
 	}
 }
 
-func (s *segmentTable) correctLeap(c *leapCorrection) {
+func (s *segmentTable) correctLeap(c *clockJumpAdjuster) {
 	for key, seg := range s.segments {
 		if last := c.shiftPast(seg.Last); last != seg.Last {
 			seg.Last = last
@@ -166,7 +166,7 @@ func (s *segmentTable) correctLeap(c *leapCorrection) {
 
 // run returns r with corrected times, or nil if none changes. The due time of a
 // retry may have been computed after the leap.
-func (c *leapCorrection) run(r *Run, now int64) *Run {
+func (c *clockJumpAdjuster) run(r *Run, now int64) *Run {
 	n := *r
 	if r.State == Scheduled && r.Clock == Elapsed {
 		n.Due = c.shift(r.Due, r.Attempt == 0 && r.Due > now && c.predatesLeap(r, r.Due, 0))
@@ -190,7 +190,7 @@ func (c *leapCorrection) run(r *Run, now int64) *Run {
 // predatesLeap reports whether a run's time t was certainly computed before the
 // leap. Most times are computed at creation. Those of steps and manual starts are
 // computed at release, which is offset ns before t.
-func (c *leapCorrection) predatesLeap(r *Run, t, offset int64) bool {
+func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
 	case !c.old(r.Created) || m != nil && m.Revived > 0:
 		return false
@@ -203,7 +203,7 @@ func (c *leapCorrection) predatesLeap(r *Run, t, offset int64) bool {
 }
 
 // armedBeforeLeap reports whether sc.Next was computed before the leap.
-func (c *leapCorrection) armedBeforeLeap(sc *Schedule) bool {
+func (c *clockJumpAdjuster) armedBeforeLeap(sc *Schedule) bool {
 	since := func(to int64) bool { return to > c.Over[0].From }
 	return c.old(sc.ChangedAt) &&
 		!slices.ContainsFunc(sc.Decided, func(d Span) bool { return since(d.To) }) &&

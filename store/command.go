@@ -23,7 +23,7 @@ type Batch struct {
 	Known bool     `msg:"k,omitempty"` // Wall is verified; see [Meta.Known]
 }
 
-// LeapNews marks an entry that begins or settles a [Leap].
+// LeapNews marks a log entry that reports or confirms a clock jump ([Leap]).
 type LeapNews uint8
 
 // The values of LeapNews.
@@ -297,8 +297,8 @@ type DeleteSchedule struct {
 	Gen uint64 `msg:"g,omitempty"`
 }
 
-// TickCommand decides a schedule's ticks from the armed one up to now. It is
-// rejected unless Armed and Version are current.
+// TickCommand records the outcomes of a schedule's due ticks. It is rejected unless
+// Armed equals [Schedule].Next and Version is current.
 type TickCommand struct {
 	Schedule string        `msg:"s"`
 	Version  uint64        `msg:"v"`
@@ -353,8 +353,8 @@ type DecidedSpan struct {
 	Reason  string      `msg:"r,omitempty"`
 }
 
-// Rearm moves armed ticks after the wall clock was set back or a calendar changed.
-// Stale elements are ignored.
+// Rearm reschedules the next ticks of schedules after the wall clock was set back
+// or a calendar changed. Stale elements are ignored.
 type Rearm struct {
 	Ticks []RearmTick `msg:"t"`
 }

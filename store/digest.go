@@ -14,7 +14,7 @@ import (
 // applied the same entries. It excludes unflushed history and derived indexes. It
 // encodes every live record.
 func (s *State) Digest() uint64 {
-	d := digester{h: xxhash.New(), throttle: s.throttle}
+	d := stateHasher{h: xxhash.New(), throttle: s.throttle}
 	d.add(&s.meta)
 	for _, p := range s.runTable.recent.pages {
 		d.add(&p.Arrivals)
@@ -65,14 +65,14 @@ func (s *State) Digest() uint64 {
 	return d.h.Sum64()
 }
 
-type digester struct {
+type stateHasher struct {
 	h        *xxhash.Digest
 	buf      []byte
 	throttle func() // see [State.Rest]; may be nil
 	n        int    // records
 }
 
-func (d *digester) add(rec msgp.Marshaler) {
+func (d *stateHasher) add(rec msgp.Marshaler) {
 	if d.n++; d.n%16 == 0 && d.throttle != nil {
 		d.throttle()
 	}
@@ -85,7 +85,7 @@ func (d *digester) add(rec msgp.Marshaler) {
 }
 
 // bytes hashes b with a length prefix, to keep record boundaries unambiguous.
-func (d *digester) bytes(b []byte) {
+func (d *stateHasher) bytes(b []byte) {
 	var n [8]byte
 	binary.LittleEndian.PutUint64(n[:], uint64(len(b)))
 	_, _ = d.h.Write(n[:]) // xxhash never fails

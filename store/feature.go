@@ -36,8 +36,8 @@ func (e *LevelError) Unwrap() error { return ErrFormatLevel }
 // stays true.
 func (s *base) AtLevel(level uint16) bool { return s.meta.Level >= level }
 
-// A feature is a command kind or field that was added after [Level1].
-type feature struct {
+// A levelGatedFeature is a command kind or field that was added after [Level1].
+type levelGatedFeature struct {
 	name   string // as shown in a [LevelError]
 	level  uint16
 	usedBy func(*Command) bool
@@ -46,7 +46,7 @@ type feature struct {
 // features lists what must stay out of the log until its level is active. An
 // older node would stop at an unknown kind, and would skip an unknown field and
 // diverge.
-var features = []feature{
+var features = []levelGatedFeature{
 	{"auditing a bulk operation", Level2, func(c *Command) bool { return c.By != nil && (c.By.Operation != 0 || c.By.Filter != "") }},
 	{"At for a step", Level2, addsStep(func(s *Step) bool { return s.At != 0 })},
 	{"UndoWithParent", Level2, addsStep(func(s *Step) bool { return s.UndoWithParent || s.Adoption != nil })},

@@ -28,7 +28,7 @@ type Flush struct {
 	Ticks     []TickRow                       // in decision order
 	Events    []PackedEvents                  // one row of the journal per entry
 
-	finished finishedIndex             // index of Runs
+	finished finishedRunIndex          // index of Runs
 	runsHint int                       // initial capacity of Runs
 	packed   map[string]*scheduleEntry // see Rest
 }
@@ -146,11 +146,11 @@ func (s *State) TakeFlush() *Flush {
 	}
 
 	f := s.dirty
-	s.queueTable.meters.take(f)
+	s.queueTable.meters.addToFlush(f)
 	f.Meta = s.meta
-	s.sessionTable.take(f)
-	s.segmentTable.take(f)
-	s.runTable.recent.take(f)
+	s.sessionTable.addToFlush(f)
+	s.segmentTable.addToFlush(f)
+	s.runTable.recent.addToFlush(f)
 
 	s.queueTable.evictIdle()
 
@@ -187,7 +187,7 @@ func newFlush(runs int) *Flush {
 // preallocates, so an idle scheduler allocates nothing.
 func (f *Flush) addRun() uint32 {
 	if f.Runs == nil {
-		f.Runs, f.finished = make([]ChangedRun, 0, f.runsHint), newFinishedIndex(f.runsHint)
+		f.Runs, f.finished = make([]ChangedRun, 0, f.runsHint), newFinishedRunIndex(f.runsHint)
 	}
 	f.Runs = append(f.Runs, ChangedRun{})
 	return uint32(len(f.Runs) - 1)

@@ -5,40 +5,40 @@ import (
 	"math/bits"
 )
 
-// finishedIndex locates the finished runs in Flush.Runs by ID. Every run is
+// finishedRunIndex locates the finished runs in Flush.Runs by ID. Every run is
 // inserted and few are looked up, so it is a linear-probing table of positions,
 // which is much cheaper to write than a map. Its size is a power of two and it is
 // at most half full.
-type finishedIndex struct {
+type finishedRunIndex struct {
 	slots []uint32 // 1 + position in the list; 0 if free
 	n     int
 }
 
 const minFinishedSlots = 64
 
-// newFinishedIndex returns an index sized for n runs.
-func newFinishedIndex(n int) finishedIndex {
+// newFinishedRunIndex returns an index sized for n runs.
+func newFinishedRunIndex(n int) finishedRunIndex {
 	size := minFinishedSlots
 	for size < 2*n {
 		size *= 2
 	}
-	return finishedIndex{slots: make([]uint32, size)}
+	return finishedRunIndex{slots: make([]uint32, size)}
 }
 
 // slot returns the first slot to probe. It hashes the whole ID, because
 // caller-chosen IDs may differ in only a few bits.
-func (e *finishedIndex) slot(id *RunID) int {
+func (e *finishedRunIndex) slot(id *RunID) int {
 	high, low := bits.Mul64(binary.BigEndian.Uint64(id[:8])^0x9e3779b97f4a7c15, binary.BigEndian.Uint64(id[8:])^0xd1b54a32d192ed03)
 	return int(high^low) & (len(e.slots) - 1)
 }
 
 // add indexes the finished run at list[pos].
-func (e *finishedIndex) add(list []ChangedRun, pos uint32) {
+func (e *finishedRunIndex) add(list []ChangedRun, pos uint32) {
 	if 2*e.n < len(e.slots) {
 		e.put(&list[pos].ID, pos)
 		return
 	}
-	*e = newFinishedIndex(len(e.slots))
+	*e = newFinishedRunIndex(len(e.slots))
 	for at := range list {
 		if list[at].Final { // includes the new run
 			e.put(&list[at].ID, uint32(at))
@@ -46,7 +46,7 @@ func (e *finishedIndex) add(list []ChangedRun, pos uint32) {
 	}
 }
 
-func (e *finishedIndex) put(id *RunID, pos uint32) {
+func (e *finishedRunIndex) put(id *RunID, pos uint32) {
 	i := e.slot(id)
 	for e.slots[i] != 0 {
 		i = (i + 1) & (len(e.slots) - 1)
@@ -56,7 +56,7 @@ func (e *finishedIndex) put(id *RunID, pos uint32) {
 }
 
 // find returns a run's latest final row, or nil if it is absent or pruned.
-func (e *finishedIndex) find(list []ChangedRun, id RunID) (last *ChangedRun) {
+func (e *finishedRunIndex) find(list []ChangedRun, id RunID) (last *ChangedRun) {
 	if e.n == 0 {
 		return nil
 	}

@@ -17,7 +17,7 @@ func TestFinishedIndex_NeedsFewProbesForAnyIDPattern(t *testing.T) {
 		"all":     func(n uint64) RunID { return NewRunID(at(n), Entropy(uint16(n), n)) },
 	} {
 		const n = 10_000
-		e := newFinishedIndex(0)
+		e := newFinishedRunIndex(0)
 		var list []ChangedRun
 		for i := range uint64(n) {
 			list = append(list, ChangedRun{ID: idOf(i), Run: new(Run), Final: i%2 == 0})

@@ -132,8 +132,7 @@ func (s legacyRules) fail(r, n *Run, rep *Report, final bool) {
 	s.runTable.requeue(r, n, rep.Outcome)
 }
 
-// endLease counts a crash. The command had an outcome field, but the leader
-// never set it to anything else.
+// endLease records a lost lease as a crash, the only outcome that a39920b sent.
 func (s legacyRules) endLease(e *EndLease) Result {
 	r := s.leased(e.Run, e.Fence)
 	if r == nil {

@@ -164,8 +164,8 @@ func (s legacyRules) abandonTicks(n *Schedule, reason string) {
 	}
 }
 
-// recordTick writes a ledger row. Unlike level 1 it evicts the oldest loose row
-// and not the shortest.
+// recordTick writes a ledger row. When n.Loose is full it evicts the oldest row,
+// whereas level 1 evicts the shortest.
 func (s legacyRules) recordTick(n *Schedule, t Tick) {
 	s.ledger.announce(n, &t)
 	rows := s.ledger.splitLoose(n, t)

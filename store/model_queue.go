@@ -157,14 +157,15 @@ func ceil(a, b int64) int64 {
 	return a / b
 }
 
-// slowGap is the spacing, in ns, above which queueing at a worker visibly distorts a rate.
+// slowGap is the interval between starts, in ns, above which prefetching at a
+// worker would noticeably distort a rate limit.
 const slowGap = int64(10e6)
 
 // Slow reports whether starts are far enough apart to need individual timing.
 func (r Rate) Slow() bool { return r.N > 0 && r.gap() > slowGap }
 
-// Opens returns the earliest time of the next start, in ns elapsed. next is the
-// last result of [Rate.After], or 0.
+// Opens returns the earliest time, in ns elapsed, at which the rate limit allows a
+// start. next is the last result of [Rate.After], or 0.
 func (r Rate) Opens(next int64) int64 {
 	if r.N == 0 || next == 0 {
 		return math.MinInt64

@@ -191,9 +191,9 @@ func (o Outcome) String() string {
 	return "unknown"
 }
 
-// ReturnsStart reports whether the attempt is refunded to its [Rate], because the
-// handler did not run or its process stopped. [Spec.CrashBudget] bounds the refunds
-// of a run that crashes its workers.
+// ReturnsStart reports whether the outcome refunds the attempt's rate limit token,
+// because the handler did not run or its process stopped. [Spec.CrashBudget] bounds
+// the refunds of a run that crashes its workers.
 func (o Outcome) ReturnsStart() bool {
 	return o == OutcomeReleased || o == OutcomeInterrupted || o == OutcomeCrashed || o == OutcomeUnreadable || o == OutcomeMisfit
 }
@@ -260,7 +260,7 @@ func (r *Run) weight() int64 {
 // due time has come is Ready, a Running one whose due time has not is Assigned.
 func (r *Run) Phase(wall, elapsed int64) RunState { return r.Brief().Phase(wall, elapsed) }
 
-// setDeadline starts the total timeout of an unpublished run at due, in ns elapsed.
+// setDeadline starts the run's total timeout at due (ns elapsed), modifying r in place.
 func (r *Run) setDeadline(due int64) {
 	if r.Spec.EndAfter == 0 && (r.More == nil || r.More.EndBy == 0) {
 		return

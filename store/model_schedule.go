@@ -209,7 +209,8 @@ func (sc *Schedule) Jitter(tick int64) int64 {
 	return int64((h ^ uint64(tick)*0x9e3779b97f4a7c15) * 0xd6e8feb86659fd93 >> 1 % uint64(sc.Trigger.Jitter))
 }
 
-// Decided is a schedule's tick state on the clock that its trigger no longer uses.
+// Decided preserves a schedule's tick history for its previous clock, after the
+// trigger switched between wall-clock times and an interval.
 type Decided struct {
 	Ledger uint64 `msg:"l"`
 	Spans  []Span `msg:"s,omitempty"`
@@ -283,8 +284,8 @@ const (
 	WaitBackfill                 // backfilled ticks
 )
 
-// OfRun reports whether the wait holds an existing run, due [Never] until its turn.
-// Other kinds hold ticks, whose runs are created when they start.
+// OfRun reports whether a [Wait] of this kind queues an existing run, which is due
+// [Never] until released. Other kinds queue ticks that have no run yet.
 func (k WaitKind) OfRun() bool { return k <= WaitRetried }
 
 // OfTrigger reports whether the start came from the trigger rather than a caller.

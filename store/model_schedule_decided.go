@@ -59,9 +59,9 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 // maxDecided limits a schedule's decided spans and loose rows.
 const maxDecided = 16
 
-// decideFrom starts a new span at now in the unpublished sc. At the limit it merges
-// the two closest past spans, or the two closest overall if fewer than two are
-// past. A tick in the merged gap never gets an outcome, but no tick gets two.
+// decideFrom appends a span that starts at now to sc.Decided. At the limit it
+// merges the two closest past spans, or the two closest overall if fewer than two
+// are past. A tick in the merged gap never gets an outcome, but no tick gets two.
 func (sc *Schedule) decideFrom(now int64) {
 	spans := slices.Clone(sc.Decided)
 	if len(spans) >= maxDecided {
@@ -92,9 +92,9 @@ func joinNearest(spans []Span, n int) []Span {
 	return slices.Delete(spans, nearest+1, nearest+2)
 }
 
-// addLoose adds rows to sc.Loose. Over the limit, the shortest row becomes decided:
-// after a wrong clock, a row may span years of the future, and deciding it would
-// stall the schedule for that long.
+// addLoose records missed or merged ticks that may still fire if the clock is set
+// back. Over the limit, the shortest row becomes final: after a wrong clock, a long
+// row may span years of the future and would stall the schedule.
 func (sc *Schedule) addLoose(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
@@ -111,7 +111,7 @@ func (sc *Schedule) addLoose(rows []Tick) {
 	sc.Loose = loose
 }
 
-// decide marks the ticks of t as decided.
+// decide adds the ticks of t to sc.Decided, so that they cannot fire again.
 func (sc *Schedule) decide(t Tick) {
 	if len(sc.Decided) == 0 {
 		sc.Decided = []Span{{t.From, t.From}}
@@ -143,8 +143,8 @@ func grow(decided []Span, from, to int64) []Span {
 	return spans
 }
 
-// cover marks past ticks as decided in the unpublished sc. At the limit it merges
-// the two closest past spans.
+// cover adds the past range [from, to] to sc.Decided. At the limit it merges the
+// two closest past spans.
 func (sc *Schedule) cover(from, to int64) {
 	last := len(sc.Decided) - 1
 	if cur := sc.Decided[last]; from <= cur.To && cur.From <= to {
@@ -160,8 +160,8 @@ func (sc *Schedule) cover(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// growFrom makes the span containing now the growing one in the unpublished sc,
-// creating it if necessary. Reusing a span avoids absorbing undecided ticks.
+// growFrom moves the span containing now to the end of sc.Decided, where new ticks
+// extend it, or starts one. Reuse avoids merging over undecided ticks.
 func (sc *Schedule) growFrom(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

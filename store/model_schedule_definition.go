@@ -63,13 +63,14 @@ func (p *PutSchedule) Idle(old *Schedule) bool {
 	return p.Again(old) && p.Schedule.App == old.App && p.Schedule.Gen == old.Gen
 }
 
-// KeepsTick reports whether redefining old as be leaves Schedule.Next unchanged.
+// KeepsTick reports whether replacing the schedule old with the new definition
+// leaves its next tick unchanged.
 func KeepsTick(old, be *Schedule) bool {
 	return SameDefinition(old, be) || old.Next != 0 && SameTrigger(&old.Trigger, &be.Trigger)
 }
 
-// keepTrigger saves the trigger of the unpublished sc for its waiting ticks, before
-// the trigger is replaced.
+// keepTrigger saves the current trigger in sc.Earlier if queued ticks need it. Call
+// it before replacing the trigger.
 func (sc *Schedule) keepTrigger() {
 	waiting, kept := slices.Clone(sc.Waiting), false
 	for i := range waiting {
@@ -83,8 +84,7 @@ func (sc *Schedule) keepTrigger() {
 	}
 }
 
-// dropUnusedTriggers removes the earlier triggers that no waiting tick of the
-// unpublished sc refers to.
+// dropUnusedTriggers removes the triggers in sc.Earlier that no queued tick uses.
 func (sc *Schedule) dropUnusedTriggers() {
 	if len(sc.Earlier) == 0 {
 		return
@@ -98,8 +98,8 @@ func (sc *Schedule) dropUnusedTriggers() {
 	sc.Earlier = kept
 }
 
-// declaredBy records the declaring application in the unpublished sc, so that older
-// generations cannot revert it. An empty app or a zero sum keeps the previous value.
+// declaredBy records the declaring application and the declaration's hash, so that
+// older generations cannot revert it. An empty app or a zero sum is ignored.
 func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 	if app != "" {
 		sc.App, sc.Gen = app, gen

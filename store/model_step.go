@@ -231,17 +231,19 @@ func (r *Run) suspended() bool {
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
 }
 
-// begun reports whether a handler has executed the run. A suspension does not count
-// as an attempt, so steps are evidence too.
+// begun reports whether the run's handler has ever started. Suspended attempts are
+// not counted in r.Attempt, so it also checks for declared steps.
 func (r *Run) begun() bool {
 	st := r.Steps()
 	return r.Attempt > 0 || st != nil && st.Added > 0
 }
 
-// released reports whether a step's needs were met. It may be waiting for steps of its own.
+// released reports whether a step is no longer blocked by its dependencies. It may
+// still be waiting for its own child steps.
 func (r *Run) released() bool { return r.State != Scheduled || r.Due != Never || r.suspended() }
 
-// steps returns a copy of the run's Steps that may be changed before the run is published. r.More must be r's own.
+// steps replaces r.More.Steps with a mutable copy and returns it. r.More must not
+// be shared with a stored record.
 func (r *Run) steps() *Steps {
 	st := new(Steps)
 	if r.More.Steps != nil {
@@ -258,7 +260,7 @@ func (r *Run) Fault() string {
 	return strings.ToValidUTF8(text[:min(len(text), maxFault)], "")
 }
 
-// fault is Fault with the whole error of the step.
+// fault describes an unsuccessful step by its name, state and full error.
 func (r *Run) fault() string {
 	text := fmt.Sprintf("step %q %v", r.Step.Name, r.State)
 	if r.More != nil && r.More.Error != "" && r.State != Skipped {

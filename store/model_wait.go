@@ -44,9 +44,9 @@ type WaitUpdate struct {
 	Resume []RunCommand `msg:"r,omitempty"`
 }
 
-// A Withdrawal retires a signal wait whose signal the handler did not read.
-// Without a Signal, the step must be live and is canceled. Otherwise the step
-// has received Signal, which returns to the run's inbox or is set aside.
+// A Withdrawal abandons a step that waits for a signal. If Signal is nil, the step
+// must be live and is canceled. Otherwise Signal, which the handler never read,
+// returns to the run's inbox or is set aside as undecodable.
 type Withdrawal struct {
 	Step     RunID   `msg:"i"`
 	Number   uint32  `msg:"#"`
@@ -82,7 +82,8 @@ type StepMore struct {
 	Resumed uint32 `msg:"r,omitempty"`
 }
 
-// A Position counts waits in a sequence that is identified by order.
+// A Position is the number of unnamed waits, such as for one signal, that a handler
+// has made. Such waits are identified by call order on replay.
 type Position struct {
 	Sequence string `msg:"s"`
 	Count    uint32 `msg:"n"`
@@ -148,7 +149,8 @@ func (st *Steps) waits() *Waits {
 	return w
 }
 
-// retried returns the wait state with which a finished run is retried.
+// retried returns a copy of w for a manual retry, with the failures that ended the
+// run marked to be repeated.
 func (w *Waits) retried() *Waits {
 	if w == nil {
 		return nil

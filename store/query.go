@@ -165,7 +165,7 @@ func (r *Run) Brief() Brief {
 // Retrying reports whether the run is live and has a failed attempt.
 func (b Brief) Retrying() bool { return b.Failed && !b.State.Final() }
 
-// Phase is equivalent to [Run.Phase].
+// Phase returns the run's state at the given clock readings; see [Run.Phase].
 func (b Brief) Phase(wall, elapsed int64) RunState {
 	now := elapsed
 	if b.Clock == Wall {

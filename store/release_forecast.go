@@ -2,10 +2,10 @@ package store
 
 import "iter"
 
-// A releaseForecast predicts the runs that unapplied reports will unblock, so the
-// leader can lease them in the same entry. It is read-only. If another command
+// An unblockPredictor predicts the runs that unapplied reports will unblock, so
+// the leader can lease them in the same entry. It is read-only. If another command
 // invalidates the prediction, Apply rejects the lease.
-type releaseForecast struct {
+type unblockPredictor struct {
 	s       *stepIndex
 	yield   func(*Run) bool
 	met     map[*stepNode]int  // finishing needs, by dependent
@@ -21,7 +21,7 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 			return
 		}
 
-		o := releaseForecast{s: s, yield: yield}
+		o := unblockPredictor{s: s, yield: yield}
 		for rep := range reports {
 			r := s.runs.live[rep.Run]
 			if r == nil || r.Step == nil || r.State != Running || r.Fence != rep.Fence || rep.Outcome != OutcomeSucceeded {
@@ -41,8 +41,8 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 	}
 }
 
-// succeeds propagates the success of a step.
-func (o *releaseForecast) succeeds(step *Run) {
+// succeeds yields the runs that would be unblocked if step succeeded.
+func (o *unblockPredictor) succeeds(step *Run) {
 	for _, other := range step.Step.node.dependents {
 		if other.open == 0 {
 			continue // no longer waiting

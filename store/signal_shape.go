@@ -9,8 +9,8 @@ import (
 // encodedPrefix starts a value that a codec has encoded.
 const encodedPrefix = `"\u0024codec:`
 
-// accepts reports whether a value may decode as the type of a signal wait, see
-// [StepMore].Shape. It never rejects a value that would.
+// accepts reports whether a JSON value matches the signal type that the step
+// expects ([StepMore].Shape). It never rejects a decodable value.
 func (s *Step) accepts(value []byte) bool {
 	if s.More == nil || s.More.Shape == "" || bytes.HasPrefix(value, []byte(encodedPrefix)) {
 		return true

@@ -60,7 +60,7 @@ func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 	for range 3000 {
 		h.meta.Elapsed += rng.Int64N(3)
 		hour := uint32(rng.IntN(20))
-		switch seg := h.segments[SegmentKey{RunSegment, hour, h.parts[segmentTime{RunSegment, hour}]}]; {
+		switch seg := h.segments[SegmentKey{RunSegment, hour, h.parts[segmentPeriodKey{RunSegment, hour}]}]; {
 		case seg != nil && rng.IntN(20) == 0:
 			h.drop(seg, nil, rng.Int64N(3))
 		case seg != nil && rng.IntN(4) == 0:

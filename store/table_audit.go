@@ -139,8 +139,8 @@ func (s *auditLog) add(n Change, routine bool) {
 	s.append(class, &row)
 }
 
-// addLevel1 is the frozen behavior of level 1, which merges changes to different
-// targets.
+// addLevel1 records a change as format level 1 does, merging consecutive identical
+// actions even if their targets differ. This behavior is frozen.
 func (s *auditLog) addLevel1(n Change) {
 	if i := len(s.rows[auditChanges]) - 1; i >= 0 {
 		if earlier := s.rows[auditChanges][i].change(); n.continues(&earlier) {

@@ -40,7 +40,8 @@ func (r *Run) incompatibility() Outcome {
 	return 0
 }
 
-// countIncompatible adds a run to the misfit or unread index, or removes it.
+// countIncompatible adds (by = 1) or removes (by = -1) r in the indexes of runs
+// that wait for compatible code.
 func (s *runTable) countIncompatible(r *Run, reason Outcome, by int) {
 	if reason == OutcomeMisfit {
 		if s.misfits[r.ID] = struct{}{}; by < 0 {

@@ -12,18 +12,18 @@ import (
 // ends, if possible; the rest are swept whenever the table has doubled.
 type meterTable struct {
 	*base
-	byKey   KeyMap[meter, *meter] // queues, tenants and call quotas set only KeyID.Queue
-	changed []*meter              // changed since the last flush
-	sweepAt int                   // size that triggers the next sweep
+	byKey   KeyMap[usageMeter, *usageMeter] // queues, tenants and call quotas set only KeyID.Queue
+	changed []*usageMeter                   // changed since the last flush
+	sweepAt int                             // size that triggers the next sweep
 
 	last struct { // caches the last lookup
 		spec  *Spec
 		key   string
-		byKey *meter
+		byKey *usageMeter
 	}
 }
 
-type meter struct {
+type usageMeter struct {
 	Keyed
 	busy       uint32 // runs holding a permit for the key
 	changedPos uint32 // 1 + index in meterTable.changed, or 0
@@ -36,21 +36,20 @@ const minSweepSize = 4096
 
 func newMeterTable(b *base) meterTable { return meterTable{base: b} }
 
-// ensure returns a meter, creating it if necessary.
-func (s *meterTable) ensure(id KeyID) *meter { return s.byKey.At(s.byKey.Hash(id), id) }
+func (s *meterTable) ensure(id KeyID) *usageMeter { return s.byKey.At(s.byKey.Hash(id), id) }
 
 // ofRun returns the meter of a run's key.
-func (s *meterTable) ofRun(r *Run) *meter {
+func (s *meterTable) ofRun(r *Run) *usageMeter {
 	if s.last.byKey == nil || s.last.key != r.Key || s.last.spec != r.Spec {
 		s.last.spec, s.last.key, s.last.byKey = r.Spec, r.Key, s.byKey.At(r.hash, r.KeyID())
 	}
 	return s.last.byKey
 }
 
-// acquire counts a run against its key.
+// acquire takes a concurrency permit for r's key.
 func (s *meterTable) acquire(r *Run) { s.ofRun(r).busy++ }
 
-// release reverts acquire.
+// release returns the permit for r's key and evicts the meter if it is idle.
 func (s *meterTable) release(r *Run) {
 	m := s.ofRun(r)
 	if m.busy--; s.idle(m) {
@@ -58,11 +57,11 @@ func (s *meterTable) release(r *Run) {
 	}
 }
 
-// idle reports whether a meter can be evicted. One within an unsettled leap cannot,
-// because it may need correcting.
-func (s *meterTable) idle(m *meter) bool { return m.busy == 0 && s.passed(m.next) }
+// idle reports whether m holds no permits and no pending rate limit state. State
+// that expired only through an unconfirmed clock jump still counts as pending.
+func (s *meterTable) idle(m *usageMeter) bool { return m.busy == 0 && s.passed(m.next) }
 
-func (s *meterTable) evict(m *meter) {
+func (s *meterTable) evict(m *usageMeter) {
 	if m.stored {
 		s.dirty.Paces[m.Name()] = nil
 	}
@@ -79,21 +78,22 @@ func (s *meterTable) evict(m *meter) {
 }
 
 // allows reports whether a rate permits a start now. The first test is a fast path.
-func (s *meterTable) allows(r Rate, m *meter) bool {
+func (s *meterTable) allows(r Rate, m *usageMeter) bool {
 	return m.next <= s.meta.Elapsed || r.Opens(m.next) <= s.meta.Elapsed
 }
 
-// charge counts a start.
-func (s *meterTable) charge(r Rate, m *meter) { s.set(m, r.After(m.next, s.meta.Elapsed)) }
+// charge counts one start against the rate limit r.
+func (s *meterTable) charge(r Rate, m *usageMeter) { s.set(m, r.After(m.next, s.meta.Elapsed)) }
 
-// refund reverts a start, unless the meter has lapsed: other nodes may have evicted it.
-func (s *meterTable) refund(r Rate, m *meter) {
+// refund undoes one charge, unless m's rate state has expired, in which case other
+// nodes may already have evicted the meter.
+func (s *meterTable) refund(r Rate, m *usageMeter) {
 	if !s.passed(m.next) {
 		s.set(m, r.Undo(m.next))
 	}
 }
 
-func (s *meterTable) set(m *meter, next int64) {
+func (s *meterTable) set(m *usageMeter, next int64) {
 	if m.next = next; m.changedPos == 0 {
 		s.changed = append(s.changed, m)
 		m.changedPos = uint32(len(s.changed))
@@ -105,9 +105,9 @@ func (s *meterTable) load(r *Rated) {
 	m.next, m.stored = r.Next, true
 }
 
-// take adds the changed meters to a flush. A lapsed meter needs no row, and its old
-// row is deleted so that a leap correction cannot revive it.
-func (s *meterTable) take(f *Flush) {
+// addToFlush adds the changed rate limit states to f. Expired states are deleted
+// instead, so that a later clock correction cannot make them apply again.
+func (s *meterTable) addToFlush(f *Flush) {
 	for _, m := range s.changed {
 		m.changedPos = 0
 		switch {
@@ -151,7 +151,7 @@ func (s *meterTable) sweep() {
 	s.sweepAt = 2 * s.byKey.Len()
 }
 
-// ahead returns the rate states that have not lapsed, sorted by key.
+// ahead returns the unexpired rate limit states, sorted by key.
 func (s *meterTable) ahead() (list []*Rated) {
 	for m := range s.byKey.All() {
 		if m.next > s.meta.Elapsed {
@@ -162,7 +162,7 @@ func (s *meterTable) ahead() (list []*Rated) {
 	return list
 }
 
-func (s *meterTable) correctLeap(c *leapCorrection) {
+func (s *meterTable) correctLeap(c *clockJumpAdjuster) {
 	for m := range s.byKey.All() { // order does not matter
 		if right := c.shift(m.next, false); right != m.next {
 			s.set(m, right)
@@ -170,8 +170,8 @@ func (s *meterTable) correctLeap(c *leapCorrection) {
 	}
 }
 
-// NextStart returns the argument for [Rate.Opens] for a key or, if only Queue is
-// set, for a queue.
+// NextStart returns the rate limit state of a key or, if only Queue is set, of a
+// queue. Pass the result to [Rate.Opens].
 func (s *queueTable) NextStart(of KeyID) int64 {
 	if m := s.meters.byKey.Get(of); m != nil {
 		return m.next

@@ -28,19 +28,19 @@ type queueTable struct {
 	last        struct {        // caches the last result of of
 		spec     *Spec
 		revision int
-		of       queuePair
+		of       queueAndTenant
 	}
 }
 
-// A queuePair is a run's own queue and its tenant's queue.
-type queuePair [2]*queueState
+// A queueAndTenant is a run's own queue and its tenant's queue.
+type queueAndTenant [2]*queueState
 
 // queueState is a queue's configuration and run counts.
 type queueState struct {
 	Queue
-	effective *Queue // a tenant's cached [queueTable.limits]
-	revision  int    // revision at which effective was computed
-	starts    *meter // see [queueTable.meter]
+	effective *Queue      // a tenant's cached [queueTable.limits]
+	revision  int         // revision at which effective was computed
+	starts    *usageMeter // see [queueTable.meter]
 	waiting   int
 	dequeued  uint64 // departures from the pending state since the process started
 	leased    int
@@ -61,12 +61,12 @@ func newQueueTable(b *base) *queueTable {
 	return s
 }
 
-// of returns the queues that runs of a spec are in.
-func (s *queueTable) of(spec *Spec) queuePair {
+// of returns the queue and tenant that runs of spec count against.
+func (s *queueTable) of(spec *Spec) queueAndTenant {
 	if s.last.spec != spec || s.last.revision != s.revision {
 		own, tenant := s.ensure(spec.Queue), s.ensure(TenantQueue(spec.Tenant))
 		tenant.effective, tenant.revision = s.limits(tenant), s.revision // cached here because readers call limits concurrently
-		s.last.spec, s.last.revision, s.last.of = spec, s.revision, queuePair{own, tenant}
+		s.last.spec, s.last.revision, s.last.of = spec, s.revision, queueAndTenant{own, tenant}
 	}
 	return s.last.of
 }
@@ -104,13 +104,13 @@ func (s *queueTable) hasCapacity(q *queueState, class Priority) bool {
 func (s *queueTable) Slots() uint64 { return s.slots }
 
 // fits reports whether all concurrency limits admit r.
-func (s *queueTable) fits(in queuePair, r *Run) bool {
+func (s *queueTable) fits(in queueAndTenant, r *Run) bool {
 	own, class := in[0], r.Spec.Priority
 	return s.hasCapacity(own, class) && s.hasCapacity(in[1], class) && (own.KeyLimit == 0 || r.Key == "" || s.meters.ofRun(r).busy < own.KeyLimit)
 }
 
 // meter returns the cached rate meter of a queue or tenant.
-func (s *queueTable) meter(q *queueState) *meter {
+func (s *queueTable) meter(q *queueState) *usageMeter {
 	if id := (KeyID{Queue: q.Name}); q.starts == nil || q.starts.KeyID != id { // evicted
 		q.starts = s.meters.ensure(id)
 	}
@@ -144,11 +144,11 @@ func (s *queueTable) chargeStart(r *Run) {
 	s.eachRate(r, s.meters.charge)
 }
 
-// refundStart returns a start to the run's rate limits.
+// refundStart undoes the rate limit charges for starting r.
 func (s *queueTable) refundStart(r *Run) { s.eachRate(r, s.meters.refund) }
 
 // eachRate calls f for each rate limit that applies to r.
-func (s *queueTable) eachRate(r *Run, f func(Rate, *meter)) {
+func (s *queueTable) eachRate(r *Run, f func(Rate, *usageMeter)) {
 	in := s.of(r.Spec)
 	for _, q := range in {
 		if rate := s.limits(q).Rate; rate.N > 0 {
@@ -160,7 +160,7 @@ func (s *queueTable) eachRate(r *Run, f func(Rate, *meter)) {
 	}
 }
 
-// put configures a queue, or pauses it.
+// put applies the selected part of q to the stored queue or tenant.
 func (s *queueTable) put(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
@@ -259,7 +259,7 @@ func (s *queueTable) set(have *queueState, rec Queue) {
 }
 
 // affectedMeters yields the meters whose rates may depend on q. It avoids a full
-// scan for a tenant that is not a template, since thousands may be configured in a row.
+// scan for a tenant that no other inherits from, since thousands may be set in a row.
 func (s *queueTable) affectedMeters(q *queueState, shared bool) iter.Seq[KeyID] {
 	if _, is := q.OfTenant(); is && !shared {
 		return slices.Values([]KeyID{{Queue: q.Name}, callsOf(q)})
@@ -339,7 +339,8 @@ func (s *queueTable) count(r *Run, n int) {
 	}
 }
 
-// countPermit updates the permit accounting for count.
+// countPermit adds (n = 1) or removes (n = -1) r in q's record of released and
+// requested concurrency permits.
 func (s *queueTable) countPermit(q *queueState, r *Run, n int) {
 	if r.Place != PlaceHeld {
 		q.yielded += n
@@ -386,7 +387,7 @@ type QueueStats struct {
 	Left uint64 // departures from the pending state since the process started
 }
 
-// Queue returns a queue; one never configured has no limit.
+// Queue returns a queue's configuration and counts. Unknown queues have no limits.
 func (s *queueTable) Queue(name string) QueueStats {
 	q := s.byName[name]
 	if q == nil {

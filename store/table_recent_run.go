@@ -17,11 +17,11 @@ import (
 // lookup visits the pages newer than the command's index, usually one.
 type recentRuns struct {
 	*base
-	pages []*arrivalPage
+	pages []*recentRunPage
 }
 
-// An arrivalPage is an Arrivals row with its lookup state.
-type arrivalPage struct {
+// A recentRunPage is a page of recent run IDs with a Bloom filter for lookups.
+type recentRunPage struct {
 	Arrivals
 	flushed int                        // number of runs already flushed
 	filter  [pageRuns * 16 / 64]uint64 // a Bloom filter of the runs, with two bits each
@@ -37,7 +37,7 @@ const (
 func (l *recentRuns) add(id RunID) {
 	n := len(l.pages)
 	if n == 0 || len(l.pages[n-1].Runs) == pageRuns {
-		next := &arrivalPage{}
+		next := &recentRunPage{}
 		if n > 0 {
 			next.Number = l.pages[n-1].Number + 1
 		}
@@ -72,8 +72,8 @@ func (l *recentRuns) arrivedAfter(id RunID, index uint64) bool {
 	return false
 }
 
-// take adds the changed pages to a flush.
-func (l *recentRuns) take(f *Flush) {
+// addToFlush adds the changed pages to a flush.
+func (l *recentRuns) addToFlush(f *Flush) {
 	for _, p := range slices.Backward(l.pages) {
 		if p.flushed == len(p.Runs) {
 			return
@@ -88,11 +88,11 @@ func (l *recentRuns) take(f *Flush) {
 func (l *recentRuns) load(pages []*Arrivals) {
 	slices.SortFunc(pages, func(a, b *Arrivals) int { return cmp.Compare(a.Number, b.Number) })
 	for _, rec := range pages {
-		l.pages = append(l.pages, &arrivalPage{Arrivals: *rec, flushed: len(rec.Runs)})
+		l.pages = append(l.pages, &recentRunPage{Arrivals: *rec, flushed: len(rec.Runs)})
 	}
 }
 
-func (p *arrivalPage) add(id RunID, index uint64) {
+func (p *recentRunPage) add(id RunID, index uint64) {
 	if n := len(p.Entries); n == 0 || p.Entries[n-1].Index != index {
 		p.Entries = append(p.Entries, Arrived{Index: index})
 	}
@@ -101,10 +101,10 @@ func (p *arrivalPage) add(id RunID, index uint64) {
 }
 
 // last returns the index of the page's newest entry.
-func (p *arrivalPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
+func (p *recentRunPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
 
 // has reports whether the page recorded the run after index.
-func (p *arrivalPage) has(id RunID, index uint64) bool {
+func (p *recentRunPage) has(id RunID, index uint64) bool {
 	end := len(p.Runs)
 	for _, e := range slices.Backward(p.Entries) {
 		if e.Index <= index {
@@ -120,7 +120,7 @@ func (p *arrivalPage) has(id RunID, index uint64) bool {
 }
 
 // mayHave consults the Bloom filter. It has no false negatives.
-func (p *arrivalPage) mayHave(id RunID) bool {
+func (p *recentRunPage) mayHave(id RunID) bool {
 	for ; p.marked < len(p.Runs); p.marked++ {
 		a, b := filterBits(p.Runs[p.marked])
 		p.filter[a/64] |= 1 << (a % 64)

@@ -20,7 +20,6 @@ func newRecordTable(b *base) *recordTable {
 	return &recordTable{base: b, byID: make(map[string]*Record)}
 }
 
-// put creates, updates or deletes a tool record.
 func (s *recordTable) put(p *PutRecord) Result {
 	n := p.Record
 	if n.Space == "" || n.Key == "" {

@@ -63,7 +63,7 @@ func (s *runTable) replace(r, n *Run) {
 	*s.changed(n) = ChangedRun{ID: n.ID, Run: n}
 }
 
-// publish calls replace and emits an event.
+// publish replaces the live run r with n and emits an event of the given kind.
 func (s *runTable) publish(r, n *Run, kind EventKind) {
 	s.replace(r, n)
 	s.emit(Event{Kind: kind, Run: n})
@@ -99,7 +99,7 @@ func (s *runTable) rearchive(n *Run, seg SegmentKey) {
 	s.dirty.finished.add(s.dirty.Runs, n.slot)
 }
 
-// changed returns the slot of the unpublished n in the next flush.
+// changed returns n's entry in the next flush, allocating it if necessary.
 func (s *runTable) changed(n *Run) *ChangedRun {
 	if n.listed != s.window {
 		n.listed, n.slot = s.window, s.dirty.addRun()

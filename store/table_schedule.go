@@ -11,7 +11,7 @@ import (
 )
 
 // scheduleTable holds the schedules and the tombstones of deleted ones. Idle
-// scheduleTable are packed to save memory; see [scheduleEntry].
+// schedules are kept encoded to save memory; see [scheduleEntry].
 type scheduleTable struct {
 	*base
 	byID     map[string]*scheduleEntry
@@ -25,7 +25,6 @@ func newScheduleTable(b *base) *scheduleTable {
 	return &scheduleTable{base: b, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), silenced: make(map[string]struct{}), owned: make(map[string]int)}
 }
 
-// publish stores sc and emits an event.
 func (s *scheduleTable) publish(sc *Schedule) {
 	s.set(sc)
 	s.emit(Event{Kind: EventScheduleSet, Schedule: sc})
@@ -61,7 +60,6 @@ func (s *scheduleTable) remove(tombstone *Schedule) {
 	s.setDeleted(tombstone)
 }
 
-// countOwned adds n to the schedule count of c's tenant.
 func (s *scheduleTable) countOwned(c *scheduleEntry, n int) {
 	if c == nil {
 		return
@@ -71,7 +69,6 @@ func (s *scheduleTable) countOwned(c *scheduleEntry, n int) {
 	}
 }
 
-// setDeleted stores a tombstone.
 func (s *scheduleTable) setDeleted(tombstone *Schedule) {
 	s.deleted[tombstone.ID] = tombstone
 	s.dirty.Schedules[tombstone.ID] = tombstone
@@ -123,7 +120,8 @@ func (s *scheduleTable) DeletedSchedules() []*Schedule {
 	})
 }
 
-// Awake yields the schedules that are not packed, in no order.
+// Awake yields, in no order, the schedules that are held decoded in memory. For
+// idle schedules, see [State.Armed].
 func (s *scheduleTable) Awake() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for _, c := range s.byID {
@@ -134,7 +132,7 @@ func (s *scheduleTable) Awake() iter.Seq[*Schedule] {
 	}
 }
 
-// An Armed is the next tick of a packed schedule.
+// An Armed is the next tick of an idle schedule, read without decoding it.
 type Armed struct {
 	ID     string
 	Number uint64
@@ -142,7 +140,8 @@ type Armed struct {
 	Clock  Clock
 }
 
-// Armed yields the next ticks of packed, unpaused schedules, in no order.
+// Armed yields, in no order, the next ticks of the unpaused schedules that
+// [State.Awake] omits.
 func (s *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
 		var buf []byte
@@ -179,8 +178,8 @@ func (s *scheduleTable) Limited() iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.Trigger.limited() })
 }
 
-// rearmable filters the schedules for which [scheduleEntry.mayRearm] holds, without
-// decoding the others.
+// rearmable yields the matching schedules among those whose next tick a calendar or
+// clock change can move. It does not decode the others.
 func (s *scheduleTable) rearmable(which func(*Schedule) bool) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id, c := range s.byID {
@@ -210,8 +209,8 @@ func (s *scheduleTable) Silenced() iter.Seq[*Schedule] {
 	}
 }
 
-// installPacked adopts the packed schedules of a durable flush, unless they have
-// changed since.
+// installPacked replaces idle schedules with the compact encodings that
+// [Flush.Rest] prepared, unless they have changed since.
 func (s *scheduleTable) installPacked(f *Flush) {
 	for id, c := range f.packed {
 		if now := s.byID[id]; now != nil && now.sc == f.Schedules[id] {

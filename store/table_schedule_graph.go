@@ -155,8 +155,8 @@ func (s *scheduleRules) notifyDependents(id string) {
 	}
 }
 
-// inheritSuccesses copies the recorded successes that are still relevant from old
-// to the unpublished n, and arms n if none is missing.
+// inheritSuccesses copies from old the successes of the schedules that n still
+// depends on, and sets n's next tick if all have succeeded.
 func (s *scheduleRules) inheritSuccesses(n, old *Schedule) {
 	for _, id := range old.Succeeded {
 		if slices.Contains(n.Trigger.After, id) {

@@ -22,7 +22,8 @@ const (
 	flagDeclared             // see [ScheduleRef.Declared]
 )
 
-// packHorizon is the minimum time to the next tick for packing, in ns.
+// packHorizon is the time to its next tick, in ns, above which an idle schedule is
+// kept encoded.
 const packHorizon = int64(10e9)
 
 // record returns the decoded schedule with the given ID, or nil if c is nil.
@@ -67,7 +68,6 @@ func (t *Trigger) limited() bool { return t.TickClock() == Elapsed && (t.From !=
 // schedulePacker packs schedules, reusing its buffers.
 type schedulePacker struct{ buf, row []byte }
 
-// pack returns a packed entry for sc.
 func (p *schedulePacker) pack(sc *Schedule) *scheduleEntry {
 	row, err := sc.MarshalMsg(p.buf[:0])
 	if err != nil {
@@ -81,7 +81,6 @@ func (p *schedulePacker) pack(sc *Schedule) *scheduleEntry {
 	return p.entry(sc.Spec, sc.mayRearm(), sc.Declared != 0, n, fields)
 }
 
-// entry returns a packed entry with n encoded fields.
 func (p *schedulePacker) entry(spec *Spec, moves, declared bool, n uint32, fields []byte) *scheduleEntry {
 	p.row = append(p.row[:0], 0)
 	if moves {
@@ -199,8 +198,8 @@ func (sc *Schedule) idle(m *Meta) bool {
 		!slices.ContainsFunc(sc.Trigger.Except, func(x Exclusion) bool { return len(x.ICS) > 0 })
 }
 
-// Rest packs the idle schedules of a taken flush. [State.Flushed] installs the
-// packed forms. Rest does not need the state's lock.
+// Rest encodes the flush's idle schedules compactly, for [State.Flushed] to replace
+// their decoded forms. It does not need the state's lock.
 func (f *Flush) Rest() {
 	f.packed = make(map[string]*scheduleEntry)
 	var p schedulePacker

@@ -16,7 +16,7 @@ import (
 type segmentTable struct {
 	*base
 	segments      map[SegmentKey]*Segment
-	parts         map[segmentTime]uint32 // the part that is being filled
+	parts         map[segmentPeriodKey]uint32 // the part that is being filled
 	dirtySegments map[SegmentKey]struct{}
 
 	order    *list.List                   // segments, least recently written first
@@ -25,14 +25,14 @@ type segmentTable struct {
 	bytes    int64                        // total
 }
 
-type segmentTime struct {
+type segmentPeriodKey struct {
 	kind SegmentKind
 	time uint32
 }
 
 func newSegmentTable(b *base) *segmentTable {
 	return &segmentTable{
-		base: b, segments: make(map[SegmentKey]*Segment), parts: make(map[segmentTime]uint32), dirtySegments: make(map[SegmentKey]struct{}),
+		base: b, segments: make(map[SegmentKey]*Segment), parts: make(map[segmentPeriodKey]uint32), dirtySegments: make(map[SegmentKey]struct{}),
 		order: list.New(), elements: make(map[SegmentKey]*list.Element),
 	}
 }
@@ -41,7 +41,7 @@ func newSegmentTable(b *base) *segmentTable {
 func (s *segmentTable) load(seg *Segment) {
 	s.segments[seg.Key()] = seg
 	s.count(seg, seg.Rows, seg.Bytes)
-	at := segmentTime{seg.Kind, seg.Time}
+	at := segmentPeriodKey{seg.Kind, seg.Time}
 	s.parts[at] = max(s.parts[at], seg.Part)
 }
 
@@ -55,14 +55,13 @@ func (s *segmentTable) reorder() {
 	}
 }
 
-// count adjusts the totals.
 func (s *segmentTable) count(seg *Segment, rows, bytes int64) {
 	s.rows[seg.Kind] += rows
 	s.bytes += bytes
 }
 
-// take adds the segments that have changed to a flush.
-func (s *segmentTable) take(f *Flush) {
+// addToFlush adds the segments that have changed to a flush.
+func (s *segmentTable) addToFlush(f *Flush) {
 	for key := range s.dirtySegments {
 		seg := *s.segments[key]
 		f.Segments[key] = &seg
@@ -72,7 +71,7 @@ func (s *segmentTable) take(f *Flush) {
 
 // addRow accounts for a row of the history and returns the segment it goes to.
 func (s *segmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
-	at := segmentTime{kind, time}
+	at := segmentPeriodKey{kind, time}
 	part := s.parts[at]
 	seg := s.segments[SegmentKey{kind, time, part}]
 	if seg != nil && seg.Rows >= SegmentRows {
@@ -97,7 +96,7 @@ func (s *segmentTable) addRow(kind SegmentKind, time uint32, bytes int64) Segmen
 	return key
 }
 
-// addRun is addRow for a finished run.
+// addRun accounts for a finished run and returns the segment that stores it.
 func (s *segmentTable) addRun(r *Run) SegmentKey {
 	bytes := r.weight()
 	key := s.addRow(RunSegment, r.ID.hour(), bytes)
@@ -120,15 +119,15 @@ func (s *segmentTable) dropRow(key SegmentKey, bytes int64) {
 	}
 }
 
-// dropStep must follow dropRow for a step's row.
+// dropStep subtracts a step from a segment's step totals. Call dropRow too.
 func (s *segmentTable) dropStep(key SegmentKey, bytes int64) {
 	if seg := s.segments[key]; seg != nil {
 		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-bytes, 0)
 	}
 }
 
-// drop deletes a segment, retaining the steps of parents. steps is their number in
-// the whole hour.
+// drop deletes a segment, moving the steps of the workflows in parents to a new
+// one. steps counts those steps across all segments of the hour.
 func (s *segmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {
@@ -175,7 +174,7 @@ func (s *segmentTable) markTorn(gone *Segment) {
 // If the hour has several parts, the count is an upper bound, capped at the dropped
 // segment's own. The error disappears when the new part is dropped.
 func (s *segmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
-	at := segmentTime{seg.Kind, seg.Time}
+	at := segmentPeriodKey{seg.Kind, seg.Time}
 	s.parts[at]++
 	bytes := seg.StepBytes * steps / seg.Steps
 	left := &Segment{
@@ -188,9 +187,10 @@ func (s *segmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	return left.Key()
 }
 
-// resetPart makes the highest remaining part current, as load would.
+// resetPart directs new rows for key's hour or day to its last remaining segment,
+// matching a state loaded from disk.
 func (s *segmentTable) resetPart(key SegmentKey) {
-	at := segmentTime{key.Kind, key.Time}
+	at := segmentPeriodKey{key.Kind, key.Time}
 	delete(s.parts, at)
 	for k := range s.segments { // order does not matter
 		if k.Kind == at.kind && k.Time == at.time {

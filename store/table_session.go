@@ -15,13 +15,13 @@ type sessionTable struct {
 	*base
 	queues *queueTable
 
-	byID          map[uint64]*session
+	byID          map[uint64]*sessionState
 	dirtySessions map[uint64]struct{}
 	tasks         map[string]struct{}
 }
 
-// session is a Session with its results indexed by sequence number.
-type session struct {
+// sessionState is a Session with its results indexed by sequence number.
+type sessionState struct {
 	Session
 	results map[uint64]Result
 }
@@ -29,12 +29,12 @@ type session struct {
 func newSessionTable(b *base, q *queueTable) *sessionTable {
 	return &sessionTable{
 		base: b, queues: q,
-		byID: make(map[uint64]*session), dirtySessions: make(map[uint64]struct{}), tasks: make(map[string]struct{}),
+		byID: make(map[uint64]*sessionState), dirtySessions: make(map[uint64]struct{}), tasks: make(map[string]struct{}),
 	}
 }
 
 func (s *sessionTable) load(rec *Session) {
-	ses := &session{Session: *rec, results: make(map[uint64]Result, len(rec.Results))}
+	ses := &sessionState{Session: *rec, results: make(map[uint64]Result, len(rec.Results))}
 	for _, k := range rec.Results {
 		ses.results[k.Seq] = k.Result
 	}
@@ -43,8 +43,8 @@ func (s *sessionTable) load(rec *Session) {
 	s.queues.slots += ses.capacity()
 }
 
-// take adds the sessions that have changed to a flush.
-func (s *sessionTable) take(f *Flush) {
+// addToFlush adds the sessions that have changed to a flush.
+func (s *sessionTable) addToFlush(f *Flush) {
 	for id := range s.dirtySessions {
 		f.Sessions[id] = s.byID[id].record()
 	}
@@ -53,7 +53,7 @@ func (s *sessionTable) take(f *Flush) {
 
 // deduplicate returns the session if c should be executed. Otherwise it returns nil
 // and the cached result or rejection.
-func (s *sessionTable) deduplicate(c *Command) (*session, Result) {
+func (s *sessionTable) deduplicate(c *Command) (*sessionState, Result) {
 	ses := s.byID[c.Session]
 	if ses == nil || ses.Ended {
 		return nil, Result{Code: CodeSessionGone}
@@ -85,7 +85,7 @@ func (s *sessionTable) open(o *OpenSession) Result {
 
 	s.meta.Session++
 	id := s.meta.Session
-	s.byID[id] = &session{
+	s.byID[id] = &sessionState{
 		Session: Session{
 			ID: id, Node: o.Node, Tasks: o.Tasks, Slots: o.Slots, Packs: o.Packs, App: o.App, Gen: o.Gen, Labels: o.Labels, Resources: o.Resources,
 			Opened: s.meta.Elapsed, Seen: s.meta.Elapsed,
@@ -123,7 +123,6 @@ func (s *sessionTable) stop(e *EndSession) Result {
 	return Result{}
 }
 
-// end deletes a session.
 func (s *sessionTable) end(e *EndSession) Result {
 	ses := s.byID[e.ID]
 	if ses == nil {
@@ -156,7 +155,7 @@ func (ses *Session) capacity() uint64 {
 }
 
 // record returns the session's row.
-func (ses *session) record() *Session {
+func (ses *sessionState) record() *Session {
 	if ses == nil {
 		return nil
 	}
@@ -170,7 +169,7 @@ func (ses *session) record() *Session {
 }
 
 // acknowledge drops the results below ack.
-func (ses *session) acknowledge(ack uint64) {
+func (ses *sessionState) acknowledge(ack uint64) {
 	if ack-ses.Acked <= uint64(len(ses.results)) {
 		for seq := ses.Acked; seq < ack; seq++ {
 			delete(ses.results, seq)

@@ -15,9 +15,9 @@ type stepIndex struct {
 	byParent  map[RunID]*stepGroup // live runs that have had steps
 	canceling []RunID              // runs with [Steps.Cut], sorted
 
-	revoked          map[uint64]revocation    // index of [Steps].Revoked, by fence
-	revokedBySession map[uint64]int           // number of entries in revoked
-	bequeathed       map[RunID][]RevokedLease // left by finished steps for their owners; empty between commands
+	revoked          map[uint64]revokedLeaseEntry // index of [Steps].Revoked, by fence
+	revokedBySession map[uint64]int               // number of entries in revoked
+	leasesForOwner   map[RunID][]RevokedLease     // left by finished steps for their owners; empty between commands
 }
 
 // A stepNode is a live run's node in the dependency graph. Unlike the record that
@@ -43,7 +43,6 @@ type stepGroup struct {
 	blocked     int // upper bound on steps with unmet needs; see [stepRules.tooManyBlocked]
 }
 
-// leave updates the counters for a finished step.
 func (f *stepGroup) leave(step *Step) {
 	f.unsettled++
 	if step.When == StepNow {
@@ -56,7 +55,6 @@ func (f *stepGroup) leave(step *Step) {
 	}
 }
 
-// join adds a live step.
 func (f *stepGroup) join(r *Run) {
 	r.Step.node.group = f
 	if r.Step.When == StepNow {
@@ -77,7 +75,7 @@ func (f *stepGroup) join(r *Run) {
 func newStepIndex(r *runTable) *stepIndex {
 	return &stepIndex{
 		runs: r, byParent: make(map[RunID]*stepGroup),
-		revoked: make(map[uint64]revocation), revokedBySession: make(map[uint64]int), bequeathed: make(map[RunID][]RevokedLease),
+		revoked: make(map[uint64]revokedLeaseEntry), revokedBySession: make(map[uint64]int), leasesForOwner: make(map[RunID][]RevokedLease),
 	}
 }
 
@@ -151,7 +149,7 @@ func (s *stepIndex) compact(list []RunID, live int) []RunID {
 	return slices.DeleteFunc(list, func(id RunID) bool { return s.runs.live[id] == nil })
 }
 
-// neededBy reports whether a live cleanup step of the given kind needs this one.
+// neededBy reports whether a live cleanup step of the given kind depends on step.
 func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
 		r := s.runs.live[other.run]
@@ -220,8 +218,8 @@ func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps in
 	return parents, steps
 }
 
-// Cutting reports whether steps remain to be canceled. Each entry cancels a batch,
-// so the leader must append another.
+// Cutting reports whether a large workflow still has steps to cancel. Each log
+// entry cancels one batch, so the leader must append another entry.
 func (s *stepIndex) Cutting() bool { return len(s.canceling) > 0 }
 
 // Asks reports whether a run has live signal waits.

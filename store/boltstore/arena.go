@@ -8,17 +8,17 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// An arena allocates a transaction's rows, which bbolt references until it ends.
-type arena struct {
+// A rowArena allocates rows, which bbolt references until the transaction ends.
+type rowArena struct {
 	pool   *sync.Pool // recycled chunks
-	chunks []*chunk
+	chunks []*arenaChunk
 	buf    []byte // its capacity is the unused part of the last chunk
 }
 
-type chunk [1 << 20]byte
+type arenaChunk [1 << 20]byte
 
 // release recycles the memory. The transaction must have ended.
-func (a *arena) release() {
+func (a *rowArena) release() {
 	for _, c := range a.chunks {
 		a.pool.Put(c)
 	}
@@ -26,15 +26,15 @@ func (a *arena) release() {
 }
 
 // begin returns a row header with capacity for an n-byte body.
-func (a *arena) begin(n int) []byte {
+func (a *rowArena) begin(n int) []byte {
 	n += rowHeader
 	if n > cap(a.buf) {
-		if n > len(chunk{})/4 {
+		if n > len(arenaChunk{})/4 {
 			return make([]byte, rowHeader, n)
 		}
-		next, used := a.pool.Get().(*chunk)
+		next, used := a.pool.Get().(*arenaChunk)
 		if !used {
-			next = new(chunk)
+			next = new(arenaChunk)
 		}
 		a.chunks = append(a.chunks, next)
 		a.buf = next[:0]
@@ -43,21 +43,19 @@ func (a *arena) begin(n int) []byte {
 }
 
 // end commits the allocation of a row that was started with begin.
-func (a *arena) end(row []byte) []byte {
+func (a *rowArena) end(row []byte) []byte {
 	if cap(a.buf) == cap(row) { // still in buf
 		a.buf = row[len(row):len(row):cap(row)]
 	}
 	return slices.Clip(row)
 }
 
-// encodable is a record that can be encoded.
 type encodable interface {
 	msgp.Marshaler
 	msgp.Sizer
 }
 
-// encode returns the row of a record.
-func (a *arena) encode(key []byte, rec encodable) ([]byte, error) {
+func (a *rowArena) encode(key []byte, rec encodable) ([]byte, error) {
 	row, err := rec.MarshalMsg(a.begin(rec.Msgsize()))
 	if err != nil {
 		return nil, fmt.Errorf("encode %T: %w", rec, err)
@@ -68,7 +66,7 @@ func (a *arena) encode(key []byte, rec encodable) ([]byte, error) {
 }
 
 // raw returns the row of a body that is encoded already.
-func (a *arena) raw(key, body []byte) []byte {
+func (a *rowArena) raw(key, body []byte) []byte {
 	row := a.end(append(a.begin(len(body)), body...))
 	seal(key, row)
 	return row

@@ -40,7 +40,7 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	defer os.Remove(temp.Name()) //nolint:errcheck // the next Open removes leftovers
 	defer temp.Close()           //nolint:errcheck // the file is discarded
 
-	var h header
+	var h databaseHeader
 	err = s.view(func(tx *bbolt.Tx) (err error) {
 		if h.meta, err = readMetaRow(tx); err != nil {
 			return err

@@ -31,7 +31,7 @@ const (
 	maxBlockSpecs = 16
 )
 
-// A packedRun is a run in a block.
+// A packedRun is an encoded run within a block, a row that holds many runs.
 type packedRun struct {
 	id    []byte // aliases body
 	spec  []byte
@@ -96,7 +96,7 @@ func bodyID(body []byte) []byte {
 	return id[:len(store.RunID{})]
 }
 
-// A blockWriter packs a block.
+// A blockWriter encodes runs into a block, reusing its buffers.
 type blockWriter struct {
 	specs [][]byte
 	runs  []byte
@@ -209,7 +209,6 @@ type blockReader struct {
 	b     []byte
 }
 
-// readBlock returns a reader for a block body.
 func readBlock(b []byte) (r blockReader, err error) {
 	_, b, err = cutFilter(b)
 	if err != nil {

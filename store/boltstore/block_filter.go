@@ -105,7 +105,6 @@ func (m *blockFilter) add(p *packedRun) {
 	}
 }
 
-// addSpec adds a spec's task, queue and tenant.
 func (m *blockFilter) addSpec(s *store.Spec) {
 	bloomAdd(m.names[:], nameHash(taskName, s.Task))
 	bloomAdd(m.names[:], nameHash(queueName, s.Queue))
@@ -227,7 +226,8 @@ func filterOf(row []byte) []byte {
 	return m[:min(filterSize+int(m[filterSize-1]), len(m))]
 }
 
-// admits matches an encoded filter, given without its checksum.
+// admits reports whether a block may contain matches, given its encoded filter
+// without the checksum.
 func (s *filterQuery) admits(m []byte) bool {
 	const fixed = filterSize - filterSumSize // offset of the Meta filter
 	names, schedules, meta := m[4:4+namesSize], m[4+namesSize:fixed-1], m[fixed:]

@@ -72,7 +72,7 @@ type runChange struct {
 // A blockUpdater applies run changes to a bucket. It reads each affected block
 // once, merges its changes and writes the result as one or more blocks.
 type blockUpdater struct {
-	rows    *arena
+	rows    *rowArena
 	specs   map[*store.Spec][]byte
 	old     []packedRun
 	filter  blockFilter // filter of the block in old
@@ -82,7 +82,7 @@ type blockUpdater struct {
 }
 
 // apply applies changes with strictly ascending IDs.
-func (p *blockUpdater) apply(t *table, path string, changes []runChange) error {
+func (p *blockUpdater) apply(t *checksummedBucket, path string, changes []runChange) error {
 	for len(changes) > 0 {
 		n, err := p.group(t, path, changes)
 		if err != nil {
@@ -95,7 +95,7 @@ func (p *blockUpdater) apply(t *table, path string, changes []runChange) error {
 
 // group applies the leading changes that fall into one block or gap, up to about
 // groupBytes, and returns their number.
-func (p *blockUpdater) group(t *table, path string, changes []runChange) (n int, err error) {
+func (p *blockUpdater) group(t *checksummedBucket, path string, changes []runChange) (n int, err error) {
 	first := changes[0].id[:]
 	c := t.b.Cursor()
 	key, row := floor(c, first)
@@ -161,7 +161,7 @@ func (p *blockUpdater) merge(next []byte, changes []runChange) (n int, changed b
 	return n, changed, nil
 }
 
-// encode appends a run to merged.
+// encode encodes r and appends it to p.merged.
 func (p *blockUpdater) encode(r *store.Run) error {
 	spec := p.specs[r.Spec]
 	if spec == nil {
@@ -190,8 +190,8 @@ func (p *blockUpdater) encode(r *store.Run) error {
 	return nil
 }
 
-// put stores merged in blocks of about equal sizes.
-func (p *blockUpdater) put(t *table) error {
+// put writes the runs in p.merged to t, in blocks of about equal size.
+func (p *blockUpdater) put(t *checksummedBucket) error {
 	total := 0
 	for i := range p.merged {
 		total += p.merged[i].size()

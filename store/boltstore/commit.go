@@ -39,7 +39,7 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 		return s.err
 	}
 
-	next := header{meta: f.Meta, config: s.header.config, totals: s.header.totals}
+	next := databaseHeader{meta: f.Meta, config: s.header.config, totals: s.header.totals}
 	if configuration != nil {
 		next.config = bytes.Clone(configuration)
 	}
@@ -64,7 +64,7 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 		return err
 	}
 
-	s.tallies.committed(w)
+	s.tallies.applyCommit(w)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	next.sums = s.header.sums
@@ -85,10 +85,10 @@ const releasePagesEvery = 16
 
 // write commits a flush in one transaction. stuck reports that a fault prevented
 // the rollback, which leaves bbolt's locks held.
-func (s *Store) write(f *store.Flush, next *header) (w *flushWriter, stuck bool, err error) {
+func (s *Store) write(f *store.Flush, next *databaseHeader) (w *flushWriter, stuck bool, err error) {
 	w = &flushWriter{
-		rows: &arena{pool: &s.chunks}, known: s.header.sums, next: next,
-		tables: make(map[string]*table), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
+		rows: &rowArena{pool: &s.chunks}, known: s.header.sums, next: next,
+		tables: make(map[string]*checksummedBucket), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
 	}
 
 	err = guard(func() error {
@@ -97,7 +97,7 @@ func (s *Store) write(f *store.Flush, next *header) (w *flushWriter, stuck bool,
 			return err
 		}
 		defer func() { // a no-op after Commit
-			_, stuck = errors.AsType[*faultError](guard(tx.Rollback))
+			_, stuck = errors.AsType[*readFaultError](guard(tx.Rollback))
 		}()
 
 		w.tx = tx
@@ -124,11 +124,11 @@ func (s *Store) write(f *store.Flush, next *header) (w *flushWriter, stuck bool,
 // which the next Open detects lost pages.
 type flushWriter struct {
 	tx    *bbolt.Tx
-	rows  *arena
+	rows  *rowArena
 	known map[string]bucketSum // before this transaction
-	next  *header
+	next  *databaseHeader
 	// tables holds the buckets used so far, by path; nil if dropped.
-	tables       map[string]*table
+	tables       map[string]*checksummedBucket
 	journalBytes int64
 
 	hours []uint32               // hours with changed live runs
@@ -151,8 +151,8 @@ func (w *flushWriter) flush(f *store.Flush) error {
 	return w.next.write(w.tx, w.rows)
 }
 
-// table returns the table at path, creating it if necessary.
-func (w *flushWriter) table(path string, fill float64) (*table, error) {
+// table returns the bucket at path, creating it if necessary.
+func (w *flushWriter) table(path string, fill float64) (*checksummedBucket, error) {
 	if t := w.tables[path]; t != nil {
 		return t, nil
 	}
@@ -166,7 +166,7 @@ func (w *flushWriter) table(path string, fill float64) (*table, error) {
 	}
 
 	b.FillPercent = fill
-	t := &table{b: b, sum: w.known[path]}
+	t := &checksummedBucket{b: b, sum: w.known[path]}
 
 	// A bucket dropped in this transaction starts empty.
 	if last, gone := w.tables[path]; gone && last == nil {
@@ -215,9 +215,9 @@ func (w *flushWriter) dropBucket(path string) error {
 	return cmp.Or(kept.Delete([]byte(child)), kept.Delete(filterIndexKey([]byte(child))))
 }
 
-// sums writes the checksums of the tables that were used.
+// sums writes the checksums of the buckets that this transaction used.
 func (w *flushWriter) sums() error {
-	t := &table{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
+	t := &checksummedBucket{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
 	for _, path := range slices.Sorted(maps.Keys(w.tables)) {
 		key := []byte(path)
 		var err error

@@ -34,7 +34,7 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 	return w.count.tally, nil
 }
 
-// A runCounter counts the runs of a scan from their briefs.
+// A runCounter counts scanned runs from their summaries, without decoding them.
 type runCounter struct {
 	q       *store.Query
 	by      store.Field

@@ -11,13 +11,13 @@ func guard(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = &faultError{CorruptError{Reason: fmt.Sprintf("read fault: %v", p)}}
+			err = &readFaultError{CorruptError{Reason: fmt.Sprintf("read fault: %v", p)}}
 		}
 	}()
 	return fn()
 }
 
-// faultError is a CorruptError recovered by guard.
-type faultError struct{ CorruptError }
+// readFaultError is a CorruptError recovered by guard.
+type readFaultError struct{ CorruptError }
 
-func (e *faultError) Unwrap() error { return &e.CorruptError }
+func (e *readFaultError) Unwrap() error { return &e.CorruptError }

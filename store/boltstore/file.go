@@ -31,8 +31,8 @@ func mapSizes() []int {
 	return []int{16 * gib, gib, 0}
 }
 
-// A file is an open bbolt file and the lock on it.
-type file struct {
+// A databaseFile is an open bbolt file and the lock on it.
+type databaseFile struct {
 	db *bbolt.DB
 	f  *os.File // owned by db
 	// rows holds the row count of each bucket when the file was opened.
@@ -41,7 +41,7 @@ type file struct {
 
 // openFile locks, validates and opens a database. Errors: [ErrInUse],
 // [CorruptError], I/O errors.
-func openFile(path string) (f *file, err error) {
+func openFile(path string) (f *databaseFile, err error) {
 	for _, size := range mapSizes() {
 		if f, err = openMapped(path, size); err == nil || !outOfAddressSpace(err) {
 			break
@@ -50,7 +50,7 @@ func openFile(path string) (f *file, err error) {
 	return f, err
 }
 
-func openMapped(path string, mapSize int) (*file, error) {
+func openMapped(path string, mapSize int) (*databaseFile, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
@@ -70,10 +70,10 @@ func openMapped(path string, mapSize int) (*file, error) {
 		_ = f.Close()
 		return nil, err
 	}
-	return &file{db: db, f: f, rows: rows}, nil
+	return &databaseFile{db: db, f: f, rows: rows}, nil
 }
 
-// openBolt passes ownership of f to bbolt.
+// openBolt opens f as a bbolt database, which takes ownership of the file.
 func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
 	var db *bbolt.DB
 	err := guard(func() (err error) {
@@ -93,7 +93,7 @@ func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
 }
 
 // createFile atomically creates an empty database, unless one exists, and opens it.
-func createFile(path string) (*file, error) {
+func createFile(path string) (*databaseFile, error) {
 	dir := filepath.Dir(path)
 	temp, err := tempFile(dir)
 	if err != nil {
@@ -153,7 +153,7 @@ func makeDir(dir string) error {
 
 // close closes the database. If a fault left bbolt's locks stuck, it only unlocks
 // and closes the file.
-func (f *file) close(stuck bool) error {
+func (f *databaseFile) close(stuck bool) error {
 	if stuck {
 		return errors.Join(disk.Unlock(f.f), f.f.Close()) // leaks the mapping
 	}

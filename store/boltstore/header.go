@@ -17,8 +17,8 @@ import (
 // fileFormat is the newest layout of the file that this build can read and write.
 const fileFormat = 1
 
-// header is the database's metadata as of the last commit.
-type header struct {
+// databaseHeader is the database's metadata as of the last commit.
+type databaseHeader struct {
 	meta   store.Meta
 	config []byte
 	sums   map[string]bucketSum // by path
@@ -32,16 +32,16 @@ func initLayout(tx *bbolt.Tx) error {
 			return err
 		}
 	}
-	rows := arena{pool: new(sync.Pool)}
+	rows := rowArena{pool: new(sync.Pool)}
 	format := rows.raw(formatKey, binary.LittleEndian.AppendUint16(nil, fileFormat))
 	if err := tx.Bucket([]byte(metaBucket)).Put(formatKey, format); err != nil {
 		return err
 	}
-	return new(header).write(tx, &rows)
+	return new(databaseHeader).write(tx, &rows)
 }
 
 // write writes the rows of the meta and config buckets.
-func (h *header) write(tx *bbolt.Tx, rows *arena) error {
+func (h *databaseHeader) write(tx *bbolt.Tx, rows *rowArena) error {
 	if h.config != nil {
 		if err := tx.Bucket([]byte(configBucket)).Put(configKey, rows.raw(configKey, h.config)); err != nil {
 			return err
@@ -60,7 +60,7 @@ func (h *header) write(tx *bbolt.Tx, rows *arena) error {
 }
 
 // appendTotals encodes the row that binds the sums and configuration to the log index.
-func (h *header) appendTotals(b []byte) []byte {
+func (h *databaseHeader) appendTotals(b []byte) []byte {
 	b = h.totals.append(b)
 	b = append(b, 0)
 	if h.config != nil {
@@ -71,8 +71,8 @@ func (h *header) appendTotals(b []byte) []byte {
 }
 
 // readHeader reads the metadata and verifies the row counts against it.
-func readHeader(f *file) (header, error) {
-	var h header
+func readHeader(f *databaseFile) (databaseHeader, error) {
+	var h databaseHeader
 	err := guard(func() error {
 		return f.db.View(func(tx *bbolt.Tx) (err error) {
 			// Versions come first: a newer layout may have other buckets.
@@ -96,7 +96,7 @@ func readHeader(f *file) (header, error) {
 		})
 	})
 	if err != nil {
-		return header{}, err
+		return databaseHeader{}, err
 	}
 	return h, h.compare(f.rows)
 }
@@ -135,7 +135,7 @@ func readMetaRow(tx *bbolt.Tx) (m store.Meta, err error) {
 }
 
 // readSums reads and verifies the bucket sums and the configuration.
-func (h *header) readSums(tx *bbolt.Tx) error {
+func (h *databaseHeader) readSums(tx *bbolt.Tx) error {
 	h.sums = make(map[string]bucketSum)
 	var got bucketSum
 	err := tx.Bucket([]byte(sumsBucket)).ForEach(func(key, row []byte) error {
@@ -174,7 +174,7 @@ func (h *header) readSums(tx *bbolt.Tx) error {
 }
 
 // compare checks each bucket's row count against the count in the header.
-func (h *header) compare(found map[string]uint64) error {
+func (h *databaseHeader) compare(found map[string]uint64) error {
 	found = maps.Clone(found)
 	for path, sum := range h.sums {
 		if found[path] != sum.rows {

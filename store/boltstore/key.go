@@ -46,7 +46,6 @@ var liveBuckets = []string{
 // groupBuckets contain nested buckets, which have one checksum each.
 var groupBuckets = []string{historyBucket, ticksBucket, journalBucket}
 
-// topBuckets returns all top-level buckets.
 func topBuckets() []string {
 	return append(append([]string{metaBucket, configBucket, sumsBucket, talliesBucket}, liveBuckets...), groupBuckets...)
 }
@@ -80,7 +79,6 @@ func pathText(path string) string {
 	return fmt.Sprintf("%s/%x", parent, child)
 }
 
-// segmentPath is the path of a segment's bucket.
 func segmentPath(k store.SegmentKey) string {
 	parent := historyBucket
 	if k.Kind == store.TickSegment {

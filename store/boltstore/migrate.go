@@ -42,7 +42,7 @@ type migration struct {
 	batchBytes int
 	progress   func() // called between steps that write; may be nil
 
-	old, next header
+	old, next databaseHeader
 	db        *bbolt.DB // the new file
 	chunks    sync.Pool
 	runs      runReader
@@ -52,7 +52,7 @@ type migration struct {
 
 // readOrMigrate returns the header of f, which was opened from path, and the file
 // to use from now on. It closes f if it fails or replaces it.
-func readOrMigrate(f *file, path string) (*file, header, error) {
+func readOrMigrate(f *databaseFile, path string) (*databaseFile, databaseHeader, error) {
 	h, err := readHeader(f)
 	if errors.Is(err, errLegacy) {
 		m := migration{batchBytes: migrationBatchBytes}
@@ -71,7 +71,7 @@ func readOrMigrate(f *file, path string) (*file, header, error) {
 }
 
 // replace migrates old, which was opened from path, and closes it.
-func (m *migration) replace(old *file, path string) error {
+func (m *migration) replace(old *databaseFile, path string) error {
 	defer old.close(false) //nolint:errcheck // it was only read
 
 	// Another process may have replaced the file between our open and our lock.
@@ -114,7 +114,7 @@ func (m *migration) report() {
 }
 
 // write fills, syncs and closes the new file.
-func (m *migration) write(to *os.File, old *file) (err error) {
+func (m *migration) write(to *os.File, old *databaseFile) (err error) {
 	if m.db, err = openBolt(to, 0); err != nil {
 		_ = to.Close() // bbolt may have closed it
 		return err
@@ -142,7 +142,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 		return err
 	}
 
-	m.next = header{meta: m.old.meta, config: m.old.config, sums: make(map[string]bucketSum)}
+	m.next = databaseHeader{meta: m.old.meta, config: m.old.config, sums: make(map[string]bucketSum)}
 	if err := m.db.Update(initLayout); err != nil {
 		return err
 	}
@@ -200,8 +200,8 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 // commit runs fill in one transaction on the new file and updates the sums.
 func (m *migration) commit(fill func(*flushWriter) error) error {
 	w := &flushWriter{
-		rows: &arena{pool: &m.chunks}, known: m.next.sums, next: &m.next,
-		tables: make(map[string]*table), added: make(map[string][]runChange),
+		rows: &rowArena{pool: &m.chunks}, known: m.next.sums, next: &m.next,
+		tables: make(map[string]*checksummedBucket), added: make(map[string][]runChange),
 	}
 	defer w.rows.release()
 
@@ -308,7 +308,7 @@ func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 }
 
 func reencode[T any, P interface {
-	record[T]
+	recordPointer[T]
 	encodable
 }](body []byte, convert func(P)) ([]byte, error) {
 	rec := P(new(T))

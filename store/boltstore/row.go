@@ -21,7 +21,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// seal fills in the header of a row whose body is in place.
+// seal writes the version and checksum into the header of an encoded row.
 func seal(key, row []byte) {
 	row[4] = rowVersion
 	binary.LittleEndian.PutUint32(row, rowSum(key, row))
@@ -44,14 +44,14 @@ func open(bucket string, key, row []byte) ([]byte, error) {
 	return row[rowHeader:], nil
 }
 
-// record is a pointer to a record with a generated codec.
-type record[T any] interface {
+// recordPointer is a pointer to a record with a generated codec.
+type recordPointer[T any] interface {
 	*T
 	msgp.Unmarshaler
 }
 
 // read verifies and decodes a row without aliasing it.
-func read[T any, P record[T]](bucket string, key, row []byte) (*T, error) {
+func read[T any, P recordPointer[T]](bucket string, key, row []byte) (*T, error) {
 	body, err := open(bucket, key, row)
 	if err != nil {
 		return nil, err

@@ -212,8 +212,8 @@ func (w *runScan) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentPart) bool
 	return err == nil && w.q.Elapsed-seg.Last > w.q.Wall-w.q.FinishedSince+tolerance
 }
 
-// full reports whether the transaction should end, to resume at p. It requires
-// progress, or the next transaction would repeat this one forever.
+// full reports whether the read transaction has reached its limits and the scan
+// should resume at p in a new one. It is false until the scan has advanced.
 func (w *runScan) full(p *blockCursor) bool {
 	enough := len(w.found) >= w.limit || w.bytes >= chunkBytes || w.blocks >= scanBlocks
 	return enough && bytes.Compare(p.position(), w.from) < 0

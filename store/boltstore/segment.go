@@ -36,7 +36,7 @@ func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	return period, true
 }
 
-// A segmentPart is one bucket of a period, with a cursor.
+// A segmentPart is a cursor over one bucket of an hour's runs or a day's ticks.
 type segmentPart struct {
 	number uint32
 	path   string

@@ -27,10 +27,10 @@ type Store struct {
 	closing atomic.Bool // aborts a backup in progress
 	tallies tallyCache
 
-	mu     sync.RWMutex // guards the fields below; read-locked during read transactions
-	file   *file        // nil once closed, and after a failed reopen
-	err    error        // why file is nil
-	header header
+	mu     sync.RWMutex  // guards the fields below; read-locked during read transactions
+	file   *databaseFile // nil once closed, and after a failed reopen
+	err    error         // why file is nil
+	header databaseHeader
 }
 
 // Open opens and locks the database in dir, creating both if necessary. It reads

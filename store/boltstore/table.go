@@ -6,15 +6,15 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// A table is a bucket in a transaction, with its checksum.
-type table struct {
+// A checksummedBucket is a bucket in a transaction, with its checksum.
+type checksummedBucket struct {
 	b    *bbolt.Bucket
 	sum  bucketSum
 	last []byte // upper bound of the keys; nil if empty
 }
 
 // put stores a row. The row must not change while the transaction lasts.
-func (t *table) put(key, row []byte) error {
+func (t *checksummedBucket) put(key, row []byte) error {
 	if bytes.Compare(key, t.last) > 0 {
 		t.last = append(t.last[:0], key...)
 	} else if old := t.b.Get(key); old != nil {
@@ -24,8 +24,7 @@ func (t *table) put(key, row []byte) error {
 	return t.b.Put(key, row)
 }
 
-// delete deletes the row, if there is one.
-func (t *table) delete(key []byte) error {
+func (t *checksummedBucket) delete(key []byte) error {
 	if bytes.Compare(key, t.last) > 0 {
 		return nil
 	}

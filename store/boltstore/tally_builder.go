@@ -28,7 +28,7 @@ func newTallyBuilder() *tallyBuilder {
 }
 
 // builder returns a builder initialized with a copy of p.
-func (p *partTally) builder() *tallyBuilder {
+func (p *bucketTally) builder() *tallyBuilder {
 	all := newTallyBuilder()
 	for i, base := range p.base {
 		if base == nil {
@@ -41,10 +41,10 @@ func (p *partTally) builder() *tallyBuilder {
 	return all
 }
 
-// part returns the result for a bucket with the given sum.
-func (all *tallyBuilder) part(now bucketSum) *partTally {
+// part returns the accumulated counts, tagged with the bucket's checksum.
+func (all *tallyBuilder) part(now bucketSum) *bucketTally {
 	all.dropOversized()
-	return &partTally{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}
+	return &bucketTally{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}
 }
 
 // dropOversized discards the groupings that exceed maxGroups.

@@ -20,7 +20,7 @@ import (
 // Settled hours are also stored; see persistTallies.
 type tallyCache struct {
 	mu       sync.Mutex // guards the fields below
-	parts    map[string]*partTally
+	parts    map[string]*bucketTally
 	groups   int                   // total in parts
 	live     map[uint32]*liveTally // by hour
 	changes  map[uint32]int        // by hour: last transaction that may have changed its live runs
@@ -39,8 +39,8 @@ func baseOf(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
 
-// A partTally holds the counts of a history bucket. Each Tally is immutable.
-type partTally struct {
+// A bucketTally holds the counts of a history bucket. Each Tally is immutable.
+type bucketTally struct {
 	sum    bucketSum
 	stored bool                            // base is only in the database
 	base   [len(baseGroupings)]store.Tally // nil if there are too many groups
@@ -60,8 +60,8 @@ const (
 // maxAllGroups limits the whole cache to roughly 50 MB.
 var maxAllGroups = 100_000 // lowered by tests
 
-// get returns the cached tally of a bucket with the given sum. A known but nil
-// tally has too many groups.
+// get returns a bucket's cached counts, grouped by the given fields, if its
+// checksum still equals now. It returns nil, true if there are too many groups.
 func (t *tallyCache) get(path string, now bucketSum, by store.Field) (tally store.Tally, known bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -77,15 +77,15 @@ func (t *tallyCache) get(path string, now bucketSum, by store.Field) (tally stor
 	}
 	if tally == nil && base != nil {
 		tally = rollUp(base, by)
-		t.addLocked(path, p, by, tally)
+		t.putRollupLocked(path, p, by, tally)
 	}
 	return tally, true
 }
 
-// putLocked caches a bucket's tallies.
-func (t *tallyCache) putLocked(path string, p *partTally) {
+// putLocked caches the run counts of the history bucket at path.
+func (t *tallyCache) putLocked(path string, p *bucketTally) {
 	if t.parts == nil {
-		t.parts = make(map[string]*partTally)
+		t.parts = make(map[string]*bucketTally)
 	}
 	t.dropLocked(path)
 	t.parts[path] = p
@@ -93,14 +93,14 @@ func (t *tallyCache) putLocked(path string, p *partTally) {
 	t.trimLocked(path)
 }
 
-// addLocked caches a rollup of a cached bucket.
-func (t *tallyCache) addLocked(path string, p *partTally, by store.Field, tally store.Tally) {
+// putRollupLocked caches tally, the run counts of bucket p aggregated by the given
+// fields, and evicts other buckets if the cache is full.
+func (t *tallyCache) putRollupLocked(path string, p *bucketTally, by store.Field, tally store.Tally) {
 	t.groups += len(tally) - len(p.by[by])
 	p.by[by] = tally
 	t.trimLocked(path)
 }
 
-// dropLocked evicts a bucket.
 func (t *tallyCache) dropLocked(path string) {
 	if p := t.parts[path]; p != nil {
 		t.groups -= p.groups()
@@ -114,13 +114,14 @@ func (t *tallyCache) putStored(path string, now bucketSum, by store.Field, tally
 	defer t.mu.Unlock()
 	p := t.parts[path]
 	if p == nil || p.sum != now {
-		p = &partTally{sum: now, stored: true, by: make(map[store.Field]store.Tally)}
+		p = &bucketTally{sum: now, stored: true, by: make(map[store.Field]store.Tally)}
 		t.putLocked(path, p)
 	}
-	t.addLocked(path, p, by, tally)
+	t.putRollupLocked(path, p, by, tally)
 }
 
-// trimLocked evicts the oldest hours, except newest, down to maxAllGroups.
+// trimLocked evicts the oldest buckets until the cache holds at most maxAllGroups
+// groups. It never evicts the bucket at the path newest.
 func (t *tallyCache) trimLocked(newest string) {
 	for t.groups > maxAllGroups && len(t.parts) > 1 {
 		oldest := ""
@@ -133,7 +134,7 @@ func (t *tallyCache) trimLocked(newest string) {
 	}
 }
 
-func (p *partTally) groups() (n int) {
+func (p *bucketTally) groups() (n int) {
 	for _, base := range p.base {
 		n += len(base)
 	}
@@ -143,8 +144,8 @@ func (p *partTally) groups() (n int) {
 	return n
 }
 
-// committed updates the cache after a commit.
-func (t *tallyCache) committed(w *flushWriter) {
+// applyCommit updates the cache after a commit.
+func (t *tallyCache) applyCommit(w *flushWriter) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if time.Since(t.lastUsed) > tallyTTL {

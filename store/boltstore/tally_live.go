@@ -13,25 +13,26 @@ import (
 // A liveTally counts the live runs of an hour. It keeps their future due times,
 // because a run's state changes when it becomes due.
 type liveTally struct {
-	tx            int                                          // transaction that built it
-	wall, elapsed int64                                        // clocks when it was built
-	groups        [len(baseGroupings)]map[liveGroup]*liveCount // nil if there are too many groups
+	tx            int                                                     // transaction that built it
+	wall, elapsed int64                                                   // clocks when it was built
+	groups        [len(baseGroupings)]map[liveRunGroupKey]*liveRunCounter // nil if there are too many groups
 }
 
-type liveGroup struct {
+type liveRunGroupKey struct {
 	store.Group             // State is Brief.State
 	clock       store.Clock // clock of the due times
 }
 
-type liveCount struct {
+type liveRunCounter struct {
 	due   int64   // runs that were already due
 	later []int64 // sorted due times of the others
 }
 
-// at evaluates a base grouping at the given time.
+// at returns the run counts for baseGroupings[base], with each run's state derived
+// from the given clock readings.
 func (t *liveTally) at(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
-	add := func(g liveGroup, when int64, n int) {
+	add := func(g liveRunGroupKey, when int64, n int) {
 		if n > 0 {
 			brief := store.Brief{State: g.State, Clock: g.clock, When: when}
 			g.State = brief.Phase(wall, elapsed)
@@ -92,7 +93,7 @@ func (w *runScan) liveTally(tx *bbolt.Tx, hour uint32) (*liveTally, error) {
 
 	t := &liveTally{tx: tx.ID(), wall: w.q.Wall, elapsed: w.q.Elapsed}
 	for i := range baseGroupings {
-		t.groups[i] = make(map[liveGroup]*liveCount)
+		t.groups[i] = make(map[liveRunGroupKey]*liveRunCounter)
 	}
 
 	begin, end := runKeyAt(int64(hour)*msPerHour), runKeyAt(int64(hour+1)*msPerHour)
@@ -131,10 +132,10 @@ func (w *runScan) liveTally(tx *bbolt.Tx, hour uint32) (*liveTally, error) {
 	return t, nil
 }
 
-// liveSpecCounters is specCounters for live runs, by clock and state.
+// liveSpecCounters caches the counters for a spec's live runs, by clock and state.
 type liveSpecCounters struct {
 	minute int64
-	counts [2][briefStates + 1][len(baseGroupings)]*liveCount
+	counts [2][briefStates + 1][len(baseGroupings)]*liveRunCounter
 }
 
 func (t *liveTally) add(w *runScan, r *packedRun, specs map[*store.Spec]*liveSpecCounters) error {
@@ -165,20 +166,20 @@ func (t *liveTally) add(w *runScan, r *packedRun, specs map[*store.Spec]*liveSpe
 }
 
 // counts returns a run's counter in each base grouping.
-func (t *liveTally) counts(r *packedRun, spec *store.Spec, cause store.Cause) (counts [len(baseGroupings)]*liveCount) {
+func (t *liveTally) counts(r *packedRun, spec *store.Spec, cause store.Cause) (counts [len(baseGroupings)]*liveRunCounter) {
 	for i, by := range baseGroupings {
-		g := liveGroup{clock: r.brief.Clock, Group: by.Of(store.Group{
+		g := liveRunGroupKey{clock: r.brief.Clock, Group: by.Of(store.Group{
 			Time: keyTime(r.id), Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: r.brief.State, Cause: cause,
 		})}
 		if t.groups[i][g] == nil {
-			t.groups[i][g] = new(liveCount)
+			t.groups[i][g] = new(liveRunCounter)
 		}
 		counts[i] = t.groups[i][g]
 	}
 	return counts
 }
 
-func (t *liveTally) addTo(n *liveCount, r *packedRun) {
+func (t *liveTally) addTo(n *liveRunCounter, r *packedRun) {
 	now := t.elapsed
 	if r.brief.Clock == store.Wall {
 		now = t.wall

@@ -12,7 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// settleTime is the time without writes after which a history bucket is settled.
+// settleTime is the time without writes after which a history bucket is settled:
+// its run counts and filter index are then persisted.
 var settleTime = 10 * time.Minute // lowered by tests
 
 // maxTallyChecks limits the buckets that persistTallies visits per commit.
@@ -86,7 +87,7 @@ func (w *flushWriter) settled(name []byte) bool {
 
 // complete returns a bucket's cached tallies if they are current and include the
 // base groupings, or else nil.
-func (t *tallyCache) complete(path string, now bucketSum) *partTally {
+func (t *tallyCache) complete(path string, now bucketSum) *bucketTally {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if p := t.parts[path]; p != nil && p.sum == now && !p.stored {
@@ -102,7 +103,7 @@ func (t *tallyCache) complete(path string, now bucketSum) *partTally {
 //	  names               count, then length and bytes of each
 //	  groups              count, then for each: time; name indexes of task, queue and
 //	                      tenant; state; cause; runs; bin count; per bin, delta and runs
-func (p *partTally) append(b []byte) []byte {
+func (p *bucketTally) append(b []byte) []byte {
 	b = p.sum.append(b)
 	for _, by := range storedGroupings {
 		base := p.base[baseOf(by)]
@@ -176,8 +177,8 @@ func storedSum(row []byte) (s bucketSum) {
 	return parseSum(row[rowHeader:])
 }
 
-// storedTally reads the tally of a bucket with the given sum. A known but nil tally
-// has too many groups.
+// storedTally reads a bucket's persisted counts if its checksum still equals now.
+// It returns nil, true if there are too many groups.
 func storedTally(tx *bbolt.Tx, path string, now bucketSum, by store.Field) (t store.Tally, known bool) {
 	_, name := split(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))
@@ -203,7 +204,7 @@ func storedTally(tx *bbolt.Tx, path string, now bucketSum, by store.Field) (t st
 	return nil, false
 }
 
-// readTally decodes a tally and rolls it up.
+// readTally decodes run counts and aggregates them by the given fields.
 func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
 	r := uvarintReader{b: b}
 	names := make([]string, min(r.next(), uint64(len(b))))
@@ -250,7 +251,6 @@ func (r *uvarintReader) next() uint64 {
 	return v
 }
 
-// cut returns the next n bytes.
 func (r *uvarintReader) cut(n uint64) (b []byte) {
 	if n > uint64(len(r.b)) {
 		r.bad = true

@@ -140,7 +140,8 @@ func (l *tickScan) read(parts []*segmentPart) (full bool) {
 	return full
 }
 
-// begin enters a period and verifies the rows next to the range.
+// begin starts reading a day's buckets, checking the rows next to the key range for
+// corruption.
 func (l *tickScan) begin(parts []*segmentPart) {
 	l.begun = true
 	for _, p := range parts {

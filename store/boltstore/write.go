@@ -126,7 +126,7 @@ func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
 	return sorted
 }
 
-// live writes the other live records.
+// live writes schedules, queues, sessions and all other live records except runs.
 func (w *flushWriter) live(f *store.Flush) error {
 	err := cmp.Or(
 		putAll(w, schedulesBucket, randomFill, f.Schedules, textKey),
@@ -187,8 +187,9 @@ type rowChange struct {
 	rec encodable
 }
 
-// putSorted is separate from putAll so that it is not instantiated per type.
-func (w *flushWriter) putSorted(t *table, rows []rowChange) error {
+// putSorted applies the changes to t in key order. It is separate from the generic
+// putAll so that it is compiled only once.
+func (w *flushWriter) putSorted(t *checksummedBucket, rows []rowChange) error {
 	slices.SortFunc(rows, func(a, b rowChange) int { return bytes.Compare(a.key, b.key) })
 	for _, r := range rows {
 		if r.rec == nil {
@@ -227,7 +228,7 @@ func (w *flushWriter) ticks(f *store.Flush) error {
 		return i - j
 	})
 
-	var t *table
+	var t *checksummedBucket
 	var segment store.SegmentKey // of t
 	for _, i := range order {
 		r := &f.Ticks[i]
@@ -263,7 +264,7 @@ func (w *flushWriter) events(f *store.Flush) error {
 	}
 
 	chunks, total := w.journalChunks()
-	var t *table
+	var t *checksummedBucket
 	for _, e := range f.Events {
 		if len(chunks) == 0 || w.sum(chunks[len(chunks)-1]).bytes >= uint64(w.journalBytes/journalChunks) {
 			name := binary.BigEndian.AppendUint64(nil, e.Index)
@@ -308,7 +309,7 @@ func (w *flushWriter) journalChunks() (chunks []string, total uint64) {
 	return chunks, total
 }
 
-// bucketSum returns a bucket's sum, including this transaction's changes.
+// sum returns a bucket's checksum, including this transaction's changes.
 func (w *flushWriter) sum(path string) bucketSum {
 	if t, used := w.tables[path]; used {
 		if t == nil {

@@ -78,9 +78,9 @@ func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, erro
 // ErrTorn reports a frame that is truncated or fails its checksum.
 var ErrTorn = errors.New("truncated or corrupt frame")
 
-// GoesOn reports whether the first valid frame of a kind in rest is at a nonzero
-// offset. This distinguishes corruption within a file from a torn tail, and from a
-// frame that was still being written when it was first read.
+// GoesOn reports whether rest has unreadable bytes followed by a valid frame of the
+// given kind. This distinguishes corruption within a file from a torn tail, and
+// from a frame that was still being written when it was first read.
 func GoesOn(rest []byte, kind byte) bool {
 	for i := 0; i+headerBytes < len(rest); i++ {
 		header, n := rest[i:i+headerBytes], binary.LittleEndian.Uint32(rest[i:])
@@ -152,7 +152,6 @@ func (f *Reader) Next() (kind byte, body []byte, err error) {
 	return header[4], f.body, nil
 }
 
-// torn maps an unexpected EOF to ErrTorn.
 func torn(err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return ErrTorn

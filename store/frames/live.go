@@ -63,14 +63,14 @@ func Bytes(data []byte) func([]byte) ([]byte, error) {
 	return func(b []byte) ([]byte, error) { return append(b, data...), nil }
 }
 
-// record is a pointer to a record with a generated codec.
-type record[T any] interface {
+// recordPointer is a pointer to a record with a generated codec.
+type recordPointer[T any] interface {
 	*T
 	msgp.Marshaler
 	msgp.Unmarshaler
 }
 
-func section[T any, P record[T]](l *liveWriter, kind byte, all func(func(*T) error) error) error {
+func section[T any, P recordPointer[T]](l *liveWriter, kind byte, all func(func(*T) error) error) error {
 	return all(func(rec *T) error { return l.record(kind, P(rec)) })
 }
 
@@ -153,7 +153,7 @@ func bodies(f *Reader, kind byte) func(func([]byte) error) error {
 	}
 }
 
-func read[T any, P record[T]](f *Reader, kind byte) func(func(*T) error) error {
+func read[T any, P recordPointer[T]](f *Reader, kind byte) func(func(*T) error) error {
 	return func(yield func(*T) error) error {
 		return bodies(f, kind)(func(body []byte) error {
 			rec := P(new(T))

@@ -172,7 +172,6 @@ func into[K comparable, T any](to map[K]*T, key func(*T) K) func(*T) error {
 	}
 }
 
-// decodeHistory reads the remaining frames.
 func (k *database) decodeHistory(f *frames.Reader) error {
 	for {
 		kind, body, err := f.Next()
@@ -232,14 +231,14 @@ func (k *database) decodeRow(kind byte, body []byte) error {
 	return err
 }
 
-// record is a pointer to a record with a generated codec.
-type record[T any] interface {
+// recordPointer is a pointer to a record with a generated codec.
+type recordPointer[T any] interface {
 	*T
 	msgp.Marshaler
 	msgp.Unmarshaler
 }
 
-func decode[T any, P record[T]](body []byte) (P, error) {
+func decode[T any, P recordPointer[T]](body []byte) (P, error) {
 	rec := P(new(T))
 	if _, err := rec.UnmarshalMsg(body); err != nil {
 		return nil, corrupt(err.Error())
@@ -248,7 +247,7 @@ func decode[T any, P record[T]](body []byte) (P, error) {
 }
 
 // clone returns a deep copy.
-func clone[T any, P record[T]](rec P) (*T, error) {
+func clone[T any, P recordPointer[T]](rec P) (*T, error) {
 	b, err := rec.MarshalMsg(nil)
 	if err != nil {
 		return nil, err

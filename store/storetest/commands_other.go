@@ -99,7 +99,7 @@ func (g *Generator) deleteSchedule() store.Command {
 	return store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: g.scheduleID()}}
 }
 
-// tick decides a schedule's due ticks.
+// tick generates a command for a schedule's due ticks.
 func (g *Generator) tick(s *store.State) store.Command {
 	t := &store.TickCommand{Schedule: g.scheduleID()}
 	for range 10 {
@@ -155,7 +155,7 @@ func (g *Generator) decide(t *store.TickCommand, sc *store.Schedule) {
 	t.Next = after(sc, max(last, now))
 }
 
-// start releases a queued start.
+// start generates a command that releases a queued start.
 func (g *Generator) start(s *store.State) store.Command {
 	c := &store.StartCommand{Schedule: g.scheduleID()}
 	for range 10 {
@@ -198,7 +198,6 @@ func (g *Generator) runNow() store.Command {
 	return store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: g.scheduleID(), Run: id}}
 }
 
-// backfill requests past ticks.
 func (g *Generator) backfill(s *store.State) store.Command {
 	b := &store.Backfill{Schedule: g.scheduleID(), Pace: g.rng.Int64N(int64(time.Minute))}
 	if sc := s.Schedule(b.Schedule); sc != nil {
@@ -216,7 +215,7 @@ func (g *Generator) putCalendar() store.Command {
 	return store.Command{Kind: store.KindPutCalendar, Calendar: p}
 }
 
-// putRecord updates a record, usually at its current version.
+// putRecord generates a record update, usually at the current version.
 func (g *Generator) putRecord(s *store.State) store.Command {
 	p := &store.PutRecord{Delete: g.oneIn(4)}
 	p.Record.Space, p.Record.Key = "notes", []string{"a", "b", ""}[g.rng.IntN(3)]

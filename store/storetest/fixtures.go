@@ -106,8 +106,8 @@ func fullFlush(f *store.Flush) {
 	f.Arrivals[7] = &store.Arrivals{Number: 7, Runs: []store.RunID{live}, Entries: []store.Arrived{{Index: 3, Runs: 1}}}
 }
 
-// contents is a comparable dump of a backend.
-type contents struct {
+// backendDump is a comparable dump of a backend.
+type backendDump struct {
 	Meta                                                   string
 	Runs, Schedules, Queues, Sessions, Uniques, Segments   map[string]string
 	Tasks                                                  map[string]bool
@@ -119,13 +119,13 @@ type contents struct {
 }
 
 // read dumps a backend, with the ticks and versions of schedules 1 to 9.
-func read(tb testing.TB, b Backend) contents {
+func read(tb testing.TB, b Backend) backendDump {
 	tb.Helper()
 	img, err := b.Image()
 	if err != nil {
 		tb.Fatalf("Image: %v", err)
 	}
-	c := contents{
+	c := backendDump{
 		Meta: encode(&img.Meta), Tasks: map[string]bool{},
 		Runs: map[string]string{}, Schedules: map[string]string{}, Queues: map[string]string{},
 		Sessions: map[string]string{}, Uniques: map[string]string{}, Segments: map[string]string{}, Calendars: map[string]string{},
@@ -176,7 +176,7 @@ func list[T any](tb testing.TB, seq func(func(T, error) bool), show func(T) stri
 	var all []string
 	for rec, err := range seq {
 		if err != nil {
-			tb.Fatalf("listing: %v", err)
+			tb.Fatalf("list backend rows: %v", err)
 		}
 		all = append(all, show(rec))
 	}

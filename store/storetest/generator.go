@@ -37,7 +37,7 @@ type Generator struct {
 	ids       []store.RunID // recent IDs, oldest first
 	rows      map[store.RunID]finalRow
 	schedules []string
-	sessions  []*client
+	sessions  []*clientSession
 	stepped   bool // the wall clock was set back for this batch
 }
 
@@ -47,8 +47,8 @@ type finalRow struct {
 	asOf uint64
 }
 
-// client is a session with its sequence numbers.
-type client struct {
+// clientSession is a session with its sequence numbers.
+type clientSession struct {
 	id, seq, acked uint64
 	last           *store.Command
 }
@@ -96,7 +96,7 @@ func (g *Generator) Next(s *store.State) *store.Batch {
 // dropSessions removes ended sessions, sometimes keeping one to cause rejections.
 func (g *Generator) dropSessions(s *store.State) {
 	keep := g.oneIn(4)
-	g.sessions = slices.DeleteFunc(g.sessions, func(c *client) bool {
+	g.sessions = slices.DeleteFunc(g.sessions, func(c *clientSession) bool {
 		ses, ok := s.Session(c.id)
 		if ok && !ses.Ended {
 			return false
@@ -119,7 +119,7 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 			g.schedules = append(g.schedules, e.Schedule.ID)
 		}
 		if e.Kind == store.EventSessionOpened {
-			g.sessions = append(g.sessions, &client{id: e.Session})
+			g.sessions = append(g.sessions, &clientSession{id: e.Session})
 		}
 	}
 }

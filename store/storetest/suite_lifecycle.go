@@ -23,7 +23,7 @@ func testBackup(t *testing.T, p Place) {
 	var copied bytes.Buffer
 	meta, config, err := b.Backup(&copied)
 	if err != nil || encode(&meta) != encode(&f.Meta) || string(config) != "configuration" {
-		t.Fatalf("Backup = %+v, %q, %v", meta, config, err)
+		t.Fatalf("Backup() = %+v, %q, %v, want the last commit's metadata and configuration", meta, config, err)
 	}
 
 	later := fl.next()
@@ -42,7 +42,7 @@ func testBackup(t *testing.T, p Place) {
 	checkEqual(t, "restored and opened again", read(t, b), want)
 	commit(t, b, later)
 	if got := b.Stats().LiveRuns; got != 2 {
-		t.Errorf("after a commit on top: %d live runs, want 2", got)
+		t.Errorf("LiveRuns after Restore and Commit = %d, want 2", got)
 	}
 }
 
@@ -99,7 +99,7 @@ func testClosed(t *testing.T, p Place) {
 		errs["Events"] = err
 	}
 	if len(errs) != 8 {
-		t.Errorf("only these calls failed: %v", errs)
+		t.Errorf("errors after Close = %v, want one for each of the 8 methods", errs)
 	}
 	for method, err := range errs {
 		if !errors.Is(err, store.ErrClosed) && method != "Restore" {
@@ -131,7 +131,7 @@ func testConcurrent(t *testing.T, p Place) {
 		readers.Go(func() { // until done is closed
 			for {
 				if err := reader(); err != nil {
-					t.Errorf("reader: %v", err)
+					t.Errorf("read during concurrent commits failed: %v", err)
 				}
 				select {
 				case <-done:
@@ -195,7 +195,7 @@ func testRestarts(t *testing.T, p Place) {
 		}
 
 		if got, want := kept.Digest(), plain.Digest(); got != want {
-			t.Fatalf("index %d: digest %x after a restart, %x without", index, got, want)
+			t.Fatalf("Digest() at index %d = %x after a restart, want %x", index, got, want)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func testRunsByTime(t *testing.T, p Place) {
 	}
 
 	if n != 1500 {
-		t.Errorf("stopped listing yielded %d rows, want 1500", n)
+		t.Errorf("Runs() yielded %d rows before the loop ended, want 1500", n)
 	}
 }
 
@@ -130,18 +130,18 @@ func testTicks(t *testing.T, p Place) {
 	}
 
 	if got := list(t, b.Ticks(3, math.MinInt64, math.MaxInt64, false), show); len(got) != 6 {
-		t.Errorf("all ticks: %v, want 6", got)
+		t.Errorf("Ticks() over all time = %v, want 6 rows", got)
 	}
 	all := []string{"50 50", "5 100", "100 100", "150 150"}
 	checkEqual(t, "backfilled and original rows", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, false), show), all)
-	checkEqual(t, "the same, the newest first", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, true), show), reversed(all))
+	checkEqual(t, "backfilled and original rows, newest first", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, true), show), reversed(all))
 	if got := list(t, b.Ticks(6, at(0).UnixNano(), at(10).UnixNano(), true), show); !slices.Contains(got, "5 100") {
-		t.Errorf("got %v, want the span that follows an out-of-range backfill", got)
+		t.Errorf("Ticks() = %v, want the span that follows an out-of-range backfill", got)
 	}
 	showNs := func(tick *store.Tick) string { return fmt.Sprint(tick.To) }
 	upwards := list(t, b.Ticks(5, math.MinInt64, math.MaxInt64, false), showNs)
 	if len(upwards) != 2000 || !slices.IsSortedFunc(upwards, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }) {
-		t.Errorf("%d ticks, want 2000 in order", len(upwards))
+		t.Errorf("Ticks() yielded %d rows, want 2000 in ascending order", len(upwards))
 	}
 	checkEqual(t, "many ticks, the newest first", list(t, b.Ticks(5, math.MinInt64, math.MaxInt64, true), showNs), reversed(upwards))
 }
@@ -176,7 +176,7 @@ func testEvents(t *testing.T, p Place) {
 	}
 
 	if got := list(t, b.Events(30199), showEvents); len(got) != 0 {
-		t.Errorf("past the end: %v", got)
+		t.Errorf("Events() after the last index = %v, want no rows", got)
 	}
 }
 
@@ -192,7 +192,7 @@ func testJournalBound(t *testing.T, p Place) {
 		}
 		commit(t, b, f)
 		if got := b.Stats().JournalBytes; got > bound {
-			t.Fatalf("the journal has %d bytes, bound %d", got, bound)
+			t.Fatalf("JournalBytes = %d, want at most %d", got, bound)
 		}
 	}
 
@@ -201,7 +201,7 @@ func testJournalBound(t *testing.T, p Place) {
 	st := b.Stats()
 	got := list(t, b.Events(0), showEvents)
 	if st.JournalBytes < bound/2 || st.JournalLast != 199 || len(got) == 0 {
-		t.Fatalf("Stats() = %+v with %d rows, want most of the bound in use", st, len(got))
+		t.Fatalf("Stats() = %+v with %d rows, want a journal at least half full and ending at 199", st, len(got))
 	}
 	checkEqual(t, "first and last row", []string{got[0], got[len(got)-1]},
 		[]string{fmt.Sprint(st.JournalFirst, " 2000"), fmt.Sprint(st.JournalLast, " 2000")})

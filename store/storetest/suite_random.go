@@ -52,7 +52,6 @@ func (c *runModel) spec() *store.Spec {
 	return &spec
 }
 
-// more returns random optional fields.
 func (c *runModel) more() *store.RunMore {
 	m := new(store.RunMore)
 	if c.rng.IntN(5) == 0 {
@@ -69,7 +68,6 @@ func (c *runModel) more() *store.RunMore {
 
 func pickOf[T any](rng *rand.Rand, list ...T) T { return list[rng.IntN(len(list))] }
 
-// query returns a random query.
 func (c *runModel) query() *store.Query {
 	q := &store.Query{Wall: c.rng.Int64N(3_000), Elapsed: c.rng.Int64N(3_000)}
 	some := func(n int, then func()) {

@@ -14,7 +14,7 @@ func testEmpty(t *testing.T, p Place) {
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	got := read(t, b)
-	want := contents{
+	want := backendDump{
 		Meta: encode(&store.Meta{}), Tasks: map[string]bool{},
 		Runs: map[string]string{}, Schedules: map[string]string{}, Queues: map[string]string{},
 		Sessions: map[string]string{}, Uniques: map[string]string{}, Segments: map[string]string{}, Calendars: map[string]string{},
@@ -35,7 +35,7 @@ func testRoundTrip(t *testing.T, p Place) {
 	f := fl.next()
 	fullFlush(f)
 	commit(t, b, f)
-	want := contents{
+	want := backendDump{
 		Meta: encode(&f.Meta), Configuration: "configuration",
 		Runs:      map[string]string{runID(start, 1).String(): encode(changed(f, runID(start, 1)))},
 		Schedules: map[string]string{"nightly": encode(f.Schedules["nightly"])},
@@ -94,7 +94,7 @@ func testFinalMoves(t *testing.T, p Place) {
 	}
 	r, at, err := b.FinalRun(id)
 	if err != nil || r == nil || r.State != store.Succeeded || at != hourSegment(id, 0) {
-		t.Errorf("FinalRun = %+v, %v, %v", r, at, err)
+		t.Errorf("FinalRun() = %+v, %v, %v, want a succeeded run in part 0", r, at, err)
 	}
 	for _, near := range []store.RunID{runID(start, 0), runID(start, 2), runID(start.Add(time.Hour), 1)} {
 		if r, _, err := b.FinalRun(near); r != nil || err != nil {
@@ -186,7 +186,7 @@ func testDrop(t *testing.T, p Place) {
 	got := read(t, b)
 	checkEqual(t, "final runs", got.FinalRuns, []string{encode(finalRun(stays, "x"))})
 	if len(got.Ticks) != 0 || len(got.Segments) != 0 || got.FinalRows != 1 || got.TickRows != 0 {
-		t.Errorf("after the drop: %+v", got)
+		t.Errorf("backend after dropping segments = %+v, want only one finished run", got)
 	}
 }
 
@@ -242,7 +242,7 @@ func testKeep(t *testing.T, p Place) {
 	defer closeBackend(t, b)
 	checkEqual(t, "final runs", read(t, b).FinalRuns, []string{encode(second), encode(first)})
 	if _, at, err := b.FinalRun(first.ID); at != last || err != nil {
-		t.Errorf("segment = %v, %v, want %v", at, err, last)
+		t.Errorf("FinalRun() segment of a retained step = %v, %v, want %v", at, err, last)
 	}
 }
 
@@ -267,7 +267,7 @@ func testKeys(t *testing.T, p Place) {
 		}
 	}
 	if len(got.Uniques) != len(f.Uniques) {
-		t.Errorf("%d unique keys, want %d", len(got.Uniques), len(f.Uniques))
+		t.Errorf("backend has %d unique keys, want %d", len(got.Uniques), len(f.Uniques))
 	}
 }
 
@@ -296,7 +296,7 @@ func testRepeatedCommit(t *testing.T, p Place) {
 		t.Fatalf("Commit: %v", err)
 	}
 	want.Meta = encode(&f.Meta)
-	checkEqual(t, "the next one without a configuration", read(t, b), want)
+	checkEqual(t, "contents after a commit with a nil configuration", read(t, b), want)
 }
 
 func testBehind(t *testing.T, p Place) {
