@@ -73,8 +73,8 @@ const TemporaryFiles = tempFilePattern
 // MaxHeldBack is the most extra log, in bytes, retained for a lagging archive.
 const MaxHeldBack = 1 << 30
 
-// truncationLimit returns the index to pass to truncate when Storage is at durable,
-// lowered to preserve entries that are not archived yet.
+// truncationLimit returns the index up to which the log may be truncated: durable,
+// the index flushed to Storage, or less if entries still await archiving.
 func (n *Node) truncationLimit(g *guardedLog, durable uint64) uint64 {
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
 		return durable

@@ -79,8 +79,8 @@ func (l *connManager) authenticate(ctx context.Context, conn *tls.Conn, dials bo
 	return err
 }
 
-// preamble computes one side's preamble. An empty secret proves nothing, which
-// leaves authentication to certificates.
+// preamble computes the authentication message for the side with TLS exporter label
+// end. If the secret is empty, only certificates authenticate the peer.
 func (l *connManager) preamble(conn *tls.Conn, end string) (o authPreamble, err error) {
 	state := conn.ConnectionState()
 	unique, err := state.ExportKeyingMaterial(end, nil, sha256.Size)
@@ -169,8 +169,8 @@ type pendingHandshakes struct {
 // maxPendingHandshakes limits the memory that unauthenticated peers can use.
 const maxPendingHandshakes = 64
 
-// add tracks conn and evicts the oldest connection when full. Real peers
-// authenticate within milliseconds.
+// add tracks conn, closing the oldest pending connection if the limit is reached.
+// Real peers authenticate within milliseconds, so they are rarely evicted.
 func (s *pendingHandshakes) add(conn net.Conn) {
 	var oldest net.Conn
 

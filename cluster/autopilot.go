@@ -99,8 +99,8 @@ func (c *autopilot) pendingUpdate(meta *store.Meta, members raft.Configuration) 
 	return set
 }
 
-// recordOf returns a member's record from its latest status, or the stored record
-// if that status is stale or from another incarnation.
+// recordOf builds a member's metadata from its latest status report. It returns the
+// stored metadata if the report is stale or from another data directory.
 func (c *autopilot) recordOf(id string, meta *store.Meta) store.NodeRecord {
 	if id == c.cfg.ID {
 		return c.record()

@@ -30,7 +30,7 @@ import (
 type batcher struct {
 	node *Node
 
-	wakeup wakeup        // there may be something to send
+	wakeup wakeSignal    // there may be something to send
 	quit   chan struct{} // closed to stop the senders
 
 	mu           sync.Mutex
@@ -47,11 +47,11 @@ type batcher struct {
 	progress     queueProgress
 
 	commitLatency atomic.Int64 // moving average, ns
-	pool          sync.Pool    // of *waiter
+	pool          sync.Pool    // of *pendingCall
 }
 
-// senderGroup is a set of senders that share a token. When a hung disk blocks them
-// inside Raft, a new group takes over so that calls can be forwarded.
+// senderGroup is a set of goroutines that take turns submitting batches. When a
+// hung disk blocks them inside Raft, a new group takes over so that calls can be forwarded.
 type senderGroup struct {
 	token   chan struct{} // held while building and submitting an entry
 	retired chan struct{} // closed when another group takes over
@@ -59,7 +59,7 @@ type senderGroup struct {
 
 // callQueue holds calls waiting to be batched.
 type callQueue struct {
-	waiters []*waiter
+	waiters []*pendingCall
 	bytes   int
 	taken   int // number of batches that took from the queue
 }
@@ -67,25 +67,25 @@ type callQueue struct {
 // maxWaitingBytes limits the memory a callQueue can use while the disk hangs.
 const maxWaitingBytes = 64 << 20
 
-// waiter is a call awaiting its result. Waiters are pooled.
-type waiter struct {
+// pendingCall is a proposed command awaiting its result. Values are pooled.
+type pendingCall struct {
 	cmd    store.Command
 	size   int
 	adds   bool // see addsWork
 	queued bool // in a callQueue; guarded by batcher.mu
-	done   chan outcome
+	done   chan callResult
 }
 
-type outcome struct {
+type callResult struct {
 	result store.Result
 	err    error
 }
 
-// batch is an in-flight log entry. Its body holds the waiters' commands in order,
-// followed by those that Prepare added.
+// batch is an in-flight log entry. Its body holds the callers' commands in order,
+// followed by those that the Prepare hook added.
 type batch struct {
 	body      store.Batch
-	waiters   []*waiter
+	waiters   []*pendingCall
 	data      []byte // the encoding submitted to Raft
 	started   time.Time
 	claimed   bool // results will be delivered; guarded by batcher.mu
@@ -95,12 +95,12 @@ type batch struct {
 }
 
 func newBatcher(n *Node) *batcher {
-	b := &batcher{node: n, rejectErr: ErrNotLeader, wakeup: newWakeup(), quit: make(chan struct{})}
-	b.pool.New = func() any { return &waiter{done: make(chan outcome, 1)} } // buffered so delivery never blocks
+	b := &batcher{node: n, rejectErr: ErrNotLeader, wakeup: newWakeSignal(), quit: make(chan struct{})}
+	b.pool.New = func() any { return &pendingCall{done: make(chan callResult, 1)} } // buffered so delivery never blocks
 	return b
 }
 
-// start launches a sender group and retires the previous one.
+// start launches new sender goroutines and tells any previous senders to exit.
 func (b *batcher) start() {
 	s := &senderGroup{token: make(chan struct{}, 1), retired: make(chan struct{})}
 	s.token <- struct{}{}
@@ -169,7 +169,7 @@ func (b *batcher) propose(ctx context.Context, cmd store.Command) (store.Result,
 	}
 }
 
-func (b *batcher) release(w *waiter) {
+func (b *batcher) release(w *pendingCall) {
 	w.cmd = store.Command{}
 	b.pool.Put(w)
 }
@@ -233,12 +233,12 @@ func sizeOfSteps(a *store.AddSteps) int {
 
 // enqueue queues a call. Forwarded calls are never forwarded again. It fails with
 // ErrTooLarge, ErrOverloaded, ErrStorage, ErrNotLeader, ErrParked or ErrClosed.
-func (b *batcher) enqueue(cmd store.Command, forwarded bool) (*waiter, error) {
+func (b *batcher) enqueue(cmd store.Command, forwarded bool) (*pendingCall, error) {
 	size, err := sizeOf(&cmd)
 	if err != nil {
 		return nil, err
 	}
-	w := b.pool.Get().(*waiter)
+	w := b.pool.Get().(*pendingCall)
 	w.cmd, w.size, w.adds = cmd, size, addsWork(cmd.Kind)
 
 	var busy *OverloadedError
@@ -256,9 +256,9 @@ func (b *batcher) enqueue(cmd store.Command, forwarded bool) (*waiter, error) {
 	return w, nil
 }
 
-// admit appends a call to its queue and reports whether the queue was empty. A
-// non-nil busy rejects the call unless it will be forwarded.
-func (b *batcher) admit(w *waiter, forwarded bool, busy *OverloadedError) (first bool, err error) {
+// admit queues w and reports whether its queue was empty. If busy is not nil, it is
+// returned instead, unless the call will be forwarded to the leader.
+func (b *batcher) admit(w *pendingCall, forwarded bool, busy *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.failure()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -283,14 +283,14 @@ func (b *batcher) admit(w *waiter, forwarded bool, busy *OverloadedError) (first
 	return len(l.waiters) == 1, nil
 }
 
-func (b *batcher) queueOf(w *waiter) *callQueue {
+func (b *batcher) queueOf(w *pendingCall) *callQueue {
 	if w.adds {
 		return &b.intake
 	}
 	return &b.reports
 }
 
-// kick requests an entry even if no call is queued.
+// kick makes the leader build a batch, and so call Prepare, even if no call is queued.
 func (b *batcher) kick() {
 	b.mu.Lock()
 	updated := b.raft != nil && !b.kicked
@@ -303,7 +303,7 @@ func (b *batcher) kick() {
 }
 
 // overloadedLocked returns the error for a full queue, with a retry estimate.
-func (b *batcher) overloadedLocked(w *waiter) error {
+func (b *batcher) overloadedLocked(w *pendingCall) error {
 	entries := int64(b.queueOf(w).bytes/b.node.cfg.MaxBatchBytes + 1)
 	delay := min(max(time.Duration(entries*b.commitLatency.Load()), 10*time.Millisecond), 5*time.Second)
 
@@ -321,7 +321,7 @@ func (b *batcher) load() (waiting, inflight int) {
 }
 
 // withdraw removes w from its queue and reports whether it was still queued.
-func (b *batcher) withdraw(w *waiter) bool {
+func (b *batcher) withdraw(w *pendingCall) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -337,7 +337,7 @@ func (b *batcher) withdraw(w *waiter) bool {
 }
 
 // drain removes and returns all queued calls.
-func (l *callQueue) drain() []*waiter {
+func (l *callQueue) drain() []*pendingCall {
 	waiters := l.waiters
 	*l = callQueue{}
 	for _, w := range waiters {

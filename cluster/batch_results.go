@@ -35,7 +35,7 @@ func (b *batcher) claim(data []byte) *batch {
 // deliver sends the results of a claimed batch to its callers.
 func (b *batcher) deliver(bt *batch, results []store.Result) {
 	for i, w := range bt.waiters {
-		w.done <- outcome{result: results[i]}
+		w.done <- callResult{result: results[i]}
 	}
 
 	took := time.Since(bt.started)
@@ -45,9 +45,8 @@ func (b *batcher) deliver(bt *batch, results []store.Result) {
 	}
 }
 
-// finish removes a batch from the in-flight list and fails any callers still
-// waiting with err. It reports whether the batch was dropped, meaning never
-// claimed; a dropped entry may still commit.
+// finish removes bt from the in-flight list. If its entry was not applied, finish
+// fails its callers with err and returns true; the entry may still commit later.
 func (b *batcher) finish(bt *batch, err error) (dropped bool) {
 	b.mu.Lock()
 	claimed, left := bt.claimed, bt.abandoned
@@ -71,9 +70,9 @@ func (b *batcher) finish(bt *batch, err error) (dropped bool) {
 
 func (bt *batch) fail(err error) { failAll(bt.waiters, err) }
 
-func failAll(waiters []*waiter, err error) {
+func failAll(waiters []*pendingCall, err error) {
 	for _, w := range waiters {
-		w.done <- outcome{err: err}
+		w.done <- callResult{err: err}
 	}
 }
 
@@ -103,7 +102,7 @@ func (b *batcher) lead(r *raft.Raft) {
 // reject fails queued and future calls with err. In-flight batches continue.
 func (b *batcher) reject(err error) {
 	b.mu.Lock()
-	var waiting []*waiter
+	var waiting []*pendingCall
 	if b.raft != nil || b.remote == nil || !errors.Is(err, ErrNotLeader) { // otherwise they are forwarded
 		waiting = append(b.reports.drain(), b.intake.drain()...)
 	}
@@ -117,7 +116,7 @@ func (b *batcher) reject(err error) {
 // can be forwarded to the leader.
 func (b *batcher) rejectThrottled(err error) {
 	b.mu.Lock()
-	var held []*waiter
+	var held []*pendingCall
 	if b.raft != nil || b.remote == nil {
 		held = b.intake.drain()
 	}
@@ -127,7 +126,8 @@ func (b *batcher) rejectThrottled(err error) {
 	failAll(held, err)
 }
 
-// idle returns a channel that is closed once nothing is in flight. Call reject first.
+// idle returns a channel that is closed once no batch is in flight. Call reject
+// first, so that no new batch starts.
 func (b *batcher) idle() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -35,8 +35,8 @@ type bootstrapper struct {
 // new incarnation has lost its log and must not vote as its former self.
 var incarnationKey = []byte("escapement.incarnation")
 
-// read loads the bootstrap state, creates an incarnation if needed, and reports
-// whether the data directory is empty.
+// read loads the bootstrap state, assigns the data directory an ID if it has none,
+// and reports whether the directory is empty.
 func (f *bootstrapper) read() (empty bool, err error) {
 	n := f.node
 	log, err := n.supervisor.log.open()
@@ -84,11 +84,12 @@ func isEmpty(log LogStore) (bool, error) {
 	return last == 0 && term == 0, nil // Raft stores a term before anything else
 }
 
-// isNotFound reports a missing stable store key. Raft also matches it by text.
+// isNotFound reports whether err means that a stable store key is unset. Like Raft,
+// it compares the error text.
 func isNotFound(err error) bool { return err.Error() == "not found" }
 
-// begin waits until an empty node can bootstrap or join, and starts Raft. It
-// returns nil on shutdown, or after parking the node on a permanent error.
+// begin waits until a node without data can bootstrap or join a cluster, and starts
+// Raft. It returns nil on shutdown, or after halting the node on a permanent error.
 func (f *bootstrapper) begin() *raftInstance {
 	n := f.node
 	initial, err := f.discover(n.ctx)
@@ -173,7 +174,9 @@ type discoveryResult struct {
 	rejected    []string // members that did not admit this node, with reasons
 }
 
-// pollPeers runs one discovery round. waits is empty once discovery is complete.
+// pollPeers contacts every configured peer once. It returns the initial members if
+// this node should bootstrap, or the reason to keep waiting. Both are empty once
+// the node has joined a cluster.
 func (f *bootstrapper) pollPeers(ctx context.Context) (initial []store.NodeRecord, waits string, err error) {
 	n := f.node
 	queried := slices.DeleteFunc(slices.Clone(n.cfg.Cluster.Peers), func(p Peer) bool { return p.ID == n.cfg.ID })
@@ -269,7 +272,8 @@ func (f *bootstrapper) requestJoin(ctx context.Context, conn net.Conn, w *welcom
 // foundersKey stores the initial members until the replicated state has them.
 var foundersKey = []byte("escapement.founders")
 
-// saveInitialMembers must precede the first log entry.
+// saveInitialMembers persists the initial members. Call it before writing the first
+// log entry.
 func (f *bootstrapper) saveInitialMembers(log LogStore) error {
 	b, err := (&store.SetCluster{Put: f.initialMembers}).MarshalMsg(nil)
 	if err == nil {
@@ -297,7 +301,8 @@ func (f *bootstrapper) loadInitialMembers(log LogStore) error {
 	return nil
 }
 
-// includes reports whether h matches the ID and incarnation of an initial member.
+// includes reports whether the sender of h is an initial member of the cluster and
+// still has its original data directory.
 func (f *bootstrapper) includes(h *hello) bool {
 	return f.joined.Load() && slices.ContainsFunc(f.initialMembers, func(r store.NodeRecord) bool {
 		return r.ID == h.From && r.Incarnation == h.Incarnation

@@ -21,7 +21,7 @@ type callServer struct {
 	slot chan struct{} // semaphore of maxConcurrentRequests
 }
 
-// maxConcurrentRequests is the limit per follower.
+// maxConcurrentRequests limits the requests served at once for each follower.
 const maxConcurrentRequests = 8
 
 // serveCalls serves a follower until the connection closes.
@@ -41,8 +41,8 @@ func (n *Node) serveCalls(conn net.Conn, from string) {
 	s.work.Wait()
 }
 
-// handleFrame serves requests concurrently, so a follower's next batch can queue
-// while the previous one commits.
+// handleFrame handles a status report or request from the follower. Requests are
+// served concurrently, so that a batch can queue while an earlier batch commits.
 func (s *callServer) handleFrame(kind frameKind, body []byte) error {
 	switch kind { //nolint:exhaustive // only the dialer receives the other kinds
 	case frameStatus:
@@ -96,7 +96,7 @@ func (s *callServer) handleRequest(req *callsRequest) *callsReply {
 func (s *callServer) commit(calls [][]byte) []callOutcome {
 	b := s.node.batcher
 	outcomes, results := make([]callOutcome, len(calls)), make([]store.Result, len(calls))
-	waiters := make([]*waiter, len(calls))
+	waiters := make([]*pendingCall, len(calls))
 	for i, call := range calls {
 		body, err := store.DecodeBatch(call)
 		if err == nil && len(body.Commands) != 1 {

@@ -53,8 +53,9 @@ const (
 	clockStablePeriod  = 10 * time.Minute // a clock that has not stepped for this long is trusted
 )
 
-// settleLeap determines the true length of an unverified leap in elapsed time. It
-// returns once the leap is settled or leadership of term ends.
+// settleLeap waits until the wall clock can be trusted, then corrects the estimated
+// downtime (the leap) that was added to elapsed time after a full cluster restart.
+// It returns early if leadership of term ends.
 func (c *clockCheck) settleLeap(term uint64) {
 	n := c.node
 	ticker := time.NewTicker(clockCheckInterval)

@@ -29,8 +29,8 @@ const driftSpan = time.Minute
 
 type offsetSample struct{ offset, trip int64 } // ns
 
-// add records an exchange; sent and received are local times. It is ignored if the
-// local clock stepped back.
+// add records a round trip: the local send time, the peer's wall time and the local
+// receive time, in ns. The sample is ignored if the local clock stepped back.
 func (o *offsetEstimator) add(sent, theirs, received int64) {
 	trip := received - sent
 	if trip < 0 {
@@ -80,7 +80,7 @@ func (o *offsetEstimator) drift(at time.Time) float64 {
 	return float64(by-o.older.offset) / float64(at.Sub(o.older.at))
 }
 
-// minimumOffset moves offset toward zero by its error margin.
+// minimumOffset returns the offset closest to zero within the error margin by.
 func minimumOffset(offset, by int64) int64 {
 	if offset < 0 {
 		return min(offset+by, 0)

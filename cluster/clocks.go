@@ -8,13 +8,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// clocks produces the wall and elapsed timestamps of log entries.
+// clusterClock produces the wall and elapsed timestamps of log entries.
 //
 // Elapsed time is a cluster-wide monotonic clock that passes from leader to leader.
 // Followers receive it several times a second and extrapolate with their own
-// monotonic clocks. It depends on a wall clock only after a full cluster restart,
-// when it leaps forward over the downtime.
-type clocks struct {
+// monotonic clocks. Only after a full cluster restart does it depend on a wall
+// clock: it then jumps forward by the estimated downtime, which is called a leap.
+type clusterClock struct {
 	id     string // local node ID
 	wall   Clock
 	anchor atomic.Pointer[clockAnchor] // nil until this process leads or receives elapsed time
@@ -42,7 +42,7 @@ func (k *clockAnchor) elapsedAt(now time.Time) int64 { return k.elapsed + int64(
 // observe records a peer's clocks, read within the last trip ns. The local estimate
 // is only clamped to that interval, so a delayed reading has little effect and
 // drift cannot accumulate.
-func (c *clocks) observe(node string, elapsed, wall, trip int64) {
+func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 	if elapsed == 0 || trip < 0 {
 		return
 	}
@@ -59,14 +59,15 @@ func (c *clocks) observe(node string, elapsed, wall, trip int64) {
 	c.anchor.Store(&clockAnchor{elapsed, wall, node, now})
 }
 
-// maxUnverifiedLeap is the largest leap in elapsed time, in ns, that needs no verification.
+// maxUnverifiedLeap is the longest downtime, in ns, that is added to elapsed time
+// without verifying the wall clock.
 const maxUnverifiedLeap = int64(time.Second)
 
-// start initializes elapsed time for a new leader that has applied all entries.
-// Without an anchor, it leaps by the wall time since the last entry. If the wall
-// clock is verified, the leap is measured from the last verified moment instead,
-// because the last entry's timestamp may have been wrong.
-func (c *clocks) start(m store.Meta, verified bool) {
+// start initializes elapsed time for a new leader that has applied all entries. If
+// no earlier leader passed on its elapsed time, start adds the downtime: the wall
+// time since the last entry. With a verified wall clock it measures from the last
+// verified timestamp instead, because the last entry's may have been wrong.
+func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.leading = true
@@ -95,8 +96,8 @@ func (c *clocks) start(m store.Meta, verified bool) {
 	c.anchor.Store(next)
 }
 
-// stop resumes following the clock of whichever node leads next.
-func (c *clocks) stop() {
+// stop is called when leadership ends, so that peers' clock readings are accepted again.
+func (c *clusterClock) stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -107,12 +108,13 @@ func (c *clocks) stop() {
 	c.leapEnd.Store(0)
 }
 
-// leapRecorded reports whether this node's leap, if any, has been applied.
-func (c *clocks) leapRecorded() bool { return c.lastElapsed.Load() >= c.leapEnd.Load() }
+// leapRecorded reports whether an applied log entry includes the unverified
+// downtime, if any, that this node added to elapsed time.
+func (c *clusterClock) leapRecorded() bool { return c.lastElapsed.Load() >= c.leapEnd.Load() }
 
-// needsSyncPoint reports whether m.Known should move to b's timestamps, provided
-// the wall clock is synchronized.
-func (c *clocks) needsSyncPoint(b *store.Batch, m store.Meta) bool {
+// needsSyncPoint reports whether m.Known, the last timestamp from a synchronized
+// wall clock, is missing or has drifted and should be replaced by b's timestamps.
+func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	if m.Leap != nil || c.leapEnd.Load() != 0 {
 		return false // the old point is needed to settle the leap
 	}
@@ -127,7 +129,7 @@ func (c *clocks) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 
 // synchronized reports whether the wall clock is synchronized. A negative result is
 // cached for a second to avoid a system call per entry.
-func (c *clocks) synchronized(b *store.Batch) bool {
+func (c *clusterClock) synchronized(b *store.Batch) bool {
 	if past := b.Elapsed - c.unsyncedAt.Load(); past >= 0 && past < int64(time.Second) {
 		return false
 	}
@@ -138,8 +140,9 @@ func (c *clocks) synchronized(b *store.Batch) bool {
 	return synced
 }
 
-// stamp sets b's timestamps and any leap information that m lacks.
-func (c *clocks) stamp(b *store.Batch, m store.Meta) {
+// stamp sets b's timestamps. It also marks b with any unverified jump in elapsed
+// time, or the correction of such a jump, that m does not record yet.
+func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
 
 	if leapt := c.leapEnd.Load(); leapt != 0 && (m.Leap == nil || m.Leap.To() < leapt) {
@@ -149,9 +152,9 @@ func (c *clocks) stamp(b *store.Batch, m store.Meta) {
 	}
 }
 
-// settle computes the spurious part of the recorded leap, now that the wall clock
-// is trusted.
-func (c *clocks) settle(m *store.Meta) {
+// settle computes by how much the downtime in m was overestimated, for the next
+// entry to correct. The wall clock must be trustworthy.
+func (c *clusterClock) settle(m *store.Meta) {
 	wall, elapsed := c.now()
 	excess := m.FalseLeap(store.Moment{Wall: wall, Elapsed: elapsed})
 	if excess <= maxUnverifiedLeap {
@@ -162,17 +165,18 @@ func (c *clocks) settle(m *store.Meta) {
 	c.settled.Store(&excess)
 }
 
-// elapsed returns the elapsed time, or 0 without an anchor.
-func (c *clocks) elapsed() int64 {
+// elapsed returns the cluster's elapsed time in ns, or 0 if this process has
+// neither led nor received it from a peer.
+func (c *clusterClock) elapsed() int64 {
 	if k := c.anchor.Load(); k != nil {
 		return k.elapsedAt(time.Now())
 	}
 	return 0
 }
 
-// shareable returns the elapsed time to send to peers. It is 0 while a leap is
-// unrecorded, since peers would take the leap as verified.
-func (c *clocks) shareable() int64 {
+// shareable returns the elapsed time to send to peers. It returns 0 while that time
+// includes a downtime estimate that is not in the log, which peers would trust.
+func (c *clusterClock) shareable() int64 {
 	if !c.leapRecorded() {
 		return 0
 	}
@@ -181,7 +185,7 @@ func (c *clocks) shareable() int64 {
 
 // leaderOffset returns how far the local wall clock is ahead of the last leader's
 // extrapolated clock, and that leader's ID ("" if unknown).
-func (c *clocks) leaderOffset() (off int64, leader string) {
+func (c *clusterClock) leaderOffset() (off int64, leader string) {
 	k := c.anchor.Load()
 	if k == nil {
 		return 0, ""
@@ -189,15 +193,14 @@ func (c *clocks) leaderOffset() (off int64, leader string) {
 	return c.wall.Now().UnixNano() - k.wall - int64(time.Since(k.at)), k.node
 }
 
-// applied records the timestamps of an applied entry.
-func (c *clocks) applied(wall, elapsed int64) {
+func (c *clusterClock) applied(wall, elapsed int64) {
 	c.lastWall.Store(wall)
 	c.lastElapsed.Store(elapsed)
 }
 
-// now returns both times in ns. Without an anchor, elapsed time is extrapolated
-// from the last entry using the wall clock.
-func (c *clocks) now() (wall, elapsed int64) {
+// now returns the wall and elapsed time in ns. Until this process leads or receives
+// elapsed time, it extrapolates from the last entry using the wall clock.
+func (c *clusterClock) now() (wall, elapsed int64) {
 	wall = c.wall.Now().UnixNano()
 
 	last := c.lastElapsed.Load()
@@ -211,7 +214,7 @@ func (c *clocks) now() (wall, elapsed int64) {
 }
 
 // wallAhead returns wall minus elapsed time, in ns.
-func (c *clocks) wallAhead() int64 {
+func (c *clusterClock) wallAhead() int64 {
 	wall, elapsed := c.now()
 	return wall - elapsed
 }

@@ -31,7 +31,7 @@ func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t, dirs: make(map[string]string), nodes: make(map[string]*cluster.Node)}
 	if clock.Virtual() {
-		c.net = sim.NewNetwork(1, sim.Path{Latency: time.Millisecond})
+		c.net = sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond})
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // let Raft's goroutines exit
 	}
 	return c

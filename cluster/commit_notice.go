@@ -18,12 +18,13 @@ import (
 type commitNotifier struct {
 	node      *Node
 	committed atomic.Pointer[logPosition] // last applied entry that this node proposed
-	wakeup    wakeup                      // committed changed
+	wakeup    wakeSignal                  // committed changed
 }
 
 type logPosition struct{ index, term uint64 }
 
-// notify schedules a notice for an entry that this node proposed.
+// notify schedules a message telling followers that the log is committed up to at.
+// This node must have proposed that entry.
 func (c *commitNotifier) notify(at logPosition) {
 	if c.node.conns == nil {
 		return
@@ -32,7 +33,7 @@ func (c *commitNotifier) notify(at logPosition) {
 	c.wakeup.wake()
 }
 
-// run sends notices until ctx is done.
+// run sends commit notices to followers until ctx is done.
 func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
 	round := &noticeSender{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
 	for {
@@ -98,7 +99,7 @@ const (
 	maxNoticeAttempts = 10
 )
 
-// sendTo notifies one follower, best effort.
+// sendTo sends commit index at to follower s, retrying briefly if s lacks the entry.
 func (r *noticeSender) sendTo(s raft.Server, at *logPosition) {
 	self := []byte(r.node.cfg.ID)
 	for range maxNoticeAttempts {

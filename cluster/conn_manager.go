@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// handshakeTimeout covers dialing through receipt of the welcome.
+// handshakeTimeout limits the time to dial a peer and complete the handshake.
 const handshakeTimeout = 5 * time.Second
 
 // connManager dials, accepts and authenticates a node's peer connections.
@@ -170,7 +170,7 @@ func (l *connManager) dial(ctx context.Context, id string, kind streamKind) (net
 }
 
 // dialAddress connects to address and performs the handshake. id is the expected
-// node, or "" for any. The welcome is returned even on rejection.
+// node, or "" for any. The peer's response is returned even if it is a rejection.
 func (l *connManager) dialAddress(ctx context.Context, address, id string, kind streamKind) (net.Conn, welcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -211,8 +211,8 @@ func (l *connManager) dialAddress(ctx context.Context, address, id string, kind 
 	return conn, w, nil
 }
 
-// interruptOnDone makes I/O on conn fail once ctx is done. release undoes that and
-// returns false if it was too late.
+// interruptOnDone makes I/O on conn fail once ctx is done. Calling release stops
+// watching ctx; it returns false if conn was already interrupted.
 func interruptOnDone(ctx context.Context, conn net.Conn) (release func() bool) {
 	return context.AfterFunc(ctx, func() {
 		_ = conn.SetDeadline(time.Unix(1, 0)) // fails only if conn is closed
@@ -239,7 +239,6 @@ func (l *connManager) newHello(kind streamKind) hello {
 	}
 }
 
-// accept serves the listener until it is closed.
 func (l *connManager) accept() {
 	for wait := time.Duration(0); ; {
 		conn, err := l.ln.Accept()
@@ -291,8 +290,8 @@ func (l *connManager) handshake(conn *tls.Conn) (*hello, bool) {
 	return h, release() && err == nil && w.Rejection == accepted && streamKind(h.Stream) != streamProbe
 }
 
-// identify authenticates a dialer and reads its hello. It reveals nothing about the
-// cluster.
+// identify authenticates an incoming connection and reads its handshake request,
+// without revealing anything about the cluster.
 func (l *connManager) identify(ctx context.Context, conn *tls.Conn) (*hello, error) {
 	l.handshakes.add(conn.NetConn())
 	defer l.handshakes.remove(conn.NetConn())

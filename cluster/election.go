@@ -37,8 +37,8 @@ func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time
 	}
 }
 
-// checkLeader triggers Raft's heartbeat check if it is this node's turn, and
-// returns the delay until the next call.
+// checkLeader triggers Raft's heartbeat check if the leader has been silent for
+// timeout plus this voter's stagger delay. It returns the time until the next call.
 func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	_, leader := r.LeaderWithID()
 	rank := rankOf(r.GetConfiguration().Configuration(), id, string(leader))
@@ -54,8 +54,8 @@ func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	return timeout
 }
 
-// rankOf counts the voters with lower IDs, excluding the leader. It returns -1 for
-// a non-voter.
+// rankOf counts the voters whose IDs sort before id, excluding the leader. It
+// returns -1 if id is not a voter.
 func rankOf(members raft.Configuration, id, leader string) (rank int) {
 	if !slices.ContainsFunc(members.Servers, func(s raft.Server) bool {
 		return string(s.ID) == id && s.Suffrage == raft.Voter

@@ -15,7 +15,7 @@ var (
 	ErrOverloaded = errors.New("overloaded")
 
 	// ErrTooLarge is wrapped by [*TooLargeError].
-	ErrTooLarge = errors.New("too large for one entry")
+	ErrTooLarge = errors.New("command is too large for one log entry")
 
 	// ErrNoSession means that Call was used before OpenSession.
 	ErrNoSession = errors.New("no session is open")
@@ -48,14 +48,14 @@ var (
 	ErrConflict = errors.New("conflict")
 
 	// ErrDuplicateID means that another live process has this node's ID. This node
-	// parks; see [ErrParked].
+	// halts; see [ErrParked].
 	ErrDuplicateID = errors.New("node ID is in use")
 
 	// ErrOtherCluster means that a peer belongs to a different cluster.
 	ErrOtherCluster = errors.New("node belongs to another cluster")
 
 	// ErrNotMember means that a node is not a member of the cluster. A removed node
-	// parks with this error.
+	// halts with this error.
 	ErrNotMember = errors.New("node is not a cluster member")
 )
 
@@ -92,7 +92,8 @@ func (e *StorageError) Error() string { return fmt.Sprintf("%v: %v", ErrStorage,
 // Unwrap returns [ErrStorage] and the cause.
 func (e *StorageError) Unwrap() []error { return []error{ErrStorage, e.Cause} }
 
-// outcomeUnknown also wraps cause, so callers can tell a deadline from a parked node.
+// outcomeUnknown wraps both ErrOutcomeUnknown and cause, so that callers can tell a
+// timeout from a halted node.
 func outcomeUnknown(cause error) error { return fmt.Errorf("%w: %w", ErrOutcomeUnknown, cause) }
 
 func parkedError(cause error) error { return fmt.Errorf("%w: %w", ErrParked, cause) }

@@ -90,7 +90,7 @@ func TestPropose_CancelDuringWriteIsUnknown(t *testing.T) {
 	var cfg cluster.Setup
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	session(t, n)
+	callSequencer(t, n)
 	entered, release := log.hold()
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -117,7 +117,7 @@ func TestPropose_CancelWhileQueuedHasNoEffect(t *testing.T) {
 	cfg := cluster.Setup{Depth: 1}
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	session(t, n)
+	callSequencer(t, n)
 	entered, release := log.hold()
 	first := make(chan error, 1)
 	go func() {
@@ -156,7 +156,7 @@ func TestNode_FailedWriteDisablesLogUntilReopened(t *testing.T) {
 		t.Helper()
 		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
-		session(t, n)
+		callSequencer(t, n)
 		before := n.Status().Term
 		tried := 0
 		log.onStore(func([]*raft.Log, func() error) error {
@@ -198,7 +198,7 @@ func TestCall_RecoversLostResult(t *testing.T) {
 		t.Helper()
 		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
-		session(t, n)
+		callSequencer(t, n)
 		log.onStore(func(_ []*raft.Log, store func() error) error {
 			log.heal()
 			return errors.Join(store(), errors.New("fsync failed"))
@@ -223,7 +223,7 @@ func TestCall_RetriesUnwrittenEntry(t *testing.T) {
 		t.Helper()
 		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
-		session(t, n)
+		callSequencer(t, n)
 		log.onStore(func([]*raft.Log, func() error) error {
 			log.heal()
 			return errFull
@@ -250,7 +250,7 @@ func TestCall_RetryBypassesAdmit(t *testing.T) {
 		return nil
 	}
 	n := open(t, cfg)
-	session(t, n)
+	callSequencer(t, n)
 	log.onStore(func([]*raft.Log, func() error) error {
 		full.Store(true)
 		log.heal()
@@ -270,7 +270,7 @@ func TestCall_UnknownIfCanceledBeforeRetry(t *testing.T) {
 	var cfg cluster.Setup
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	session(t, n)
+	callSequencer(t, n)
 	ctx, cancel := context.WithCancel(t.Context())
 	log.onStore(func([]*raft.Log, func() error) error {
 		cancel()
@@ -300,7 +300,7 @@ func TestNode_SurvivesFailureToSaveTerm(t *testing.T) {
 			return set()
 		}
 		n := open(t, cfg)
-		session(t, n)
+		callSequencer(t, n)
 		log.set.Store(&failing)
 		log.onStore(func([]*raft.Log, func() error) error { // forces a restart
 			log.store.Store(nil)
@@ -321,7 +321,7 @@ func TestNode_ParksOnUnreadableEntry(t *testing.T) {
 	cfg := cluster.Setup{Storage: memstore.New(memstore.Options{})}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
-	session(t, n)
+	callSequencer(t, n)
 	for i := range 10 {
 		if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
 			t.Fatal(err)

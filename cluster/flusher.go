@@ -37,7 +37,7 @@ const (
 type flusher struct {
 	node *Node
 
-	wakeup   wakeup                          // makes run reschedule
+	wakeup   wakeSignal                      // makes run reschedule
 	quit     chan struct{}                   // closed to stop run
 	dirty    atomic.Bool                     // something changed since the last flush began
 	rows     atomic.Int64                    // not yet flushed
@@ -63,7 +63,7 @@ type storagePosition struct {
 }
 
 func newFlusher(n *Node) *flusher {
-	f := &flusher{node: n, wakeup: newWakeup(), busy: newChanLock(), quit: make(chan struct{})}
+	f := &flusher{node: n, wakeup: newWakeSignal(), busy: newChanLock(), quit: make(chan struct{})}
 	f.at.Store(&storagePosition{})
 	f.watchdog.limit = flushTimeout
 	f.watchdog.onTimeout = func() { f.recordFailure(errHung) }
@@ -83,17 +83,17 @@ func (f *flusher) changed(rows int) {
 	}
 }
 
-// limits returns the effective values of flushRows and flushLag.
+// limits returns the numbers of unflushed rows at which to flush early (urgent) and
+// to minimize the pause between flushes (lag).
 func (f *flusher) limits() (urgent, lag int) {
 	bound := f.node.cfg.MaxUnflushed
 	return min(flushRows, bound/2), min(flushLag, bound/4*3)
 }
 
-// failure returns the current flush error, or nil.
 func (f *flusher) failure() *StorageError { return f.fault.Load() }
 
-// full reports whether backpressure applies. It is false while Storage is failing,
-// because calls are rejected instead.
+// full reports whether the unflushed rows have reached MaxUnflushed, so that new
+// work must wait. It is false while Storage is failing, when calls are rejected instead.
 func (f *flusher) full() bool {
 	return f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) && f.fault.Load() == nil
 }
@@ -185,8 +185,8 @@ func (f *flusher) flushLocked() error {
 	return nil
 }
 
-// takeLocked collects the state's changes unless a flush is already pending. A
-// parked node's state may be inconsistent and is never flushed.
+// takeLocked moves the state's unflushed changes into f.pending. It does nothing if
+// a flush is pending or the node has halted, as its state may then be inconsistent.
 func (f *flusher) takeLocked() {
 	if f.pending != nil || f.node.parking.err() != nil {
 		return
@@ -251,7 +251,7 @@ func (f *flusher) recordFailure(err error) {
 	f.node.batcher.rejectThrottled(f.node.storageRejection(fault))
 }
 
-// position returns the position of Storage without waiting for a Commit.
+// position returns the last log position flushed to Storage. It never blocks.
 func (f *flusher) position() storagePosition {
 	return *f.at.Load()
 }

@@ -17,13 +17,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// follower maintains the connection that carries this node's calls and status to
-// the leader.
+// leaderConnector maintains the connection that carries this node's calls and
+// status to the leader.
 //
 // Raft heartbeats do not prove that the leader is reachable, because the leader
 // dials those connections. Raft also reports no leader while the local disk is
-// failing or after this node's removal; the follower then queries its peers.
-type follower struct {
+// failing or after this node's removal; the connector then queries the peers.
+type leaderConnector struct {
 	node       *Node
 	leaderHint atomic.Pointer[string] // the leader according to peers
 }
@@ -33,7 +33,7 @@ type follower struct {
 const leaderlessTimeout = 2 * time.Second
 
 // run connects to each successive leader until the node stops.
-func (f *follower) run() {
+func (f *leaderConnector) run() {
 	n := f.node
 	for {
 		changed := n.changes.wait()
@@ -65,7 +65,7 @@ func (f *follower) run() {
 
 // wait blocks until the node's status changes. If it times out without a leader, it
 // queries the peers.
-func (f *follower) wait(changed <-chan struct{}, leaderless bool) {
+func (f *leaderConnector) wait(changed <-chan struct{}, leaderless bool) {
 	n := f.node
 	timeout := leaderlessTimeout
 	if !n.raftRunning() {
@@ -89,7 +89,7 @@ func (f *follower) wait(changed <-chan struct{}, leaderless bool) {
 
 // forwardTo forwards calls through r while its peer is the leader. When no leader
 // is known it stops sending but still accepts replies.
-func (f *follower) forwardTo(r *peerConn) {
+func (f *leaderConnector) forwardTo(r *peerConn) {
 	n := f.node
 	var own sync.WaitGroup
 	own.Go(r.read)
@@ -133,9 +133,9 @@ type waitReason struct {
 	warnAfter time.Duration
 }
 
-// recordResult updates the wait reason after an attempt to reach peers, or parks
-// the node if it can never rejoin.
-func (f *follower) recordResult(err error, waits waitReason) {
+// recordResult records why the node is unavailable after an attempt to reach its
+// peers, or halts the node if err shows that it can never rejoin.
+func (f *leaderConnector) recordResult(err error, waits waitReason) {
 	n := f.node
 	switch {
 	case errors.Is(err, ErrDuplicateID), errors.Is(err, ErrNotMember):
@@ -150,7 +150,7 @@ func (f *follower) recordResult(err error, waits waitReason) {
 
 // discoverLeader queries all peers for the leader and explains why if there is
 // none. An error means that this node is a duplicate or was removed.
-func (f *follower) discoverLeader() (leader string, waits waitReason, err error) {
+func (f *leaderConnector) discoverLeader() (leader string, waits waitReason, err error) {
 	type response struct {
 		id, leader string
 		err        error
@@ -187,7 +187,7 @@ func (f *follower) discoverLeader() (leader string, waits waitReason, err error)
 // knownPeers returns addresses by node ID from the log, the state and Config, with
 // Join addresses under "". Config matters because every member this node remembers
 // may have been replaced.
-func (f *follower) knownPeers() map[string][]string {
+func (f *leaderConnector) knownPeers() map[string][]string {
 	n := f.node
 	others := make(map[string][]string)
 	if len(n.cfg.Cluster.Join) > 0 {
@@ -213,9 +213,9 @@ func (f *follower) knownPeers() map[string][]string {
 //
 // It uses a join stream so that peers learn this node's address. Otherwise the
 // leader would never find a non-voter that has moved.
-func (f *follower) queryPeer(ctx context.Context, id string, addresses []string) (leader string, err error) {
+func (f *leaderConnector) queryPeer(ctx context.Context, id string, addresses []string) (leader string, err error) {
 	n := f.node
-	fault := errors.New("no address is known")
+	fault := errors.New("peer has no known address")
 	for _, address := range addresses {
 		conn, w, err := n.conns.dialAddress(ctx, address, id, streamJoin)
 		if errors.Is(err, ErrDuplicateID) {
@@ -245,7 +245,7 @@ func (f *follower) queryPeer(ctx context.Context, id string, addresses []string)
 
 // electionBlocker explains why there is no leader, given the failures of
 // unreachable nodes by ID.
-func (f *follower) electionBlocker(missing map[string]string) waitReason {
+func (f *leaderConnector) electionBlocker(missing map[string]string) waitReason {
 	elect := f.latestVoters()
 	if len(elect) == 0 { // just joined, or the log is closed
 		reason := strings.Join(append([]string{message.AwaitingLeaderContact}, slices.Sorted(maps.Values(missing))...), "; ")
@@ -263,7 +263,7 @@ func (f *follower) electionBlocker(missing map[string]string) waitReason {
 
 // latestVoters returns the voters of the latest configuration, committed or not,
 // which is the one Raft uses for elections.
-func (f *follower) latestVoters() map[string]bool {
+func (f *leaderConnector) latestVoters() map[string]bool {
 	voters := f.node.replica.voters()
 	if inst := f.node.inst.Load(); inst != nil {
 		clear(voters)

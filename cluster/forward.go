@@ -15,7 +15,7 @@ func (b *batcher) follow(r *peerConn) (updated bool) {
 	b.mu.Lock()
 	updated = b.remote != r
 	b.remote = r
-	var waiting []*waiter
+	var waiting []*pendingCall
 	if r == nil && b.raft == nil {
 		waiting = append(b.reports.drain(), b.intake.drain()...)
 	}
@@ -62,8 +62,8 @@ func (b *batcher) forward(bt *batch, r *peerConn) (settle func()) {
 	}
 }
 
-// request encodes each call as its own batch, at the cluster's format level because
-// the leader may run an older build.
+// request builds the message that forwards bt to the leader. Each call is encoded
+// separately, at the cluster's format level because the leader may run an older build.
 func (b *batcher) request(bt *batch) (*callsRequest, error) {
 	level := b.node.replica.meta().Level
 	req := &callsRequest{Calls: make([][]byte, len(bt.waiters))}
@@ -90,7 +90,7 @@ func (b *batcher) deliverReply(bt *batch, reply *callsReply) {
 
 	for i, w := range bt.waiters {
 		sent := &reply.Outcomes[i]
-		out := outcome{err: sent.err()}
+		out := callResult{err: sent.err()}
 		switch {
 		case out.err != nil:
 		case len(sent.Results) != 1:

@@ -15,8 +15,8 @@ import (
 // again without an entry whose write failed, trust a retried fsync whose pages the
 // kernel has dropped, or panic on its own goroutine.
 //
-// The first fault latches the guard permanently. Raft keeps running harmlessly
-// until the supervisor restarts it on a reopened log.
+// The first fault permanently disables ("latches") the log. Raft keeps running
+// harmlessly until the supervisor restarts it on a reopened log.
 //
 //   - Once latched, all writes fail, so no vote is granted and no entry stored.
 //   - Raft panics if it cannot save a term or read a committed entry, so the guard
@@ -80,7 +80,7 @@ func (g *guardedLog) latch(err error) {
 	})
 }
 
-// failed returns the latched fault, or nil.
+// failed returns the error that disabled the log, or nil.
 func (g *guardedLog) failed() error {
 	if !g.latched.Load() {
 		return nil
@@ -92,8 +92,8 @@ func (g *guardedLog) failed() error {
 // stalled reports whether a write has been in progress for longer than limit.
 func (g *guardedLog) stalled(limit time.Duration) bool { return g.writes.exceeds(limit) }
 
-// write performs one log write and latches on error. A write that completes after
-// the watchdog fired still returns its real result.
+// write performs one log write and disables the log if it fails. A write that
+// completes after its timeout still returns its real result.
 func (g *guardedLog) write(what string, do func() error) error {
 	if g.latched.Load() {
 		return errPoisoned
@@ -134,7 +134,8 @@ func (g *guardedLog) DeleteRange(lo, hi uint64) error {
 // beginInstall durably records that a snapshot at index is about to replace the log.
 func (g *guardedLog) beginInstall(index uint64) error { return g.SetUint64(installedKey, index) }
 
-// finishInstall is called after a snapshot is installed and before Raft empties the log.
+// finishInstall arranges a Raft restart if the log extends to the index of the
+// snapshot just installed. Call it before Raft empties the log.
 func (g *guardedLog) finishInstall(index uint64) {
 	last, err := g.inner.LastIndex()
 	switch {
@@ -151,20 +152,20 @@ func (g *guardedLog) startsBy(index uint64) bool {
 	return err == nil && first != 0 && first <= index
 }
 
-// has reports whether the log contains an entry, which by log matching implies all
-// earlier ones.
+// has reports whether the log contains the entry with this index and term. By
+// Raft's log matching property, all earlier entries then match too.
 func (g *guardedLog) has(index, term uint64) bool {
 	var l raft.Log
 	return !g.latched.Load() && g.inner.GetLog(index, &l) == nil && l.Index == index && l.Term == term
 }
 
-// Set implements [raft.StableStore]. Raft stores its vote here and withholds it on error.
+// Set implements [raft.StableStore]. Raft does not grant a vote that it fails to store.
 func (g *guardedLog) Set(key, value []byte) error {
 	return g.write("save vote", func() error { return g.inner.Set(key, value) })
 }
 
-// SetUint64 implements [raft.StableStore]. It hides errors for the term, on which
-// Raft panics.
+// SetUint64 implements [raft.StableStore]. Once Raft is running, a failure to save
+// the term is not returned, because Raft would panic.
 func (g *guardedLog) SetUint64(key []byte, n uint64) error {
 	err := g.write("save term", func() error { return g.inner.SetUint64(key, n) })
 
@@ -208,8 +209,8 @@ func (g *guardedLog) quiet() (end func()) {
 // LastIndex implements [raft.LogStore].
 func (g *guardedLog) LastIndex() (uint64, error) { return g.inner.LastIndex() }
 
-// GetLog implements [raft.LogStore]. An entry that should exist but is missing or
-// unreadable latches the guard.
+// GetLog implements [raft.LogStore]. It disables the log if an entry that should
+// exist is missing or unreadable.
 func (g *guardedLog) GetLog(index uint64, log *raft.Log) error {
 	if alone := g.quietUntil.Load(); alone != nil && !g.expected(index) {
 		<-*alone
@@ -245,7 +246,7 @@ func (g *guardedLog) GetLog(index uint64, log *raft.Log) error {
 	return nil
 }
 
-// outside reports whether the log is known not to span index.
+// outside reports whether index lies outside the log. It is false on a read error.
 func (g *guardedLog) outside(index uint64) bool {
 	first, err := g.inner.FirstIndex()
 	if err != nil {
@@ -255,7 +256,8 @@ func (g *guardedLog) outside(index uint64) bool {
 	return err == nil && (index < first || index > last)
 }
 
-// expected reports whether Raft would panic if the entry were missing.
+// expected reports whether the entry is committed but not yet applied, in which
+// case Raft panics if it is missing.
 func (g *guardedLog) expected(index uint64) bool {
 	expects := g.expects.Load()
 	return expects != nil && (*expects)(index)
@@ -265,7 +267,7 @@ func (g *guardedLog) expected(index uint64) bool {
 func checkEntry(index uint64, log *raft.Log) error {
 	switch {
 	case log.Index != index:
-		return fmt.Errorf("unexpected index %d", log.Index)
+		return fmt.Errorf("log entry has unexpected index %d", log.Index)
 	case log.Type > raft.LogConfiguration, log.Type == raft.LogAddPeerDeprecated, log.Type == raft.LogRemovePeerDeprecated:
 		return fmt.Errorf("unknown entry type %d", log.Type)
 	case log.Type == raft.LogNoop || log.Type == raft.LogBarrier:
@@ -279,7 +281,7 @@ func checkEntry(index uint64, log *raft.Log) error {
 	return nil
 }
 
-// checkConfiguration turns a decoding panic into an error.
+// checkConfiguration returns an error if Raft would panic while decoding data.
 func checkConfiguration(data []byte) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -290,8 +292,9 @@ func checkConfiguration(data []byte) (err error) {
 	return nil
 }
 
-// truncate deletes up to truncateStep excess entries before durable and reports
-// whether more remain. Only the flusher calls it.
+// truncate deletes up to truncateStep old entries that exceed the retained size and
+// precede durable, the flushed index. It reports whether more remain. Only the
+// flusher calls it.
 func (g *guardedLog) truncate(durable uint64) (more bool) {
 	g.cut = max(g.cut, g.size.cut())
 	upTo := min(g.cut, durable-min(durable, minTrailing))

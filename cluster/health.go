@@ -29,7 +29,7 @@ func (h *diskHealth) failed(fault *StorageError) {
 	h.failing++
 }
 
-// recovered undoes one call to failed.
+// recovered records that the log or Storage works again after a call to failed.
 func (h *diskHealth) recovered() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -38,7 +38,7 @@ func (h *diskHealth) recovered() {
 	h.since = time.Now()
 }
 
-// fault returns the fault to report, or nil.
+// fault returns the current or recent disk fault, or nil if the disk is healthy.
 func (h *diskHealth) fault() *StorageError {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -23,7 +23,7 @@ func Still(ctx context.Context, cfg Setup, state *store.State, rejection error) 
 	n := newNode(ctx, cfg)
 	n.cancel()
 	n.batcher.rejectErr = rejection
-	n.session.Store(&session{low: 1})
+	n.session.Store(&callSequencer{low: 1})
 	n.flusher.at.Store(&storagePosition{index: math.MaxUint64}) // there is nothing to flush
 	n.replica.replace(state, nil)
 	n.replica.leading.Store(true)

@@ -52,8 +52,8 @@ func (l *connManager) authorize(h *hello) welcome {
 }
 
 // claimID reports whether the sender of h may use its node ID, and if so records it
-// as the holder. The incarnation in the state takes precedence; between equals, the
-// earlier process wins while it is alive.
+// as the holder. A process with the member's registered data directory takes
+// precedence; otherwise the earlier process keeps the ID while it is alive.
 func (l *connManager) claimID(meta *store.Meta, h *hello) bool {
 	if h.From == l.node.cfg.ID {
 		return true
@@ -82,7 +82,8 @@ func (l *connManager) claimID(meta *store.Meta, h *hello) bool {
 	return true
 }
 
-// idInUse probes for another live process with an equal or better claim to h's node ID.
+// idInUse probes the known addresses of h's node ID for another live process. If h
+// has the registered data directory (recorded), only a process that also has it counts.
 func (l *connManager) idInUse(h *hello, incarnation string, recorded bool) bool {
 	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 	defer cancel()

@@ -38,7 +38,7 @@ func (n *Node) latestMembers() raft.Configuration {
 }
 
 // await starts a Raft operation and waits until it completes, ctx is done or the
-// log latches. Raft abandons futures at shutdown, so stop waits for these first.
+// log fails. The operation delays stop, because Raft abandons its futures at shutdown.
 func (inst *raftInstance) await(ctx context.Context, ask func() raft.Future) error {
 	if !inst.pending.begin() {
 		return raft.ErrRaftShutdown
@@ -128,7 +128,6 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 	return inst, nil
 }
 
-// observe subscribes to leader changes.
 func (inst *raftInstance) observe() {
 	inst.observer = raft.NewObserver(inst.leaders, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)

@@ -9,11 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// trimLegacyLog removes the first entry from the log of a [store.Legacy] state.
+// trimLegacyLog removes the first entry from a log in the legacy format; see
+// [store.Legacy].
 //
-// Entries of a39920b are not marked as such, so a new member that replayed the
-// log from the start would apply them by the wrong rules. Without the first
-// entry it has to install a snapshot, which carries the mark if it still applies.
+// Legacy entries carry no format marker, so a new member that replayed the log from
+// the start would apply them by the wrong rules. Without the first entry it has to
+// install a snapshot, which does record the format.
 func (n *Node) trimLegacyLog() (err error) {
 	if n.replica.meta().Legacy == nil {
 		return nil
@@ -49,9 +50,9 @@ func (n *Node) trimLegacyLog() (err error) {
 	return log.DeleteRange(1, 1)
 }
 
-// storeBootstrapEntry advances a Storage that was never flushed past the first
-// entry, which holds the initial members. If the log is empty there is nothing to
-// migrate, and Storage becomes that of a new node.
+// storeBootstrapEntry writes the first log entry, which holds the initial members,
+// to a Storage that was never flushed. If the log is empty there is nothing to
+// migrate, so it resets Storage instead.
 func (n *Node) storeBootstrapEntry(log LogStore, empty bool) error {
 	var flush store.Flush
 	var members []byte
@@ -74,8 +75,8 @@ func (n *Node) storeBootstrapEntry(log LogStore, empty bool) error {
 	return n.flusher.load()
 }
 
-// finishMigration commits the final entry of a [store.Legacy] state. A new leader
-// calls it after applying all earlier entries and before proposing anything.
+// finishMigration commits the entry that ends the migration from the legacy format.
+// A new leader calls it after applying all earlier entries and before proposing anything.
 func (n *Node) finishMigration(inst *raftInstance) error {
 	meta := n.replica.meta()
 	if meta.Legacy == nil {

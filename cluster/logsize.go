@@ -15,7 +15,8 @@ const minTrailing = 1024
 // for long.
 const truncateStep = 1024
 
-// logSize estimates the log's size by index, in chunks of 1/256 of the retained size.
+// logSize estimates the size of the log to decide where to truncate it. It groups
+// entries into chunks of 1/256 of the bytes to retain.
 type logSize struct {
 	mu     sync.Mutex
 	keep   int64
@@ -28,7 +29,8 @@ type logChunk struct {
 	bytes int64
 }
 
-// newLogSize assumes that existing entries are of equal size.
+// newLogSize tracks a log whose entries first through last take up bytes, assumed
+// to be evenly spread. keep is the number of bytes to retain.
 func newLogSize(keep int64, first, last uint64, bytes int64) *logSize {
 	s := &logSize{keep: keep}
 	if first == 0 || last < first {
@@ -42,10 +44,8 @@ func newLogSize(keep int64, first, last uint64, bytes int64) *logSize {
 	return s
 }
 
-// entryBytes estimates the stored size of an entry.
 func entryBytes(l *raft.Log) int64 { return int64(len(l.Data)+len(l.Extensions)) + 64 }
 
-// append accounts for entries that were stored.
 func (s *logSize) append(logs []*raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

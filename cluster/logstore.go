@@ -163,7 +163,7 @@ const (
 	tempFilePattern = "copy-*.tmp"
 )
 
-// probeBytes must be writable before a failed log is reopened.
+// probeBytes is the size of the test write that precedes reopening a failed log.
 const probeBytes = 1 << 20
 
 // probeWritable checks that dir accepts a durable write.

@@ -14,12 +14,12 @@ import (
 // contactTracker holds the latest status that the leader received from each peer.
 type contactTracker struct {
 	mu   sync.Mutex // guards byID
-	byID map[string]contact
+	byID map[string]peerContact
 
 	silent map[string]bool // nodes logged as unreachable; used only by autopilot
 }
 
-type contact struct {
+type peerContact struct {
 	status        peerStatus
 	at            time.Time
 	leaderApplied uint64 // the leader's applied index when status arrived
@@ -28,12 +28,12 @@ type contact struct {
 // contactTimeout is how long a node counts as alive after its last status.
 const contactTimeout = 3 * time.Second
 
-func newContactTracker() *contactTracker { return &contactTracker{byID: make(map[string]contact)} }
+func newContactTracker() *contactTracker { return &contactTracker{byID: make(map[string]peerContact)} }
 
 func (c *contactTracker) record(id string, s *peerStatus, leaderApplied uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.byID[id] = contact{*s, time.Now(), leaderApplied}
+	c.byID[id] = peerContact{*s, time.Now(), leaderApplied}
 }
 
 func (c *contactTracker) reset() {
@@ -42,7 +42,7 @@ func (c *contactTracker) reset() {
 	clear(c.byID)
 }
 
-func (c *contactTracker) last(id string) (contact, bool) {
+func (c *contactTracker) last(id string) (peerContact, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last, ok := c.byID[id]

@@ -12,21 +12,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// membership adds and removes nodes on the leader.
+// membershipManager adds and removes nodes on the leader.
 //
-// Raft tracks who is a member, and the state tracks incarnations and addresses. The
-// leader can fail between the two updates, so Raft always goes first: a node starts
-// working once the state lists it, and one removed only from the state would stay a
-// member without a session. The next leader's autopilot completes an interrupted change.
-type membership struct {
+// Raft tracks who is a member, and the state tracks data directory IDs and
+// addresses. The leader can fail between the two updates, so Raft always goes
+// first: a node starts working once the state lists it, and a node removed only
+// from the state would stay a member without a session. The next leader's autopilot
+// completes an interrupted change.
+type membershipManager struct {
 	node *Node
 	busy chanLock // serializes membership changes
 }
 
 const membershipTimeout = 10 * time.Second
 
-// admit adds a non-voter, first removing any earlier incarnation of the node.
-func (m *membership) admit(ctx context.Context, rec store.NodeRecord) error {
+// admit adds a node as a non-voter, replacing any member with the same ID but a
+// different data directory.
+func (m *membershipManager) admit(ctx context.Context, rec store.NodeRecord) error {
 	if err := m.busy.lock(ctx); err != nil {
 		return err
 	}
@@ -71,7 +73,7 @@ func (m *membership) admit(ctx context.Context, rec store.NodeRecord) error {
 	return nil
 }
 
-func (m *membership) remove(ctx context.Context, id string) error {
+func (m *membershipManager) remove(ctx context.Context, id string) error {
 	if err := m.busy.lock(ctx); err != nil {
 		return err
 	}
@@ -79,7 +81,7 @@ func (m *membership) remove(ctx context.Context, id string) error {
 	return m.removeLocked(ctx, id)
 }
 
-func (m *membership) removeLocked(ctx context.Context, id string) error {
+func (m *membershipManager) removeLocked(ctx context.Context, id string) error {
 	n := m.node
 	inst := n.inst.Load()
 	if inst == nil || !n.Leading() {
@@ -106,7 +108,7 @@ func (m *membership) removeLocked(ctx context.Context, id string) error {
 }
 
 // alive counts reachable and total voters, excluding one node.
-func (m *membership) alive(members raft.Configuration, without string) (alive, voters int) {
+func (m *membershipManager) alive(members raft.Configuration, without string) (alive, voters int) {
 	for _, s := range members.Servers {
 		if s.Suffrage != raft.Voter || string(s.ID) == without {
 			continue
@@ -120,10 +122,10 @@ func (m *membership) alive(members raft.Configuration, without string) (alive, v
 }
 
 // set commits a change to the cluster metadata.
-func (m *membership) set(ctx context.Context, set *store.SetCluster) error {
+func (m *membershipManager) set(ctx context.Context, set *store.SetCluster) error {
 	res, err := m.node.Propose(ctx, store.Command{Kind: store.KindSetCluster, Cluster: set, By: AuthorOf(ctx)})
 	if err == nil && res.Code != store.OK {
-		err = fmt.Errorf("set cluster: %s", res.Text)
+		err = fmt.Errorf("cluster metadata update rejected: %s", res.Text)
 	}
 	return err
 }
@@ -205,7 +207,7 @@ func requestMembership(ctx context.Context, conn net.Conn, req *joinRequest) (jo
 }
 
 // serve handles a join or removal request. Discovery connections close without sending one.
-func (m *membership) serve(conn net.Conn, h *hello) {
+func (m *membershipManager) serve(conn net.Conn, h *hello) {
 	_ = conn.SetDeadline(time.Now().Add(membershipTimeout)) // the read reports any failure
 	var req joinRequest
 	if err := expectFrame(conn, maxHello, frameJoin, &req); err != nil {
@@ -233,17 +235,18 @@ func (m *membership) serve(conn net.Conn, h *hello) {
 	_, _ = conn.Write(appendFrame(nil, frameJoinReply, &reply)) // the peer retries
 }
 
-// isCurrentMember reports whether h matches a member's ID and incarnation.
-func (m *membership) isCurrentMember(meta *store.Meta, h *hello) bool {
+// isCurrentMember reports whether the sender of h has a member's node ID and data
+// directory ID.
+func (m *membershipManager) isCurrentMember(meta *store.Meta, h *hello) bool {
 	if rec, ok := meta.Node(h.From); ok {
 		return rec.Incarnation == h.Incarnation
 	}
 	return meta.Cluster == "" && m.node.bootstrapper.includes(h)
 }
 
-// removed reports whether the sender of h is not a member or has the wrong
-// incarnation. Only the leader can be sure, so other nodes return false.
-func (m *membership) removed(meta *store.Meta, h *hello) bool {
+// removed reports whether the sender of h is not a member or has lost its data
+// directory. Only the leader can be sure, so other nodes return false.
+func (m *membershipManager) removed(meta *store.Meta, h *hello) bool {
 	inst := m.node.inst.Load()
 	if inst == nil || !m.node.Leading() {
 		return false

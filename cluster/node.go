@@ -51,15 +51,15 @@ type Node struct {
 	replica *replica
 	flusher *flusher
 	snaps   *snapshotStore
-	clocks  *clocks
+	clocks  *clusterClock
 
-	session    atomic.Pointer[session] // deduplicates this node's calls
-	ackedIndex atomic.Uint64           // highest index acknowledged for forwarded calls
+	session    atomic.Pointer[callSequencer] // deduplicates this node's calls
+	ackedIndex atomic.Uint64                 // highest index acknowledged for forwarded calls
 
 	health  diskHealth
-	parking *parkState
-	waits   *waitTracker // why the node is unavailable
-	changes broadcast    // role, leader, fault or parking changed
+	parking *haltState
+	waits   *availabilityTracker // why the node is unavailable
+	changes broadcaster          // role, leader, fault or parking changed
 
 	supervisor  *supervisor
 	term        atomic.Uint64 // current or last term as leader
@@ -71,10 +71,10 @@ type Node struct {
 	conns        *connManager // nil on a single node
 	incarnation  string       // random ID of the data directory
 	bootstrapper *bootstrapper
-	follower     *follower
+	follower     *leaderConnector
 	commits      *commitNotifier
 	contacts     *contactTracker
-	membership   *membership
+	membership   *membershipManager
 
 	ctx      context.Context //nolint:containedctx // canceled by stop
 	cancel   context.CancelFunc
@@ -86,23 +86,22 @@ type Node struct {
 	senders  sync.WaitGroup
 }
 
-// newNode creates a node without starting it.
 func newNode(ctx context.Context, cfg Setup) *Node {
 	n := &Node{
 		cfg: cfg, log: cfg.Logger.With(slog.String(keyNodeID, cfg.ID)),
-		clocks: &clocks{id: cfg.ID, wall: cfg.Clock},
+		clocks: &clusterClock{id: cfg.ID, wall: cfg.Clock},
 		stop:   make(chan struct{}), stopped: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	n.parking, n.waits = newParkState(n.log), &waitTracker{log: n.log}
+	n.parking, n.waits = newHaltState(n.log), &availabilityTracker{log: n.log}
 
 	n.batcher, n.flusher, n.snaps = newBatcher(n), newFlusher(n), &snapshotStore{node: n}
 	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.parking, onChange: n.flusher.changed}
 	n.supervisor = newSupervisor(n)
 
-	n.bootstrapper, n.follower = &bootstrapper{node: n}, &follower{node: n}
-	n.commits = &commitNotifier{node: n, wakeup: newWakeup()}
-	n.contacts, n.membership = newContactTracker(), &membership{node: n, busy: newChanLock()}
+	n.bootstrapper, n.follower = &bootstrapper{node: n}, &leaderConnector{node: n}
+	n.commits = &commitNotifier{node: n, wakeup: newWakeSignal()}
+	n.contacts, n.membership = newContactTracker(), &membershipManager{node: n, busy: newChanLock()}
 	return n
 }
 
@@ -211,7 +210,7 @@ func (n *Node) finish() {
 	n.changes.send()
 }
 
-// stopping reports whether the node is shut down or parked.
+// stopping reports whether the node was shut down or halted by a fatal error.
 func (n *Node) stopping() bool { return n.stopErr() != nil }
 
 // stopErr returns why the node has stopped, or nil.

@@ -5,12 +5,12 @@ import (
 	"sync"
 )
 
-// parkState records whether and why a node has stopped permanently.
+// haltState records whether and why a node has halted permanently ("parked").
 //
-// A node parks when its state could diverge: after an unreadable entry, a panic in
+// A node halts when its state could diverge: after an unreadable entry, a panic in
 // Apply or lost log entries. The state stays readable but is never flushed again,
 // because it may be partially updated.
-type parkState struct {
+type haltState struct {
 	log    *slog.Logger
 	parked chan struct{} // closed once reason is set
 
@@ -18,12 +18,12 @@ type parkState struct {
 	reason error
 }
 
-func newParkState(log *slog.Logger) *parkState {
-	return &parkState{log: log, parked: make(chan struct{})}
+func newHaltState(log *slog.Logger) *haltState {
+	return &haltState{log: log, parked: make(chan struct{})}
 }
 
 // park stops the node and returns the error for all later calls. The first cause wins.
-func (p *parkState) park(cause error) error {
+func (p *haltState) park(cause error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -35,8 +35,8 @@ func (p *parkState) park(cause error) error {
 	return p.reason
 }
 
-// err returns the reason for parking, or nil.
-func (p *parkState) err() error {
+// err returns why the node halted, or nil if it has not.
+func (p *haltState) err() error {
 	select {
 	case <-p.parked:
 		p.mu.Lock()

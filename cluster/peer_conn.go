@@ -64,7 +64,8 @@ func (r *peerConn) send(kind frameKind, body marshaler) error {
 	return err
 }
 
-// sendRequest returns a channel that receives the reply unless r closes first.
+// sendRequest sends req and returns a channel for the reply, which never arrives if
+// the connection closes first.
 func (r *peerConn) sendRequest(req *callsRequest) (<-chan *callsReply, error) {
 	response := make(chan *callsReply, 1)
 	r.mu.Lock()
@@ -90,7 +91,7 @@ func (r *peerConn) roundTrip(ctx context.Context, req *callsRequest) (*callsRepl
 	select {
 	case reply := <-response:
 		if reply.Failure != failNone {
-			return nil, (&callOutcome{Failure: reply.Failure, Text: "query cannot be served right now"}).err()
+			return nil, (&callOutcome{Failure: reply.Failure, Text: "peer could not serve the query"}).err()
 		}
 		return reply, nil
 	case <-r.closed:

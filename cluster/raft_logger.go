@@ -25,7 +25,7 @@ type raftLogger struct {
 
 func newRaftLogger(l *slog.Logger) hclog.Logger { return &raftLogger{to: l.Handler(), name: "raft"} }
 
-// noisyPrefixes identifies the warnings to demote.
+// noisyPrefixes lists the Raft warnings that are logged at debug level.
 var noisyPrefixes = []string{
 	"failed to heartbeat to", "failed to appendEntries to", "failed to contact", "failed to make requestVote RPC",
 	"failed to make requestPreVote RPC", "failed to decode incoming command", "failed to get previous log",

@@ -20,15 +20,15 @@ import (
 // therefore blocks the log; see [Walk].
 type replica struct {
 	cfg      *Setup
-	clocks   *clocks
-	parking  *parkState
+	clocks   *clusterClock
+	parking  *haltState
 	onChange func(unflushed int) // notifies the flusher; called under mu
 
 	applied atomic.Uint64 // last applied index; written under mu
 	leading atomic.Bool   // between OnLead(true) and OnLead(false); written under mu
 
 	watchers atomic.Int64 // waiters on advanced, to skip needless broadcasts
-	advanced broadcast    // applied increased
+	advanced broadcaster  // applied increased
 
 	mu            sync.RWMutex
 	state         *store.State
@@ -186,8 +186,9 @@ func (r *replica) setApplied(index uint64) {
 	}
 }
 
-// lead calls first and then OnLead under the state lock. It returns false if the
-// hook panicked, which parks the node.
+// lead sets whether this node is the leader. Under the state lock it runs the
+// callback first and then, on a change, the OnLead hook. A panic in either halts
+// the node and makes lead return false.
 func (r *replica) lead(leading bool, first func()) (ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -216,8 +217,8 @@ func (r *replica) drop() {
 	}
 }
 
-// recoverHook must be deferred. On a panic it parks the node and clears ok instead
-// of crashing the process.
+// recoverHook recovers from a panic in the named hook, halts the node and sets *ok
+// to false. It must be deferred.
 func (r *replica) recoverHook(hook string, ok *bool) {
 	if p := recover(); p != nil {
 		*ok = false

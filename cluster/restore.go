@@ -49,7 +49,7 @@ func RestoredLog(log LogStore, at store.Meta, nodeID string) (configuration []by
 		return nil, fmt.Errorf("write term: %w", err)
 	}
 	if err := log.SetUint64(installedKey, at.Index); err != nil {
-		return nil, fmt.Errorf("write position: %w", err)
+		return nil, fmt.Errorf("write snapshot index to the log: %w", err)
 	}
 
 	alone := raft.Server{ID: raft.ServerID(nodeID), Address: raft.ServerAddress(nodeID), Suffrage: raft.Voter}

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// run is the sender loop. It exits on quit or when its group is retired.
+// run builds and submits batches until shutdown or until a new group replaces s.
 func (b *batcher) run(s *senderGroup) {
 	for {
 		select {
@@ -100,7 +100,7 @@ func (b *batcher) hasWork() bool {
 	return b.hasWorkLocked()
 }
 
-// hasWorkLocked reports whether there is something to send and a destination.
+// hasWorkLocked reports whether a batch is due and can go to Raft or to a remote leader.
 func (b *batcher) hasWorkLocked() bool {
 	if b.raft == nil && b.remote == nil {
 		return false
@@ -196,8 +196,8 @@ func (b *batcher) awaitPrevious(s *senderGroup) {
 	}
 }
 
-// markSubmitted records that bt is going to Raft, which exposes it to abandon. It
-// returns false if the group is retired and must not submit it.
+// markSubmitted records that bt is being submitted to Raft as data. If a new group
+// has replaced s, it returns false and the caller must not submit bt.
 func (b *batcher) markSubmitted(s *senderGroup, bt *batch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

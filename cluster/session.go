@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// session assigns the sequence numbers that let the state deduplicate retries.
-type session struct {
+// callSequencer assigns the sequence numbers that let the state deduplicate retries.
+type callSequencer struct {
 	id uint64
 
 	mu   sync.Mutex
@@ -19,8 +19,7 @@ type session struct {
 	done []bool // indexed by sequence number minus low
 }
 
-// begin allocates a sequence number.
-func (s *session) begin() uint64 {
+func (s *callSequencer) begin() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -29,7 +28,7 @@ func (s *session) begin() uint64 {
 }
 
 // end records that a call will not be retried.
-func (s *session) end(seq uint64) {
+func (s *callSequencer) end(seq uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -41,7 +40,7 @@ func (s *session) end(seq uint64) {
 }
 
 // acked returns the sequence number below which results may be discarded.
-func (s *session) acked() uint64 {
+func (s *callSequencer) acked() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.low
@@ -91,7 +90,7 @@ func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64,
 			return 0, err
 		}
 
-		n.session.Store(&session{id: res.N, low: 1})
+		n.session.Store(&callSequencer{id: res.N, low: 1})
 		return res.N, nil
 	}
 }
@@ -126,7 +125,8 @@ func (n *Node) Repeat(ctx context.Context, cmd store.Command) (store.Result, err
 	return n.retry(ctx, func() (store.Result, error) { return n.Propose(ctx, cmd) })
 }
 
-// retry repeats try while there is no leader or an earlier outcome is unknown.
+// retry calls try again while there is no leader or the outcome of an earlier
+// attempt is unknown, until ctx is done or the node stops.
 func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (store.Result, error) {
 	var unknownErr error // from the last attempt with an unknown outcome
 	alone := false       // the last completed attempt found no leader

@@ -248,7 +248,7 @@ func TestMembers_ReportsVoterOnlyOnceCommitted(t *testing.T) {
 		t.Helper()
 		for _, p := range c.peers {
 			for _, q := range c.peers {
-				c.net.SetPath(p.ID, q.ID, sim.Path{Latency: 20 * time.Millisecond})
+				c.net.SetPath(p.ID, q.ID, sim.LinkConfig{Latency: 20 * time.Millisecond})
 			}
 		}
 		c.start("n", cluster.Config{Join: []string{"a:1", "b:1", "c:1"}})
@@ -606,7 +606,7 @@ func TestNode_FailedRaftStartLeaksNothing(t *testing.T) {
 		unreadable := func(uint64, *raft.Log, func() error) error { return syscall.EIO }
 		f.get.Store(&unreadable)
 		f.onStore(func([]*raft.Log, func() error) error { return syscall.EIO })
-		session(t, c.nodes["a"])
+		callSequencer(t, c.nodes["a"])
 		time.Sleep(30 * time.Second)
 		if err := n.Status().Parked; !errors.Is(err, cluster.ErrDamaged) {
 			t.Errorf("parked: got %v, want %v", err, cluster.ErrDamaged)

@@ -139,8 +139,9 @@ func (k *snapshotSink) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Close implements [raft.SnapshotSink]. It records in the log that Storage is about
-// to move ahead. It runs on Raft's main goroutine, so the log cannot change meanwhile.
+// Close implements [raft.SnapshotSink]. It durably records that the received
+// snapshot is about to replace the log. It runs on Raft's main goroutine, so the
+// log cannot change meanwhile.
 func (k *snapshotSink) Close() error {
 	if k.body == nil {
 		return nil
@@ -169,7 +170,7 @@ func (k *snapshotSink) Cancel() error {
 	return k.body.Close()
 }
 
-// tempFile is deleted on Close.
+// tempFile is a temporary file that is deleted on Close.
 type tempFile struct{ *os.File }
 
 func newTempFile(dir string) (tempFile, error) {

@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// supervisor restarts Raft after log faults until the node stops or parks. A failed
-// write leaves the disk's contents unknown, so it waits until the directory is
-// writable and then reopens the log, as a process restart would.
+// supervisor restarts Raft after log faults until the node shuts down or halts. A
+// failed write leaves the disk's contents unknown, so it waits until the directory
+// is writable and then reopens the log, as a process restart would.
 type supervisor struct {
 	node *Node
 	log  logSource
@@ -23,7 +23,7 @@ func newSupervisor(n *Node) *supervisor {
 	return &supervisor{node: n, log: newLogSource(&n.cfg, n.stop)}
 }
 
-// start opens the first instance and supervises it in the background.
+// start starts Raft and supervises it in the background.
 func (s *supervisor) start() error {
 	inst, err := s.open()
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *supervisor) open() (*raftInstance, error) {
 	return inst, nil
 }
 
-// run supervises inst, which may be nil, and its successors.
+// run serves inst, if not nil, and starts a new Raft instance after each log fault.
 func (s *supervisor) run(inst *raftInstance) {
 	n := s.node
 	for inst != nil {
@@ -78,8 +78,9 @@ func (s *supervisor) run(inst *raftInstance) {
 	}
 }
 
-// next starts a new instance after a fault, immediately if renew indicates a
-// healthy disk. It returns nil if the node stops or the log is corrupt.
+// next restarts Raft after a log fault: immediately if renew is set, which means
+// the disk is healthy, and otherwise with backoff. It returns nil if the node stops
+// or the log is corrupt.
 func (s *supervisor) next(fault error, renew bool) *raftInstance {
 	n := s.node
 	if renew {
@@ -214,7 +215,7 @@ func (s *supervisor) establishLeadership(inst *raftInstance) bool {
 	}
 	if err != nil {
 		if !errors.Is(err, raft.ErrLeadershipLost) && !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, errPoisoned) && !n.stopping() {
-			n.log.Warn("barrier failed", keyTerm, term, keyError, err)
+			n.log.Warn("new leader failed to apply earlier log entries", keyTerm, term, keyError, err)
 		}
 		return false // LeaderCh will signal again
 	}

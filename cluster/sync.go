@@ -23,27 +23,27 @@ func (l chanLock) lock(ctx context.Context) error {
 
 func (l chanLock) unlock() { <-l }
 
-// A wakeup signals one goroutine. Signals coalesce and never block.
-type wakeup chan struct{}
+// A wakeSignal wakes one goroutine. Signals coalesce and never block.
+type wakeSignal chan struct{}
 
-func newWakeup() wakeup { return make(wakeup, 1) }
+func newWakeSignal() wakeSignal { return make(wakeSignal, 1) }
 
-func (w wakeup) wake() {
+func (w wakeSignal) wake() {
 	select {
 	case w <- struct{}{}:
 	default:
 	}
 }
 
-// A broadcast wakes all waiters. To avoid missing a change, call wait before
-// checking the condition.
-type broadcast struct {
+// A broadcaster wakes all waiting goroutines. To avoid missing a change, call wait
+// before checking the condition.
+type broadcaster struct {
 	mu sync.Mutex
 	ch chan struct{}
 }
 
 // wait returns a channel that is closed by the next send.
-func (b *broadcast) wait() <-chan struct{} {
+func (b *broadcaster) wait() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -53,7 +53,7 @@ func (b *broadcast) wait() <-chan struct{} {
 	return b.ch
 }
 
-func (b *broadcast) send() {
+func (b *broadcaster) send() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 

@@ -68,7 +68,7 @@ func (g *guardedLog) checkCommand(command any) error {
 				return rejectedf("received invalid entry %d: %v", at, err)
 			}
 			if entry.Term < last {
-				return rejectedf("entry %d of term %d follows one of term %d", at, entry.Term, last)
+				return rejectedf("entry %d has term %d, lower than the preceding entry's term %d", at, entry.Term, last)
 			}
 			last = entry.Term
 		}

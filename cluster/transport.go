@@ -99,7 +99,8 @@ func (t *transport) ackedSince(id raft.ServerID, term uint64, since time.Time) b
 	return ok && a.term == term && !a.sent.Before(since)
 }
 
-// maxPeerWait limits awaitPeer, which cannot tell whether Raft still needs the RPC.
+// maxPeerWait limits how long an RPC is held for an unreachable peer, since Raft
+// may no longer need it.
 const maxPeerWait = time.Minute
 
 // sendNotice sends a commit notice, failing immediately for an unreachable peer.

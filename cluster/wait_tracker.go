@@ -14,9 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// waitTracker records why a node is unavailable. [Status] reports the reason
-// immediately; it is logged only if it persists.
-type waitTracker struct {
+// availabilityTracker records why a node is unavailable. [Status] reports the
+// reason immediately; it is logged only if it persists.
+type availabilityTracker struct {
 	log *slog.Logger
 
 	mu     sync.Mutex
@@ -30,9 +30,9 @@ const (
 	waitWarnInterval  = 30 * time.Second // between repeated warnings
 )
 
-// set records the reason and reports whether it changed. It logs a warning once the
-// node has been unavailable for timeout.
-func (w *waitTracker) set(reason string, timeout time.Duration) (updated bool) {
+// set records why the node is unavailable and reports whether the reason changed.
+// It logs a warning once the node has been unavailable for timeout.
+func (w *availabilityTracker) set(reason string, timeout time.Duration) (updated bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -49,13 +49,13 @@ func (w *waitTracker) set(reason string, timeout time.Duration) (updated bool) {
 	return updated
 }
 
-func (w *waitTracker) clear() {
+func (w *availabilityTracker) clear() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reason = ""
 }
 
-func (w *waitTracker) current() string {
+func (w *availabilityTracker) current() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.reason

@@ -37,7 +37,7 @@ var (
 )
 
 func main() {
-	harness.Main(map[string]harness.Role{"node": node})
+	harness.Main(map[string]harness.RoleFunc{"node": node})
 	program.Main(run)
 }
 
@@ -67,7 +67,7 @@ const schedule = "beat"
 var beat = scheduler.NewJob[int]("beat")
 
 // node is the entry point of a child process.
-func node(c *harness.Child) error {
+func node(c *harness.ParentConn) error {
 	var a harness.NodeArgs
 	var e nodeConfig
 	if err := errors.Join(c.Parse(&a), json.Unmarshal(a.Extra, &e)); err != nil {
@@ -118,7 +118,7 @@ func node(c *harness.Child) error {
 }
 
 // watch reports leader changes.
-func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.Child) {
+func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.ParentConn) {
 	for seen := "?"; ; time.Sleep(5 * time.Millisecond) {
 		h := s.Health(ctx)
 		leader := h.Leader
@@ -167,7 +167,7 @@ type tickStart struct {
 
 // A testCluster is the cluster under test and the events received from it.
 type testCluster struct {
-	*harness.Nodes
+	*harness.ProcessCluster
 	ids []string
 
 	mu      sync.Mutex // guards all below
@@ -249,7 +249,7 @@ func run(ctx context.Context, p *program.Program) error {
 	n, m := program.Pick(p, *rounds, 2), program.Pick(p, *stops, 1)
 	t := &testCluster{ids: []string{"a", "b", "c"}, started: make(map[string]bool), leader: make(map[string]string), ran: make(map[int64]int)}
 	var err error
-	t.Nodes, err = harness.NewNodes(p.Dir, "node", nodeConfig{*interval, *heartbeat, *overlap == "skip"}, t.handleEvent, t.ids...)
+	t.ProcessCluster, err = harness.NewProcessCluster(p.Dir, "node", nodeConfig{*interval, *heartbeat, *overlap == "skip"}, t.handleEvent, t.ids...)
 	if err != nil {
 		return err
 	}

@@ -63,7 +63,7 @@ type resourceUsage struct {
 }
 
 // work is the entry point of a worker process.
-func work(c *harness.Child) error {
+func work(c *harness.ParentConn) error {
 	var p childConfig
 	if err := c.Parse(&p); err != nil {
 		return err

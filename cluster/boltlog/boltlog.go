@@ -27,7 +27,7 @@ const (
 	segments = "log"
 )
 
-type log struct {
+type logStore struct {
 	*raftboltdb.BoltStore
 	path string
 }
@@ -64,7 +64,7 @@ func Open(dir string) (cluster.LogStore, error) {
 	case err != nil:
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	return &log{s, path}, nil
+	return &logStore{s, path}, nil
 }
 
 func exists(path string) bool {
@@ -102,7 +102,7 @@ func lockAndCheck(f *os.File) error {
 }
 
 // Bytes returns the size of the file.
-func (l *log) Bytes() int64 {
+func (l *logStore) Bytes() int64 {
 	info, err := os.Stat(l.path)
 	if err != nil {
 		return 0 // affects only truncation timing

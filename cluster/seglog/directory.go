@@ -55,7 +55,7 @@ func (d osDirectory) path(name string) string { return filepath.Join(d.dir, name
 func (d osDirectory) Lock() (io.Closer, error) {
 	f, err := os.OpenFile(d.path(lockName), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("open lock: %w", err)
+		return nil, fmt.Errorf("open lock file: %w", err)
 	}
 	if err := lockFile(f); err != nil {
 		return nil, errors.Join(err, f.Close())

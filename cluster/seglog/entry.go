@@ -37,7 +37,7 @@ func appendEntry(b []byte, l *raft.Log) []byte {
 // extensions.
 const maxEntryOverhead = 2 + 5*binary.MaxVarintLen64
 
-var errEntry = errors.New("malformed entry")
+var errEntry = errors.New("malformed log entry")
 
 // decodeEntry decodes the first entry of b into l and returns the rest. l aliases
 // b, its time is in UTC, and empty slices are nil.

@@ -42,7 +42,7 @@ func headerSum(b []byte, salt uint64, off int64) uint32 {
 	return crc32.Update(uint32(salt)^uint32(off/frameHeader), castagnoli, b[4:frameHeader])
 }
 
-// put writes the header to b, which is the frame at off.
+// put encodes the frame header into b. off is the frame's offset in the segment.
 func (f *frame) put(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b[4:], f.sum)
 	binary.LittleEndian.PutUint32(b[8:], f.n)

@@ -46,7 +46,7 @@ var (
 	_ io.Closer              = (*Log)(nil)
 )
 
-// usable returns an error if the log is closed or poisoned.
+// usable returns an error if the log is closed or an earlier write failed.
 func (l *Log) usable() error {
 	if l.closed.Load() {
 		return ErrClosed
@@ -57,7 +57,7 @@ func (l *Log) usable() error {
 	return nil
 }
 
-// fail poisons the log and returns err.
+// fail makes all later writes fail with ErrPoisoned, and returns err.
 func (l *Log) fail(err error) error {
 	l.poison.CompareAndSwap(nil, &poisonError{err})
 	return err
@@ -224,8 +224,8 @@ func (l *Log) checkNext(logs []*raft.Log) error {
 	return nil
 }
 
-// encode builds a frame in buf, except for its header, and records the entries'
-// frame-relative positions in spans.
+// encode serializes logs into l.buf, leaving space for the frame header, and
+// records each entry's position in l.spans.
 func (l *Log) encode(logs []*raft.Log) (frame, error) {
 	need := int64(frameHeader)
 	for _, e := range logs {

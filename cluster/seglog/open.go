@@ -51,7 +51,6 @@ func openIn(in directory, opts ...Option) (*Log, error) {
 	return l, nil
 }
 
-// nextID and adopt are the preallocator's callbacks.
 func (l *Log) nextID() uint64 { return l.meta.current.Load().next }
 
 func (l *Log) adopt(id uint64) error {
@@ -151,7 +150,8 @@ func (l *Log) loadSegments() error {
 	return l.recoverTail(tail, torn)
 }
 
-// openLive opens a segment and provisionally queues it as a spare.
+// openLive opens a segment listed in the manifest. The segment counts as
+// preallocated and unused until a scan finds entries in it.
 func (l *Log) openLive(id uint64) (*segment, error) {
 	s, err := openSegment(l.dir, id)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -166,7 +166,7 @@ func (l *Log) openLive(id uint64) (*segment, error) {
 	return s, nil
 }
 
-// append moves s and the blank segments queued before it into the log.
+// append adds the scanned segment s, and any empty segments before it, to the log.
 func (l *Log) append(s *segment) {
 	for _, blank := range l.prealloc.queue {
 		blank.base = s.base

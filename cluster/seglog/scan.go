@@ -95,7 +95,7 @@ func (c *segmentScanner) read(b []byte, off int64) error {
 	return nil
 }
 
-// run sets the segment's base, spans and end, or returns a CorruptError.
+// run scans the segment's frames and indexes their entries, or returns a CorruptError.
 func (c *segmentScanner) run() error {
 	off := int64(pageSize)
 	for off+frameHeader <= c.s.size && (c.limit == 0 || c.next <= c.limit) {
@@ -188,7 +188,7 @@ func (c *segmentScanner) tail(off int64) error {
 		return c.corrupt(off, "corrupt frame header")
 	}
 	if later, ok := c.frameAfter(off); ok {
-		return c.corrupt(off, "frame is missing, but one follows at byte %d", later)
+		return c.corrupt(off, "frame is missing, but a later frame starts at byte %d", later)
 	}
 	c.torn = true
 	return nil

@@ -79,7 +79,7 @@ func readSegment(f file, id uint64) (*segment, error) {
 	name := segmentName(id)
 	size, err := f.Size()
 	if err != nil {
-		return nil, fmt.Errorf("size of %s: %w", name, err)
+		return nil, fmt.Errorf("stat segment %s: %w", name, err)
 	}
 	if size < pageSize {
 		return nil, &CorruptError{name, size, "file is truncated"}

@@ -78,7 +78,7 @@ func (f *fixture) start() {
 	}
 
 	f.s = apitest.Start(f.t, append(f.node, scheduler.WithConcurrency(scheduler.NoWorkers))...)
-	network := sim.NewNetwork(1, sim.Path{Latency: time.Millisecond})
+	network := sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond})
 	listener, err := network.Host("node").Listen("node:rpc")
 	f.must(err)
 	server := grpc.NewServer()

@@ -213,7 +213,7 @@ func TestStep_ReplaysErrors(t *testing.T) {
 		&fs.PathError{Op: "open", Path: "a", Err: syscall.ENOENT}, &statusError{500}, &statusError{404}, scheduler.Permanent(io.EOF),
 	}
 	everywhere(t, func(t *testing.T, f *fixture) {
-		var seen apitest.Journal
+		var seen apitest.LineRecorder
 		f.codec = flakyCodec{}
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			for i, failure := range failures {

@@ -171,7 +171,7 @@ func testRejectedRetry(t *testing.T, code codes.Code) {
 }
 
 func TestRegister_Authorize(t *testing.T) {
-	var accesses apitest.Journal
+	var accesses apitest.LineRecorder
 	withNode(t, func(t *testing.T, w *fixture) {
 		w.startWorker(w.config("worker"), echoHandler)
 		time.Sleep(time.Second)

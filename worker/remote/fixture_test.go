@@ -147,7 +147,7 @@ func result[T any](w *fixture, f scheduler.Future[T]) T {
 	return got
 }
 
-func newNetwork() *sim.Network { return sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}) }
+func newNetwork() *sim.Network { return sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond}) }
 
 // logsLines handles block by logging the requested number of lines of a given size.
 func logsLines(size int) scheduler.Option {

@@ -22,7 +22,7 @@ func TestWorker_ResumesWorkflowOnAnotherWorker(t *testing.T) {
 		var once atomic.Int32
 		publish := scheduler.NewTask[string, string]("publish")
 		goLive := scheduler.NewSignal[scheduler.Approval]("go-live")
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		serve := func(name string) *runningWorker {
 			return w.startWorker(w.config(name), echoHandler, scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
 				journal.Add("%s", name)
@@ -69,7 +69,7 @@ func TestWorker_ResumesWorkflowOnAnotherWorker(t *testing.T) {
 
 func TestWorker_RunsCompensationsAndGraphs(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		note := scheduler.NewTask[string, string]("note")
 		buy, graph := scheduler.NewTask[string, string]("buy"), scheduler.NewTask[string, string]("graph")
 		w.startWorker(w.config("worker"),

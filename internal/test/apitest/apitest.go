@@ -143,7 +143,7 @@ func Collect[T any](t *testing.T, seq iter.Seq2[T, error]) []T {
 	var all []T
 	for v, err := range seq {
 		if err != nil {
-			t.Fatalf("listing: %v", err)
+			t.Fatalf("iterator returned an error: %v", err)
 		}
 		all = append(all, v)
 	}
@@ -160,20 +160,20 @@ func Live(t *testing.T, s *scheduler.Scheduler) int {
 	return stats.Live
 }
 
-// A Journal records lines in order. Its methods are safe for concurrent use.
-type Journal struct {
+// A LineRecorder records lines in order. It is safe for concurrent use.
+type LineRecorder struct {
 	mu    sync.Mutex // guards lines
 	Lines []string
 }
 
-func (j *Journal) Add(format string, args ...any) {
+func (j *LineRecorder) Add(format string, args ...any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.Lines = append(j.Lines, fmt.Sprintf(format, args...))
 }
 
 // Take returns and clears the recorded lines.
-func (j *Journal) Take() []string {
+func (j *LineRecorder) Take() []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	lines := j.Lines

@@ -46,7 +46,7 @@ func StartDiskCluster(t *testing.T, opts func(id string) []scheduler.Option) *Di
 	t.Helper()
 	c := &DiskCluster{T: t, Dirs: make(map[string]string), Nodes: make(map[string]*scheduler.Scheduler), opts: opts}
 	if clock.Virtual() {
-		c.Net = sim.NewNetwork(1, sim.Path{Latency: time.Millisecond})
+		c.Net = sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond})
 		t.Cleanup(func() { time.Sleep(time.Hour) }) // runs last; lets background goroutines exit
 	}
 	for _, id := range []string{"a", "b", "c"} {
@@ -105,7 +105,7 @@ func (c *DiskCluster) NewNode(id string, more ...scheduler.Option) *scheduler.Sc
 	opts := append([]scheduler.Option{Quiet}, c.opts(id)...)
 	s, err := scheduler.New(append(append(opts, more...), scheduler.WithDataDir(c.Dirs[id]), scheduler.WithCluster(cfg))...)
 	if err != nil {
-		c.T.Errorf("new %s: %v", id, err)
+		c.T.Errorf("create node %s: %v", id, err)
 		return nil
 	}
 	return s
@@ -132,7 +132,7 @@ func (c *DiskCluster) Leader() string {
 		select {
 		case <-time.After(time.Millisecond):
 		case <-ctx.Done():
-			c.T.Fatal("no leader")
+			c.T.Fatal("timed out waiting for a leader")
 		}
 	}
 }
@@ -153,7 +153,7 @@ func RunSimCluster(t *testing.T, opts func(id string) []scheduler.Option, run fu
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &SimCluster{
-			T: t, Net: sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}), IDs: []string{"a", "b", "c"},
+			T: t, Net: sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond}), IDs: []string{"a", "b", "c"},
 			disks: make(map[string]*sim.Disk), hosts: make(map[string]*sim.Host), Nodes: make(map[string]*scheduler.Scheduler), opts: opts,
 		}
 
@@ -244,7 +244,7 @@ func (w *SimCluster) Leader() string {
 	}
 }
 
-// Followers returns the IDs of the other nodes.
+// Followers returns the IDs of all nodes but the leader.
 func (w *SimCluster) Followers() []string {
 	leader := w.Leader()
 	return slices.DeleteFunc(slices.Clone(w.IDs), func(id string) bool { return id == leader })

@@ -43,9 +43,9 @@ type Violation struct{ Where, What string }
 
 func (f Violation) String() string { return f.Where + ": " + f.What }
 
-// CheckImports reports packages missing from t and imports that their row does not
-// allow. Test files are exempt.
-func CheckImports(t Table, pkgs []Package) []Violation {
+// CheckImports reports packages that have no rule in t and imports that their rule
+// does not allow. Test files are exempt.
+func CheckImports(t ImportPolicy, pkgs []Package) []Violation {
 	var faults []Violation
 	for _, p := range pkgs {
 		from, ours := t.rel(p.ImportPath)
@@ -74,8 +74,9 @@ func CheckImports(t Table, pkgs []Package) []Violation {
 	return faults
 }
 
-// CheckConfinement reports restricted dependencies imported by other packages.
-func CheckConfinement(t Table, pkgs []Package) []Violation {
+// CheckConfinement reports imports of restricted modules by packages that t does
+// not allow to use them.
+func CheckConfinement(t ImportPolicy, pkgs []Package) []Violation {
 	var faults []Violation
 	for _, p := range pkgs {
 		from, ours := t.rel(p.ImportPath)
@@ -94,7 +95,7 @@ func CheckConfinement(t Table, pkgs []Package) []Violation {
 }
 
 // CheckLinks reports forbidden transitive dependencies of the root package.
-func CheckLinks(t Table, pkgs []Package) []Violation {
+func CheckLinks(t ImportPolicy, pkgs []Package) []Violation {
 	var faults []Violation
 	for _, p := range pkgs {
 		if p.ImportPath != t.Module {

@@ -146,15 +146,15 @@ func f() {
 		t.Fatal(err)
 	}
 	check(t, archtest.CheckPure(archtest.Escapement, fset, sources),
-		"dag/dot.go:3:8: a pure package does not hide package time behind a dot import",
-		"engine/cron/zone.go:10:9: a pure package takes the time as an argument: no time.Since",
-		"store/a.go:2:9: a pure package does not import os",
-		"store/a.go:2:15: a pure package does not import log/slog",
-		"store/a.go:2:27: a pure package does not import math/rand/v2",
-		"store/a.go:2:78: a pure package does not import sync/atomic",
-		"store/a.go:4:2: a pure package starts no goroutine",
-		"store/a.go:5:9: a pure package takes the time as an argument: no time.Now",
-		"store/a.go:6:2: a pure package takes the time as an argument: no time.AfterFunc")
+		"dag/dot.go:3:8: a pure package must not dot-import time",
+		"engine/cron/zone.go:10:9: a pure package must not use time.Since",
+		"store/a.go:2:9: a pure package must not import os",
+		"store/a.go:2:15: a pure package must not import log/slog",
+		"store/a.go:2:27: a pure package must not import math/rand/v2",
+		"store/a.go:2:78: a pure package must not import sync/atomic",
+		"store/a.go:4:2: a pure package must not start goroutines",
+		"store/a.go:5:9: a pure package must not use time.Now",
+		"store/a.go:6:2: a pure package must not use time.AfterFunc")
 }
 
 func TestForeignImports_IncludesOtherPlatforms(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"go/token"
 )
 
-// CheckLocks reports listings of the state inside View, which would hold the state
-// lock for too long. They must use cluster.Walk.
-func CheckLocks(fset *token.FileSet, sources []Source) []Violation {
+// CheckLocks reports code that iterates over the state inside a View callback,
+// which holds the state lock for too long. Such code must use cluster.Walk.
+func CheckLocks(fset *token.FileSet, sources []SourceFile) []Violation {
 	var store []*ast.File
 	for _, src := range sources {
 		if src.Rel == "store" && !src.Test {
@@ -46,7 +46,7 @@ func CheckLocks(fset *token.FileSet, sources []Source) []Violation {
 	return faults
 }
 
-// partsOf returns the types whose methods a State has: its own, and those that it embeds.
+// partsOf returns the names of store.State and the types that it embeds.
 func partsOf(store []*ast.File) map[string]bool {
 	parts := map[string]bool{"State": true}
 	for _, file := range store {
@@ -68,7 +68,8 @@ func partsOf(store []*ast.File) map[string]bool {
 	return parts
 }
 
-// listingsOf returns the names of the parts' methods that return a list or a sequence.
+// listingsOf returns the exported methods of the types in parts that return a slice
+// or an iterator.
 func listingsOf(store []*ast.File, parts map[string]bool) map[string]bool {
 	names := make(map[string]bool)
 	for _, file := range store {

@@ -24,8 +24,8 @@ var impureTime = []string{
 	"After", "AfterFunc", "NewTicker", "NewTimer", "Now", "Since", "Sleep", "Tick", "Until",
 }
 
-// A Source is one Go file: where it is, and its syntax.
-type Source struct {
+// A SourceFile is a parsed Go file.
+type SourceFile struct {
 	Rel  string // the package it belongs to, relative to the module
 	File string // the file's path, relative to the module
 	Test bool   // a _test.go file
@@ -34,15 +34,15 @@ type Source struct {
 
 // ReadSources parses the Go files under root for all platforms, skipping testdata,
 // hidden directories and nested modules.
-func ReadSources(root fs.FS) (*token.FileSet, []Source, error) {
+func ReadSources(root fs.FS) (*token.FileSet, []SourceFile, error) {
 	fset := token.NewFileSet()
-	var sources []Source
+	var sources []SourceFile
 	err := walkGo(root, func(file string, text []byte) error {
 		tree, err := parser.ParseFile(fset, file, text, parser.SkipObjectResolution)
 		if err != nil {
 			return fmt.Errorf("archtest: %w", err)
 		}
-		sources = append(sources, Source{path.Dir(file), file, strings.HasSuffix(file, "_test.go"), tree})
+		sources = append(sources, SourceFile{path.Dir(file), file, strings.HasSuffix(file, "_test.go"), tree})
 		return nil
 	})
 	return fset, sources, err
@@ -50,7 +50,7 @@ func ReadSources(root fs.FS) (*token.FileSet, []Source, error) {
 
 // CheckPure reports impure imports, clock reads and goroutines in the non-test
 // files of pure packages.
-func CheckPure(t Table, fset *token.FileSet, sources []Source) []Violation {
+func CheckPure(t ImportPolicy, fset *token.FileSet, sources []SourceFile) []Violation {
 	var faults []Violation
 	for _, src := range sources {
 		row, ok := t.row(src.Rel)
@@ -66,11 +66,11 @@ func CheckPure(t Table, fset *token.FileSet, sources []Source) []Violation {
 		ast.Inspect(src.AST, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				say(n.Pos(), "starts no goroutine")
+				say(n.Pos(), "must not start goroutines")
 			case *ast.SelectorExpr:
 				id, ok := n.X.(*ast.Ident)
 				if ok && id.Name == timeName && slices.Contains(impureTime, n.Sel.Name) {
-					say(n.Pos(), "takes the time as an argument: no time."+n.Sel.Name)
+					say(n.Pos(), "must not use time."+n.Sel.Name)
 				}
 			}
 			return true
@@ -81,15 +81,15 @@ func CheckPure(t Table, fset *token.FileSet, sources []Source) []Violation {
 
 // checkPureImports reports impure imports and returns the local name of package
 // time, if imported.
-func checkPureImports(src Source, but []string, say func(token.Pos, string)) (timeName string) {
+func checkPureImports(src SourceFile, but []string, say func(token.Pos, string)) (timeName string) {
 	for _, spec := range src.AST.Imports {
 		imp, err := strconv.Unquote(spec.Path.Value)
 		if err != nil {
-			continue // the parser has accepted it; there is no such import
+			continue // unreachable: the parser validated the literal
 		}
 		for _, no := range impureImports {
 			if within(imp, no) && !slices.Contains(but, imp) {
-				say(spec.Pos(), "does not import "+imp)
+				say(spec.Pos(), "must not import "+imp)
 			}
 		}
 		switch {
@@ -97,7 +97,7 @@ func checkPureImports(src Source, but []string, say func(token.Pos, string)) (ti
 		case spec.Name == nil:
 			timeName = "time"
 		case spec.Name.Name == ".":
-			say(spec.Pos(), "does not hide package time behind a dot import")
+			say(spec.Pos(), "must not dot-import time")
 		default:
 			timeName = spec.Name.Name
 		}
@@ -105,9 +105,9 @@ func checkPureImports(src Source, but []string, say func(token.Pos, string)) (ti
 	return timeName
 }
 
-// ForeignImports adds to each package the imports of those non-test files that this platform's build
-// leaves out, so that the checks see the imports of every platform.
-func ForeignImports(t Table, pkgs []Package, sources []Source) []Package {
+// ForeignImports returns pkgs with the imports of non-test files for other
+// platforms and build tags added, so that the checks cover every build.
+func ForeignImports(t ImportPolicy, pkgs []Package, sources []SourceFile) []Package {
 	out := slices.Clone(pkgs)
 	for i, p := range out {
 		rel, ours := t.rel(p.ImportPath)

@@ -2,36 +2,37 @@ package archtest
 
 import "strings"
 
-// A Table defines the allowed imports. Paths are relative to the module: "." is the
-// root, and "x/..." matches x and its subpackages.
-type Table struct {
+// An ImportPolicy defines the allowed imports. Paths are relative to the module:
+// "." is the root, and "x/..." matches x and its subpackages.
+type ImportPolicy struct {
 	Module         string
-	Rows           []Row
+	Rows           []ImportRule
 	Everyone       []string // may be imported by every package that is not pure
-	Homes          []Dependency
+	Homes          []RestrictedModule
 	RootNeverLinks []string // directly or transitively; "./x" is relative to the module
 }
 
-// A Row is one package, or one tree of packages.
-type Row struct {
+// An ImportRule lists what a package, or a tree of packages, may import.
+type ImportRule struct {
 	Path string
 	May  []string // our packages that it may import
-	Pure bool     // takes time and input as arguments and returns effects: see [CheckPure]
+	Pure bool     // no I/O, clocks or goroutines; see [CheckPure]
 	But  []string // exceptions to purity
 }
 
-// A Dependency restricts an external module to the packages listed in In.
-type Dependency struct {
+// A RestrictedModule is an external module that only the packages in In may import.
+type RestrictedModule struct {
 	Module string
 	In     []string
 	Why    string
 }
 
-// Escapement is this module's table. Explain any new edge in its commit message.
-var Escapement = Table{
+// Escapement is this module's import policy. Justify any newly allowed import in
+// its commit message.
+var Escapement = ImportPolicy{
 	Module: "github.com/escapement-go/scheduler",
 
-	Rows: []Row{
+	Rows: []ImportRule{
 		// The public API.
 		{Path: ".", May: []string{
 			"internal/backup", "internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
@@ -149,7 +150,7 @@ var Escapement = Table{
 
 	Everyone: []string{"internal/clock", "internal/disk", "internal/message"},
 
-	Homes: []Dependency{
+	Homes: []RestrictedModule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
 		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "confined to cluster/boltlog"},
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
@@ -185,16 +186,16 @@ var Escapement = Table{
 var testKits = []string{"internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
 
 // rel returns path relative to the module; the root is ".".
-func (t Table) rel(path string) (rel string, ours bool) {
+func (t ImportPolicy) rel(path string) (rel string, ours bool) {
 	if path == t.Module {
 		return ".", true
 	}
 	return strings.CutPrefix(path, t.Module+"/")
 }
 
-// row returns a package's row, preferring an exact match to a wildcard.
-func (t Table) row(rel string) (Row, bool) {
-	var tree Row
+// row returns a package's rule, preferring an exact match to a wildcard.
+func (t ImportPolicy) row(rel string) (ImportRule, bool) {
+	var tree ImportRule
 	var ok bool
 	for _, r := range t.Rows {
 		if r.Path == rel {

@@ -18,7 +18,7 @@ const moduleRoot = "../../.."
 
 // listPackages runs go list. Callers also read the sources, because the test cache
 // tracks only files that the test process opens.
-func listPackages(t *testing.T, sources []archtest.Source) []archtest.Package {
+func listPackages(t *testing.T, sources []archtest.SourceFile) []archtest.Package {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "list", "-e",
 		"-json=ImportPath,Name,IgnoredGoFiles,Imports,Deps,Error", "./...")
@@ -82,7 +82,7 @@ func TestTree_OnlyPurePackagesSkipRaceDetector(t *testing.T) {
 	}
 	list, _, _ = strings.Cut(list, "\n")
 	for name := range strings.FieldsSeq(list) {
-		pure := slices.ContainsFunc(archtest.Escapement.Rows, func(r archtest.Row) bool { return r.Path == name && r.Pure })
+		pure := slices.ContainsFunc(archtest.Escapement.Rows, func(r archtest.ImportRule) bool { return r.Path == name && r.Pure })
 		if !pure && name != "internal/test/archtest" {
 			t.Errorf("%s is not pure, so there may be a race in it", name)
 		}

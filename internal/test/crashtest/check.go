@@ -13,7 +13,7 @@ import (
 
 // Check returns a description of every guarantee that the history violates.
 func (h *History) Check() []string {
-	c := checker{h: h}
+	c := historyChecker{h: h}
 	c.checkAcks()
 	c.checkResults()
 	c.checkFinalStates()
@@ -26,17 +26,17 @@ func (h *History) Check() []string {
 	return c.violations
 }
 
-type checker struct {
+type historyChecker struct {
 	h          *History
 	violations []string
 }
 
-func (c *checker) failf(format string, args ...any) {
+func (c *historyChecker) failf(format string, args ...any) {
 	c.violations = append(c.violations, fmt.Sprintf(format, args...))
 }
 
 // checkAcks verifies that every acknowledged call took effect and every run finished.
-func (c *checker) checkAcks() {
+func (c *historyChecker) checkAcks() {
 	for _, a := range c.h.Acks {
 		if a.Op != OpEnqueue && a.Op != OpCancel {
 			continue
@@ -60,12 +60,13 @@ func (c *checker) checkAcks() {
 	}
 }
 
-// crashBudget is the number of lost leases that fails a run with attempts to spare.
+// crashBudget is the number of lost leases after which a run fails, even if it has
+// attempts left.
 const crashBudget = 3
 
-// checkResults verifies that each run has the outcome its kind calls for and the
-// result of the accepted attempt.
-func (c *checker) checkResults() {
+// checkResults verifies that each run finished as its WorkKind dictates, with the
+// result of the attempt that held the lease.
+func (c *historyChecker) checkResults() {
 	ended := make(map[scheduler.RunID][]uint64)
 	for _, f := range c.h.Events {
 		if f.Kind == Ended {
@@ -83,7 +84,7 @@ func (c *checker) checkResults() {
 		lost := r.State == scheduler.Failed && r.Crashes >= crashBudget
 		switch {
 		case r.State == scheduler.Succeeded && w.Kind != Doomed:
-			var d Result
+			var d RunResult
 			if err := json.Unmarshal(r.Result, &d); err != nil {
 				c.failf("run %v: decode result: %v", id, err)
 			} else if d.N != w.N || d.Fence != r.Fence {
@@ -94,13 +95,13 @@ func (c *checker) checkResults() {
 			}
 		case r.State == scheduler.Failed && w.Kind == Doomed, lost, w.Kind == Victim && r.State == scheduler.Canceled:
 		case r.State.Final():
-			c.failf("run %v of kind %s %v: %s (%d failures, %d crashes)", id, w.Kind, r.State, r.Error, r.Failures, r.Crashes)
+			c.failf("run %v of kind %s has unexpected state %v: %s (%d failures, %d crashes)", id, w.Kind, r.State, r.Error, r.Failures, r.Crashes)
 		}
 	}
 }
 
 // checkFinalStates verifies that a finished run never changes.
-func (c *checker) checkFinalStates() {
+func (c *historyChecker) checkFinalStates() {
 	for i := range c.h.Seen {
 		was := &c.h.Seen[i]
 		is, ok := c.h.Runs[was.ID]
@@ -117,8 +118,8 @@ func (c *checker) checkFinalStates() {
 
 // checkFences verifies that fences increase with each attempt, are unique, and are
 // not issued after a run finishes.
-func (c *checker) checkFences() {
-	last := make(map[scheduler.RunID]Event)
+func (c *historyChecker) checkFences() {
+	last := make(map[scheduler.RunID]HandlerEvent)
 	owner := make(map[uint64]scheduler.RunID)
 	for _, f := range c.h.Events {
 		if f.Kind != Began {
@@ -142,13 +143,13 @@ func (c *checker) checkFences() {
 }
 
 // checkLedgers verifies that every tick has one outcome and every scheduled run has a tick.
-func (c *checker) checkLedgers() {
+func (c *historyChecker) checkLedgers() {
 	for i := range c.h.Ledgers {
 		c.checkLedger(&c.h.Ledgers[i])
 	}
 }
 
-func (c *checker) checkLedger(l *Ledger) {
+func (c *historyChecker) checkLedger(l *Ledger) {
 	if len(l.Ticks) == 0 {
 		c.failf("schedule %q has no ticks", l.Schedule)
 		return
@@ -191,7 +192,7 @@ func (c *checker) checkLedger(l *Ledger) {
 	}
 }
 
-func (c *checker) checkTickRun(l *Ledger, t *scheduler.Tick, made map[scheduler.RunID]bool) {
+func (c *historyChecker) checkTickRun(l *Ledger, t *scheduler.Tick, made map[scheduler.RunID]bool) {
 	r, ok := c.h.Runs[t.Run]
 	switch {
 	case !ok:
@@ -205,7 +206,7 @@ func (c *checker) checkTickRun(l *Ledger, t *scheduler.Tick, made map[scheduler.
 }
 
 // checkUniqueKeys verifies that runs with the same unique key are never live together.
-func (c *checker) checkUniqueKeys() {
+func (c *historyChecker) checkUniqueKeys() {
 	holders := make(map[string][]scheduler.Run)
 	for _, r := range c.h.Runs {
 		if r.UniqueKey != "" {
@@ -227,7 +228,7 @@ func (c *checker) checkUniqueKeys() {
 }
 
 // checkLimits verifies that no queue exceeds its concurrency limit.
-func (c *checker) checkLimits() {
+func (c *historyChecker) checkLimits() {
 	busy := make(map[string]map[scheduler.RunID]bool)
 	generation := 0
 	for _, f := range c.h.Events {
@@ -259,7 +260,7 @@ func (c *checker) checkLimits() {
 
 // checkCheckpoints verifies that an attempt resumes from the last acknowledged
 // checkpoint or a later one.
-func (c *checker) checkCheckpoints() {
+func (c *historyChecker) checkCheckpoints() {
 	saved := make(map[scheduler.RunID]int)
 	for _, f := range c.h.Events {
 		switch f.Kind {
@@ -279,7 +280,7 @@ func (c *checker) checkCheckpoints() {
 const earlyTolerance = 100 * time.Millisecond
 
 // checkDueTimes verifies that no run starts before it is due.
-func (c *checker) checkDueTimes() {
+func (c *historyChecker) checkDueTimes() {
 	due := make(map[scheduler.RunID]int64)
 	for _, a := range c.h.Acks {
 		if a.Op == OpEnqueue && a.Delay > 0 {

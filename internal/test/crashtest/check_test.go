@@ -35,24 +35,24 @@ func mustJSON(v any) []byte {
 // validHistory has two runs. A was enqueued with a unique key and a delay, and its
 // first attempt was killed. B was created by a tick.
 func validHistory() *crashtest.History {
-	plain := crashtest.Work{N: 7, Kind: crashtest.Steps}
+	plain := crashtest.RunInput{N: 7, Kind: crashtest.Steps}
 	a := scheduler.Run{
 		ID: runA, Task: "t", Queue: "narrow", State: scheduler.Succeeded, Fence: 3, Attempt: 2, Crashes: 1,
 		Created: noon, Finished: noon.Add(3 * time.Second), UniqueKey: "k",
-		Input: mustJSON(plain), Result: mustJSON(crashtest.Result{N: 7, Fence: 3}),
+		Input: mustJSON(plain), Result: mustJSON(crashtest.RunResult{N: 7, Fence: 3}),
 	}
 	b := scheduler.Run{
 		ID: runB, Task: "t", Queue: "narrow", State: scheduler.Failed, Fence: 2, Attempt: 1, Schedule: "each",
 		Nominal: noon.Add(time.Second), Created: noon.Add(4 * time.Second), Finished: noon.Add(5 * time.Second), UniqueKey: "k",
-		Input: mustJSON(crashtest.Work{Kind: crashtest.Doomed}), Error: "no",
+		Input: mustJSON(crashtest.RunInput{Kind: crashtest.Doomed}), Error: "no",
 	}
 	at := func(d time.Duration) int64 { return noon.Add(d).UnixNano() }
 	return &crashtest.History{
-		Acks: []crashtest.Ack{
+		Acks: []crashtest.AckedCall{
 			{Op: crashtest.OpStarted},
 			{Op: crashtest.OpEnqueue, Run: runA, Work: plain, Begun: at(0), Delay: time.Second, Key: "k", Queue: "narrow"},
 		},
-		Events: []crashtest.Event{
+		Events: []crashtest.HandlerEvent{
 			{Kind: crashtest.Began, Run: runA, Attempt: 1, Fence: 1, Queue: "narrow", Generation: 1, At: at(time.Second)},
 			{Kind: crashtest.Saved, Run: runA, Attempt: 1, Fence: 1, Queue: "narrow", Generation: 1, Step: 1},
 			{Kind: crashtest.Began, Run: runB, Attempt: 1, Fence: 2, Queue: "narrow", Generation: 2, At: at(4 * time.Second), Due: at(time.Second)},
@@ -101,13 +101,13 @@ func TestCheck_ReportsViolations(t *testing.T) {
 			change(h, runB, func(r *scheduler.Run) { r.State = scheduler.Running })
 		}},
 		{"lost cancellation", "its cancellation was acknowledged", func(h *crashtest.History) {
-			h.Acks = append(h.Acks, crashtest.Ack{Op: crashtest.OpCancel, Run: runA})
+			h.Acks = append(h.Acks, crashtest.AckedCall{Op: crashtest.OpCancel, Run: runA})
 		}},
 		{"result of another attempt", "accepted fence", func(h *crashtest.History) {
-			change(h, runA, func(r *scheduler.Run) { r.Result = mustJSON(crashtest.Result{N: 7, Fence: 1}) })
+			change(h, runA, func(r *scheduler.Run) { r.Result = mustJSON(crashtest.RunResult{N: 7, Fence: 1}) })
 		}},
 		{"result of another input", "want input", func(h *crashtest.History) {
-			change(h, runA, func(r *scheduler.Run) { r.Result = mustJSON(crashtest.Result{N: 8, Fence: 3}) })
+			change(h, runA, func(r *scheduler.Run) { r.Result = mustJSON(crashtest.RunResult{N: 8, Fence: 3}) })
 		}},
 		{"result without a handler return", "never returned", func(h *crashtest.History) { h.Events = h.Events[:5] }},
 		{"unexpected failure", "of kind steps failed", func(h *crashtest.History) {
@@ -118,13 +118,13 @@ func TestCheck_ReportsViolations(t *testing.T) {
 		}},
 		{"changed final state", "changed from", func(h *crashtest.History) { h.Seen[0].State = scheduler.Canceled }},
 		{"second accepted result", "changed from", func(h *crashtest.History) {
-			h.Seen[0].Fence, h.Seen[0].Result = 1, mustJSON(crashtest.Result{N: 7, Fence: 1})
+			h.Seen[0].Fence, h.Seen[0].Result = 1, mustJSON(crashtest.RunResult{N: 7, Fence: 1})
 		}},
 		{"decreasing fence", "started after", func(h *crashtest.History) { h.Events[0].Fence = 9 }},
 		{"repeated attempt number", "started after", func(h *crashtest.History) { h.Events[4].Attempt = 1 }},
 		{"shared fence", "both started with", func(h *crashtest.History) { h.Events[2].Fence = 1 }},
 		{"start after the end", "but finished with", func(h *crashtest.History) {
-			h.Events = append(h.Events, crashtest.Event{Kind: crashtest.Began, Run: runA, Attempt: 3, Fence: 4, Step: 1, Generation: 2})
+			h.Events = append(h.Events, crashtest.HandlerEvent{Kind: crashtest.Began, Run: runA, Attempt: 3, Fence: 4, Step: 1, Generation: 2})
 		}},
 		{"duplicate tick", "two outcomes", func(h *crashtest.History) {
 			*ticks(h) = append(*ticks(h), (*ticks(h))[2])

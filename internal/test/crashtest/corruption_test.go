@@ -39,7 +39,7 @@ type openResult struct {
 type openArgs struct{ History string }
 
 // openRole opens each directory it is sent with a new scheduler and reports what it finds.
-func openRole(c *harness.Child) error {
+func openRole(c *harness.ParentConn) error {
 	var a openArgs
 	if err := c.Parse(&a); err != nil {
 		return err
@@ -88,7 +88,7 @@ func (l *load) inspect(h *crashtest.History) (o openResult) {
 		switch a.Op {
 		case crashtest.OpEnqueue:
 			get(a.Run, "enqueued", func(r *scheduler.Run) bool {
-				var w crashtest.Work
+				var w crashtest.RunInput
 				return json.Unmarshal(r.Input, &w) == nil && w == a.Work
 			})
 		case crashtest.OpCancel:
@@ -130,7 +130,7 @@ func captureImage(t *testing.T, bolt, drained bool) *dirImage {
 	p.kill()
 	h := new(crashtest.History)
 	for _, line := range p.lines {
-		var a crashtest.Ack
+		var a crashtest.AckedCall
 		if err := json.Unmarshal(line, &a); err != nil {
 			t.Fatal(err)
 		}

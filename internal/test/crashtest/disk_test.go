@@ -60,20 +60,20 @@ func fullDisk(t *testing.T, d *disk) {
 	args := loadArgs{Dir: filepath.Join(d.dir, "data"), EventLog: filepath.Join(t.TempDir(), "events"), Generation: 1}
 	l := startLoad(ctx, t, args)
 	h := &crashtest.History{Limits: map[string]int{narrowQueue: narrowLimit}}
-	enqueue := func(ctx context.Context, w crashtest.Work, meta string) (scheduler.RunID, error) {
+	enqueue := func(ctx context.Context, w crashtest.RunInput, meta string) (scheduler.RunID, error) {
 		f, err := job.Enqueue(ctx, l.s, w, scheduler.Meta("ballast", meta))
 		if err == nil {
-			h.Acks = append(h.Acks, crashtest.Ack{Op: crashtest.OpEnqueue, Round: 1, Run: f.ID(), Work: w})
+			h.Acks = append(h.Acks, crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: 1, Run: f.ID(), Work: w})
 		}
 		return f.ID(), err
 	}
-	held, err := enqueue(ctx, crashtest.Work{Kind: crashtest.Held}, "")
+	held, err := enqueue(ctx, crashtest.RunInput{Kind: crashtest.Held}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	<-l.held
 	for n := range 50 {
-		if _, err := enqueue(ctx, crashtest.Work{Kind: crashtest.Plain, N: n}, ""); err != nil {
+		if _, err := enqueue(ctx, crashtest.RunInput{Kind: crashtest.Plain, N: n}, ""); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -83,7 +83,7 @@ func fullDisk(t *testing.T, d *disk) {
 
 	// A call in flight when the disk fills has an unknown outcome, so wait at most
 	// a second.
-	attempt := func(w crashtest.Work, meta string) error {
+	attempt := func(w crashtest.RunInput, meta string) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		_, err := enqueue(ctx, w, meta)
@@ -96,7 +96,7 @@ func fullDisk(t *testing.T, d *disk) {
 	d.fill()
 	ballast := strings.Repeat("x", 16<<10)
 	for n := 0; !errors.Is(err, scheduler.ErrStorage); n++ {
-		err = attempt(crashtest.Work{Kind: crashtest.Plain, N: n}, ballast)
+		err = attempt(crashtest.RunInput{Kind: crashtest.Plain, N: n}, ballast)
 		if n > 10_000 {
 			t.Fatal("disk never filled up")
 		}
@@ -107,7 +107,7 @@ func fullDisk(t *testing.T, d *disk) {
 		if got := l.s.Health(ctx); !got.OK && !strings.Contains(strings.Join(got.Reasons, "; "), d.full.Error()) {
 			t.Fatalf("health on a full disk: got %+v, want the reason %q", got, d.full)
 		}
-		_ = attempt(crashtest.Work{Kind: crashtest.Plain, N: n}, ballast[:n*len(ballast)/calls])
+		_ = attempt(crashtest.RunInput{Kind: crashtest.Plain, N: n}, ballast[:n*len(ballast)/calls])
 		if err := pause(ctx, 20*time.Millisecond); err != nil {
 			t.Fatal(err)
 		}
@@ -126,7 +126,7 @@ func fullDisk(t *testing.T, d *disk) {
 	}
 
 	d.free()
-	for attempt(crashtest.Work{Kind: crashtest.Plain, N: 1}, "") != nil {
+	for attempt(crashtest.RunInput{Kind: crashtest.Plain, N: 1}, "") != nil {
 		if pause(ctx, 20*time.Millisecond) != nil {
 			t.Fatalf("node did not recover: %+v", l.s.Health(t.Context()))
 		}

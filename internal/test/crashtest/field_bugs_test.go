@@ -95,7 +95,7 @@ func die() {
 }
 
 // scenarioRole starts a scheduler and executes the parent's commands.
-func scenarioRole(c *harness.Child) error {
+func scenarioRole(c *harness.ParentConn) error {
 	var a scenarioArgs
 	if err := c.Parse(&a); err != nil {
 		return err
@@ -118,7 +118,7 @@ func scenarioRole(c *harness.Child) error {
 		case "enqueue":
 			id := scheduler.NewRunID()
 			c.Report(id) // report first: the run may kill the process before the call returns
-			if _, err := l.s.Enqueue(ctx, job.With(crashtest.Work{Kind: crashtest.WorkKind(arg)}, scheduler.WithID(id))); err != nil {
+			if _, err := l.s.Enqueue(ctx, job.With(crashtest.RunInput{Kind: crashtest.WorkKind(arg)}, scheduler.WithID(id))); err != nil {
 				return err
 			}
 		case "pause":
@@ -261,7 +261,7 @@ func TestFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
 			if got := countStarts(t, a, id); got != c.begun {
 				t.Errorf("handler starts = %d, want %d", got, c.begun)
 			}
-			want := string(mustJSON(crashtest.Result{Fence: r.Fence}))
+			want := string(mustJSON(crashtest.RunResult{Fence: r.Fence}))
 			if string(r.Result) != want {
 				t.Errorf("result: got %s, want %s", r.Result, want)
 			}
@@ -450,7 +450,7 @@ var poison = scheduler.NewJob[string]("poison")
 
 // poisonRole enqueues a poison run among healthy ones on its first start. It exits
 // when all runs have finished.
-func poisonRole(c *harness.Child) error {
+func poisonRole(c *harness.ParentConn) error {
 	var a poisonArgs
 	if err := c.Parse(&a); err != nil {
 		return err
@@ -465,7 +465,7 @@ func poisonRole(c *harness.Child) error {
 		scheduler.WithHandler(echo, echoHandler),
 		scheduler.WithFunc(poison, func(ctx context.Context, _ string) error {
 			x := scheduler.Current(ctx)
-			w.add(crashtest.Event{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: a.Generation})
+			w.add(crashtest.HandlerEvent{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: a.Generation})
 			os.Exit(3)
 			return nil
 		}),

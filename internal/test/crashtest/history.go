@@ -9,20 +9,20 @@ import (
 
 // A History records what was observed of a scheduler across restarts.
 type History struct {
-	Acks    []Ack           // in order of receipt
-	Events  []Event         // in order of writing
+	Acks    []AckedCall     // in order of receipt
+	Events  []HandlerEvent  // in order of writing
 	Seen    []scheduler.Run // every observation of a finished run
 	Runs    map[scheduler.RunID]scheduler.Run
 	Ledgers []Ledger
 	Limits  map[string]int // by queue
 }
 
-// An Ack is a call that returned without an error.
-type Ack struct {
+// An AckedCall is a call that returned without an error.
+type AckedCall struct {
 	Op    AckedOperation  `json:"op"`
 	Round int             `json:"round"`
 	Run   scheduler.RunID `json:"run,omitzero"`
-	Work  Work            `json:"work,omitzero"`
+	Work  RunInput        `json:"work,omitzero"`
 	Begun int64           `json:"begun,omitempty"` // Unix nanoseconds before the call
 	Delay time.Duration   `json:"delay,omitempty"`
 	Key   string          `json:"key,omitempty"` // unique key
@@ -43,8 +43,8 @@ const (
 	OpOther   AckedOperation = "other"
 )
 
-// Work is a run's input, which tells the handler what to do.
-type Work struct {
+// RunInput is a run's input, which selects the handler's behavior.
+type RunInput struct {
 	N    int      `json:"n"`
 	Kind WorkKind `json:"kind"`
 }
@@ -63,14 +63,14 @@ const (
 	Held   WorkKind = "held"   // succeeds when released
 )
 
-// Result is a run's result.
-type Result struct {
+// RunResult is a handler's output: its input number and its attempt's fencing token.
+type RunResult struct {
 	N     int    `json:"n"`
 	Fence uint64 `json:"fence"`
 }
 
-// An Event records a handler action.
-type Event struct {
+// A HandlerEvent records that a handler started, saved a checkpoint or returned.
+type HandlerEvent struct {
 	Kind       EventKind       `json:"what"`
 	Run        scheduler.RunID `json:"run,omitzero"`
 	Attempt    int             `json:"attempt"`
@@ -102,7 +102,7 @@ type Ledger struct {
 	Next     func(after time.Time) time.Time `json:"-"`
 }
 
-func decodeWork(r *scheduler.Run) (w Work, err error) {
+func decodeWork(r *scheduler.Run) (w RunInput, err error) {
 	err = json.Unmarshal(r.Input, &w)
 	return w, err
 }

@@ -117,7 +117,7 @@ func runRound(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History)
 	}
 	p.kill()
 	for _, line := range p.lines {
-		var a crashtest.Ack
+		var a crashtest.AckedCall
 		if err := json.Unmarshal(line, &a); err != nil {
 			t.Fatalf("round %d: line %q: %v", args.Generation, line, err)
 		}

@@ -32,7 +32,7 @@ func openEventLog(path string) (*eventLog, error) {
 	return &eventLog{f}, err
 }
 
-func (w *eventLog) add(f crashtest.Event) {
+func (w *eventLog) add(f crashtest.HandlerEvent) {
 	line, err := json.Marshal(f)
 	if err == nil {
 		_, err = w.f.Write(append(line, '\n'))
@@ -42,7 +42,7 @@ func (w *eventLog) add(f crashtest.Event) {
 	}
 }
 
-func readEvents(t *testing.T, path string) (all []crashtest.Event) {
+func readEvents(t *testing.T, path string) (all []crashtest.HandlerEvent) {
 	t.Helper()
 	f, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -56,7 +56,7 @@ func readEvents(t *testing.T, path string) (all []crashtest.Event) {
 		if errors.Is(err, io.EOF) {
 			return all
 		}
-		var event crashtest.Event
+		var event crashtest.HandlerEvent
 		if err == nil {
 			err = json.Unmarshal(line, &event)
 		}
@@ -91,7 +91,7 @@ const (
 	narrowLimit = 2
 )
 
-var job = scheduler.NewTask[crashtest.Work, crashtest.Result]("job",
+var job = scheduler.NewTask[crashtest.RunInput, crashtest.RunResult]("job",
 	scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Millisecond, Max: 50 * time.Millisecond, Attempts: 10}))
 
 func newLoad(a loadArgs, report func(any)) (l *load, err error) {
@@ -110,7 +110,7 @@ func newLoad(a loadArgs, report func(any)) (l *load, err error) {
 		scheduler.WithSchedule("none", second(), tickOf(crashtest.Slow, 3), scheduler.CatchUp{Policy: scheduler.CatchUpNone}),
 		scheduler.WithSchedule("young", second(), tickOf(crashtest.Flaky, 4), scheduler.CatchUp{MaxAge: 300 * time.Millisecond}),
 		scheduler.WithSchedule("narrow", scheduler.Every(70*time.Millisecond),
-			job.With(crashtest.Work{Kind: crashtest.Plain, N: 5}, scheduler.InQueue(narrowQueue)), scheduler.Overlap(scheduler.OverlapAllow)),
+			job.With(crashtest.RunInput{Kind: crashtest.Plain, N: 5}, scheduler.InQueue(narrowQueue)), scheduler.Overlap(scheduler.OverlapAllow)),
 		scheduler.WithSchedule("paused", second(), tickOf(crashtest.Plain, 6)),
 		scheduler.WithSchedule("edited", scheduler.Every(300*time.Millisecond), tickOf(crashtest.Plain, 7)),
 	}
@@ -122,12 +122,12 @@ func newLoad(a loadArgs, report func(any)) (l *load, err error) {
 }
 
 func tickOf(k crashtest.WorkKind, n int) scheduler.Call {
-	return job.With(crashtest.Work{N: n, Kind: k})
+	return job.With(crashtest.RunInput{N: n, Kind: k})
 }
 
-func (l *load) handle(ctx context.Context, w crashtest.Work) (crashtest.Result, error) {
+func (l *load) handle(ctx context.Context, w crashtest.RunInput) (crashtest.RunResult, error) {
 	x := scheduler.Current(ctx)
-	f := crashtest.Event{
+	f := crashtest.HandlerEvent{
 		Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Queue: x.Run().Queue,
 		Generation: l.Generation, At: time.Now().UnixNano(), Due: x.Run().Due.UnixNano(),
 	}
@@ -141,10 +141,10 @@ func (l *load) handle(ctx context.Context, w crashtest.Work) (crashtest.Result, 
 		f.Kind = crashtest.Failed
 	}
 	l.events.add(f)
-	return crashtest.Result{N: w.N, Fence: x.Fence()}, err
+	return crashtest.RunResult{N: w.N, Fence: x.Fence()}, err
 }
 
-func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Work, f crashtest.Event) error {
+func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.RunInput, f crashtest.HandlerEvent) error {
 	switch w.Kind {
 	case crashtest.Plain:
 	case crashtest.Flaky:
@@ -191,7 +191,7 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 // loadRole makes calls until it is killed, or drained by SIGTERM.
-func loadRole(c *harness.Child) error {
+func loadRole(c *harness.ParentConn) error {
 	var a loadArgs
 	if err := c.Parse(&a); err != nil {
 		return err
@@ -205,7 +205,7 @@ func loadRole(c *harness.Child) error {
 	if err := l.s.Start(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
-	c.Report(crashtest.Ack{Op: crashtest.OpStarted, Round: a.Generation})
+	c.Report(crashtest.AckedCall{Op: crashtest.OpStarted, Round: a.Generation})
 	if err := l.reportFinished(context.WithoutCancel(ctx), 300); err != nil {
 		return err
 	}
@@ -234,7 +234,7 @@ func (l *load) reportRun(r *scheduler.Run) {
 	brief := scheduler.Run{
 		ID: r.ID, State: r.State, Fence: r.Fence, Result: r.Result, Error: r.Error, Finished: r.Finished,
 	}
-	l.report(crashtest.Ack{Op: crashtest.OpEnded, Round: l.Generation, Run: r.ID, Ended: &brief})
+	l.report(crashtest.AckedCall{Op: crashtest.OpEnded, Round: l.Generation, Run: r.ID, Ended: &brief})
 }
 
 // drive makes all kinds of calls concurrently until ctx is done.
@@ -254,7 +254,7 @@ func (l *load) drive(ctx context.Context) {
 }
 
 // enqueue enqueues a run and reports it if the call succeeds.
-func (l *load) enqueue(ctx context.Context, w crashtest.Work, delay time.Duration, key, queue string) (id scheduler.RunID, ok bool) {
+func (l *load) enqueue(ctx context.Context, w crashtest.RunInput, delay time.Duration, key, queue string) (id scheduler.RunID, ok bool) {
 	var opts []scheduler.RunOption
 	if delay > 0 {
 		opts = append(opts, scheduler.In(delay))
@@ -271,7 +271,7 @@ func (l *load) enqueue(ctx context.Context, w crashtest.Work, delay time.Duratio
 		l.expect(ctx, err)
 		return f.ID(), false
 	}
-	l.report(crashtest.Ack{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, Begun: begun, Delay: delay, Key: key, Queue: queue})
+	l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, Begun: begun, Delay: delay, Key: key, Queue: queue})
 	return f.ID(), true
 }
 
@@ -293,7 +293,7 @@ func (l *load) expect(ctx context.Context, err error, also ...error) {
 
 func (l *load) single(ctx context.Context, rnd *rand.Rand, n int) {
 	kinds := []crashtest.WorkKind{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
-	w := crashtest.Work{N: n, Kind: kinds[rnd.IntN(len(kinds))]}
+	w := crashtest.RunInput{N: n, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	if rnd.IntN(3) == 0 {
 		delay = time.Duration(rnd.IntN(int(500 * time.Millisecond)))
@@ -312,7 +312,7 @@ func (l *load) single(ctx context.Context, rnd *rand.Rand, n int) {
 func (l *load) many(ctx context.Context, rnd *rand.Rand, n int) {
 	calls := make([]scheduler.Call, 5+rnd.IntN(20))
 	for i := range calls {
-		calls[i] = job.With(crashtest.Work{N: 100*n + i, Kind: crashtest.Plain})
+		calls[i] = job.With(crashtest.RunInput{N: 100*n + i, Kind: crashtest.Plain})
 	}
 	ids, err := l.s.EnqueueMany(ctx, calls)
 	if err != nil {
@@ -320,17 +320,17 @@ func (l *load) many(ctx context.Context, rnd *rand.Rand, n int) {
 		return
 	}
 	for i, id := range ids {
-		l.report(crashtest.Ack{Op: crashtest.OpEnqueue, Round: l.Generation, Run: id, Work: crashtest.Work{N: 100*n + i, Kind: crashtest.Plain}})
+		l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: id, Work: crashtest.RunInput{N: 100*n + i, Kind: crashtest.Plain}})
 	}
 	_ = pause(ctx, 20*time.Millisecond)
 }
 
 func (l *load) unique(ctx context.Context, rnd *rand.Rand, n int) {
-	l.enqueue(ctx, crashtest.Work{N: n, Kind: crashtest.Slow}, 0, fmt.Sprint("key", rnd.IntN(3)), "")
+	l.enqueue(ctx, crashtest.RunInput{N: n, Kind: crashtest.Slow}, 0, fmt.Sprint("key", rnd.IntN(3)), "")
 }
 
 func (l *load) narrow(ctx context.Context, rnd *rand.Rand, n int) {
-	l.enqueue(ctx, crashtest.Work{N: rnd.IntN(n + 1), Kind: crashtest.Slow}, 0, "", narrowQueue)
+	l.enqueue(ctx, crashtest.RunInput{N: rnd.IntN(n + 1), Kind: crashtest.Slow}, 0, "", narrowQueue)
 	_ = pause(ctx, 40*time.Millisecond)
 }
 
@@ -339,7 +339,7 @@ func (l *load) canceled(ctx context.Context, rnd *rand.Rand, n int) {
 	if rnd.IntN(2) == 0 {
 		delay = time.Second
 	}
-	id, ok := l.enqueue(ctx, crashtest.Work{N: n, Kind: crashtest.Victim}, delay, "", "")
+	id, ok := l.enqueue(ctx, crashtest.RunInput{N: n, Kind: crashtest.Victim}, delay, "", "")
 	if !ok {
 		return
 	}
@@ -348,7 +348,7 @@ func (l *load) canceled(ctx context.Context, rnd *rand.Rand, n int) {
 		l.expect(ctx, err, scheduler.ErrConflict)
 		return
 	}
-	l.report(crashtest.Ack{Op: crashtest.OpCancel, Round: l.Generation, Run: id})
+	l.report(crashtest.AckedCall{Op: crashtest.OpCancel, Round: l.Generation, Run: id})
 }
 
 func (l *load) pausing(ctx context.Context, rnd *rand.Rand, _ int) {

@@ -21,13 +21,13 @@ var payment = scheduler.NewJob[int]("payment", scheduler.Retry(scheduler.Backoff
 func paymentHandler(w *eventLog, generation int) scheduler.Option {
 	return scheduler.WithFunc(payment, func(ctx context.Context, _ int) error {
 		x := scheduler.Current(ctx)
-		w.add(crashtest.Event{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: generation})
+		w.add(crashtest.HandlerEvent{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: generation})
 		return nil
 	})
 }
 
 // paymentsRole enqueues payments until it is killed.
-func paymentsRole(c *harness.Child) error {
+func paymentsRole(c *harness.ParentConn) error {
 	var a loadArgs
 	if err := c.Parse(&a); err != nil {
 		return err

@@ -40,7 +40,7 @@ func Play(t *testing.T, pattern string, begin func(t *testing.T, out *strings.Bu
 	t.Helper()
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no scripts: %v", err)
+		t.Fatalf("no script files match the pattern (error: %v)", err)
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
@@ -60,7 +60,7 @@ func Play(t *testing.T, pattern string, begin func(t *testing.T, out *strings.Bu
 					continue
 				}
 				if err := do(strings.Fields(command)); err != nil {
-					t.Fatalf("%s: %v; so far:\n%s", strings.TrimSpace(line), err, out)
+					t.Fatalf("script command %s failed: %v; output so far:\n%s", strings.TrimSpace(line), err, out)
 				}
 			}
 

@@ -28,10 +28,10 @@ type nodeOptions struct {
 
 // A nodeReport is a message to the parent, with exactly one field set.
 type nodeReport struct {
-	Ack    *crashtest.Ack `json:",omitempty"` // an acknowledged call or a finished run
-	Did    string         `json:",omitempty"` // a completed command, or "start"
-	Leader string         `json:",omitempty"` // the observed leader, or "none"
-	Fault  string         `json:",omitempty"` // an unexpected error
+	Ack    *crashtest.AckedCall `json:",omitempty"` // an acknowledged call or a finished run
+	Did    string               `json:",omitempty"` // a completed command, or "start"
+	Leader string               `json:",omitempty"` // the observed leader, or "none"
+	Fault  string               `json:",omitempty"` // an unexpected error
 }
 
 // A command is a message from the parent.
@@ -54,14 +54,14 @@ type nodeDump struct {
 
 var schedulePeriods = map[string]time.Duration{"fast": 100 * time.Millisecond, "slow": 150 * time.Millisecond, "second": time.Second}
 
-var job = scheduler.NewTask[crashtest.Work, crashtest.Result]("job",
+var job = scheduler.NewTask[crashtest.RunInput, crashtest.RunResult]("job",
 	scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Millisecond, Max: 50 * time.Millisecond, Attempts: 10}))
 
 // A node is the child process under test.
 type node struct {
 	harness.NodeArgs
 	extra    nodeOptions
-	child    *harness.Child
+	child    *harness.ParentConn
 	s        *scheduler.Scheduler
 	stopping atomic.Bool
 
@@ -73,7 +73,7 @@ type node struct {
 // survives a kill intact.
 func eventLogPath(dir, id string) string { return filepath.Join(dir, id+".facts") }
 
-func nodeRole(c *harness.Child) (err error) {
+func nodeRole(c *harness.ParentConn) (err error) {
 	n := &node{child: c}
 	if err := errors.Join(c.Parse(&n.NodeArgs), json.Unmarshal(n.Extra, &n.extra)); err != nil {
 		return err
@@ -84,7 +84,7 @@ func nodeRole(c *harness.Child) (err error) {
 	}
 	cfg := n.Config()
 	cfg.Heartbeat, cfg.Election, cfg.Lease = n.extra.Heartbeat, n.extra.Heartbeat, n.extra.Heartbeat*4/5
-	does := func(k crashtest.WorkKind, n int) scheduler.Call { return job.With(crashtest.Work{N: n, Kind: k}) }
+	does := func(k crashtest.WorkKind, n int) scheduler.Call { return job.With(crashtest.RunInput{N: n, Kind: k}) }
 	n.s, err = scheduler.New(
 		scheduler.WithDataDir(n.Dir),
 		scheduler.WithCluster(cfg),
@@ -216,7 +216,7 @@ func (n *node) dump(ctx context.Context, o *command) error {
 	return os.WriteFile(o.Path, b, 0o600)
 }
 
-func (n *node) record(f crashtest.Event) {
+func (n *node) record(f crashtest.HandlerEvent) {
 	f.At = time.Now().UnixNano()
 	line, err := json.Marshal(f)
 	if err == nil {
@@ -229,9 +229,9 @@ func (n *node) record(f crashtest.Event) {
 	}
 }
 
-func (n *node) handle(ctx context.Context, w crashtest.Work) (crashtest.Result, error) {
+func (n *node) handle(ctx context.Context, w crashtest.RunInput) (crashtest.RunResult, error) {
 	x := scheduler.Current(ctx)
-	f := crashtest.Event{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: n.Generation}
+	f := crashtest.HandlerEvent{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: n.Generation}
 	if !x.Resume(&f.Step) {
 		f.Step = 0
 	}
@@ -242,10 +242,10 @@ func (n *node) handle(ctx context.Context, w crashtest.Work) (crashtest.Result, 
 		f.Kind = crashtest.Failed
 	}
 	n.record(f)
-	return crashtest.Result{N: w.N, Fence: x.Fence()}, err
+	return crashtest.RunResult{N: w.N, Fence: x.Fence()}, err
 }
 
-func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.Work, f crashtest.Event) error {
+func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.RunInput, f crashtest.HandlerEvent) error {
 	switch w.Kind {
 	case crashtest.Flaky:
 		if x.Attempt() <= 2 {
@@ -309,13 +309,13 @@ func (n *node) reportError(call string, err error) {
 	n.child.Report(nodeReport{Fault: fmt.Sprintf("node %s, %s: %v", n.ID, call, err)})
 }
 
-func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.Work, begun int64, delay time.Duration) {
-	n.child.Report(nodeReport{Ack: &crashtest.Ack{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, Begun: begun, Delay: delay}})
+func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.RunInput, begun int64, delay time.Duration) {
+	n.child.Report(nodeReport{Ack: &crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, Begun: begun, Delay: delay}})
 }
 
 func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
 	kinds := []crashtest.WorkKind{crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
-	w := crashtest.Work{N: number, Kind: kinds[rnd.IntN(len(kinds))]}
+	w := crashtest.RunInput{N: number, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	var opts []scheduler.RunOption
 	if rnd.IntN(3) == 0 {
@@ -335,7 +335,7 @@ func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
 	wait, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if r, err := n.s.Await(wait, f.ID()); err == nil {
-		n.child.Report(nodeReport{Ack: &crashtest.Ack{Op: crashtest.OpEnded, Round: n.Generation, Run: r.ID, Ended: &r}})
+		n.child.Report(nodeReport{Ack: &crashtest.AckedCall{Op: crashtest.OpEnded, Round: n.Generation, Run: r.ID, Ended: &r}})
 	} else if wait.Err() == nil {
 		n.reportError("await", err)
 	}
@@ -344,7 +344,7 @@ func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
 func (n *node) many(ctx context.Context, rnd *rand.Rand, number int) {
 	calls := make([]scheduler.Call, 2+rnd.IntN(6))
 	for i := range calls {
-		calls[i] = job.With(crashtest.Work{N: number + i, Kind: crashtest.Plain})
+		calls[i] = job.With(crashtest.RunInput{N: number + i, Kind: crashtest.Plain})
 	}
 	ids, err := n.s.EnqueueMany(ctx, calls)
 	if err != nil {
@@ -352,6 +352,6 @@ func (n *node) many(ctx context.Context, rnd *rand.Rand, number int) {
 		return
 	}
 	for i, id := range ids {
-		n.reportEnqueue(id, crashtest.Work{N: number + i, Kind: crashtest.Plain}, 0, 0)
+		n.reportEnqueue(id, crashtest.RunInput{N: number + i, Kind: crashtest.Plain}, 0, 0)
 	}
 }

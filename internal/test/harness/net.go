@@ -11,18 +11,19 @@ import (
 	"sync"
 )
 
-// A Net has one TCP proxy for each ordered pair of nodes. It is safe for concurrent use.
+// A Net routes traffic between nodes through one TCP proxy per ordered pair, so
+// that tests can partition them. It is safe for concurrent use.
 type Net struct {
 	ids   []string
-	links map[nodePair]*proxy // by dialer and target
-	gates map[nodePair]*gate  // by direction of traffic
+	links map[nodePair]*proxy       // by dialer and target
+	gates map[nodePair]*trafficGate // by direction of traffic
 }
 
 type nodePair struct{ from, to string }
 
 // NewNet starts the proxies. The caller must close it.
 func NewNet(ids ...string) (*Net, error) {
-	n := &Net{ids: ids, links: make(map[nodePair]*proxy), gates: make(map[nodePair]*gate)}
+	n := &Net{ids: ids, links: make(map[nodePair]*proxy), gates: make(map[nodePair]*trafficGate)}
 	for p := range n.pairs() {
 		n.gates[p] = newGate()
 	}
@@ -48,7 +49,7 @@ func (n *Net) pairs() func(yield func(nodePair) bool) {
 	}
 }
 
-// Address returns the proxy address that from dials to reach to.
+// Address returns the address of the proxy between the two nodes, in that direction.
 func (n *Net) Address(from, to string) string { return n.links[nodePair{from, to}].ln.Addr().String() }
 
 // SetAddress points a node's proxies at a new listen address.
@@ -97,20 +98,20 @@ func (n *Net) Close() error {
 	return errors.Join(faults...)
 }
 
-// A gate blocks traffic during a partition.
-type gate struct {
+// A trafficGate blocks one direction of traffic during a partition.
+type trafficGate struct {
 	mu   sync.Mutex
 	way  chan struct{}
 	free bool // way is closed
 }
 
-func newGate() *gate {
-	g := &gate{way: make(chan struct{})}
+func newGate() *trafficGate {
+	g := &trafficGate{way: make(chan struct{})}
 	g.open()
 	return g
 }
 
-func (g *gate) shut() {
+func (g *trafficGate) shut() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.free {
@@ -118,7 +119,7 @@ func (g *gate) shut() {
 	}
 }
 
-func (g *gate) open() {
+func (g *trafficGate) open() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.free {
@@ -128,7 +129,7 @@ func (g *gate) open() {
 }
 
 // pass returns a channel that is closed when the gate is open.
-func (g *gate) pass() <-chan struct{} {
+func (g *trafficGate) pass() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.way
@@ -137,22 +138,22 @@ func (g *gate) pass() <-chan struct{} {
 // A proxy carries one node's connections to another.
 type proxy struct {
 	ln            net.Listener
-	forward, back *gate // to and from the target
+	forward, back *trafficGate // to and from the target
 
 	work sync.WaitGroup
 
 	mu     sync.Mutex
 	target string // "" until the node has an address
-	conns  map[*relay]bool
+	conns  map[*proxiedConn]bool
 	closed bool
 }
 
-func newProxy(there, back *gate) (*proxy, error) {
+func newProxy(there, back *trafficGate) (*proxy, error) {
 	ln, err := net.Listen("tcp", FreeAddress()) //nolint:noctx // does not block
 	if err != nil {
-		return nil, fmt.Errorf("harness: proxy: %w", err)
+		return nil, fmt.Errorf("harness: start proxy listener: %w", err)
 	}
-	l := &proxy{ln: ln, forward: there, back: back, conns: make(map[*relay]bool)}
+	l := &proxy{ln: ln, forward: there, back: back, conns: make(map[*proxiedConn]bool)}
 	l.work.Go(func() { // exits with the listener
 		for {
 			conn, err := ln.Accept()
@@ -190,8 +191,8 @@ func (l *proxy) close() error {
 	return err
 }
 
-// A relay is one proxied connection.
-type relay struct {
+// A proxiedConn is a client connection paired with its connection to the target.
+type proxiedConn struct {
 	over chan struct{} // closed when either side has ended
 
 	mu    sync.Mutex
@@ -199,8 +200,9 @@ type relay struct {
 	ended bool
 }
 
-// add ties c to the relay's lifetime. It returns false if the relay has ended.
-func (r *relay) add(c net.Conn) bool {
+// add registers c to be closed with r. If r is already closed, add closes c and
+// returns false.
+func (r *proxiedConn) add(c net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.ended {
@@ -211,7 +213,7 @@ func (r *relay) add(c net.Conn) bool {
 	return true
 }
 
-func (r *relay) end() {
+func (r *proxiedConn) end() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.ended {
@@ -225,7 +227,7 @@ func (r *relay) end() {
 }
 
 func (l *proxy) serve(conn net.Conn) {
-	r := &relay{over: make(chan struct{})}
+	r := &proxiedConn{over: make(chan struct{})}
 	r.add(conn)
 	defer r.end()
 
@@ -253,8 +255,8 @@ func (l *proxy) serve(conn net.Conn) {
 	back.Wait()
 }
 
-// wait blocks until g opens, or returns false if the relay ends first.
-func (r *relay) wait(g *gate) bool {
+// wait blocks until g lets traffic pass, or returns false if r is closed first.
+func (r *proxiedConn) wait(g *trafficGate) bool {
 	select {
 	case <-g.pass():
 		return true
@@ -263,8 +265,8 @@ func (r *relay) wait(g *gate) bool {
 	}
 }
 
-// copy forwards data and EOF through g.
-func (r *relay) copy(to io.Writer, from io.Reader, g *gate) {
+// copy forwards data until either side closes, pausing while g blocks traffic.
+func (r *proxiedConn) copy(to io.Writer, from io.Reader, g *trafficGate) {
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buf)

@@ -26,9 +26,9 @@ func (a *NodeArgs) Config() cluster.Config {
 	return cluster.Config{ID: a.ID, Bind: a.Bind, Peers: a.Peers, Secret: "shared secret of the harness cluster"}
 }
 
-// Nodes manages the processes of one cluster, each with its own data directory.
-// Without a Net they connect directly on fixed ports.
-type Nodes struct {
+// ProcessCluster manages the processes of one cluster, each with its own data
+// directory. Without a Net they connect directly on fixed ports.
+type ProcessCluster struct {
 	*Net
 	ids       []string
 	fixed     map[string]string // addresses used without a Net
@@ -42,14 +42,14 @@ type Nodes struct {
 	alive   map[string]*Process
 }
 
-// NewNodes creates a cluster without starting it. onReport is called on one
+// NewProcessCluster creates a cluster without starting it. onReport is called on one
 // goroutine per node.
-func NewNodes(dir, role string, extra any, onReport func(id string, generation int, line []byte), ids ...string) (*Nodes, error) {
+func NewProcessCluster(dir, role string, extra any, onReport func(id string, generation int, line []byte), ids ...string) (*ProcessCluster, error) {
 	raw, err := json.Marshal(extra)
 	if err != nil {
 		return nil, err
 	}
-	n := &Nodes{ids: ids, dir: dir, role: role, extra: raw, onReport: onReport, alive: make(map[string]*Process)}
+	n := &ProcessCluster{ids: ids, dir: dir, role: role, extra: raw, onReport: onReport, alive: make(map[string]*Process)}
 	n.fixed = make(map[string]string, len(ids))
 	for _, id := range ids {
 		n.fixed[id] = FreeAddress()
@@ -59,7 +59,7 @@ func NewNodes(dir, role string, extra any, onReport func(id string, generation i
 
 // InsertProxies routes traffic through a new Net, replacing any previous one. All
 // addresses change, so no node may be running.
-func (n *Nodes) InsertProxies() error {
+func (n *ProcessCluster) InsertProxies() error {
 	if n.Net != nil {
 		if err := n.Net.Close(); err != nil {
 			return err
@@ -71,14 +71,14 @@ func (n *Nodes) InsertProxies() error {
 }
 
 // Use sets the binary for nodes started later; "" selects the current one.
-func (n *Nodes) Use(program string) {
+func (n *ProcessCluster) Use(program string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.program = program
 }
 
 // Start starts a node. Behind a proxy network ([Net]) it gets a new port.
-func (n *Nodes) Start(id string) (*Process, error) {
+func (n *ProcessCluster) Start(id string) (*Process, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.started++
@@ -109,14 +109,14 @@ func (n *Nodes) Start(id string) (*Process, error) {
 }
 
 // Process returns the latest process of a node, nil if it was never started.
-func (n *Nodes) Process(id string) *Process {
+func (n *ProcessCluster) Process(id string) *Process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.alive[id]
 }
 
 // Close kills all nodes and closes the Net.
-func (n *Nodes) Close() error {
+func (n *ProcessCluster) Close() error {
 	for _, id := range n.ids {
 		if p := n.Process(id); p != nil {
 			p.Kill()

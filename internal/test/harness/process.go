@@ -17,17 +17,17 @@ import (
 // roleVar holds a child process's role.
 const roleVar = "ESCAPEMENT_HARNESS_ROLE"
 
-// A Role is the main function of a child process.
-type Role func(c *Child) error
+// A RoleFunc is the main function of a child process.
+type RoleFunc func(c *ParentConn) error
 
-// Main runs the process's role and exits if [Spawn] started it, and returns
-// otherwise. Call it first in main or TestMain.
-func Main(roles map[string]Role) {
+// Main runs the role passed to [Spawn] and exits. In a process that Spawn did not
+// start, it just returns. Call it first in main or TestMain.
+func Main(roles map[string]RoleFunc) {
 	name := os.Getenv(roleVar)
 	if name == "" {
 		return
 	}
-	c := &Child{args: []byte(os.Getenv(roleVar + "_ARGS")), in: bufio.NewScanner(os.Stdin), out: os.NewFile(3, "words")}
+	c := &ParentConn{args: []byte(os.Getenv(roleVar + "_ARGS")), in: bufio.NewScanner(os.Stdin), out: os.NewFile(3, "words")}
 	if err := roles[name](c); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -35,8 +35,8 @@ func Main(roles map[string]Role) {
 	os.Exit(0)
 }
 
-// A Child is a role's connection to its parent.
-type Child struct {
+// A ParentConn is a child process's connection to its parent.
+type ParentConn struct {
 	args []byte
 	in   *bufio.Scanner
 
@@ -45,11 +45,11 @@ type Child struct {
 }
 
 // Parse decodes the arguments passed to Spawn.
-func (c *Child) Parse(v any) error { return json.Unmarshal(c.args, v) }
+func (c *ParentConn) Parse(v any) error { return json.Unmarshal(c.args, v) }
 
 // Report sends v to the parent in one write, so it arrives even if the process is
 // then killed. It exits if the parent is gone, and is safe for concurrent use.
-func (c *Child) Report(v any) {
+func (c *ParentConn) Report(v any) {
 	line, err := json.Marshal(v)
 	if err != nil {
 		panic(err)
@@ -62,7 +62,9 @@ func (c *Child) Report(v any) {
 }
 
 // Receive waits for the next command. It returns false at the end of input.
-func (c *Child) Receive(v any) bool { return c.in.Scan() && json.Unmarshal(c.in.Bytes(), v) == nil }
+func (c *ParentConn) Receive(v any) bool {
+	return c.in.Scan() && json.Unmarshal(c.in.Bytes(), v) == nil
+}
 
 // A Process is the parent's handle on a child.
 type Process struct {

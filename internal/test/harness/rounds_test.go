@@ -39,7 +39,7 @@ func envInt(env string, otherwise int) int {
 }
 
 func TestMain(m *testing.M) {
-	harness.Main(map[string]harness.Role{"node": nodeRole})
+	harness.Main(map[string]harness.RoleFunc{"node": nodeRole})
 	testmain.Run(m)
 }
 
@@ -182,7 +182,7 @@ var faults = map[string]func(c *testCluster, rnd *rand.Rand){
 
 // A testCluster is three node processes and their reports.
 type testCluster struct {
-	*harness.Nodes
+	*harness.ProcessCluster
 	t   *testing.T
 	dir string
 	ids []string
@@ -191,7 +191,7 @@ type testCluster struct {
 	changed   chan struct{}
 	completed map[string]map[string]int // count by node and command
 	leads     map[string]string         // leader as seen by each node
-	acks      []crashtest.Ack
+	acks      []crashtest.AckedCall
 	seen      []scheduler.Run
 	errs      map[string][]string // unexpected errors by node
 
@@ -219,7 +219,7 @@ func newTestCluster(t *testing.T, randSeed uint64) *testCluster {
 		c.completed[id], c.requested[id] = make(map[string]int), make(map[string]int)
 	}
 	var err error
-	c.Nodes, err = harness.NewNodes(c.dir, "node", nodeOptions{randSeed, 300 * time.Millisecond}, c.handleReport, c.ids...)
+	c.ProcessCluster, err = harness.NewProcessCluster(c.dir, "node", nodeOptions{randSeed, 300 * time.Millisecond}, c.handleReport, c.ids...)
 	if err == nil {
 		err = c.InsertProxies()
 	}

@@ -151,7 +151,7 @@ func (c *testCluster) history(p *nodeDump) *crashtest.History {
 	for _, id := range c.ids {
 		h.Events = append(h.Events, c.readEvents(id)...)
 	}
-	h.Events = slices.DeleteFunc(h.Events, func(f crashtest.Event) bool {
+	h.Events = slices.DeleteFunc(h.Events, func(f crashtest.HandlerEvent) bool {
 		// A thawed node may briefly continue an attempt whose lease it lost.
 		was, old := c.known[f.Run]
 		if old && f.Fence > was.Fence {
@@ -159,7 +159,7 @@ func (c *testCluster) history(p *nodeDump) *crashtest.History {
 		}
 		return old
 	})
-	slices.SortStableFunc(h.Events, func(a, b crashtest.Event) int { return int(a.Fence) - int(b.Fence) })
+	slices.SortStableFunc(h.Events, func(a, b crashtest.HandlerEvent) int { return int(a.Fence) - int(b.Fence) })
 	for id, d := range schedulePeriods {
 		l := crashtest.Ledger{Schedule: id, Ticks: p.Ledgers[id], Next: func(after time.Time) time.Time { return after.Add(d) }}
 		if last, ok := c.last[id]; ok && len(l.Ticks) > 0 && !l.Ticks[0].Nominal.Equal(last.Add(d)) {
@@ -171,7 +171,7 @@ func (c *testCluster) history(p *nodeDump) *crashtest.History {
 }
 
 // readEvents returns a node's handler events since the last call.
-func (c *testCluster) readEvents(id string) (all []crashtest.Event) {
+func (c *testCluster) readEvents(id string) (all []crashtest.HandlerEvent) {
 	c.t.Helper()
 	f, err := os.Open(eventLogPath(c.dir, id))
 	if errors.Is(err, os.ErrNotExist) {
@@ -189,7 +189,7 @@ func (c *testCluster) readEvents(id string) (all []crashtest.Event) {
 		if errors.Is(err, io.EOF) {
 			return all
 		}
-		var event crashtest.Event
+		var event crashtest.HandlerEvent
 		if err == nil {
 			err = json.Unmarshal(line, &event)
 		}

@@ -72,7 +72,7 @@ func TestSingleNode_FinishesWorkOnAnyDate(t *testing.T) {
 // Node d joins with an empty directory.
 func TestCluster_ConvergesAndFinishesWork(t *testing.T) {
 	forEachRelease(t, "cluster", "cluster", func(t *testing.T, dir string, a *app) {
-		network, opts := sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}), a.options(time.Second)
+		network, opts := sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond}), a.options(time.Second)
 		peers := []cluster.Peer{{ID: "a", Address: "a:1"}, {ID: "b", Address: "b:1"}, {ID: "c", Address: "c:1"}}
 
 		var nodes []*scheduler.Scheduler
@@ -115,7 +115,7 @@ type app struct {
 	written      snapshot
 	hasWorkflows bool
 	resume       chan struct{}
-	effects      apitest.Journal
+	effects      apitest.LineRecorder
 }
 
 // options configures a node whose clock is age ahead of the fixture's creation.

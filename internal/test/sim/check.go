@@ -183,7 +183,7 @@ func checkResults(s *Trace) (b Violations) {
 			r.State == store.Failed && (w.Kind == AlwaysFails || r.Crashes >= crashBudget),
 			r.State == store.Canceled && (canceled[id] || displaced[id]):
 		default:
-			b.add("run %v of kind %s has %v after %d failures and %d crashes", id, w.Kind, r.State, r.Failures, r.Crashes)
+			b.add("run %v of kind %s has unexpected state %v after %d failures and %d crashes", id, w.Kind, r.State, r.Failures, r.Crashes)
 		}
 	}
 	return b
@@ -265,7 +265,7 @@ func checkEarly(s *Trace) (b Violations) {
 	return b
 }
 
-// leaderTerm records when a term's leader first wrote.
+// leaderTerm records a Raft term, its leader and the time of its first log write.
 type leaderTerm struct {
 	term   uint64
 	leader string

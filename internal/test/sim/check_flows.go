@@ -271,8 +271,8 @@ func (m *stepModel) needs(r *store.Run) (all []*store.Run) {
 	return all
 }
 
-// flowOf returns a run's Work if the run is a workflow.
-func flowOf(r *store.Run) (w Work, is bool) {
+// flowOf returns a run's decoded input and whether the run is a workflow.
+func flowOf(r *store.Run) (w RunInput, is bool) {
 	if r == nil || bytes.HasPrefix(r.Input, []byte(`{"$`)) {
 		return w, false
 	}
@@ -280,7 +280,7 @@ func flowOf(r *store.Run) (w Work, is bool) {
 	return w, err == nil && w.isWorkflow()
 }
 
-func (w Work) isWorkflow() bool { return w.Kind == Flow || w.Kind == Graph }
+func (w RunInput) isWorkflow() bool { return w.Kind == Flow || w.Kind == Graph }
 
 func describeStep(r *store.Run) string {
 	if r == nil {

@@ -6,7 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A GateReport records the gate that Explain named for a due run in the stable phase.
+// A GateReport records which limit, according to Explain, blocked a due run after
+// faults ended.
 type GateReport struct {
 	Run   store.RunID
 	Gate  string
@@ -95,7 +96,7 @@ func (w *gateModel) follow(e *store.Event, now int64) {
 	}
 }
 
-// blocks reports whether the reported gate could be closed.
+// blocks reports whether the model agrees that the limit named in c could block its run.
 func (w *gateModel) blocks(s *Trace, c *GateReport) bool {
 	r := s.last[c.Run]
 	if r == nil || r.Spec.Task == store.Locks {

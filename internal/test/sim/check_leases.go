@@ -73,7 +73,7 @@ func (m *leaseModel) end(a *AppliedEntry, e *store.Event, state store.RunState) 
 	case e.Fence == 0 && leased:
 		m.out.add("entry %d moves run %v to %v without ending lease %d", a.Index, id, e.Run.State, has.fence)
 	case e.Fence != 0 && (!leased || has != heldLease{e.Session, e.Fence}):
-		m.out.add("entry %d ends lease %d of run %v, which has %+v", a.Index, e.Fence, id, has)
+		m.out.add("entry %d ends lease %d of run %v, but its current lease is %+v", a.Index, e.Fence, id, has)
 	case !m.caused(a, e):
 		m.out.add("entry %d moves run %v to %v (%v, fence %d) without a matching command", a.Index, id, e.Run.State, e.Outcome, e.Fence)
 	}

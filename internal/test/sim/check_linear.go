@@ -38,17 +38,18 @@ func statusOf(s store.RunState) runStatus {
 	}
 }
 
-// request is a client call on one run, or the run's completion.
-type request struct {
-	op  Op
+// modelInput is an operation in the linearizability model: a client call on one
+// run, or the run's completion.
+type modelInput struct {
+	op  CallKind
 	end runStatus // opEnd
 }
 
 // opEnd is a completion by a worker or the leader.
-const opEnd Op = "end"
+const opEnd CallKind = "end"
 
-type reply struct {
-	outcome Outcome
+type modelOutput struct {
+	outcome CallOutcome
 	found   runStatus // OpGet
 }
 
@@ -67,9 +68,9 @@ func checkLinearizable(s *Trace) (b Violations) {
 			end = c.End.UnixNano()
 		}
 		for _, id := range c.Runs {
-			op := porcupine.Operation{ClientId: i, Input: request{op: c.Op}, Call: c.Begin.UnixNano(), Output: reply{outcome: c.Outcome}, Return: end}
+			op := porcupine.Operation{ClientId: i, Input: modelInput{op: c.Op}, Call: c.Begin.UnixNano(), Output: modelOutput{outcome: c.Outcome}, Return: end}
 			if c.Op == OpGet && c.Outcome == Done {
-				op.Output = reply{Done, statusOf(c.State)}
+				op.Output = modelOutput{Done, statusOf(c.State)}
 			}
 			histories[id] = append(histories[id], op)
 		}
@@ -86,7 +87,7 @@ func checkLinearizable(s *Trace) (b Violations) {
 
 func enqueuedByClient(ops []porcupine.Operation) bool {
 	for _, op := range ops {
-		if op.Input.(request).op == OpEnqueue {
+		if op.Input.(modelInput).op == OpEnqueue {
 			return true
 		}
 	}
@@ -104,7 +105,7 @@ func (s *Trace) addEnds(histories map[store.RunID][]porcupine.Operation) {
 				continue
 			}
 			histories[e.Run.ID] = append(histories[e.Run.ID], porcupine.Operation{
-				ClientId: -1 - i, Input: request{opEnd, statusOf(e.Run.State)}, Output: reply{outcome: Done},
+				ClientId: -1 - i, Input: modelInput{opEnd, statusOf(e.Run.State)}, Output: modelOutput{outcome: Done},
 				Call: a.At.UnixNano(), Return: math.MaxInt64,
 			})
 		}
@@ -115,16 +116,16 @@ func (s *Trace) addEnds(histories map[store.RunID][]porcupine.Operation) {
 var runModel = (&porcupine.NondeterministicModel{
 	Init: func() []any { return []any{absent} },
 	Step: func(state, input, output any) []any {
-		return step(state.(runStatus), input.(request), output.(reply))
+		return step(state.(runStatus), input.(modelInput), output.(modelOutput))
 	},
 	Equal: func(a, b any) bool { return a == b },
 }).ToModel()
 
 // step returns the possible states after an operation.
-func step(is runStatus, in request, out reply) []any {
+func step(is runStatus, in modelInput, out modelOutput) []any {
 	if out.outcome == Unknown { // may or may not have taken effect
 		after := []any{is}
-		for _, to := range step(is, in, reply{outcome: Done}) {
+		for _, to := range step(is, in, modelOutput{outcome: Done}) {
 			if to != is {
 				after = append(after, to)
 			}
@@ -177,7 +178,7 @@ func step(is runStatus, in request, out reply) []any {
 func describeOps(ops []porcupine.Operation) string {
 	var text strings.Builder
 	for _, op := range ops {
-		in, out := op.Input.(request), op.Output.(reply)
+		in, out := op.Input.(modelInput), op.Output.(modelOutput)
 		until := "never"
 		if op.Return != math.MaxInt64 {
 			until = time.Unix(0, op.Return).UTC().Format(clockFormat)

@@ -2,7 +2,8 @@ package sim
 
 import "slices"
 
-// checkLocks verifies mutual exclusion and increasing fences.
+// checkLocks verifies that the distributed lock has one holder at a time and that
+// its fencing tokens increase.
 func checkLocks(s *Trace) (b Violations) {
 	var had []HandlerEvent
 	for _, f := range s.HandlerEvents {

@@ -7,15 +7,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkOverlap verifies the overlap policies: one live run except under
-// OverlapAllow, skips only for an executing run, merged runs that start with the
-// tick, and a bounded queue.
+// checkOverlap verifies the overlap policies. A schedule has at most one live run
+// except under OverlapAllow, and its queue is bounded. A tick is skipped only for
+// an executing run, and a run that absorbs a tick becomes due at once.
 func checkOverlap(s *Trace) (b Violations) {
 	s.overlaps(&b)
 	return b
 }
 
-// overlaps replays the trace through an overlapModel.
+// overlaps replays the trace, adds overlap policy violations to b and returns the model.
 func (s *Trace) overlaps(b *Violations) *overlapModel {
 	m := &overlapModel{
 		schedules: make(map[string]*scheduleModel), idle: make(map[store.RunID]bool), last: make(map[store.RunID]*store.Run),
@@ -78,7 +78,7 @@ func (m *overlapModel) event(a *AppliedEntry, e *store.Event) {
 	}
 }
 
-// tick checks the outcome of a due tick.
+// tick verifies that the overlap policy justifies skipping or merging a due tick.
 func (m *overlapModel) tick(a *AppliedEntry, e *store.Event, o *scheduleModel) {
 	executes := false
 	for id := range o.live {
@@ -102,14 +102,14 @@ func (m *overlapModel) tick(a *AppliedEntry, e *store.Event, o *scheduleModel) {
 	}
 }
 
-// fires distinguishes a due tick from a queued one dropped by a schedule change.
+// fires reports whether e is for a tick that came due in entry a, rather than a
+// queued tick dropped by a schedule change.
 func fires(a *AppliedEntry, e *store.Event) bool {
 	return slices.ContainsFunc(a.Batch.Commands, func(c store.Command) bool {
 		return c.Kind == store.KindTick && c.Tick.Schedule == e.Schedule.ID && c.Tick.Nominal == e.Tick.From
 	})
 }
 
-// set applies a schedule update.
 func (o *scheduleModel) set(a *AppliedEntry, sc *store.Schedule, b *Violations) {
 	if o.gone {
 		o.gone, o.queued = false, 0
@@ -127,7 +127,7 @@ func (o *scheduleModel) set(a *AppliedEntry, sc *store.Schedule, b *Violations) 
 	o.queued = queued
 }
 
-// run applies an event of a scheduled run.
+// run updates the model for an event of a run that a schedule created.
 func (m *overlapModel) run(a *AppliedEntry, e *store.Event) {
 	id := e.Run.More.Schedule
 	o := m.schedules[id]
@@ -158,7 +158,7 @@ func (m *overlapModel) run(a *AppliedEntry, e *store.Event) {
 	}
 }
 
-// start checks a run that becomes live.
+// start marks a run as live and reports any overlap that its schedule forbids.
 func (m *overlapModel) start(a *AppliedEntry, e *store.Event, o *scheduleModel) {
 	for other := range o.live {
 		if o.policy != store.OverlapAllow && !o.gone {

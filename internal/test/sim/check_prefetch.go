@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkPrefetchLimit verifies that running handlers stay within the wide queue's
-// limit, even though workers may hold more leases than that.
+// checkPrefetchLimit verifies that the running handlers of queue "wide" stay within
+// its concurrency limit, even though workers may prefetch more leases than that.
 func checkPrefetchLimit(s *Trace) (b Violations) {
 	type change struct {
 		at    time.Time

@@ -89,7 +89,8 @@ func checkCalls(s *Trace) (b Violations) {
 	return b
 }
 
-// checkBreakers verifies that a tripped circuit breaker allows one run per pause.
+// checkBreakers verifies that a tripped circuit breaker starts at most one run per
+// cooldown period.
 func checkBreakers(s *Trace) (b Violations) {
 	shut := make(map[string]store.Shut)
 	for i := range s.Applied {
@@ -120,7 +121,8 @@ func checkBreakers(s *Trace) (b Violations) {
 // each sample.
 func checkCounts(s *Trace) Violations { return s.miscounts }
 
-// recount records the mismatches for checkCounts.
+// recount compares the state's counters with a scan of the live runs and records
+// mismatches in s.miscounts.
 func (s *Trace) recount(index uint64, live iter.Seq[*store.Run]) {
 	type sums struct{ waiting, leased, yielded int }
 	want := make(map[string]sums)

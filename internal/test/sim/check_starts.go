@@ -66,7 +66,7 @@ func (b *Violations) checkCatchUpTick(a *AppliedEntry, sc *store.Schedule, t *st
 	}
 }
 
-// paceKey identifies a series of paced starts.
+// paceKey identifies the starts of one kind and schedule that share a rate limit.
 type paceKey struct {
 	schedule string
 	kind     store.WaitKind
@@ -207,7 +207,8 @@ func checkVersions(s *Trace) (b Violations) {
 	return b
 }
 
-// committedBy bounds an entry's commit time by the next entry's write.
+// committedBy returns an upper bound on the commit time of s.Applied[i]: the time
+// the next entry was written.
 func (s *Trace) committedBy(i int) time.Time {
 	if i+1 < len(s.Applied) {
 		return s.Applied[i+1].At
@@ -222,8 +223,9 @@ func definition(sc *store.Schedule) []byte {
 	return text
 }
 
-// checkTimeouts verifies default timeouts: an hour for these frequent schedules, a
-// day for a manual run in the entry that created its schedule, and none otherwise.
+// checkTimeouts verifies default run timeouts. Runs of the workload's schedules get
+// an hour, or a day if started manually in the entry that created the schedule.
+// Other runs get none.
 func checkTimeouts(s *Trace) (b Violations) {
 	for i := range s.Applied {
 		a := &s.Applied[i]

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func (w Work) encode() string {
+func (w RunInput) encode() string {
 	b, err := json.Marshal(w)
 	if err != nil {
 		panic(err) // unreachable
@@ -16,7 +16,7 @@ func (w Work) encode() string {
 	return string(b)
 }
 
-func decodeWork(input []byte) (w Work, err error) {
+func decodeWork(input []byte) (w RunInput, err error) {
 	if err := json.Unmarshal(input, &w); err != nil {
 		return w, fmt.Errorf("sim: decode work: %w", err)
 	}
@@ -73,7 +73,7 @@ func (b *Violations) compare(node string, st StoredHistory, finals map[store.Run
 			continue
 		}
 		if got == nil {
-			b.add("the disk of %s lacks run %v, which has %v", node, id, want.State)
+			b.add("the disk of %s lacks run %v, which finished as %v", node, id, want.State)
 			continue
 		}
 		x, _ := got.MarshalMsg(nil)

@@ -9,10 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// limitModel independently resolves queue and tenant settings, by stored name.
+// limitModel holds queue and tenant settings by stored name. It resolves inherited
+// settings independently of the code under test.
 type limitModel map[string]store.Queue
 
-// follow applies an event that changes settings.
 func (b limitModel) follow(e *store.Event) {
 	if e.Kind == store.EventQueueSet || e.Kind == store.EventTenantSet {
 		b[e.Queue.Name] = *e.Queue

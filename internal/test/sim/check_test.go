@@ -66,12 +66,12 @@ func (a *historyBuilder) pass(d time.Duration) { a.now = a.now.Add(d) }
 
 func (a *historyBuilder) id(n byte) store.RunID { return store.NewRunID(epoch, [10]byte{9: n}) }
 
-func input(w sim.Work) []byte {
+func input(w sim.RunInput) []byte {
 	b, _ := json.Marshal(w) // never fails
 	return b
 }
 
-func (a *historyBuilder) enqueue(n byte, key string, work sim.Work) {
+func (a *historyBuilder) enqueue(n byte, key string, work sim.RunInput) {
 	id := a.id(n)
 	a.commit(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 		Specs: [][]byte{a.spec.Encode()}, Runs: []store.NewRun{{ID: id, Input: input(work), Unique: key}},
@@ -127,12 +127,12 @@ func (a *historyBuilder) tick(n byte) {
 func validHistory(t *testing.T) *sim.History {
 	t.Helper()
 	a := newHistoryBuilder(t)
-	plain := sim.Work{Kind: sim.Plain, N: 1}
+	plain := sim.RunInput{Kind: sim.Plain, N: 1}
 	a.enqueue(1, "", plain)
 	a.report(a.id(1), a.lease(a.id(1)), store.OutcomeSucceeded)
 	a.call(sim.Call{Op: sim.OpGet, Runs: []store.RunID{a.id(1)}, Outcome: sim.Done, State: store.Succeeded, Linearizable: true})
 	a.enqueue(2, "key", plain)
-	a.enqueue(3, "", sim.Work{Kind: sim.Flaky, N: 3})
+	a.enqueue(3, "", sim.RunInput{Kind: sim.Flaky, N: 3})
 	a.report(a.id(3), a.lease(a.id(3)), store.OutcomeFailed)
 	a.pass(5 * time.Second)
 	stale := a.lease(a.id(3))
@@ -270,10 +270,10 @@ func mutations() []mutation {
 			changeRun(s, store.EventLeased, 1, func(r *store.Run) { r.Crashes = 3 })
 		}},
 		{"results", "is unfinished", func(s *sim.Trace) {
-			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.Work{Kind: sim.Plain})}
+			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.RunInput{Kind: sim.Plain})}
 		}},
 		{"results", "has failed", func(s *sim.Trace) {
-			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.Work{Kind: sim.Plain}), State: store.Failed}
+			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.RunInput{Kind: sim.Plain}), State: store.Failed}
 		}},
 		{"unique keys", "which run", func(s *sim.Trace) { drop(s, store.EventFinished, 2) }},
 		{"queues", "running, limit 1", func(s *sim.Trace) { drop(s, store.EventFinished, 0) }},

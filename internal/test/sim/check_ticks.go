@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ledgerKey identifies a ledger. A schedule whose trigger changed may have one per
-// clock, and their times are not comparable.
+// ledgerKey identifies a schedule's ticks on one clock. Changing the trigger can
+// move a schedule between wall and elapsed time, which are not comparable.
 type ledgerKey struct {
 	id    string
 	clock store.Clock
@@ -70,7 +70,8 @@ func (s *Trace) ledgers(b *Violations) map[ledgerKey]*ledger {
 	return all
 }
 
-// add records a row. A tick has one outcome, plus one backfill if it did not run.
+// add records a tick's outcome and reports a duplicate to b. A tick that did not
+// run may also be backfilled once.
 func (l *ledger) add(a *AppliedEntry, t store.Tick, b *Violations) {
 	if t.Backfill {
 		if t.Outcome != store.TickRan {
@@ -103,7 +104,7 @@ func (l *ledger) add(a *AppliedEntry, t store.Tick, b *Violations) {
 	}
 }
 
-// decidedBefore returns a final row that overlaps t, or nil.
+// decidedBefore returns an earlier final outcome whose time span overlaps t, or nil.
 func (l *ledger) decidedBefore(t store.Tick) *ledgerRow {
 	for _, i := range l.spans {
 		if d := &l.decided[i]; d.From <= t.To && t.From <= d.To {
@@ -204,15 +205,15 @@ func (s *Trace) checkRuns(ledgers map[ledgerKey]*ledger, b *Violations) {
 	}
 }
 
-// waited reports whether r comes from a queued tick, since which the clock may have
-// stepped back.
+// waited reports whether r's tick was queued before it started, in which case the
+// clock may have stepped back meanwhile.
 func waited(a *AppliedEntry, r *store.Run) bool {
 	return slices.ContainsFunc(a.Batch.Commands, func(c store.Command) bool {
 		return c.Kind == store.KindStart && slices.ContainsFunc(c.Start.Ticks, func(t store.RunNow) bool { return t.Run == r.ID })
 	})
 }
 
-// gaps verifies that the ledger covers every tick of the plan and no other time.
+// gaps verifies that every tick expected by p has an outcome and that no other time does.
 func (l *ledger) gaps(p TickPlan, b *Violations) {
 	rows := l.rows()
 	if sc := l.schedule; sc != nil {
@@ -256,8 +257,8 @@ func (l *ledger) rows() []ledgerRow {
 
 func mod(a, b int64) int64 { return ((a % b) + b) % b }
 
-// A TickWindow is the interval in which a tick's run must start, as in the tests of
-// Chronos.
+// A TickWindow is the interval in which a tick's run must start. The method comes
+// from the tests of the Chronos scheduler.
 type TickWindow struct {
 	Nominal      int64
 	From, Before time.Time
@@ -287,8 +288,9 @@ func Match(targets []TickWindow, starts []RunStart) (missed []TickWindow, extra 
 	return missed, extra
 }
 
-// checkWindows verifies that each tick of a steady schedule starts a run on time. A
-// tick during faults must start by the stable phase unless the ledger explains why not.
+// checkWindows verifies that each tick of a never-paused schedule starts a run on
+// time. A tick due during faults must start once they end, unless the ledger
+// records why not.
 func checkWindows(s *Trace) (b Violations) {
 	first := make(map[store.RunID]time.Time)
 	for i := range s.HandlerEvents {
@@ -333,7 +335,8 @@ func (s *Trace) dueBeforeStable(id store.RunID) bool {
 	return s.last[id].More.Nominal < s.Stable.UnixNano()
 }
 
-// tickWindows returns a schedule's windows in true time.
+// tickWindows returns the intervals, in unskewed time, in which a schedule's runs
+// must start.
 func (s *Trace) tickWindows(l *ledger, p TickPlan, b *Violations) (targets []TickWindow) {
 	base, ahead := s.tickPhase(l, p)
 	early := make(map[int64]bool) // ticks decided before the stable phase
@@ -378,10 +381,11 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// releaseAhead is how long before its time a tick may be decided.
+// releaseAhead is how long before a tick is due the leader may record its outcome.
 const releaseAhead = time.Second
 
-// stableWindows computes the stable phase's windows from the plan alone.
+// stableWindows returns the intervals in which runs must start after faults end. It
+// derives them from p rather than the log, and omits the ticks in early.
 func (s *Trace) stableWindows(p TickPlan, base int64, ahead time.Duration, early map[int64]bool) (targets []TickWindow) {
 	every := int64(p.Every)
 	stable := s.Stable.Add(ahead).UnixNano()

@@ -13,14 +13,14 @@ import (
 type halfConn struct {
 	net     *Network
 	link    link
-	queue   []chunk
+	queue   []packet
 	bytes   int           // in queue
-	last    time.Time     // when the newest chunk arrives
+	last    time.Time     // when the newest packet arrives
 	changed chan struct{} // closed on the next change; nil without waiters
 }
 
-// chunk is the data of one Write, or EOF.
-type chunk struct {
+// packet is the data of one Write, or EOF.
+type packet struct {
 	data []byte
 	at   time.Time // arrival time; zero during a partition
 	end  bool
@@ -32,7 +32,7 @@ const window = 1 << 20
 // retransmit is the maximum extra delay after a partition heals.
 const retransmit = 200 * time.Millisecond
 
-func newFlow(n *Network, l link) *halfConn {
+func newHalfConn(n *Network, l link) *halfConn {
 	return &halfConn{net: n, link: l}
 }
 
@@ -51,7 +51,7 @@ func (f *halfConn) fireLocked() {
 	}
 }
 
-func (f *halfConn) pushLocked(c chunk) {
+func (f *halfConn) pushLocked(c packet) {
 	if !f.net.pathLocked(f.link).Cut {
 		f.timeLocked(&c, 0)
 	}
@@ -60,8 +60,8 @@ func (f *halfConn) pushLocked(c chunk) {
 	f.fireLocked()
 }
 
-// timeLocked assigns a chunk's arrival time, preserving order.
-func (f *halfConn) timeLocked(c *chunk, more time.Duration) {
+// timeLocked assigns a packet's arrival time, preserving order.
+func (f *halfConn) timeLocked(c *packet, more time.Duration) {
 	at := time.Now().Add(f.net.delayLocked(f.link) + more)
 	if at.Before(f.last) {
 		at = f.last
@@ -69,7 +69,7 @@ func (f *halfConn) timeLocked(c *chunk, more time.Duration) {
 	c.at, f.last = at, at
 }
 
-// rerouteLocked holds in-flight chunks if cut is set, and releases them otherwise.
+// rerouteLocked holds in-flight packets if cut is set, and releases them otherwise.
 func (f *halfConn) rerouteLocked(cut bool) {
 	now := time.Now()
 	more := time.Duration(f.net.rng.Int64N(int64(retransmit)))
@@ -103,7 +103,7 @@ type conn struct {
 	writeBy time.Time
 }
 
-// breakLocked resets both ends.
+// breakLocked fails both ends of the connection with ECONNRESET.
 func (c *conn) breakLocked() {
 	for _, end := range []*conn{c, c.peer} {
 		if end.err == nil {
@@ -176,7 +176,7 @@ func (c *conn) readLocked(b []byte) (got int, until time.Time, done bool, err er
 	return got, until, true, nil
 }
 
-// Write implements [net.Conn]. It returns once the bytes are in the window.
+// Write implements [net.Conn]. It blocks while the send buffer is full.
 func (c *conn) Write(b []byte) (int, error) {
 	n := c.host.net
 	for {
@@ -209,7 +209,7 @@ func (c *conn) writeLocked(b []byte) (done bool, err error) {
 	case c.out.bytes > 0 && c.out.bytes+len(b) > window:
 		return false, nil
 	}
-	c.out.pushLocked(chunk{data: slices.Clone(b)})
+	c.out.pushLocked(packet{data: slices.Clone(b)})
 	if p := c.host.net.pathLocked(c.out.link); p.Severs > 0 && c.host.net.rng.IntN(100) < p.Severs {
 		c.severLocked(p)
 	}
@@ -221,7 +221,7 @@ const maxResetDelay = 20 * time.Millisecond
 
 // severLocked resets the connection for this end only. The peer still receives the
 // data, then EOF, and its responses are lost.
-func (c *conn) severLocked(p Path) {
+func (c *conn) severLocked(p LinkConfig) {
 	n := c.host.net
 	n.severed++
 	c.lost, c.peer.lost = true, true
@@ -236,7 +236,7 @@ func (c *conn) severLocked(p Path) {
 		}
 	}
 	c.out.last = c.out.last.Add(late)
-	c.out.pushLocked(chunk{end: true})
+	c.out.pushLocked(packet{end: true})
 	time.AfterFunc(time.Duration(n.rng.Int64N(int64(maxResetDelay))), func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
@@ -244,7 +244,7 @@ func (c *conn) severLocked(p Path) {
 	})
 }
 
-// await waits for a change or a nonzero deadline.
+// await blocks until changed is closed or the deadline until, if nonzero, passes.
 func await(changed <-chan struct{}, until time.Time) {
 	if until.IsZero() {
 		<-changed
@@ -266,7 +266,7 @@ func (c *conn) Close() error {
 	if c.err != nil {
 		return nil
 	}
-	c.out.pushLocked(chunk{end: true})
+	c.out.pushLocked(packet{end: true})
 	c.closeLocked(net.ErrClosed)
 	if c.peer.err != nil {
 		delete(n.conns, c)

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// control changes schedules, calendars and queues.
+// control makes one random administrative call on a schedule, calendar or queue.
 func (c *client) control(ctx context.Context) {
 	s := c.proc.s
 	kind := c.rng.IntN(12)
@@ -63,7 +63,7 @@ func (c *client) oneOf(ids ...string) string { return ids[c.rng.IntN(len(ids))] 
 // edit creates or updates a schedule.
 func (c *client) edit(ctx context.Context, id string) {
 	c.n++
-	work := Work{Kind: Plain, N: c.n}
+	work := RunInput{Kind: Plain, N: c.n}
 	var trigger scheduler.Trigger
 	var opts []scheduler.ScheduleOption
 	switch id {
@@ -73,7 +73,7 @@ func (c *client) edit(ctx context.Context, id string) {
 		trigger = scheduler.Every(time.Duration(500+c.rng.IntN(5)*250) * time.Millisecond)
 	default:
 		trigger = scheduler.Every(time.Duration(2+c.rng.IntN(2)) * 500 * time.Millisecond) // may change while starts are queued
-		work = Work{Kind: c.kind(Slow, IgnoresCancel), N: c.n, For: 1500 * time.Millisecond}
+		work = RunInput{Kind: c.kind(Slow, IgnoresCancel), N: c.n, For: 1500 * time.Millisecond}
 		opts = append(opts, scheduler.Overlap([]scheduler.OverlapPolicy{
 			scheduler.OverlapSkip, scheduler.OverlapAllow, scheduler.OverlapReplace, scheduler.OverlapQueue(1 + c.rng.IntN(3)),
 		}[c.rng.IntN(4)]))
@@ -114,7 +114,7 @@ func (c *client) setBlackout(ctx context.Context) {
 	if res.err == nil {
 		c.do(Call{Op: OpSchedule, Target: blackedOut}, func() error {
 			return s.Schedule(ctx, blackedOut, scheduler.Cron("* * * * * *", scheduler.Except(scheduler.NamedCalendar(holidays))),
-				job.With(Work{Kind: Plain, N: 10}), scheduler.Overlap(scheduler.OverlapAllow))
+				job.With(RunInput{Kind: Plain, N: 10}), scheduler.Overlap(scheduler.OverlapAllow))
 		})
 	}
 }

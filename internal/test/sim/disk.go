@@ -94,7 +94,7 @@ var (
 	ErrFull error = syscall.ENOSPC
 )
 
-// Hang blocks or releases current and future writes.
+// Hang(true) blocks current and future writes until Hang(false).
 func (d *Disk) Hang(hang bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -131,7 +131,8 @@ func (d *Disk) Heal() {
 	d.Hang(false)
 }
 
-// Crash invalidates all mounts and keeps a random prefix of the unsynced writes.
+// Crash simulates a process crash: it invalidates all handles and persists only a
+// random prefix of the unsynced writes.
 func (d *Disk) Crash() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -207,8 +208,8 @@ func (d *Disk) applyLocked(op writeOp) {
 	}
 }
 
-// installLocked records a snapshot. Unconfirmed entries up to its index may never
-// have been committed, so they leave the archive.
+// installLocked records the installation of a snapshot at index. It forgets
+// archived entries up to index that are not known to be committed.
 func (d *Disk) installLocked(index uint64) {
 	maps.DeleteFunc(d.archive, func(i uint64, _ raft.Log) bool { return i > d.committed && i <= index })
 	d.committed = max(d.committed, index)
@@ -243,7 +244,7 @@ func (d *Disk) Mount() DiskHandle {
 	return DiskHandle{d, d.generation}
 }
 
-// OpenLog opens the log.
+// OpenLog opens the Raft log on the simulated disk.
 func (m DiskHandle) OpenLog() (cluster.LogStore, error) {
 	d := m.disk
 	d.mu.Lock()
@@ -264,7 +265,6 @@ type diskLog struct{ DiskHandle }
 
 var _ cluster.LogStore = (*diskLog)(nil)
 
-// write performs op and syncs.
 func (l *diskLog) write(op writeOp) error {
 	d := l.disk
 	d.mu.Lock()
@@ -378,7 +378,6 @@ func (l *diskLog) SetUint64(key []byte, n uint64) error {
 	return l.write(writeOp{key: string(key), number: n})
 }
 
-// read calls fn with the durable contents.
 func (l *diskLog) read(fn func(m *logImage)) error {
 	l.disk.mu.Lock()
 	defer l.disk.mu.Unlock()

@@ -185,8 +185,8 @@ func (w *simulation) canFail(n *node) bool {
 	return !w.impaired(n) && (len(w.nodes) == 1 || (impaired+1)*2 < len(w.nodes))
 }
 
-// inject starts a fault. It returns a function that ends it, and whether the node
-// is lost to the quorum until then.
+// inject starts a fault on n. undo ends the fault, and impaired reports whether n
+// is unavailable for a quorum until then.
 func (w *simulation) inject(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	revive := func() { w.start(ctx, n) }
 	switch b.fault {
@@ -317,13 +317,13 @@ func (w *simulation) injectNetworkFault(n *node, b faultEvent) (undo func(), imp
 		each(w.net.Reset)
 		return func() {}, false
 	case SlowNet, LostResponses, DelayedRequests:
-		path := Path{Latency: b.amount / 2, Jitter: b.amount/2 + 1}
+		path := LinkConfig{Latency: b.amount / 2, Jitter: b.amount/2 + 1}
 		if b.fault != SlowNet {
-			path = Path{Latency: baseLatency, Jitter: baseLatency, Severs: severPercent, Late: b.amount}
+			path = LinkConfig{Latency: baseLatency, Jitter: baseLatency, Severs: severPercent, Late: b.amount}
 		}
 		each(func(from, to string) { w.net.SetPath(from, to, path) })
 		return func() {
-			each(func(from, to string) { w.net.SetPath(from, to, Path{Latency: baseLatency, Jitter: baseLatency}) })
+			each(func(from, to string) { w.net.SetPath(from, to, LinkConfig{Latency: baseLatency, Jitter: baseLatency}) })
 		}, b.fault == SlowNet
 	case Freeze:
 		n.disk.Hang(true)

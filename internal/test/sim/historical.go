@@ -47,15 +47,15 @@ func (w *simulation) openHistoricalViews(ctx context.Context) {
 	}
 }
 
-// resumed is run on restored clusters.
-var resumed = scheduler.NewTask[none, none]("resumed")
+// resumed is the task that verifies that a restored cluster executes runs.
+var resumed = scheduler.NewTask[emptyPayload, emptyPayload]("resumed")
 
 // restore checks point-in-time recovery: the new cluster has the runs of that time
 // and no later ones, executes work, and issues higher fences than before.
 func (w *simulation) restore(ctx context.Context, at time.Time, then, now *scheduler.Scheduler) {
 	const name = "restored"
 	failf := func(format string, args ...any) {
-		w.rec.failf(name, "to %v: %s", at, fmt.Sprintf(format, args...))
+		w.rec.failf(name, "restore to %v: %s", at, fmt.Sprintf(format, args...))
 	}
 	disk := NewDisk(w.o.Seed, 0, 0)
 	if err := w.o.Restore(disk.Mount(), w.o.Backups, at, name); err != nil {
@@ -67,9 +67,9 @@ func (w *simulation) restore(ctx context.Context, at time.Time, then, now *sched
 	mount := disk.Mount()
 	s, err := w.o.New(ProcessConfig{
 		ID: name, Clock: NewClock(), Logger: slog.New(slog.DiscardHandler),
-		Options: []scheduler.Option{scheduler.WithHandler(resumed, func(ctx context.Context, _ none) (none, error) {
+		Options: []scheduler.Option{scheduler.WithHandler(resumed, func(ctx context.Context, _ emptyPayload) (emptyPayload, error) {
 			fence.Store(scheduler.Current(ctx).Fence())
-			return none{}, nil
+			return emptyPayload{}, nil
 		})},
 		OpenLog: mount.OpenLog, OpenStorage: func() *Storage { return mount.OpenStorage(nil) },
 	})
@@ -86,12 +86,12 @@ func (w *simulation) restore(ctx context.Context, at time.Time, then, now *sched
 		}
 	}()
 
-	run, err := resumed.Enqueue(ctx, s, none{})
+	run, err := resumed.Enqueue(ctx, s, emptyPayload{})
 	if err == nil {
 		_, err = run.Wait(ctx)
 	}
 	if err != nil {
-		failf("run: %v", err)
+		failf("run on the restored cluster failed: %v", err)
 		return
 	}
 	for _, n := range w.nodes {
@@ -113,12 +113,12 @@ func (w *simulation) restore(ctx context.Context, at time.Time, then, now *sched
 	for id := range has {
 		_, was := had[id]
 		if _, is := later[id]; is && !was {
-			failf("includes later run %v", id)
+			failf("restored cluster has run %v, which was enqueued after the restore point", id)
 		}
 	}
 }
 
-type none struct{}
+type emptyPayload struct{}
 
 func runsOf(ctx context.Context, s *scheduler.Scheduler) map[scheduler.RunID]scheduler.Run {
 	all := make(map[scheduler.RunID]scheduler.Run)

@@ -6,7 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A History records a simulation. Timestamps are in true time.
+// A History records everything observed in a simulation. Timestamps are in true
+// time: the simulation's own clock, without any node's skew.
 type History struct {
 	Nodes         []string
 	Log           []Entry        // committed entries, without gaps
@@ -25,7 +26,7 @@ type History struct {
 	Stable, End time.Time
 }
 
-// An Entry is a committed entry of the log.
+// An Entry is a committed Raft log entry.
 type Entry struct {
 	Index, Term uint64
 	Data        []byte    // encoded batch, or nil
@@ -37,9 +38,9 @@ type Entry struct {
 // A Call is an API call made by a client inside a node's process.
 type Call struct {
 	Node         string
-	Op           Op
+	Op           CallKind
 	Runs         []store.RunID // chosen by the client or taken from the response
-	Work         Work          // OpEnqueue
+	Work         RunInput      // OpEnqueue
 	Delay        time.Duration // OpEnqueue
 	Target       string        // the schedule, queue or calendar
 	N            int           // version (OpRollback), tick count (OpBackfill) or value (OpSignal)
@@ -47,53 +48,53 @@ type Call struct {
 	To           time.Time     // OpBackfill, exclusive
 	Begin        time.Time
 	End          time.Time // zero if the call never returned
-	Outcome      Outcome
+	Outcome      CallOutcome
 	Err          string
 	State        store.RunState // OpGet
 	Linearizable bool           // its reads must not be stale
 }
 
-// Op is the operation of a Call.
-type Op string
+// CallKind identifies the API operation of a Call.
+type CallKind string
 
 // Operations.
 const (
-	OpEnqueue  Op = "enqueue"
-	OpRepeat   Op = "repeat" // retries an OpEnqueue with the same run IDs
-	OpCancel   Op = "cancel"
-	OpRetry    Op = "retry"
-	OpGet      Op = "get"
-	OpSchedule Op = "schedule"
-	OpPause    Op = "pause"
-	OpResume   Op = "resume"
-	OpDelete   Op = "delete"
-	OpQueue    Op = "queue"
-	OpTrigger  Op = "trigger"
-	OpRollback Op = "rollback"
-	OpBackfill Op = "backfill"
-	OpCalendar Op = "calendar"
+	OpEnqueue  CallKind = "enqueue"
+	OpRepeat   CallKind = "repeat" // retries an OpEnqueue with the same run IDs
+	OpCancel   CallKind = "cancel"
+	OpRetry    CallKind = "retry"
+	OpGet      CallKind = "get"
+	OpSchedule CallKind = "schedule"
+	OpPause    CallKind = "pause"
+	OpResume   CallKind = "resume"
+	OpDelete   CallKind = "delete"
+	OpQueue    CallKind = "queue"
+	OpTrigger  CallKind = "trigger"
+	OpRollback CallKind = "rollback"
+	OpBackfill CallKind = "backfill"
+	OpCalendar CallKind = "calendar"
 
-	OpCancelFlow Op = "cancel workflow" // takes effect asynchronously
-	OpRetryFlow  Op = "retry workflow"
-	OpPauseRun   Op = "pause run"
-	OpResumeRun  Op = "resume run"
-	OpSignal     Op = "signal"
+	OpCancelFlow CallKind = "cancel workflow" // takes effect asynchronously
+	OpRetryFlow  CallKind = "retry workflow"
+	OpPauseRun   CallKind = "pause run"
+	OpResumeRun  CallKind = "resume run"
+	OpSignal     CallKind = "signal"
 )
 
-// Outcome classifies the result of a Call.
-type Outcome uint8
+// CallOutcome classifies the result of a Call.
+type CallOutcome uint8
 
 // Call outcomes.
 const (
-	Unknown  Outcome = iota // may have taken effect
-	Done                    // took effect
-	Rejected                // had no effect
-	Missing                 // there is no such run or schedule
-	Conflict                // the run's state does not allow it
+	Unknown  CallOutcome = iota // may have taken effect
+	Done                        // took effect
+	Rejected                    // had no effect
+	Missing                     // there is no such run or schedule
+	Conflict                    // the run's state does not allow it
 )
 
-// Work is a run's input, which tells the handler how to behave.
-type Work struct {
+// RunInput is a run's input, which selects the handler's behavior.
+type RunInput struct {
 	Kind WorkKind      `json:"kind"`
 	N    int           `json:"n"`
 	For  time.Duration `json:"for,omitempty"`
@@ -105,7 +106,7 @@ type WorkKind string
 // Handler behaviors.
 const (
 	Plain        WorkKind = "plain"  // succeeds immediately
-	Slow         WorkKind = "slow"   // succeeds after Work.For
+	Slow         WorkKind = "slow"   // succeeds after RunInput.For
 	Flaky        WorkKind = "flaky"  // fails twice, then succeeds
 	AlwaysFails  WorkKind = "doomed" // fails permanently
 	Snooze       WorkKind = "snooze" // snoozes once, then succeeds
@@ -116,7 +117,7 @@ const (
 	Parent        WorkKind = "parent"   // enqueues a child in its own queue and waits for it
 	IgnoresCancel WorkKind = "stubborn" // like Slow, but ignores its context
 
-	Flow  WorkKind = "flow"  // waits for the steps of Work.StepPlans
+	Flow  WorkKind = "flow"  // waits for the steps of RunInput.StepPlans
 	Graph WorkKind = "graph" // declares the same steps and returns
 )
 
@@ -172,7 +173,7 @@ type StoredHistory struct {
 	Ticks   []store.Tick
 }
 
-// A TickPlan is an independent model of a schedule with a fixed trigger.
+// A TickPlan describes when the checkers expect a schedule with a fixed trigger to fire.
 type TickPlan struct {
 	Every  time.Duration // period
 	Wall   bool          // aligned to the wall clock rather than elapsed time

@@ -14,19 +14,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Output is the result of a run.
-type Output struct {
+// RunOutput is a handler's result: its input number and its attempt's fencing token.
+type RunOutput struct {
 	N     int    `json:"n"`
 	Fence uint64 `json:"fence"`
 }
 
-var job = scheduler.NewTask[Work, Output]("job", scheduler.Retry(scheduler.Backoff{
+var job = scheduler.NewTask[RunInput, RunOutput]("job", scheduler.Retry(scheduler.Backoff{
 	Initial: 100 * time.Millisecond, Max: 5 * time.Second,
 }))
 
-func (l *process) handle(ctx context.Context, w Work) (Output, error) {
+func (l *process) handle(ctx context.Context, w RunInput) (RunOutput, error) {
 	x := scheduler.Current(ctx)
-	return Output{w.N, x.Fence()}, l.attempt(ctx, func() error { return l.work(ctx, x, w) })
+	return RunOutput{w.N, x.Fence()}, l.attempt(ctx, func() error { return l.work(ctx, x, w) })
 }
 
 // attempt records a handler's start and exit. A workflow handler may exit without
@@ -52,10 +52,10 @@ func (l *process) record(f HandlerEvent) {
 	}
 }
 
-func (l *process) work(ctx context.Context, x *scheduler.Execution, w Work) error {
+func (l *process) work(ctx context.Context, x *scheduler.Execution, w RunInput) error {
 	switch w.Kind {
 	case Parent:
-		return l.wait(ctx, x, Work{Kind: Slow, N: w.N, For: w.For})
+		return l.wait(ctx, x, RunInput{Kind: Slow, N: w.N, For: w.For})
 	case Slow:
 		return pause(ctx, w.For)
 	case IgnoresCancel:
@@ -87,8 +87,8 @@ func (l *process) work(ctx context.Context, x *scheduler.Execution, w Work) erro
 	return nil
 }
 
-// wait enqueues a child with the same queue and key and waits for it.
-func (l *process) wait(ctx context.Context, x *scheduler.Execution, w Work) error {
+// wait enqueues a child run with x's queue and key and waits for it to finish.
+func (l *process) wait(ctx context.Context, x *scheduler.Execution, w RunInput) error {
 	child, err := job.Enqueue(ctx, l.s, w, inNarrow(x.Run().Key)...)
 	if err != nil {
 		return err
@@ -171,7 +171,7 @@ func (c *client) flood(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	c.n++
-	call := Call{Op: OpEnqueue, Work: Work{Kind: Slow, N: c.n, For: 2 * time.Millisecond}}
+	call := Call{Op: OpEnqueue, Work: RunInput{Kind: Slow, N: c.n, For: 2 * time.Millisecond}}
 	calls := make([]scheduler.Call, 2*slots)
 	for i := range calls {
 		id := c.newRunID()
@@ -185,7 +185,7 @@ func (c *client) flood(ctx context.Context) {
 	c.submit(ctx, call, calls)
 }
 
-// client makes sequential random calls.
+// client generates load by making random API calls, one at a time.
 type client struct {
 	proc *process
 	rng  *rand.Rand
@@ -193,7 +193,6 @@ type client struct {
 	last *Call // the last enqueue, if it may have succeeded
 }
 
-// call makes one call of a random kind.
 func (c *client) call(ctx context.Context) {
 	timeout := 20 * time.Second
 	if c.rng.IntN(10) == 0 {
@@ -235,18 +234,17 @@ func (c *client) call(ctx context.Context) {
 // contextGrace is how long a call may outlive its context.
 const contextGrace = time.Second
 
-// checkDeadline reports a call that ignored its deadline, which no fault excuses.
+// checkDeadline records a violation if a call returned well after its deadline.
 func (c *client) checkDeadline(deadline time.Time) {
 	if late := time.Since(deadline); late > contextGrace && !c.proc.dead.Load() {
 		c.proc.sim.rec.failf(c.proc.node.id, "call returned %v after its deadline", late)
 	}
 }
 
-// work returns a random input.
-func (c *client) work() Work {
+func (c *client) work() RunInput {
 	kinds := []WorkKind{Plain, Plain, Plain, Slow, Slow, IgnoresCancel, Flaky, AlwaysFails, Snooze, Checkpointed}
 	c.n++
-	w := Work{Kind: kinds[c.rng.IntN(len(kinds))], N: c.n}
+	w := RunInput{Kind: kinds[c.rng.IntN(len(kinds))], N: c.n}
 	if w.Kind == Slow || w.Kind == IgnoresCancel || w.Kind == Snooze || w.Kind == Checkpointed {
 		w.For = time.Duration(c.rng.Int64N(int64(2 * time.Second)))
 	}
@@ -275,7 +273,7 @@ func (c *client) enqueue(ctx context.Context, n int, opts ...scheduler.RunOption
 	c.submit(ctx, call, calls)
 }
 
-// parent enqueues a Parent run in the narrow queue.
+// parent enqueues, in the low-concurrency queue, a run that waits for a child run.
 func (c *client) parent(ctx context.Context) {
 	call := Call{Op: OpEnqueue, Work: c.work()}
 	call.Work.Kind, call.Work.For = Parent, time.Duration(c.rng.Int64N(int64(200*time.Millisecond)))
@@ -396,14 +394,15 @@ func (c *client) get(ctx context.Context) {
 	}
 }
 
-func (c *client) onRun(ctx context.Context, op Op, do func(context.Context, scheduler.RunID) error) {
+func (c *client) onRun(ctx context.Context, op CallKind, do func(context.Context, scheduler.RunID) error) {
 	if id, ok := c.proc.sim.pick(&c.proc.sim.runs, c.rng); ok {
 		ctx, atomic := c.maybeLinearizable(ctx)
 		c.do(Call{Op: op, Runs: stored(id), Linearizable: atomic}, func() error { return do(ctx, id) })
 	}
 }
 
-// maybeLinearizable randomly requests linearizable reads, which a single node always has.
+// maybeLinearizable requests linearizable reads half the time and reports whether
+// reads with the returned context are linearizable. On a single node they always are.
 func (c *client) maybeLinearizable(ctx context.Context) (context.Context, bool) {
 	if len(c.proc.sim.nodes) == 1 {
 		return ctx, true
@@ -445,7 +444,7 @@ func (c *client) do(call Call, do func() error) callResult {
 }
 
 // classify maps an error to an outcome and reports whether op may return it.
-func classify(op Op, err error) (a Outcome, expected bool) {
+func classify(op CallKind, err error) (a CallOutcome, expected bool) {
 	var unique *scheduler.UniqueError
 	switch {
 	case err == nil:
@@ -457,7 +456,7 @@ func classify(op Op, err error) (a Outcome, expected bool) {
 	case errors.Is(err, scheduler.ErrNotFound):
 		return Missing, op != OpEnqueue && op != OpRepeat
 	case errors.Is(err, scheduler.ErrConflict):
-		return Conflict, slices.Contains([]Op{
+		return Conflict, slices.Contains([]CallKind{
 			OpRepeat, OpCancel, OpRetry, OpTrigger, OpRollback, OpBackfill, OpCancelFlow, OpRetryFlow, OpPauseRun, OpResumeRun, OpSignal,
 		}, op)
 	case errors.Is(err, scheduler.ErrOverloaded), errors.Is(err, scheduler.ErrStorage), errors.Is(err, scheduler.ErrNoLeader),
@@ -471,7 +470,7 @@ func classify(op Op, err error) (a Outcome, expected bool) {
 // recentRuns is how many runs clients choose from.
 const recentRuns = 100
 
-// remember adds runs to a list for pick.
+// remember appends ids to list, retaining only the newest recentRuns.
 func (w *simulation) remember(list *[]scheduler.RunID, ids ...scheduler.RunID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -485,7 +484,7 @@ func (w *simulation) pick(list *[]scheduler.RunID, rng *rand.Rand) (id scheduler
 	return w.pickOf(list, recentRuns, rng)
 }
 
-// pickNew is like pick but favors the newest runs.
+// pickNew returns a random run from list, favoring the four newest.
 func (w *simulation) pickNew(list *[]scheduler.RunID, rng *rand.Rand) (id scheduler.RunID, ok bool) {
 	if rng.IntN(2) == 0 {
 		return w.pickOf(list, 4, rng)

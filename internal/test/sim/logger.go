@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// A logSink is a log destination that can block. The zero value does not.
+// A logSink simulates a log destination that can hang. The zero value accepts writes.
 type logSink struct {
 	mu   sync.Mutex
 	full chan struct{} // non-nil while blocked; closed on release
@@ -26,7 +26,7 @@ func (p *logSink) hang(hangs bool) {
 	}
 }
 
-// awaitLogSink blocks while the sink does, unless the process dies.
+// awaitLogSink blocks while the node's log destination hangs, or until the process dies.
 //
 // Only the telemetry queue may block on the logger. Any other caller is reported
 // instead of blocked, since it might hold a mutex and freeze virtual time.
@@ -65,22 +65,22 @@ func blockingCaller() string {
 	return ""
 }
 
-func (l *process) logger() *slog.Logger { return slog.New(&lineHandler{proc: l}) }
+func (l *process) logger() *slog.Logger { return slog.New(&timelineHandler{proc: l}) }
 
-// lineHandler writes log lines to the timeline.
-type lineHandler struct {
+// timelineHandler is a slog.Handler that writes to the simulation's timeline.
+type timelineHandler struct {
 	proc  *process
 	attrs string
 }
 
 // Enabled implements [slog.Handler].
-func (h *lineHandler) Enabled(_ context.Context, level slog.Level) bool {
+func (h *timelineHandler) Enabled(_ context.Context, level slog.Level) bool {
 	h.proc.awaitLogSink()
 	return level >= slog.LevelInfo && !h.proc.dead.Load()
 }
 
 // Handle implements [slog.Handler].
-func (h *lineHandler) Handle(_ context.Context, r slog.Record) error {
+func (h *timelineHandler) Handle(_ context.Context, r slog.Record) error {
 	h.proc.awaitLogSink()
 	if strings.HasPrefix(r.Message, "run failed") {
 		return nil // expected and frequent
@@ -95,7 +95,7 @@ func (h *lineHandler) Handle(_ context.Context, r slog.Record) error {
 }
 
 // WithAttrs implements [slog.Handler].
-func (h *lineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+func (h *timelineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	n := *h
 	for _, a := range attrs {
 		if a.Key != "node_id" { // already in the line prefix
@@ -106,4 +106,4 @@ func (h *lineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 }
 
 // WithGroup implements [slog.Handler].
-func (h *lineHandler) WithGroup(string) slog.Handler { return h }
+func (h *timelineHandler) WithGroup(string) slog.Handler { return h }

@@ -12,7 +12,8 @@ import (
 
 const removeTimeout = 10 * time.Second
 
-// injectMembershipFault wipes a node, after removing it if the fault calls for that.
+// injectMembershipFault erases a node's disk. For Leave and Expel, it first removes
+// the node from the cluster.
 func (w *simulation) injectMembershipFault(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	odd := b.lasts%2 == 1
 	switch l := n.live; {
@@ -39,7 +40,7 @@ func (w *simulation) injectMembershipFault(ctx context.Context, n *node, b fault
 	return func() { w.start(ctx, n) }, true
 }
 
-// remove calls RemoveNode for n on node by. Failure is allowed.
+// remove has the node "by" remove n from the cluster. An error is only logged.
 func (w *simulation) remove(ctx context.Context, by, n *node) {
 	var l *process
 	if by != nil {
@@ -60,8 +61,8 @@ func (w *simulation) remove(ctx context.Context, by, n *node) {
 	}
 }
 
-// impaired reports whether a node is lost to the quorum through a fault or a
-// pending promotion.
+// impaired reports whether n cannot count toward a quorum because it has a fault or
+// is not a voter yet.
 func (w *simulation) impaired(n *node) bool {
 	if n.rejoining && n.impairments == 0 && w.votes(n) {
 		n.rejoining = false

@@ -15,25 +15,25 @@ import (
 
 // A Network simulates TCP in virtual time. Within a connection it never loses,
 // duplicates or reorders bytes, but it delays them, partitions directions and
-// resets connections; see [Path]. It is safe for concurrent use.
+// resets connections; see [LinkConfig]. It is safe for concurrent use.
 type Network struct {
 	mu          sync.Mutex // also guards all connections
 	rng         *rand.Rand
-	defaultPath Path
-	links       map[link]Path
+	defaultPath LinkConfig
+	links       map[link]LinkConfig
 	names       map[string]string
 	listeners   map[string]*listener
 	conns       map[*conn]struct{}
 	silent      map[string]bool // powered-off hosts, which send no resets
-	severed     int             // see Path.Severs
+	severed     int             // see LinkConfig.Severs
 	changed     chan struct{}   // closed on the next topology change
 }
 
-// link is a direction between two nodes.
+// link is the one-way network route from one node to another.
 type link struct{ from, to string }
 
-// A Path describes one direction of a link.
-type Path struct {
+// A LinkConfig sets the latency and faults of traffic from one node to another.
+type LinkConfig struct {
 	Latency time.Duration // minimum delay; must be positive for time to advance
 	Jitter  time.Duration // maximum random extra delay
 	Cut     bool          // data is held until the partition heals
@@ -45,17 +45,17 @@ type Path struct {
 	Late   time.Duration
 }
 
-// NewNetwork returns a network whose links all use the given path.
-func NewNetwork(seed uint64, fallback Path) *Network {
+// NewNetwork returns a network whose links default to the fallback configuration.
+func NewNetwork(seed uint64, fallback LinkConfig) *Network {
 	return &Network{
 		rng: rand.New(rand.NewPCG(seed, 0x6e6574)), defaultPath: fallback,
-		links: make(map[link]Path), names: make(map[string]string), listeners: make(map[string]*listener),
+		links: make(map[link]LinkConfig), names: make(map[string]string), listeners: make(map[string]*listener),
 		conns: make(map[*conn]struct{}), silent: make(map[string]bool), changed: make(chan struct{}),
 	}
 }
 
-// SetPath configures the path from one node to another.
-func (n *Network) SetPath(from, to string, p Path) {
+// SetPath configures the link from one node to another.
+func (n *Network) SetPath(from, to string, p LinkConfig) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := link{from, to}
@@ -68,28 +68,28 @@ func (n *Network) SetPath(from, to string, p Path) {
 	n.fireLocked()
 }
 
-// Path returns the path from one node to another.
-func (n *Network) Path(from, to string) Path {
+// LinkConfig returns the configuration of the link from one node to another.
+func (n *Network) Path(from, to string) LinkConfig {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.pathLocked(link{from, to})
 }
 
-func (n *Network) pathLocked(l link) Path {
+func (n *Network) pathLocked(l link) LinkConfig {
 	if p, ok := n.links[l]; ok {
 		return p
 	}
 	return n.defaultPath
 }
 
-// SetCut partitions or reconnects one direction.
+// SetCut blocks or unblocks traffic from one node to another.
 func (n *Network) SetCut(from, to string, cut bool) {
 	p := n.Path(from, to)
 	p.Cut = cut
 	n.SetPath(from, to, p)
 }
 
-// Heal restores the default path on all links.
+// Heal restores the default configuration of all links.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -118,7 +118,7 @@ func (n *Network) SetName(name, addr string) {
 	n.names[name] = addr
 }
 
-// Severed returns the number of connections reset through Path.Severs.
+// Severed returns the number of connections reset because of LinkConfig.Severs.
 func (n *Network) Severed() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -147,7 +147,8 @@ type Host struct {
 	dead bool // guarded by net.mu
 }
 
-// Host attaches a new process and resets connections to the node's previous one.
+// Host returns the network endpoint for a new process of node, and resets
+// connections to the node's killed processes.
 func (n *Network) Host(node string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -271,7 +272,8 @@ func (n *Network) findLocked(addr string) *listener {
 	return n.listeners[addr]
 }
 
-// establish completes an attempt. It returns nil, nil if a partition intervened.
+// establish connects to the listener at addr. It returns nil, nil if the link was
+// partitioned during the handshake delay.
 func (h *Host) establish(addr string) (net.Conn, error) {
 	n := h.net
 	n.mu.Lock()
@@ -290,7 +292,7 @@ func (h *Host) establish(addr string) (net.Conn, error) {
 	}
 	near := &conn{host: h, local: simAddr(h.node + ":dialed"), remote: simAddr(l.at)}
 	far := &conn{host: l.host, local: simAddr(l.at), remote: near.local}
-	near.out, far.out = newFlow(n, there), newFlow(n, back)
+	near.out, far.out = newHalfConn(n, there), newHalfConn(n, back)
 	near.in, far.in = far.out, near.out
 	near.peer, far.peer = far, near
 	select {
@@ -334,7 +336,7 @@ func (l *listener) Close() error {
 	return nil
 }
 
-// closeLocked also resets connections that were not accepted yet.
+// closeLocked closes the listener and resets connections that were not accepted yet.
 func (l *listener) closeLocked() {
 	if l.over {
 		return

@@ -20,7 +20,7 @@ const latency = 5 * time.Millisecond
 // pair returns both ends of a connection from a to b.
 func pair(t *testing.T) (n *sim.Network, hostB *sim.Host, a, b net.Conn) {
 	t.Helper()
-	n = sim.NewNetwork(1, sim.Path{Latency: latency})
+	n = sim.NewNetwork(1, sim.LinkConfig{Latency: latency})
 	hostA, hostB := n.Host("a"), n.Host("b")
 	l, err := hostB.Listen("b:1")
 	if err != nil {
@@ -152,7 +152,7 @@ func TestNetwork_KillResetsButPowerLossIsSilent(t *testing.T) {
 
 func TestNetwork_ResolvesNameOnEachDial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := sim.NewNetwork(1, sim.Path{Latency: latency})
+		n := sim.NewNetwork(1, sim.LinkConfig{Latency: latency})
 		n.SetName("b.internal", "b:1")
 		if _, err := n.Host("b").Listen("b:2"); err != nil {
 			t.Fatal(err)
@@ -195,7 +195,7 @@ func TestNetwork_SeveredConnectionLosesResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, _, a, b := pair(t)
 		const late = 10 * time.Second
-		n.SetPath("a", "b", sim.Path{Latency: latency, Severs: 100, Late: late})
+		n.SetPath("a", "b", sim.LinkConfig{Latency: latency, Severs: 100, Late: late})
 		began := time.Now()
 		write(t, a, "ask")
 		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) || time.Since(began) > time.Second {

@@ -19,13 +19,13 @@ const (
 // overloadSlots is each node's concurrency under this workload.
 const overloadSlots = 8
 
-// bronze has changing limits, and iron has long preemptible runs.
+// Tenant bronze has changing limits, and tenant iron has long preemptible runs.
 const (
 	bronze = "bronze"
 	iron   = "iron"
 )
 
-// overloadOptions replaces the default queues, tenants and schedules.
+// overloadOptions returns the scheduler options of the overload workload.
 func overloadOptions() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithConcurrency(overloadSlots),
@@ -62,7 +62,7 @@ func (c *client) overloadCall(ctx context.Context) {
 // burst enqueues n runs that each take up to longest.
 func (c *client) burst(ctx context.Context, n int, kind WorkKind, longest time.Duration, opts ...scheduler.RunOption) {
 	c.n++
-	call := Call{Op: OpEnqueue, Work: Work{Kind: kind, N: c.n, For: longest/2 + time.Duration(c.rng.Int64N(int64(longest/2)))}}
+	call := Call{Op: OpEnqueue, Work: RunInput{Kind: kind, N: c.n, For: longest/2 + time.Duration(c.rng.Int64N(int64(longest/2)))}}
 	calls := make([]scheduler.Call, n)
 	for i := range calls {
 		calls[i] = job.With(call.Work, opts...)
@@ -70,7 +70,7 @@ func (c *client) burst(ctx context.Context, n int, kind WorkKind, longest time.D
 	c.submit(ctx, call, calls)
 }
 
-// changeTenant pauses, resumes or reconfigures bronze.
+// changeTenant randomly pauses, resumes or reconfigures tenant "bronze".
 func (c *client) changeTenant(ctx context.Context) {
 	s := c.proc.s
 	c.do(Call{Op: OpQueue, Target: bronze}, func() error {
@@ -93,12 +93,12 @@ func (c *client) changeTenantSchedule(ctx context.Context) {
 		return
 	}
 	c.do(Call{Op: OpSchedule, Target: id}, func() error {
-		return s.Schedule(ctx, id, scheduler.Every(5*time.Second), job.With(Work{Kind: Plain, N: 12}, scheduler.ForTenant(bronze)), scheduler.Overlap(scheduler.OverlapAllow))
+		return s.Schedule(ctx, id, scheduler.Every(5*time.Second), job.With(RunInput{Kind: Plain, N: 12}, scheduler.ForTenant(bronze)), scheduler.Overlap(scheduler.OverlapAllow))
 	})
 }
 
-// runLong works in parts, with checkpoints if w.N is odd.
-func runLong(ctx context.Context, x *scheduler.Execution, w Work) error {
+// runLong sleeps for w.For in 5 s steps, saving a checkpoint before each if w.N is odd.
+func runLong(ctx context.Context, x *scheduler.Execution, w RunInput) error {
 	const part = 5 * time.Second
 	var done time.Duration
 	x.Resume(&done) //nolint:contextcheck // only reads the attempt's state

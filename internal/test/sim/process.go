@@ -129,7 +129,7 @@ func (l *process) sample() {
 		if l.leaving.Load() {
 			return
 		}
-		l.sim.rec.failf(l.node.id, "is parked: %v", st.Parked)
+		l.sim.rec.failf(l.node.id, "node halted unexpectedly: %v", st.Parked)
 		return
 	}
 

@@ -69,7 +69,7 @@ func Replay(h *History) (*Trace, error) {
 func (s *Trace) apply(e *Entry) error {
 	b, err := store.DecodeBatch(e.Data)
 	if err != nil {
-		return fmt.Errorf("sim: entry %d: %w", e.Index, err)
+		return fmt.Errorf("sim: decode log entry %d: %w", e.Index, err)
 	}
 	results, events := s.State.Apply(e.Index, e.Term, b)
 	for i := range events {
@@ -90,12 +90,12 @@ func (s *Trace) apply(e *Entry) error {
 	return nil
 }
 
-// elapsedAt converts a true time to the elapsed time of a term's leader.
+// elapsedAt returns the elapsed clock of term's leader, in ns, at simulation time at.
 func (s *Trace) elapsedAt(term uint64, at time.Time) int64 {
 	return at.Add(s.offsets[term]).UnixNano()
 }
 
-// leaseOf returns the entry and run for a fence, or nils.
+// leaseOf returns the log entry that issued a fencing token and the run it leased, or nils.
 func (s *Trace) leaseOf(fence uint64) (*AppliedEntry, *store.Run) {
 	at, ok := s.leases[fence]
 	if !ok {

@@ -26,7 +26,7 @@ type Options struct {
 	// s) and stable operation (30 s).
 	Faulty, Recovery, Stable time.Duration
 
-	Faults Faults
+	Faults FaultOptions
 	Pace   time.Duration // mean pause between a client's calls; default 200 ms
 	Idle   bool          // no clients
 
@@ -62,8 +62,8 @@ type Options struct {
 	ClusterNode func(s *scheduler.Scheduler) *cluster.Node
 }
 
-// Faults configures fault injection.
-type Faults struct {
+// FaultOptions configures fault injection.
+type FaultOptions struct {
 	Every  time.Duration // mean interval; default 3 s; negative disables faults
 	Lasts  time.Duration // mean duration; default 3 s
 	Kinds  []Fault       // default: all
@@ -294,7 +294,7 @@ func (w *simulation) run(ctx context.Context) {
 	w.rng = rand.New(rand.NewPCG(w.o.Seed, 0x73696d))
 	w.rec.began = time.Now()
 	w.installed = make(chan struct{}, 1)
-	w.net = NewNetwork(w.o.Seed, Path{Latency: baseLatency, Jitter: baseLatency})
+	w.net = NewNetwork(w.o.Seed, LinkConfig{Latency: baseLatency, Jitter: baseLatency})
 	for i := range w.o.Nodes {
 		w.nodes = append(w.nodes, &node{
 			id: fmt.Sprintf("n%d", i+1), clock: NewClock(),
@@ -327,7 +327,6 @@ func (w *simulation) run(ctx context.Context) {
 	time.Sleep(time.Hour)
 }
 
-// watch samples the nodes periodically.
 func (w *simulation) watch(ctx context.Context) {
 	for clock.Sleep(ctx, 500*time.Millisecond) {
 		w.sample()

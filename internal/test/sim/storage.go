@@ -42,7 +42,7 @@ func (s *Storage) guard(what string, do func() error) error {
 	return nil
 }
 
-// Commit stores a flush.
+// Commit writes state changes, subject to the disk's latency and faults.
 func (s *Storage) Commit(f *store.Flush, configuration []byte) error {
 	err := s.guard("commit", func() error {
 		err := s.Store.Commit(f, configuration)

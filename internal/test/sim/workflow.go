@@ -13,8 +13,8 @@ import (
 
 // A Flow workflow waits for its steps, while a Graph workflow declares them and returns.
 var (
-	graph      = scheduler.NewTask[Work, Output]("graph")
-	relay      = scheduler.NewTask[Output, Output]("relay", scheduler.Retry(scheduler.Backoff{Initial: 100 * time.Millisecond}))
+	graph      = scheduler.NewTask[RunInput, RunOutput]("graph")
+	relay      = scheduler.NewTask[RunOutput, RunOutput]("relay", scheduler.Retry(scheduler.Backoff{Initial: 100 * time.Millisecond}))
 	testSignal = scheduler.NewSignal[int](signalName)
 )
 
@@ -27,18 +27,18 @@ type StepPlan struct {
 	From     bool  // takes its dependency's result as input
 	When     store.StepWhen
 	Optional bool
-	Work     Work
+	Work     RunInput
 }
 
 // StepPlans derives a workflow's steps from w.N, so replays declare the same steps
 // and checkers need not trust the log.
-func (w Work) StepPlans() (all []StepPlan) {
+func (w RunInput) StepPlans() (all []StepPlan) {
 	rng := rand.New(rand.NewPCG(uint64(w.N), 0x666c6f77))
 	kinds := []WorkKind{Plain, Plain, Plain, Slow, Slow, Flaky, Snooze, Checkpointed, IgnoresCancel, AlwaysFails}
 	shape := rng.IntN(3)
 	n := 2 + rng.IntN(5)
 	for i := range n {
-		s := StepPlan{Name: fmt.Sprint("s", i), Optional: rng.IntN(6) == 0, Work: Work{Kind: kinds[rng.IntN(len(kinds))], N: i}}
+		s := StepPlan{Name: fmt.Sprint("s", i), Optional: rng.IntN(6) == 0, Work: RunInput{Kind: kinds[rng.IntN(len(kinds))], N: i}}
 		s.Work.For = time.Duration(rng.Int64N(int64(time.Second)))
 		for need := range i {
 			chain, fan := need == i-1, need == 0 && i < n-1 || need > 0 && i == n-1
@@ -47,16 +47,16 @@ func (w Work) StepPlans() (all []StepPlan) {
 			}
 		}
 		if s.From = len(s.Needs) == 1 && rng.IntN(2) == 0; s.From {
-			s.Work = Work{}
+			s.Work = RunInput{}
 		} else if w.For == 0 && rng.IntN(12) == 0 {
-			s.Work = Work{Kind: Graph, N: w.N*16 + i, For: 1} // For prevents further nesting
+			s.Work = RunInput{Kind: Graph, N: w.N*16 + i, For: 1} // For prevents further nesting
 		}
 		all = append(all, s)
 	}
 
 	for i := range n {
 		if rng.IntN(3) == 0 {
-			undo := StepPlan{Name: fmt.Sprint("undo ", i), Needs: []int{i}, When: store.StepUndo, Work: Work{Kind: Plain, N: i}}
+			undo := StepPlan{Name: fmt.Sprint("undo ", i), Needs: []int{i}, When: store.StepUndo, Work: RunInput{Kind: Plain, N: i}}
 			if rng.IntN(4) == 0 { // unconditional
 				undo.Needs = nil
 			}
@@ -64,7 +64,7 @@ func (w Work) StepPlans() (all []StepPlan) {
 		}
 	}
 	if rng.IntN(2) == 0 {
-		tidy := StepPlan{Name: "tidy", When: store.StepFinally, Work: Work{Kind: Flaky}}
+		tidy := StepPlan{Name: "tidy", When: store.StepFinally, Work: RunInput{Kind: Flaky}}
 		if rng.IntN(2) == 0 {
 			tidy.Needs = []int{rng.IntN(n)}
 		}
@@ -75,9 +75,9 @@ func (w Work) StepPlans() (all []StepPlan) {
 
 // signalNeedsLastStep reports whether the first signal wait depends on the last
 // step, so early signals must be buffered.
-func (w Work) signalNeedsLastStep() bool { return w.N%4 == 0 }
+func (w RunInput) signalNeedsLastStep() bool { return w.N%4 == 0 }
 
-func (w Work) call(opts ...scheduler.RunOption) scheduler.Call {
+func (w RunInput) call(opts ...scheduler.RunOption) scheduler.Call {
 	if w.Kind == Graph {
 		return graph.With(w, opts...)
 	}
@@ -86,9 +86,9 @@ func (w Work) call(opts ...scheduler.RunOption) scheduler.Call {
 
 // declareSteps declares a workflow's steps and returns futures for all but Undo and
 // Finally steps.
-func declareSteps(ctx context.Context, w Work) (now []scheduler.Future[Output], stages []StepPlan) {
+func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOutput], stages []StepPlan) {
 	stages = w.StepPlans()
-	all := make([]scheduler.Future[Output], len(stages))
+	all := make([]scheduler.Future[RunOutput], len(stages))
 	for i, s := range stages {
 		var opts []scheduler.StepOption
 		for _, need := range s.Needs {
@@ -121,7 +121,7 @@ func declareSteps(ctx context.Context, w Work) (now []scheduler.Future[Output], 
 }
 
 // graph is the handler of Graph workflows.
-func (l *process) graph(ctx context.Context, w Work) (last scheduler.Future[Output], err error) {
+func (l *process) graph(ctx context.Context, w RunInput) (last scheduler.Future[RunOutput], err error) {
 	err = l.attempt(ctx, func() error {
 		now, _ := declareSteps(ctx, w)
 		last = now[len(now)-1]
@@ -130,13 +130,12 @@ func (l *process) graph(ctx context.Context, w Work) (last scheduler.Future[Outp
 	return last, err
 }
 
-// relay returns its input.
-func (l *process) relay(ctx context.Context, in Output) (Output, error) {
+func (l *process) relay(ctx context.Context, in RunOutput) (RunOutput, error) {
 	return in, l.attempt(ctx, func() error { return nil })
 }
 
 // flow is the handler of Flow workflows. Half of them also wait for signals and sleep.
-func (l *process) flow(ctx context.Context, w Work) error {
+func (l *process) flow(ctx context.Context, w RunInput) error {
 	now, stages := declareSteps(ctx, w)
 	if w.N%2 == 0 {
 		if _, err := scheduler.Step(ctx, "once", func(context.Context) (int, error) { return w.N, nil }); err != nil {
@@ -192,7 +191,7 @@ func (c *client) workflowCall(ctx context.Context) {
 }
 
 func (c *client) startWorkflow(ctx context.Context) {
-	w := Work{Kind: c.kind(Flow, Graph), N: c.rng.IntN(1 << 20)}
+	w := RunInput{Kind: c.kind(Flow, Graph), N: c.rng.IntN(1 << 20)}
 	id := c.newRunID()
 	opts := []scheduler.RunOption{scheduler.WithID(id)}
 	if c.rng.IntN(8) == 0 {

@@ -1,4 +1,4 @@
-// Package testmain runs the tests of a package.
+// Package testmain provides the shared TestMain, with goroutine leak detection.
 package testmain
 
 import (

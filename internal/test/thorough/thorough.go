@@ -10,15 +10,15 @@ import "os"
 
 const where = "ESCAPEMENT_THOROUGH"
 
-// A Test is a [testing.TB].
-type Test interface {
+// TestingT is the subset of [testing.TB] that this package uses.
+type TestingT interface {
 	Helper()
 	Logf(format string, args ...any)
 	Skipf(format string, args ...any)
 }
 
 // Rounds returns many if thorough tests are enabled, and few otherwise.
-func Rounds(t Test, few, many int) int {
+func Rounds(t TestingT, few, many int) int {
 	t.Helper()
 	if All() {
 		return many
@@ -36,8 +36,8 @@ func Whole() bool { return os.Getenv(where) == "whole" }
 // Short reports whether slow tests should be skipped.
 func Short() bool { return os.Getenv(where) == "" }
 
-// Only skips a slow test in the short loop.
-func Only(t Test) {
+// Only skips the test unless ESCAPEMENT_THOROUGH is set.
+func Only(t TestingT) {
 	t.Helper()
 	if Short() {
 		t.Skipf("slow test; set ESCAPEMENT_THOROUGH=1 to run it")

@@ -41,7 +41,7 @@ type scenario struct {
 type fixture struct {
 	*schedulertest.Scheduler
 	t         *testing.T
-	effects   apitest.Journal
+	effects   apitest.LineRecorder
 	repaired  atomic.Bool
 	partition func(bool) // of the remote worker
 }

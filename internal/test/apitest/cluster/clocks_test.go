@@ -30,7 +30,7 @@ type skewedCluster struct {
 func startSkewedCluster(t *testing.T, opts ...scheduler.Option) *skewedCluster {
 	t.Helper()
 	c := &skewedCluster{
-		net: sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}), ids: []string{"a", "b", "c"},
+		net: sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond}), ids: []string{"a", "b", "c"},
 		nodes: make(map[string]*scheduler.Scheduler), clocks: make(map[string]*clock.Skewed),
 	}
 	var peers []cluster.Peer

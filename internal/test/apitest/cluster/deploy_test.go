@@ -38,7 +38,7 @@ func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 // All nodes miss a tick and restart on a new release. The tick must not run before
 // the new declaration is applied.
 func TestWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
-	var notes apitest.Journal
+	var notes apitest.LineRecorder
 	release, inputs := uint64(1), []string{1: "wrong", 2: "right"}
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		return []scheduler.Option{

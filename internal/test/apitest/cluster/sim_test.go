@@ -157,7 +157,7 @@ func TestSim_LostWorkers(t *testing.T) {
 func lostWorkers(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second, Stable: 10 * time.Second, Longest: 40 * time.Second,
-		Faults: sim.Faults{
+		Faults: sim.FaultOptions{
 			Every: 4 * time.Second, Lasts: 12 * time.Second,
 			Kinds: []sim.Fault{sim.Partition, sim.OneWay, sim.Freeze, sim.DiskHang},
 		},
@@ -182,12 +182,12 @@ func TestSim_SkewAtBoot(t *testing.T) {
 func skewAtElection(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second,
-		Faults: sim.Faults{Every: 5 * time.Second, Kinds: []sim.Fault{sim.SkewAtElection, sim.SkewAtElection, sim.Crash}},
+		Faults: sim.FaultOptions{Every: 5 * time.Second, Kinds: []sim.Fault{sim.SkewAtElection, sim.SkewAtElection, sim.Crash}},
 	}
 }
 
 func skewAtBoot(seed uint64) sim.Options {
-	return sim.Options{Seed: seed, Faults: sim.Faults{Every: 10 * time.Second, Kinds: []sim.Fault{sim.SkewAtBoot, sim.SkewAtBoot, sim.Restart}}}
+	return sim.Options{Seed: seed, Faults: sim.FaultOptions{Every: 10 * time.Second, Kinds: []sim.Fault{sim.SkewAtBoot, sim.SkewAtBoot, sim.Restart}}}
 }
 
 // Under load and faults, nodes leave, are removed or lose their disks, and rejoin empty.
@@ -201,7 +201,7 @@ func TestSim_MembershipChanges(t *testing.T) {
 func membershipChanges(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second, Trailing: 1,
-		Faults: sim.Faults{
+		Faults: sim.FaultOptions{
 			Kinds: []sim.Fault{sim.Leave, sim.Expel, sim.Wipe, sim.Partition, sim.Crash, sim.Restart, sim.DelayedRequests, sim.DiskSlow},
 		},
 	}
@@ -219,7 +219,7 @@ func TestSim_LostResponses(t *testing.T) {
 func lostResponses(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second,
-		Faults: sim.Faults{
+		Faults: sim.FaultOptions{
 			Every: 2 * time.Second,
 			Kinds: []sim.Fault{sim.LostResponses, sim.DelayedRequests, sim.DelayedRequests, sim.Partition, sim.Restart, sim.Crash},
 		},
@@ -237,7 +237,7 @@ func TestSim_Snapshots(t *testing.T) {
 func longOutages(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: 500 * time.Millisecond, Trailing: 1, Faulty: 3 * time.Minute,
-		Faults: sim.Faults{Kinds: []sim.Fault{
+		Faults: sim.FaultOptions{Kinds: []sim.Fault{
 			sim.LongOutage, sim.LongOutage, sim.LongOutage, sim.Crash, sim.Restart, sim.Resets, sim.Partition, sim.DiskError, sim.SlowNet,
 		}},
 	}
@@ -257,7 +257,7 @@ func TestSim_RepeatedFailover(t *testing.T) {
 func repeatedFailover(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: 2 * time.Second,
-		Faults: sim.Faults{
+		Faults: sim.FaultOptions{
 			Every: time.Second, Lasts: time.Second, Leader: true,
 			Kinds: []sim.Fault{sim.Crash, sim.PowerCut, sim.Restart, sim.Partition, sim.OneWay, sim.Freeze, sim.DiskHang},
 		},
@@ -276,7 +276,7 @@ func TestSim_TenantOverload(t *testing.T) {
 func tenantOverload(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second, Stable: time.Minute, Overload: true, NoSchedules: true,
-		Faults: sim.Faults{Every: 10 * time.Second, Lasts: 2 * time.Second, Kinds: []sim.Fault{sim.Crash, sim.Restart, sim.Partition}},
+		Faults: sim.FaultOptions{Every: 10 * time.Second, Lasts: 2 * time.Second, Kinds: []sim.Fault{sim.Crash, sim.Restart, sim.Partition}},
 	}
 }
 
@@ -290,7 +290,7 @@ func TestSim_RollingReplacement(t *testing.T) {
 func rollingReplacement(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second, Trailing: 1, Faulty: time.Minute,
-		Faults: sim.Faults{
+		Faults: sim.FaultOptions{
 			Every: 6 * time.Second,
 			Kinds: []sim.Fault{sim.RollingReplace, sim.RollingReplace, sim.LostResponses, sim.DelayedRequests, sim.Restart},
 		},

@@ -21,7 +21,7 @@ import (
 // partitions it from the scheduler, or heals the partition.
 func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option) (partition func(bool)) {
 	t.Helper()
-	network := sim.NewNetwork(1, sim.Path{})
+	network := sim.NewNetwork(1, sim.LinkConfig{})
 	listener, err := network.Host("node").Listen("node:rpc")
 	if err != nil {
 		t.Fatal(err)

@@ -33,7 +33,7 @@ func TestEvents_Follow(t *testing.T) {
 		finished := scheduler.EventFilter{Follow: true, Kinds: []string{"finished"}}
 		events := s.Events(ctx, finished)
 		first := wait("before the loop")
-		var received apitest.Journal
+		var received apitest.LineRecorder
 		names := map[scheduler.RunID]string{first: "first"}
 		var last scheduler.Event
 		go func() {
@@ -107,7 +107,7 @@ func TestEvents_FollowDrainsWhenCanceledMidLoop(t *testing.T) {
 
 func TestWithBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var received apitest.Journal
+		var received apitest.LineRecorder
 		s := apitest.Start(t,
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 				time.Sleep(time.Second)

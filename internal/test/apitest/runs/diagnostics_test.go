@@ -280,7 +280,7 @@ func TestWait_KeepsNestedErrorsConcise(t *testing.T) {
 // FailedInARow lets an application alert once per outage and once on recovery.
 func TestWithOnRecovered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var received apitest.Journal
+		var received apitest.LineRecorder
 		began := time.Now()
 		s := apitest.Start(t,
 			scheduler.WithCron("sync", "* * * * *", func(context.Context) error {

@@ -76,7 +76,7 @@ func TestNew_DefaultLoggerReportsFailures(t *testing.T) {
 // The leader reports failures, including those caused by a lost worker.
 func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
 	once := scheduler.NewTask[string, string]("once", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
-	var received, logged apitest.Journal
+	var received, logged apitest.LineRecorder
 	var started chan string // receives the executing node's ID
 	var leader string       // its handler does not block
 	opts := func(id string) []scheduler.Option {
@@ -127,7 +127,7 @@ func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
 
 func TestWithOnFailed_SurvivesGoexit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var received apitest.Journal
+		var received apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithHandler(failingTask, alwaysFail), scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
 			received.Add("%v", r.State)
 			runtime.Goexit()
@@ -143,7 +143,7 @@ func TestWithOnFailed_SurvivesGoexit(t *testing.T) {
 
 func TestWithOnFailed_DoesNotBlockRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var received, logged apitest.Journal
+		var received, logged apitest.LineRecorder
 		hangs := make(chan struct{})
 		s := apitest.Start(t, scheduler.WithHandler(failingTask, alwaysFail),
 			scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
@@ -180,7 +180,7 @@ func TestWithOnFailed_DoesNotBlockRuns(t *testing.T) {
 
 func TestWithOnMissed_ReportsSkippedAndMissedTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var received apitest.Journal
+		var received apitest.LineRecorder
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithApp("app", 1),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
@@ -258,7 +258,7 @@ func TestShutdown_WaitsForOnFailedUntilDeadline(t *testing.T) {
 func TestWithMiddleware_WrapsEachAttempt(t *testing.T) {
 	type key struct{}
 	synctest.Test(t, func(t *testing.T) {
-		var seen apitest.Journal
+		var seen apitest.LineRecorder
 		named := func(name string) scheduler.Option {
 			return scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) (err error) {
 				seen.Add("%s: attempt %d", name, scheduler.Current(ctx).Attempt())

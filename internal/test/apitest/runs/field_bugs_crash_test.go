@@ -17,7 +17,7 @@ import (
 func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var notes apitest.Journal
+		var notes apitest.LineRecorder
 		opts := func(dir string) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 				x := scheduler.Current(ctx)

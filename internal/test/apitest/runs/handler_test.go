@@ -401,7 +401,7 @@ func TestCurrent(t *testing.T) {
 		if x := scheduler.Current(t.Context()); x != nil {
 			t.Errorf("outside of a handler: got %v", x)
 		}
-		var notes apitest.Journal
+		var notes apitest.LineRecorder
 		var fences []uint64
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			x := scheduler.Current(ctx)

@@ -36,7 +36,7 @@ func startCountingCluster(t *testing.T) *countingCluster {
 	lead := c.Leader()
 	c.slowNode = map[string]string{"a": "b", "b": "c", "c": "a"}[lead]
 	c.lead, c.slow = c.Nodes[lead], c.Nodes[c.slowNode]
-	c.Net.SetPath(lead, c.slowNode, sim.Path{Latency: 40 * time.Millisecond})
+	c.Net.SetPath(lead, c.slowNode, sim.LinkConfig{Latency: 40 * time.Millisecond})
 	return c
 }
 

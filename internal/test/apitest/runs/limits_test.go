@@ -98,7 +98,7 @@ func TestKeyLimit_ParentWaitsForChild(t *testing.T) {
 // The rate limit holds across a restart.
 func TestRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var starts apitest.Journal
+		var starts apitest.LineRecorder
 		mail := scheduler.NewJob[string]("mail", scheduler.InQueue("mail"))
 		dir := t.TempDir()
 		start := func() *scheduler.Scheduler {

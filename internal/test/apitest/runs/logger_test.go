@@ -159,7 +159,7 @@ func TestShutdown_WaitsASecondForTheLogger(t *testing.T) {
 func TestWithLogger_MayCallTheScheduler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s *scheduler.Scheduler
-		var alerts apitest.Journal
+		var alerts apitest.LineRecorder
 		alert := scheduler.NewTask[string, string]("alert")
 		s = apitest.NewScheduler(t,
 			scheduler.WithHandler(failingTask, alwaysFail),

@@ -42,7 +42,7 @@ func loggingHandler(ctx context.Context, in string) (string, error) {
 
 func TestLogs_CapturesLoggerAndOutput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var passed apitest.Journal
+		var passed apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, loggingHandler), scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 			if r.Level == slog.LevelDebug && r.Message == "output" {
 				passed.Add("output")

@@ -128,7 +128,7 @@ func TestExplain_AssignedRunWaitsUntilDue(t *testing.T) {
 func TestPriority(t *testing.T) {
 	t.Run("higher classes first, then by the time they are due", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var notes apitest.Journal
+			var notes apitest.LineRecorder
 			s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
 				notes.Add("%s", in)
 				return "", nil

@@ -35,7 +35,7 @@ func (b periodicTrigger) Next(after time.Time) time.Time {
 
 func TestCustom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal)}
 		with := append(opts, scheduler.WithTrigger("each", newPeriodicTrigger))
 		s := apitest.Start(t, with...)
@@ -111,7 +111,7 @@ func wantExplained(t *testing.T, s *scheduler.Scheduler, id string, at time.Dura
 
 func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		var m fakeTrigger
 		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"),
 			scheduler.WithTrigger("at once", func(json.RawMessage) (cron.Schedule, error) { panic("no") }))
@@ -144,7 +144,7 @@ func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 
 func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		var m fakeTrigger
 		release := make(chan struct{})
 		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"))
@@ -192,7 +192,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 // The trigger takes longer than the call timeout but less than its interval.
 func TestCustom_SlowTriggerDoesNotDelayTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		var m fakeTrigger
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal), m.trigger("moody")}
 		s := apitest.Start(t, opts...)
@@ -220,7 +220,7 @@ func TestCustom_SlowTriggerDoesNotDelayTicks(t *testing.T) {
 // An in-flight result must not override a pause or a newer definition.
 func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		var m fakeTrigger
 		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"), scheduler.WithTrigger("each", newPeriodicTrigger))
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil), scheduler.CatchUp{Policy: scheduler.CatchUpNone})
@@ -251,7 +251,7 @@ func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 	thorough.Only(t)
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{recordStarts(&journal)} })
 		// One of the followers is replaced by a build that has the trigger.
 		lead := c.Leader()
@@ -316,7 +316,7 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 
 func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{recordStarts(&journal), scheduler.WithTrigger("each", newPeriodicTrigger)}
 		})
@@ -338,7 +338,7 @@ func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 // Start does not reevaluate active schedules.
 func TestWithSchedule_Custom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		var m fakeTrigger
 		release := make(chan struct{})
 		m.set(func() { <-release })
@@ -387,7 +387,7 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 		}
 		head := "owner: mail\nprune: true\nschedules:\n" + hourlyB
 		writeFile(t, path, head+custom("hangs", "moody")+custom("missing", "none")+custom("panics", "fire")+custom("well", "each"))
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		var m, fire fakeTrigger
 		release := make(chan struct{})
 		m.set(func() { <-release })

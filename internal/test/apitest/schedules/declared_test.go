@@ -18,7 +18,7 @@ import (
 func TestWithSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		release := func(generation uint64, opts ...scheduler.Option) *scheduler.Scheduler {
 			return apitest.Start(t, append(opts, scheduler.WithDataDir(dir), recordStarts(&journal), scheduler.WithApp("app", generation))...)
 		}
@@ -279,7 +279,7 @@ func TestCustom_NotCalledForOverriddenDeclaration(t *testing.T) {
 
 func TestMaxRuns_Changed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal))
 		for _, c := range []struct {
 			what  string
@@ -307,7 +307,7 @@ func TestMaxRuns_RaisedByDeclaration(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				dir := t.TempDir()
 				for boot, maxRuns := range []int{1, 1, 2, 2} {
 					s := apitest.Start(t, recordStarts(&journal), scheduler.WithDataDir(dir), scheduler.WithTrigger("each", newPeriodicTrigger),
@@ -336,7 +336,7 @@ func TestNew_RejectsScheduleThatNeverFires(t *testing.T) {
 // Past times are valid, because they remain in the code after they fire.
 func TestSchedule_WarnsWithoutFutureTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var logged apitest.Journal
+		var logged apitest.LineRecorder
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"),
 			scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
@@ -376,7 +376,7 @@ func TestWithSchedule_RestartSkipsUnchangedDeclarations(t *testing.T) {
 
 func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var logged apitest.Journal
+		var logged apitest.LineRecorder
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		writeFile(t, path, dailyA)
 		declares := []scheduler.ScheduleOption{}
@@ -406,7 +406,7 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 
 func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var logged apitest.Journal
+		var logged apitest.LineRecorder
 		dir := t.TempDir()
 		for _, boot := range []struct {
 			generation uint64

@@ -20,7 +20,7 @@ import (
 // The dialect is persisted and versioned with the trigger.
 func TestDialect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
 			journal.Add("%s %s", id, scheduler.Current(ctx).ScheduledAt().Format("01-02 15:04:05"))
 			return "", nil

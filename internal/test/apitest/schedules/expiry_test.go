@@ -25,7 +25,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 			{scheduler.CatchUpAll, 5 * time.Minute, []string{"1h0m0s" + missed, "2h0m0s" + missed, "3h0m0s ran late 5m0s: the scheduler was not running"}},
 		} {
 			synctest.Test(t, func(t *testing.T) {
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal)}
 				s := apitest.Start(t, opts...)
 				if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime, scheduler.CatchUp{Policy: c.policy}); err != nil {

@@ -21,7 +21,7 @@ import (
 // comments describe the correct behavior.
 
 // recordTicks registers an Echo handler that records each run's nominal time.
-func recordTicks(journal *apitest.Journal, c *clock.Skewed) scheduler.Option {
+func recordTicks(journal *apitest.LineRecorder, c *clock.Skewed) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 		tick := scheduler.Current(ctx).ScheduledAt().UTC()
 		if c.Now().Before(tick) {
@@ -57,7 +57,7 @@ func TestFieldBug01_SpringForward(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := apitest.ClockAt(from)
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 				apitest.MustSchedule(t, s, "nightly", scheduler.Cron("0 2 * * *", scheduler.Zone("America/New_York")))
 				before := s.Health(t.Context()).Applied
@@ -91,7 +91,7 @@ func TestFieldBug02_LastDayOfTheMonth(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(from)
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 		apitest.MustSchedule(t, s, "last", scheduler.Cron("0 0 L * *"))
 		advanceClock(c, time.Date(2024, 7, 1, 0, 0, 0, 0, time.UTC), 6*time.Hour)
@@ -230,7 +230,7 @@ func catchUpOffsets(n int) (made []time.Duration) {
 func TestFieldBug03_ClockSetBackAndForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(apitest.Epoch.Add(12 * time.Hour))
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(150 * time.Second) // 12:02:30
@@ -316,7 +316,7 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
 				c := apitest.ClockAt(time.Date(2024, 6, 3, 7, 59, 0, 0, loc))
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), recordTicks(&journal, c)}
 				s := apitest.Start(t, opts...)
 				trigger := scheduler.Cron("0 8 * * *", scheduler.Zone(zone))
@@ -346,7 +346,7 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 func TestFieldBug09_RestartsMoreOftenThanRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		opts := []scheduler.Option{scheduler.WithDataDir(dir), recordStarts(&journal)}
 		s := apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "weekly", scheduler.Cron("@every 168h"))
@@ -361,7 +361,7 @@ func TestFieldBug09_RestartsMoreOftenThanRuns(t *testing.T) {
 	})
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		opts := []scheduler.Option{scheduler.WithDataDir(dir), recordStarts(&journal)}
 		s := apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "noon", scheduler.Cron("0 12 * * *"))
@@ -390,7 +390,7 @@ func TestFieldBug22_PauseAndResume(t *testing.T) {
 		t.Run(fmt.Sprint(c.policy), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				clk := apitest.ClockAt(apitest.Epoch)
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				s := apitest.Start(t, apitest.WithClock(clk), recordTicks(&journal, clk))
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), c.policy)
 				time.Sleep(30 * time.Second)
@@ -426,7 +426,7 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dir := t.TempDir()
 					c := apitest.ClockAt(apitest.Epoch)
-					var journal apitest.Journal
+					var journal apitest.LineRecorder
 					opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), recordTicks(&journal, c)}
 					s := apitest.Start(t, opts...)
 					apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.CatchUp{Policy: policy})
@@ -449,7 +449,7 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 func TestFieldBug23_ScheduleEdited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(time.Date(2024, 5, 9, 0, 0, 0, 0, time.UTC)) // a Thursday
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 		friday := time.Date(2024, 5, 10, 0, 0, 0, 0, time.UTC)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("30 11 * * 5"))
@@ -486,7 +486,7 @@ func TestFieldBug23_ScheduleEdited(t *testing.T) {
 // An edit does not affect retries of existing runs.
 func TestFieldBug23_RetryOfAnOldRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 			journal.Add("%v %s", time.Since(apitest.Epoch), in)
 			return "", fmt.Errorf("no")
@@ -507,7 +507,7 @@ func TestFieldBug23_RetryOfAnOldRun(t *testing.T) {
 // Saving a schedule neither loses nor duplicates an in-flight tick.
 func TestFieldBug23_SavedWhileTheTickIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal))
 		for i := range 60 {
 			trigger := scheduler.Cron("*/10 * * * * *")
@@ -527,7 +527,7 @@ func TestFieldBug04_ClockJumpsForwardAndBack(t *testing.T) {
 	for _, by := range []time.Duration{time.Hour, 50 * 365 * 24 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			c := apitest.ClockAt(apitest.Epoch)
-			var journal apitest.Journal
+			var journal apitest.LineRecorder
 			s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 			time.Sleep(90 * time.Second)

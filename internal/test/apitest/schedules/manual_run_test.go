@@ -15,7 +15,7 @@ import (
 func TestRunNow(t *testing.T) {
 	t.Run("runs while paused without recording a tick", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var journal apitest.Journal
+			var journal apitest.LineRecorder
 			s := apitest.Start(t, recordStarts(&journal))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"), scheduler.Paused())
 			time.Sleep(90 * time.Second)
@@ -83,7 +83,7 @@ func TestRunNow(t *testing.T) {
 // Deduplication outlives the seven-day history retention.
 func TestBackfill_RunsNoTickTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 6 * * *"))
 		time.Sleep(12 * 24 * time.Hour)
@@ -115,7 +115,7 @@ func TestBackfill(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir())}
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				opts = append(opts, recordStarts(&journal))
 				s := apitest.Start(t, opts...)
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
@@ -148,7 +148,7 @@ func TestBackfill(t *testing.T) {
 	})
 	t.Run("runs serially, behind regular ticks", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var journal apitest.Journal
+			var journal apitest.LineRecorder
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 				journal.Add("%v", scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
 				time.Sleep(24 * time.Second)
@@ -167,7 +167,7 @@ func TestBackfill(t *testing.T) {
 	})
 	t.Run("yields to a simultaneous tick", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var journal apitest.Journal
+			var journal apitest.LineRecorder
 			s := apitest.Start(t, recordInputs(&journal))
 			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), apitest.Echo.With("slow")); err != nil {
 				t.Fatal(err)
@@ -190,7 +190,7 @@ func TestBackfill(t *testing.T) {
 	})
 	t.Run("is suspended by pause and canceled by delete", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var journal apitest.Journal
+			var journal apitest.LineRecorder
 			s := apitest.Start(t, recordStarts(&journal))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
 			backfill(t, s, -3*time.Hour, 0, minute, 3)

@@ -23,7 +23,7 @@ func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				s := apitest.Start(t, scheduler.WithZone("Europe/Berlin"), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 					journal.Add("%s", scheduler.Current(ctx).ScheduledAt().Format(layout))
 					return "", nil
@@ -49,7 +49,7 @@ func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 // The periods of successful runs are contiguous across failures and outages.
 func TestSince_LeavesNoGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		var down atomic.Bool
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			if down.Load() {
@@ -119,7 +119,7 @@ func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 					const layout = "01-02 15:04"
 					x := scheduler.Current(ctx)
@@ -141,7 +141,7 @@ func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 
 func TestSince_CatchUpDoesNotRepeatManualRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			x := scheduler.Current(ctx)
 			journal.Add("%v to %v", x.Since().Sub(apitest.Epoch), x.ScheduledAt().Sub(apitest.Epoch))
@@ -167,7 +167,7 @@ func TestSince_CatchUpDoesNotRepeatManualRun(t *testing.T) {
 
 func TestSince_RecoversAfterClockCorrection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		c := apitest.ClockAt(apitest.Epoch)
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			x := scheduler.Current(ctx)

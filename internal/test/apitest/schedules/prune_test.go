@@ -78,7 +78,7 @@ func TestWithPrune(t *testing.T) {
 
 func TestWithPrune_ReportsCatchUpTickAsMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var missed apitest.Journal
+		var missed apitest.LineRecorder
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), scheduler.WithApp("app", 1), scheduler.WithPrune(),
 			scheduler.WithOnMissed(func(_ context.Context, schedule string, tick scheduler.Tick) {
@@ -153,7 +153,7 @@ func TestStart_LogsTasksWithoutAHandler(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 
-		var log apitest.Journal
+		var log apitest.LineRecorder
 		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithFunc(scheduler.NewJob[string]("echoes"), func(context.Context, string) error { return nil }),
 			scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 				if r.Level >= slog.LevelWarn {

@@ -16,7 +16,7 @@ import (
 
 // recordInputs registers an Echo handler that records its input and nominal time.
 // The input "slow" takes ten minutes.
-func recordInputs(journal *apitest.Journal) scheduler.Option {
+func recordInputs(journal *apitest.LineRecorder) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 		journal.Add("%s for %v", in, scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
 		if in == "slow" {
@@ -100,7 +100,7 @@ func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordInputs(&journal), scheduler.WithTrigger("each", newPeriodicTrigger)}
 				s := apitest.Start(t, opts...)
 				ids := queueStarts(t, s, c.from)
@@ -130,7 +130,7 @@ func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
 
 func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordInputs(&journal))
 		ids := queueStarts(t, s, scheduler.Cron("@hourly"))
 		for _, id := range ids {
@@ -167,7 +167,7 @@ func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 
 func TestDeleteSchedule_ReportsQueuedTickAsMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal, missed apitest.Journal
+		var journal, missed apitest.LineRecorder
 		s := apitest.Start(t, recordInputs(&journal), scheduler.WithOnMissed(func(_ context.Context, schedule string, tick scheduler.Tick) {
 			missed.Add("%s of %v: %s", schedule, tick.Nominal.Sub(apitest.Epoch), tick.Reason)
 		}))
@@ -184,7 +184,7 @@ func TestDeleteSchedule_ReportsQueuedTickAsMissed(t *testing.T) {
 // A recreated schedule continues from the run that outlived the deletion.
 func TestDeleteSchedule_RecreateDoesNotRepeatPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var periods apitest.Journal
+		var periods apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 			run := scheduler.Current(ctx)
 			periods.Add("%v to %v", run.Since().Sub(apitest.Epoch), run.ScheduledAt().Sub(apitest.Epoch))
@@ -206,7 +206,7 @@ func TestDeleteSchedule_RecreateDoesNotRepeatPeriod(t *testing.T) {
 // Pauses and signals add workflow state to a run, which must not hide the gate.
 func TestExplain_QueuedRunReportsOverlapGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordInputs(&journal))
 		ids := queueStarts(t, s, scheduler.Cron("@hourly"))
 		for _, err := range []error{
@@ -301,7 +301,7 @@ func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 	}
 	t.Run("schedule deleted while queued", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var journal apitest.Journal
+			var journal apitest.LineRecorder
 			s := apitest.Start(t, recordInputs(&journal))
 			ids := queueStarts(t, s, scheduler.Cron("@hourly"))
 			if err := s.Cancel(t.Context(), ids[0]); err != nil {

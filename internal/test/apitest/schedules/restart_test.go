@@ -94,7 +94,7 @@ func TestWithSchedule_CatchUpUsesNewDeclaration(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				work := func(ctx context.Context, in string) error {
 					run := scheduler.Current(ctx)
 					journal.Add("%v %s %s for %v", time.Since(apitest.Epoch).Truncate(time.Second), run.Task(), in, run.ScheduledAt().Sub(apitest.Epoch))

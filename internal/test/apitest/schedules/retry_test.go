@@ -141,7 +141,7 @@ func TestSchedule_OverlapWithPendingRun(t *testing.T) {
 // After has no ticks during a run that could shorten its backoff.
 func TestAfter_CapsBackoffAtInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 			journal.Add("%v", time.Since(apitest.Epoch))
 			return "", errDown

@@ -45,7 +45,7 @@ func TestWithScheduleFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		writeFile(t, path, dailyA+hourlyB)
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path))
 		const a, b = "a v1 at 00:00 every day", "b v1 every hour"
 		apitest.WantLines(t, "at the start", scheduleLines(t, s), a, b)
@@ -188,7 +188,7 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 		}
 		writeFile(t, holidays, holiday("02"))
 		writeFile(t, path, entry("{ics: holidays.ics}, {from: 2000-01-01T00:03:00Z, to: 2000-01-01T00:05:00Z}"))
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithScheduleFile(path), recordStarts(&journal))
 		time.Sleep(6*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "5m0s", "6m0s")
@@ -219,7 +219,7 @@ func TestWithScheduleFile_Custom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.json")
 		writeFile(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": {"Every": 90000000000}}, "task": "echo"}]}`)
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal), scheduler.WithTrigger("each", newPeriodicTrigger), scheduler.WithScheduleFile(path))
 		time.Sleep(200 * time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "1m30s", "3m0s")

@@ -31,7 +31,7 @@ func getSchedule(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Sche
 
 // recordStarts registers an Echo handler that records each run's start time and, if
 // different, its nominal time, relative to Epoch.
-func recordStarts(journal *apitest.Journal) scheduler.Option {
+func recordStarts(journal *apitest.LineRecorder) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 		now, tick := time.Since(apitest.Epoch), scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
 		if now == tick {
@@ -69,7 +69,7 @@ func TestSchedule_Triggers(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				clk := apitest.ClockAt(apitest.Epoch.Add(c.from))
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				s := apitest.Start(t, apitest.WithClock(clk), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 					now, tick := clk.Now().Sub(apitest.Epoch), scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
 					if now != tick {
@@ -156,7 +156,7 @@ func TestSchedule_Overlap(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%v, restart %v", c.policy, restart), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					var journal apitest.Journal
+					var journal apitest.LineRecorder
 					opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 						journal.Add("%v", time.Since(apitest.Epoch).Truncate(time.Millisecond))
 						select {
@@ -286,7 +286,7 @@ func TestPauseSchedule(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				s := apitest.Start(t, recordStarts(&journal))
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), c.policy)
 				time.Sleep(90 * time.Second)
@@ -339,7 +339,7 @@ func wantStarts(t *testing.T, got []string, want ...string) {
 
 func TestPaused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Paused())
 		time.Sleep(150 * time.Second)
@@ -420,7 +420,7 @@ func TestDeleteSchedule_RecreateWithReleasedTick(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, restart %v", kind, restart), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dir := t.TempDir()
-					var journal apitest.Journal
+					var journal apitest.LineRecorder
 					s := apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&journal))
 					apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 					time.Sleep(2*time.Minute - 20*time.Millisecond)
@@ -446,7 +446,7 @@ func TestDeleteSchedule_RecreateWithReleasedTick(t *testing.T) {
 func TestDeleteSchedule_RecreateAfterClockSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(apitest.Epoch)
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(150 * time.Second)
@@ -491,7 +491,7 @@ func TestCatchUp(t *testing.T) {
 			t.Run(c.name+" of "+kind, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dir := t.TempDir()
-					var journal apitest.Journal
+					var journal apitest.LineRecorder
 					s := apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&journal))
 					apitest.MustSchedule(t, s, "s", trigger, c.policy)
 					time.Sleep(90 * time.Second)

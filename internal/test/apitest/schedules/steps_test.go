@@ -24,7 +24,7 @@ var (
 )
 
 // salesHandlers returns handlers that record their calls. The broken one fails.
-func salesHandlers(journal *apitest.Journal, broken string) []scheduler.Option {
+func salesHandlers(journal *apitest.LineRecorder, broken string) []scheduler.Option {
 	do := func(ctx context.Context, task string, in any) error {
 		journal.Add("%s %v", task, in)
 		if task == broken {
@@ -81,7 +81,7 @@ func TestSteps_RunFromScheduleFile(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				path := filepath.Join(t.TempDir(), "schedules.yaml")
 				writeFile(t, path, nightly)
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				s := apitest.Start(t, append(salesHandlers(&journal, tt.broken), scheduler.WithScheduleFile(path))...)
 				time.Sleep(3 * time.Hour)
 
@@ -105,7 +105,7 @@ func TestSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		writeFile(t, path, nightly)
 		dir := t.TempDir()
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		options := func(dir string) []scheduler.Option {
 			return append(salesHandlers(&journal, ""), scheduler.WithScheduleFile(path), scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
 				scheduler.WithQueue("slow", scheduler.Queue{Limit: 1}))
@@ -149,7 +149,7 @@ func TestSteps_Errors(t *testing.T) {
 		const begin = "schedules:\n  - id: a\n    cron: '@daily'\n    steps:\n"
 		const ok = begin + "      - {name: x, task: sales.tidy}\n"
 		writeFile(t, path, ok)
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, append(salesHandlers(&journal, ""), scheduler.WithScheduleFile(path))...)
 		for text, want := range map[string]string{
 			begin + "      - {name: x, task: sales.clean, from: y}\n      - {name: y, task: sales.clean, needs: [x]}\n": `:6:45: steps have a circular dependency: cycle: x → y → x`,
@@ -179,7 +179,7 @@ func TestSteps_Errors(t *testing.T) {
 // A schedule with steps can be exported, recreated and patched.
 func TestSteps_Definition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, salesHandlers(&journal, "")...)
 		define(t, s, "a", `{"cron": "@hourly", "steps": [
 			{"name": "export", "task": "sales.export", "input": "Berlin", "attempts": 3, "timeout": "none", "backoff_jitter": 0},

@@ -78,7 +78,7 @@ func TestTimeout_DefaultForScheduledRuns(t *testing.T) {
 func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 				journal.Add("%v", time.Since(apitest.Epoch))

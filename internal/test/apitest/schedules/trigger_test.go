@@ -17,7 +17,7 @@ import (
 
 func TestAfter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			journal.Add("%v", time.Since(apitest.Epoch))
 			time.Sleep(10 * time.Second)
@@ -47,7 +47,7 @@ func TestAfter(t *testing.T) {
 // This holds whether the run finishes before or after the armed tick.
 func TestAfter_ManualRunResetsDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordInputs(&journal))
 		if err := s.Schedule(t.Context(), "s", scheduler.After(time.Hour), apitest.Echo.With("slow")); err != nil {
 			t.Fatal(err)
@@ -65,7 +65,7 @@ func TestAfter_ManualRunResetsDelay(t *testing.T) {
 
 func TestMaxRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal))
 		minutely := scheduler.Cron("* * * * *")
 		apitest.MustSchedule(t, s, "s", minutely, scheduler.MaxRuns(2))
@@ -80,7 +80,7 @@ func TestMaxRuns(t *testing.T) {
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran", "2m0s ran", "6m0s ran")
 	})
 	synctest.Test(t, func(t *testing.T) { // catch-up runs count
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.MaxRuns(2), scheduler.Paused(),
 			scheduler.CatchUp{Policy: scheduler.CatchUpAll})
@@ -98,7 +98,7 @@ func TestMaxRuns(t *testing.T) {
 
 func TestSchedule_Between(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Between(apitest.Epoch.Add(3*time.Minute), apitest.Epoch.Add(5*time.Minute)))
 		time.Sleep(10 * time.Minute)
@@ -146,7 +146,7 @@ func TestJitter(t *testing.T) {
 	starts := func(t *testing.T, ids ...string) (starts []string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
-			var journal apitest.Journal
+			var journal apitest.LineRecorder
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
 				late := time.Since(apitest.Epoch) - scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
 				if late < 0 || late >= 30*time.Second {
@@ -186,7 +186,7 @@ func TestJitter(t *testing.T) {
 
 func TestExcept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
 			journal.Add("%s %s", id, scheduler.Current(ctx).ScheduledAt().Format("02 15"))
 			return "", nil
@@ -217,7 +217,7 @@ func TestExcept(t *testing.T) {
 func TestSetCalendar(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		opts := []scheduler.Option{scheduler.WithDataDir(dir), recordStarts(&journal)}
 		s := apitest.Start(t, opts...)
 		daily := scheduler.Cron("0 12 * * *", scheduler.Except(scheduler.NamedCalendar("holidays")))
@@ -269,7 +269,7 @@ func TestSetCalendar(t *testing.T) {
 // changes and clock steps, and may contain the same time.
 func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		wall := apitest.ClockAt(apitest.Epoch)
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal), apitest.WithClock(wall)}
 		s := apitest.Start(t, opts...)
@@ -312,7 +312,7 @@ func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 // Between uses wall-clock time even when the trigger uses elapsed time.
 func TestBetween_IntervalCreatedAfterClockStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		c := apitest.ClockAt(apitest.Epoch)
 		s := apitest.Start(t, recordStarts(&journal), apitest.WithClock(c))
 		time.Sleep(time.Minute)
@@ -342,7 +342,7 @@ func TestBetween_IntervalCreatedBeforeClockStep(t *testing.T) {
 	for name, off := range map[string]time.Duration{"ahead": 24 * time.Hour, "behind": -24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var journal apitest.Journal
+				var journal apitest.LineRecorder
 				c := apitest.ClockAt(apitest.Epoch.Add(off))
 				s := apitest.Start(t, recordStarts(&journal), apitest.WithClock(c))
 				from := apitest.Epoch.Add(150 * time.Minute)

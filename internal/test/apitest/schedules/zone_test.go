@@ -15,7 +15,7 @@ import (
 
 func TestWithCron(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal apitest.Journal
+		var journal apitest.LineRecorder
 		s := apitest.Start(t, scheduler.WithCron("sync", "30 9 * * *", func(ctx context.Context) error {
 			journal.Add("%s at %s", scheduler.Current(ctx).Schedule(), time.Now().UTC().Format(time.TimeOnly))
 			return nil
