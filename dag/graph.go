@@ -11,10 +11,10 @@ import (
 type Graph struct {
 	ids   map[string]int32
 	names []string
-	out   [][]int32  // dependents
-	in    [][]int32  // dependencies
-	order []position // topological order, as a circular list through root
-	free  []int32    // indexes of removed nodes
+	out   [][]int32    // dependents
+	in    [][]int32    // dependencies
+	order []orderEntry // topological order, as a circular list through root
+	free  []int32      // indexes of removed nodes
 
 	round   uint32 // current search number
 	forward []int32
@@ -28,7 +28,7 @@ const root = 0
 func New() *Graph {
 	return &Graph{
 		ids: make(map[string]int32), names: make([]string, 1), out: make([][]int32, 1), in: make([][]int32, 1),
-		order: make([]position, 1),
+		order: make([]orderEntry, 1),
 	}
 }
 
@@ -37,7 +37,7 @@ type CycleError struct {
 	Path []string // in edge order; the first node is repeated at the end
 }
 
-// Error returns the path.
+// Error lists the nodes of the cycle in edge order.
 func (e *CycleError) Error() string { return "cycle: " + strings.Join(e.Path, " → ") }
 
 // Len returns the number of nodes.
@@ -60,7 +60,7 @@ func (g *Graph) add(name string) int32 {
 		g.names[n] = name
 	} else {
 		g.names, g.out, g.in = append(g.names, name), append(g.out, nil), append(g.in, nil)
-		g.order = append(g.order, position{})
+		g.order = append(g.order, orderEntry{})
 	}
 	g.ids[name] = n
 
@@ -110,8 +110,7 @@ func (g *Graph) Connect(from, to string) error {
 	return nil
 }
 
-// Disconnect removes the edge from one node to another, if there is one. The order stays valid, so it costs no more
-// than the edges of the two nodes.
+// Disconnect removes an edge, if it exists, in time linear in the degrees of its two nodes.
 func (g *Graph) Disconnect(from, to string) {
 	a, b := g.ids[from], g.ids[to]
 	if a != root && b != root && g.connected(a, b) {
@@ -119,7 +118,8 @@ func (g *Graph) Disconnect(from, to string) {
 	}
 }
 
-// connected scans the shorter adjacency list, which keeps a large fan-out linear.
+// connected reports whether the edge from a to b exists. It scans the shorter
+// adjacency list, so building a large fan-out takes linear time.
 func (g *Graph) connected(a, b int32) bool {
 	if len(g.in[b]) < len(g.out[a]) {
 		return slices.Contains(g.in[b], a)
@@ -132,7 +132,7 @@ func without(list []int32, n int32) []int32 {
 	return slices.Delete(list, at, at+1)
 }
 
-// Edges yields all edges: the nodes in order, and for each the nodes that need it.
+// Edges yields all edges, in topological order of their From nodes.
 func (g *Graph) Edges() iter.Seq[Edge] {
 	return func(yield func(Edge) bool) {
 		for n := g.order[root].next; n != root; n = g.order[n].next {

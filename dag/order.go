@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A position is a node's entry in the order list.
-type position struct {
+// An orderEntry is a node's element in the topologically ordered linked list.
+type orderEntry struct {
 	label      uint64 // increases in topological order
 	next, prev int32
 	seen       uint32 // last search to visit the node: 2 × round forward, 2 × round + 1 backward
@@ -177,7 +177,7 @@ func (g *Graph) relabel(after, before int32, n int) {
 	}
 }
 
-// spread labels n consecutive nodes.
+// spread assigns evenly spaced labels to n consecutive nodes.
 func (g *Graph) spread(from int32, n int, label, step uint64) {
 	for range n {
 		g.order[from].label = label

@@ -56,7 +56,7 @@ func (f *frontHeap[P]) push(it heapItem[P]) {
 	*f.at(i) = it
 }
 
-// pop removes the first item; there must be one.
+// pop removes the earliest item. The heap must not be empty.
 func (f *frontHeap[P]) pop() heapItem[P] {
 	top := *f.first()
 	f.end--
@@ -66,7 +66,7 @@ func (f *frontHeap[P]) pop() heapItem[P] {
 	return top
 }
 
-// down sifts it down from the vacant index i.
+// down places an item in the heap by sifting down from the vacant index i.
 func (f *frontHeap[P]) down(i int, it heapItem[P]) {
 	hole := f.at(i)
 	for {
@@ -106,7 +106,7 @@ func (w *Wheel[P]) isStale(it *heapItem[P]) bool {
 	return w.link(it.index).prev != inFront || w.entry(it.index).seq != it.seq
 }
 
-// dropStale pops stale items from the top.
+// dropStale pops the items of canceled timers from the top of the heap.
 func (w *Wheel[P]) dropStale() {
 	for w.front.stale > 0 && w.front.len() > 0 && w.isStale(w.front.first()) {
 		w.front.pop()

@@ -29,10 +29,10 @@ const (
 
 var _ [chunkSize - headCount]struct{} // the heads fit in the first chunk
 
-// levels partitions time: level l holds [edge[l], edge[l+1]), and the front heap
-// everything before edge[0]. When an edge advances past a slot, its timers cascade
-// to lower levels.
-type levels struct {
+// wheelLevels partitions time: level l holds [edge[l], edge[l+1]), and the front
+// heap everything before edge[0]. When an edge advances past a slot, the slot's
+// timers cascade to lower levels.
+type wheelLevels struct {
 	edge     [levelCount]uint64 // in ticks
 	draining [levelCount]bool   // the slot just below edge may still hold timers
 	safe     uint64             // everything due before this tick is in the front heap
@@ -40,8 +40,8 @@ type levels struct {
 	occupied [headCount / 64]uint64 // bitmap of non-empty lists
 }
 
-func (v *levels) init(tick uint64) {
-	*v = levels{}
+func (v *wheelLevels) init(tick uint64) {
+	*v = wheelLevels{}
 	for l := range levelCount {
 		v.edge[l] = (slotNumber(l, tick) + 2) * slotTicks(l)
 	}
@@ -57,7 +57,7 @@ func tickOf(ns int64) uint64 {
 	return uint64(t + tickBias)
 }
 
-// nanosOf returns the beginning of a tick, or the smallest time if it begins before that.
+// nanosOf returns the start of a tick in ns, clamped to math.MinInt64.
 func nanosOf(tick uint64) int64 {
 	t := int64(tick) - tickBias
 	if t < math.MinInt64/tickNanos {
@@ -90,8 +90,8 @@ func headOf(l int, slot uint64) uint32 {
 	return uint32(headsUp + (l-1)*slotsUp + int(slot%slotsUp))
 }
 
-// firstOccupied returns the number of the first slot of level l, from edge on, that has timers.
-func (v *levels) firstOccupied(l int) (slot uint64, ok bool) {
+// firstOccupied returns the number of the earliest non-empty slot of level l.
+func (v *wheelLevels) firstOccupied(l int) (slot uint64, ok bool) {
 	slot = slotNumber(l, v.edge[l])
 	first, count := headsUp+(l-1)*slotsUp, slotsUp
 	if l == 0 {
@@ -107,8 +107,8 @@ func (v *levels) firstOccupied(l int) (slot uint64, ok bool) {
 	return 0, false
 }
 
-// firstBit returns the first occupied head in [from, to), or -1.
-func (v *levels) firstBit(from, to int) int {
+// firstBit returns the index of the first non-empty list in [from, to), or -1.
+func (v *wheelLevels) firstBit(from, to int) int {
 	for i := from &^ 63; i < to; i += 64 {
 		word := v.occupied[i/64]
 		if i < from {
@@ -124,8 +124,9 @@ func (v *levels) firstBit(from, to int) int {
 	return -1
 }
 
-// nextMove returns when the first slot has to be drained: when the slot before it begins.
-func (v *levels) nextMove() (at int64, ok bool) {
+// nextMove returns the next time at which timers must cascade to a lower level,
+// which is one slot width before their slot begins.
+func (v *wheelLevels) nextMove() (at int64, ok bool) {
 	first := uint64(math.MaxUint64)
 	for l := range levelCount {
 		if slot, ok := v.firstOccupied(l); ok {
@@ -138,7 +139,7 @@ func (v *levels) nextMove() (at int64, ok bool) {
 	return nanosOf(first), true
 }
 
-func (v *levels) setSafe() {
+func (v *wheelLevels) setSafe() {
 	v.safe = math.MaxUint64
 	for l := range levelCount {
 		edge := v.edge[l]
@@ -149,9 +150,9 @@ func (v *levels) setSafe() {
 	}
 }
 
-// advance moves each level's edge to ahead slots past the start of tick's slot,
-// cascading at most steps timers (unlimited if negative), and reports whether it
-// finished. Lower levels go first, to make room.
+// advance cascades timers until each level starts ahead slots after the slot that
+// contains tick. It moves at most steps timers (unlimited if negative) and reports
+// whether it finished. Lower levels go first, to free their slots.
 func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	defer w.setSafe()
 	for l := range levelCount {
@@ -179,8 +180,8 @@ func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	return true
 }
 
-// drain cascades up to steps timers from a list and returns the remaining steps; 0
-// means that it may be incomplete.
+// drain moves up to steps timers from a slot's list to lower levels and returns the
+// unused steps. If it returns 0, the list may not be empty yet.
 func (w *Wheel[P]) drain(head uint32, steps int) int {
 	var batch [64]uint32
 	for steps != 0 {

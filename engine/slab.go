@@ -18,18 +18,18 @@ const (
 	// Values of link.prev that are not the index of a neighbor.
 	inFront  = 1<<32 - 1 // pending, in the front heap
 	isFree   = 1<<32 - 2 // on the free list, linked by next
-	maxIndex = isFree    // indices are below
+	maxIndex = isFree    // exclusive upper bound of timer indexes
 )
 
-// A link holds the 12 bytes that Cancel touches, stored separately for cache and
-// TLB locality. Lists are circular, so unlinking needs no list head.
-type link struct {
+// A timerLink is a timer's node in a slot's circular list. Cancel touches only
+// these 12 bytes, so they are stored apart from the payload for cache locality.
+type timerLink struct {
 	gen  uint32 // incremented on reuse, to detect stale handles
 	next uint32
 	prev uint32
 }
 
-type entry[P any] struct {
+type timerEntry[P any] struct {
 	due     int64
 	seq     uint64
 	payload P
@@ -37,10 +37,10 @@ type entry[P any] struct {
 
 // A slab stores timers in pointer-free chunks, addressed by index.
 type slab[P any] struct {
-	links   []*[chunkSize]link
-	entries []*[chunkSize]entry[P] // entries[0] is nil: heads carry nothing
-	free    uint32                 // head of the free list, or 0
-	fresh   uint32                 // the first index that was never used
+	links   []*[chunkSize]timerLink
+	entries []*[chunkSize]timerEntry[P] // entries[0] is nil: heads carry nothing
+	free    uint32                      // head of the free list, or 0
+	fresh   uint32                      // the first index that was never used
 
 	// Popped timers are freed in batches, so that their cache misses overlap.
 	spent  [64]uint32
@@ -48,7 +48,7 @@ type slab[P any] struct {
 }
 
 func (s *slab[P]) init() {
-	s.links = append(s.links, new([chunkSize]link))
+	s.links = append(s.links, new([chunkSize]timerLink))
 	s.entries = append(s.entries, nil)
 	s.fresh = firstIndex
 	heads := s.links[0]
@@ -65,12 +65,12 @@ func (s *slab[P]) clearLists() {
 	}
 }
 
-func (s *slab[P]) link(i uint32) *link { return &s.links[i>>chunkBits][i&chunkMask] }
+func (s *slab[P]) link(i uint32) *timerLink { return &s.links[i>>chunkBits][i&chunkMask] }
 
-func (s *slab[P]) entry(i uint32) *entry[P] { return &s.entries[i>>chunkBits][i&chunkMask] }
+func (s *slab[P]) entry(i uint32) *timerEntry[P] { return &s.entries[i>>chunkBits][i&chunkMask] }
 
-// take unlinks up to len(into) timers and returns the count. It walks from both
-// ends, so that cache misses overlap.
+// take unlinks up to len(into) timers from the list at head, stores their indexes
+// and returns the count. It walks from both ends, so cache misses overlap.
 func (s *slab[P]) take(head uint32, into []uint32) (n int) {
 	h := s.link(head)
 	a, b := h.next, h.prev
@@ -111,7 +111,7 @@ func (s *slab[P]) live(h Handle) bool {
 	return l.gen == h.gen && l.prev != isFree
 }
 
-// alloc returns an unlinked index with a new generation.
+// alloc reserves storage for a timer and returns its index.
 func (s *slab[P]) alloc() uint32 {
 	s.collect()
 	if i := s.free; i != 0 {
@@ -131,11 +131,11 @@ func (s *slab[P]) grow() {
 	if s.fresh >= maxIndex&^chunkMask {
 		panic("engine: too many timers")
 	}
-	s.links = append(s.links, new([chunkSize]link))
-	s.entries = append(s.entries, new([chunkSize]entry[P]))
+	s.links = append(s.links, new([chunkSize]timerLink))
+	s.entries = append(s.entries, new([chunkSize]timerEntry[P]))
 }
 
-// release frees an unlinked index.
+// release puts an unlinked timer on the free list, invalidating its handle.
 func (s *slab[P]) release(i uint32) {
 	l := s.link(i)
 	l.gen++
@@ -143,7 +143,7 @@ func (s *slab[P]) release(i uint32) {
 	s.free = i
 }
 
-// spend queues i for release.
+// spend queues the popped timer i to be freed in the next batch.
 func (s *slab[P]) spend(i uint32) {
 	if s.nSpent == len(s.spent) {
 		s.collect()
@@ -152,7 +152,7 @@ func (s *slab[P]) spend(i uint32) {
 	s.nSpent++
 }
 
-// collect releases the queued indexes.
+// collect frees the popped timers that spend has queued.
 func (s *slab[P]) collect() {
 	if s.nSpent > 0 {
 		s.releaseSpent()

@@ -2,7 +2,7 @@ package engine
 
 const (
 	stepsWhileBusy = 4   // timers cascaded by a Pop that returns a timer
-	stepsWhileIdle = 512 // and by one that does not
+	stepsWhileIdle = 512 // timers cascaded by a Pop that finds none due
 )
 
 // Wheel is a set of pending timers with payloads of type P. Prefer a small,
@@ -16,7 +16,7 @@ const (
 //	10.6 years          20 s        100 ms     exact order
 type Wheel[P any] struct {
 	slab[P]
-	levels
+	wheelLevels
 	front frontHeap[P]
 	seq   uint64 // sequence number of the last timer set; breaks ties in due time
 	n     int    // pending timers
@@ -24,10 +24,11 @@ type Wheel[P any] struct {
 	tick   uint64 // the tick of the latest time that Pop has seen
 	behind bool   // cascading has not caught up with tick
 
-	stepsBusy, stepsIdle int // the two constants, except in tests
+	stepsBusy, stepsIdle int // stepsWhileBusy and stepsWhileIdle, except in tests
 }
 
-// New returns an empty Wheel. now affects only performance.
+// New returns an empty Wheel positioned at now. An inaccurate now affects
+// performance but not results.
 func New[P any](now int64) *Wheel[P] {
 	w := &Wheel[P]{stepsBusy: stepsWhileBusy, stepsIdle: stepsWhileIdle}
 	w.slab.init()
@@ -35,11 +36,11 @@ func New[P any](now int64) *Wheel[P] {
 	return w
 }
 
-// place makes the levels start at now; they must be empty.
+// place empties the slots and the front heap, and positions the wheel at now.
 func (w *Wheel[P]) place(now int64) {
 	w.clearLists()
 	w.tick = tickOf(now)
-	w.levels.init(w.tick)
+	w.wheelLevels.init(w.tick)
 	w.behind = false
 	w.front.clear()
 }
@@ -52,7 +53,7 @@ func (w *Wheel[P]) Len() int { return w.n }
 func (w *Wheel[P]) Set(due int64, p P) Handle {
 	i := w.alloc()
 	w.seq++
-	*w.entry(i) = entry[P]{due: due, seq: w.seq, payload: p}
+	*w.entry(i) = timerEntry[P]{due: due, seq: w.seq, payload: p}
 	w.n++
 	w.file(i)
 	return Handle{index: i, gen: w.link(i).gen}

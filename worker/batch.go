@@ -22,18 +22,18 @@ type Batch[In, Out any] struct {
 	wait time.Duration
 	call func(ctx context.Context, in []In) ([]Out, []error)
 
-	open map[batchClass]*batchGroup[In, Out] // groups accepting members; guarded by the pool's mu
+	open map[batchGroupKey]*batchGroup[In, Out] // groups accepting members; guarded by the pool's mu
 }
 
 // NewBatch returns a batch that collects up to size attempts for at most wait. call
 // returns a result and an error per input, or one error for all. A Batch must be
 // used with a single pool.
 func NewBatch[In, Out any](size int, wait time.Duration, call func(ctx context.Context, in []In) ([]Out, []error)) *Batch[In, Out] {
-	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[batchClass]*batchGroup[In, Out])}
+	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[batchGroupKey]*batchGroup[In, Out])}
 }
 
-// batchClass holds the properties that attempts must share to be batched.
-type batchClass struct {
+// batchGroupKey holds the properties that attempts must share to be batched.
+type batchGroupKey struct {
 	class     store.Priority
 	timeout   int64
 	exclusive bool
@@ -41,7 +41,7 @@ type batchClass struct {
 
 // A batchGroup is the set of attempts in one call. The pool's mu guards it.
 type batchGroup[In, Out any] struct {
-	like    batchClass
+	like    batchGroupKey
 	members []*batchMember[In, Out] // in arrival order; fixed once begun
 	begun   bool
 	ended   int // members canceled during the call
@@ -100,7 +100,7 @@ func (b *Batch[In, Out]) join(m *batchMember[In, Out]) *batchGroup[In, Out] {
 	}
 
 	timeout, _ := x.run.Timeout()
-	like, alone := batchClass{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
+	like, alone := batchGroupKey{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
 	g := b.open[like]
 	if g != nil && !alone {
 		p.yieldSlotLocked(x, now)
@@ -147,8 +147,8 @@ func (b *Batch[In, Out]) closeLocked(g *batchGroup[In, Out]) {
 	}
 }
 
-// leave removes a canceled attempt unless the call has begun. last reports that no
-// uncanceled member remains.
+// leave removes a canceled attempt from g unless the batch function has started.
+// last reports that no uncanceled member remains.
 func (b *Batch[In, Out]) leave(g *batchGroup[In, Out], m *batchMember[In, Out]) (left, last bool) {
 	p := m.x.pool
 	p.mu.Lock()
@@ -167,7 +167,7 @@ func (b *Batch[In, Out]) leave(g *batchGroup[In, Out], m *batchMember[In, Out]) 
 	return true, true
 }
 
-// execute waits for the group to fill or time out, and makes the call.
+// execute waits for the group to fill or time out, then calls the batch function.
 func (b *Batch[In, Out]) execute(g *batchGroup[In, Out]) {
 	b.takeSlot(g)
 	timer := time.NewTimer(b.wait)
@@ -196,7 +196,8 @@ func (b *Batch[In, Out]) execute(g *batchGroup[In, Out]) {
 	}
 }
 
-// takeSlot blocks until the call has a slot or no members, and then admits further members.
+// takeSlot waits until the group has a pool slot or is empty, then lets further
+// attempts join without slots of their own.
 func (b *Batch[In, Out]) takeSlot(g *batchGroup[In, Out]) {
 	p := g.call.pool
 	p.mu.Lock()
@@ -241,7 +242,7 @@ func (b *Batch[In, Out]) releaseSlotLocked(g *batchGroup[In, Out]) {
 	}
 }
 
-// finish distributes the results.
+// finish gives each member its result and releases the group's slot.
 func (b *Batch[In, Out]) finish(g *batchGroup[In, Out], out []Out, errs []error) {
 	for i, m := range g.members {
 		if m.err = errs[min(i, len(errs)-1)]; m.err == nil {
@@ -261,10 +262,10 @@ func (b *Batch[In, Out]) finish(g *batchGroup[In, Out], out []Out, errs []error)
 	close(g.done)
 }
 
-// batchKey is the context key of a call's attempts.
+// batchKey is the context key used by [CurrentBatch].
 type batchKey struct{}
 
-// context returns the call's context, in which [Current] is nil.
+// context returns the batch function's context, in which [Current] is nil.
 func (g *batchGroup[In, Out]) context(ctx context.Context) context.Context {
 	xs := make([]*Execution, len(g.members))
 	for i, m := range g.members {

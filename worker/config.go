@@ -118,7 +118,7 @@ func (c Config) complete() (Config, error) {
 		}
 	}
 	if c.MaxResult < 0 || c.MaxCheckpoint < 0 || c.MaxError < 0 || c.StuckAfter < 0 || c.Grace < 0 {
-		invalid("limits must not be negative")
+		invalid("MaxResult, MaxCheckpoint, MaxError, StuckAfter and Grace must not be negative")
 	}
 
 	c.Handlers = maps.Clone(c.Handlers)

@@ -12,7 +12,7 @@ import (
 // created lazily.
 type handlerContext Execution
 
-type stdContext struct {
+type cancelableContext struct {
 	ctx    context.Context //nolint:containedctx // implements a context
 	cancel context.CancelCauseFunc
 	stop   context.CancelFunc // of the timeout; nil if there is none
@@ -52,7 +52,7 @@ func (c *handlerContext) Value(key any) any {
 	return c.pool.base.Value(key)
 }
 
-// String prevents fmt from reading the fields.
+// String describes the context, so that printing it does not race on its fields.
 func (c *handlerContext) String() string { return "worker.Context(" + (*Execution)(c).String() + ")" }
 
 // std returns the underlying standard context, creating it if needed.
@@ -67,7 +67,7 @@ func (c *handlerContext) std() context.Context {
 		return in.ctx
 	}
 
-	in := new(stdContext)
+	in := new(cancelableContext)
 	in.ctx, in.cancel = context.WithCancelCause(c.pool.base)
 	if at, ok := c.Deadline(); ok && c.cause == nil {
 		in.ctx, in.stop = context.WithDeadlineCause(in.ctx, at, c.timedOut())
@@ -81,7 +81,7 @@ func (c *handlerContext) std() context.Context {
 	return in.ctx
 }
 
-// timedOut returns the timeout cause, naming the default if no timeout was set.
+// timedOut returns ErrTimeout, with a hint if the schedule's default timeout applied.
 func (c *handlerContext) timedOut() error {
 	if t, set := c.run.Timeout(); !set {
 		return fmt.Errorf("%w after %v, the default for runs of its schedule: set scheduler.Timeout", ErrTimeout, time.Duration(t))
@@ -125,8 +125,9 @@ func (x *Execution) goneLocked() chan struct{} {
 	return x.gone
 }
 
-// endLocked records the first cause, and returns the context to cancel after unlocking.
-func (x *Execution) endLocked(cause error) *stdContext {
+// endLocked records the first cancellation cause, and returns the context to cancel
+// after unlocking.
+func (x *Execution) endLocked(cause error) *cancelableContext {
 	if x.cause == nil {
 		x.cause = cause
 		x.over.Store(true)

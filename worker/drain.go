@@ -133,7 +133,7 @@ func (p *Pool) end() {
 	close(p.ended)
 }
 
-// lossLocked returns a *DrainError, or nil if nothing is lost.
+// lossLocked returns a *DrainError for running handlers and unsent reports, or nil.
 func (p *Pool) lossLocked() error {
 	e := new(DrainError)
 	p.running.all(func(x *Execution) { e.Running = append(e.Running, x.snapshotLocked()) })
@@ -145,7 +145,7 @@ func (p *Pool) lossLocked() error {
 	return e
 }
 
-// awaitSlots waits for all executors except those with abandoned handlers.
+// awaitSlots waits for the executor goroutines to exit, except those stuck in a handler.
 func (p *Pool) awaitSlots() {
 	p.waitFor(func() bool { return p.executors.goroutines <= p.running.n }, nil, never)
 }

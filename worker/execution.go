@@ -28,12 +28,12 @@ type Execution struct {
 	// Guarded by pool.mu, or written before the handler is called and not again.
 	state      executionState
 	hasSlot    bool
-	lost       bool         // its lease was revoked
-	yields     int32        // calls of Yield that have not resumed
-	waiter     *slotWaiter  // set while queued for a slot
-	permit     *permitYield // the latest; nil if the handler never yielded
-	readyAt    int64        // ns on the pool's clock
-	started    instant
+	lost       bool           // its lease was revoked
+	yields     int32          // calls of Yield that have not resumed
+	waiter     *slotWaiter    // set while queued for a slot
+	permit     *yieldedPermit // the latest; nil if the handler never yielded
+	readyAt    int64          // ns on the pool's clock
+	started    clockReading
 	deadline   int64 // ns on the pool's clock; 0 if it has no timeout
 	yieldedAt  int64 // when it yielded its slot
 	yieldedFor int64 // total of earlier yields, ns
@@ -43,12 +43,12 @@ type Execution struct {
 	prev       *Execution // in pool.running
 	next       *Execution // in pool.running, or in a queue before it starts
 
-	progress   atomic.Pointer[progress]
+	progress   atomic.Pointer[progressReport]
 	log        atomic.Pointer[attemptLog] // created lazily
 	checkpoint atomic.Pointer[[]byte]     // latest, decoded; if nil, use the run's
 
-	inner atomic.Pointer[stdContext] // set once, under mu
-	over  atomic.Bool                // cause is set; written under mu
+	inner atomic.Pointer[cancelableContext] // set once, under mu
+	over  atomic.Bool                       // cause is set; written under mu
 
 	logged bool // as stuck; guarded by pool.mu; placed here to fit in 256 bytes
 
@@ -67,7 +67,7 @@ const (
 	stateDone // ended, or dropped before it started
 )
 
-type progress struct {
+type progressReport struct {
 	fraction float64
 	note     string
 }
@@ -84,8 +84,8 @@ func newExecution(p *Pool, a *Assignment, now int64) *Execution {
 	}
 }
 
-// begin is called with pool.mu held, by the goroutine that will call the handler.
-func (x *Execution) begin(g *executor, now instant) {
+// begin marks the attempt as running on g and sets its deadline. It requires pool.mu.
+func (x *Execution) begin(g *executor, now clockReading) {
 	x.state, x.started, x.g = stateRunning, now, g
 	if t, _ := x.run.Timeout(); t > 0 && t < never/2 { // avoid overflow
 		x.deadline = now.at + t
@@ -138,7 +138,7 @@ func InHandler() bool {
 // executionKey is the context key of the Execution.
 type executionKey struct{}
 
-// Current returns the Execution of the handler that ctx was given to, or nil outside of one.
+// Current returns the Execution of a handler's context, or nil for other contexts.
 func Current(ctx context.Context) *Execution {
 	x, _ := ctx.Value(executionKey{}).(*Execution)
 	return x
@@ -201,7 +201,7 @@ func (x *Execution) Progress(fraction float64, note string) {
 	if !(fraction >= 0) { // NaN too
 		fraction = 0
 	}
-	x.progress.Store(&progress{min(fraction, 1), cutText(note, maxNote)})
+	x.progress.Store(&progressReport{min(fraction, 1), cutText(note, maxNote)})
 }
 
 // Said returns the values last passed to Progress.
@@ -212,7 +212,7 @@ func (x *Execution) Said() (fraction float64, note string) {
 	return 0, ""
 }
 
-// logger returns the logger for the pool's own lines about the attempt.
+// logger returns the pool's logger with attributes that identify the attempt.
 func (x *Execution) logger() *slog.Logger { return x.named(x.pool.cfg.Logger) }
 
 func (x *Execution) named(to *slog.Logger) *slog.Logger {

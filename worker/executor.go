@@ -11,7 +11,7 @@ import (
 type executorSet struct {
 	idle       []*executor // LIFO
 	goroutines int         // total
-	waking     bool        // one is waking up, and will wake the next
+	waking     bool        // an executor is waking up, and will wake the next
 }
 
 // An executor is a reusable goroutine that runs handlers.
@@ -22,7 +22,8 @@ type executor struct {
 	reported bool          // wake the reporter after unlocking
 }
 
-// wakeReporter is called after unlocking, so that the reporter does not wake only to block.
+// wakeReporter wakes the reporter if g has queued a report. Call it after unlocking
+// pool.mu, which the reporter needs.
 func (g *executor) wakeReporter(p *Pool) {
 	if g.reported {
 		g.reported = false
@@ -108,7 +109,7 @@ func (p *Pool) exitExecutor(g *executor) {
 }
 
 // nextLocked waits for g's next attempt. It returns nil if g should exit.
-func (p *Pool) nextLocked(g *executor, now instant) *Execution {
+func (p *Pool) nextLocked(g *executor, now clockReading) *Execution {
 	for {
 		if x := p.takeLocked(g, now); x != nil {
 			p.wakeGoroutineLocked(now.at)
@@ -130,7 +131,7 @@ func (p *Pool) nextLocked(g *executor, now instant) *Execution {
 }
 
 // takeLocked starts and returns the next attempt, or nil if none can start.
-func (p *Pool) takeLocked(g *executor, now instant) *Execution {
+func (p *Pool) takeLocked(g *executor, now clockReading) *Execution {
 	p.promoteDueLocked(now.at)
 	if p.state != open || p.ready.n == 0 && p.joining.first == nil {
 		return nil
@@ -178,7 +179,7 @@ func (p *Pool) takeLocked(g *executor, now instant) *Execution {
 	return nil
 }
 
-func (p *Pool) startLocked(x *Execution, g *executor, now instant) {
+func (p *Pool) startLocked(x *Execution, g *executor, now clockReading) {
 	x.begin(g, now)
 	p.running.push(x)
 	p.slots.started++
@@ -204,8 +205,9 @@ func (p *Pool) readyLocked(x *Execution) {
 // crowdedPause delays a run that is blocked by canceled handlers that are still running.
 const crowdedPause = time.Second
 
-// postponeLocked releases an attempt with a delay, without consuming it.
-func (p *Pool) postponeLocked(x *Execution, now instant) {
+// postponeLocked returns an unstarted run to the scheduler, to be retried after
+// crowdedPause without consuming an attempt.
+func (p *Pool) postponeLocked(x *Execution, now clockReading) {
 	x.state = stateDone
 	p.reporter.sendLocked(store.Report{
 		Run: x.run.ID, Fence: x.fence, Outcome: store.OutcomeReleased, Finished: now.wall, Delay: int64(crowdedPause),

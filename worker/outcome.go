@@ -28,7 +28,7 @@ func unstarted(cause error) store.Outcome {
 
 // conclude cancels the handler's context and builds the report. Its outcome is 0 if
 // the lease was lost.
-func (x *Execution) conclude(result []byte, err error, now instant) store.Report {
+func (x *Execution) conclude(result []byte, err error, now clockReading) store.Report {
 	rep := store.Report{Run: x.run.ID, Fence: x.fence, Started: x.started.wall, Finished: now.wall}
 
 	verdict := x.close(now.at)

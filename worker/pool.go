@@ -52,8 +52,8 @@ type Pool struct {
 	seen      recentFences
 	delayed   delayQueue
 	ready     readyQueue
-	joining   queue         // due, and to start without a slot
-	running   executionList // includes handlers that have yielded
+	joining   executionQueue // due, and to start without a slot
+	running   executionList  // includes handlers that have yielded
 	slots     slotManager
 	prefetch  prefetchEstimator
 	resources resourceAllocator
@@ -163,15 +163,15 @@ func (p *Pool) Run(ctx context.Context) error {
 	return p.drainErr
 }
 
-// An instant is a reading of both clocks, in ns.
-type instant struct {
+// A clockReading holds the monotonic and wall time of one moment, in ns.
+type clockReading struct {
 	at   int64 // monotonic, since the pool was created
 	wall int64
 }
 
-func (p *Pool) now() instant {
+func (p *Pool) now() clockReading {
 	t := time.Now()
-	m := instant{at: int64(t.Sub(p.epoch))}
+	m := clockReading{at: int64(t.Sub(p.epoch))}
 	if p.cfg.Now != nil {
 		t = p.cfg.Now()
 	}
@@ -192,7 +192,7 @@ func (p *Pool) Assign(as []Assignment) {
 // lockChunk limits the attempts processed per critical section, which bounds start latency.
 const lockChunk = 128
 
-func (p *Pool) assign(as []Assignment, now instant) {
+func (p *Pool) assign(as []Assignment, now clockReading) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.state == closed {
@@ -273,7 +273,7 @@ func (p *Pool) StartUntil(t time.Time) {
 }
 
 // dropLocked finishes an attempt that has not started. A zero outcome is not reported.
-func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now instant) {
+func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now clockReading) {
 	x.state = stateDone
 	if outcome == 0 {
 		p.forgetLocked(x.fence)
@@ -285,13 +285,13 @@ func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now instant) {
 }
 
 // dropAllLocked releases all attempts that have not started.
-func (p *Pool) dropAllLocked(now instant) {
+func (p *Pool) dropAllLocked(now clockReading) {
 	for _, x := range p.live {
 		if x.state == stateWaiting {
 			p.dropLocked(x, store.OutcomeReleased, now)
 		}
 	}
-	p.delayed, p.ready, p.joining = delayQueue{}, readyQueue{}, queue{}
+	p.delayed, p.ready, p.joining = delayQueue{}, readyQueue{}, executionQueue{}
 }
 
 // forgetLocked removes an attempt, remembering its fence to detect duplicates.

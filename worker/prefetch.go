@@ -7,7 +7,7 @@ import "time"
 type prefetchEstimator struct {
 	slots   int
 	typical int64 // ns a handler holds its slot: a moving average; 0 before the first
-	commit  int64 // ns until a report is acked, likewise
+	commit  int64 // moving average of report commit latency, ns
 	offered int   // the capacity last offered
 	away    int   // yielded minus lost slots at that time
 }
@@ -103,8 +103,9 @@ func (p *Pool) measureLocked(took int64) {
 	p.offerLocked()
 }
 
-// offerLocked schedules OnCapacity if the capacity changed by more than an eighth,
-// or by a yield: the yielding handler may be waiting for a run that needs that slot.
+// offerLocked schedules a call to Config.OnCapacity if the capacity changed by more
+// than an eighth. A yield always triggers the call, because the yielding handler
+// may be waiting for a run that needs its slot.
 func (p *Pool) offerLocked() {
 	c, f := p.capacityLocked(), &p.prefetch
 	away := p.slots.yielded - p.slots.lost

@@ -62,7 +62,7 @@ func (w *dueHeap) next() (due int64, ok bool) {
 	return w.heap[0].due, true
 }
 
-// pop removes the attempt that is due first. There must be one.
+// pop removes the attempt that is due first. The heap must not be empty.
 func (w *dueHeap) pop() *Execution {
 	h := w.heap
 	x, last := h[0].x, len(h)-1
@@ -98,7 +98,8 @@ func (r *readyQueue) push(x *Execution) {
 	r.n++
 }
 
-// pop removes the attempt to start next, or returns nil. If critical, only that class may start.
+// pop removes the attempt to start next, or returns nil. If critical is set, it
+// considers only [store.Critical] attempts.
 func (r *readyQueue) pop(now int64, critical bool) *Execution {
 	best := -1
 	var oldest int64
@@ -123,8 +124,8 @@ func (r *readyQueue) pop(now int64, critical bool) *Execution {
 	return r.queues[best].pop()
 }
 
-// overdue removes and returns the attempts ready since limit or earlier, except the
-// first keep.
+// overdue removes and returns the attempts that became ready at or before limit.
+// The first keep attempts in start order are exempt.
 func (r *readyQueue) overdue(limit int64, keep int) (out []*Execution) {
 	for c := len(r.queues) - 1; c >= 0; c-- {
 		out = append(out, r.queues[c].sift(r.queues[c].n, func(x *Execution) bool {
@@ -158,7 +159,7 @@ type fairQueue struct {
 // A tenantQueue holds one tenant's attempts.
 type tenantQueue struct {
 	tenant string
-	queue
+	executionQueue
 	next *tenantQueue
 }
 
@@ -201,7 +202,7 @@ func (l *fairQueue) queueOf(tenant string) *tenantQueue {
 	return c
 }
 
-// pop removes the attempt to start next. There must be one.
+// pop removes the attempt to start next. The queue must not be empty.
 func (l *fairQueue) pop() *Execution {
 	c := l.first
 	x := c.pop()
@@ -237,16 +238,17 @@ func (l *fairQueue) sift(limit int, wanted func(x *Execution) bool) (out []*Exec
 
 	// Put the skipped attempts back at the front.
 	for c := passed.first; c != nil; c = c.next {
-		l.queueOf(c.tenant).putBefore(&c.queue)
+		l.queueOf(c.tenant).putBefore(&c.executionQueue)
 	}
 	l.n += passed.n
 	return out
 }
 
-// queue holds attempts that have not started, first in, first out. Each is in one queue at most.
-type queue struct{ first, last *Execution }
+// An executionQueue is an intrusive FIFO of unstarted attempts. An attempt can be
+// in only one such queue.
+type executionQueue struct{ first, last *Execution }
 
-func (q *queue) push(x *Execution) {
+func (q *executionQueue) push(x *Execution) {
 	if q.first == nil {
 		q.first = x
 	} else {
@@ -255,8 +257,8 @@ func (q *queue) push(x *Execution) {
 	q.last = x
 }
 
-// pop removes the first attempt. There must be one.
-func (q *queue) pop() *Execution {
+// pop removes the first attempt. The queue must not be empty.
+func (q *executionQueue) pop() *Execution {
 	x := q.first
 	if q.first, x.next = x.next, nil; q.first == nil {
 		q.last = nil // do not retain its input
@@ -265,7 +267,7 @@ func (q *queue) pop() *Execution {
 }
 
 // putBefore prepends other to q.
-func (q *queue) putBefore(other *queue) {
+func (q *executionQueue) putBefore(other *executionQueue) {
 	switch {
 	case other.first == nil:
 	case q.first == nil:

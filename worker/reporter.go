@@ -22,7 +22,7 @@ const (
 // A reporter batches the reports of finished attempts and delivers them in order.
 type reporter struct {
 	cfg             *Config
-	now             func() instant
+	now             func() clockReading
 	forgetLocked    func(fence uint64) // called for each committed report
 	committedLocked func(took int64)   // called after each commit
 
@@ -144,7 +144,8 @@ func (r *reporter) deliver(ctx context.Context, batch []store.Report) (took int6
 	}
 }
 
-// acked handles reports that were committed in took ns.
+// acked removes the attempts in done from the pool and records their commit
+// latency, took (ns). The reports in rest remain in flight.
 func (r *reporter) acked(done, rest []store.Report, took int64) {
 	for part := range slices.Chunk(done, lockChunk) {
 		r.mu.Lock()

@@ -13,22 +13,22 @@ import (
 // The scheduler never overcommits, but only the pool can account for handlers that
 // keep running after their lease is revoked.
 type resourceAllocator struct {
-	of   map[string]*resource
+	of   map[string]*resourceUsage
 	held map[uint64][]uint64 // by fence: a bitmap of units for each of the run's uses
 }
 
 // numbered is the largest resource whose units are tracked individually.
 const numbered = 64
 
-type resource struct {
+type resourceUsage struct {
 	n, used int
 	free    uint64 // bitmap
 }
 
 func newUnits(all []store.Use) resourceAllocator {
-	u := resourceAllocator{of: make(map[string]*resource), held: make(map[uint64][]uint64)}
+	u := resourceAllocator{of: make(map[string]*resourceUsage), held: make(map[uint64][]uint64)}
 	for _, r := range all {
-		u.of[r.Name] = &resource{n: int(r.N), free: 1<<min(r.N, numbered) - 1}
+		u.of[r.Name] = &resourceUsage{n: int(r.N), free: 1<<min(r.N, numbered) - 1}
 	}
 	return u
 }
@@ -76,8 +76,9 @@ func (u *resourceAllocator) drop(x *Execution) {
 	}
 }
 
-// Units returns the zero-based units of a resource allocated to the attempt. It
-// returns nil if there are none or the worker has more than 64.
+// Units returns the zero-based indexes of the resource units, such as GPUs,
+// allocated to the attempt. It returns nil if there are none or the worker has more
+// than 64 units.
 func (x *Execution) Units(resource string) (which []int) {
 	at := slices.IndexFunc(x.run.Spec.Uses, func(u store.Use) bool { return u.Name == resource })
 	if at < 0 {

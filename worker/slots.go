@@ -76,7 +76,7 @@ func (s *slotManager) markLost(x *Execution) {
 	s.lost++
 }
 
-// release accounts for a handler that returned.
+// release frees the slot of a handler that returned and updates the counters.
 func (s *slotManager) release(x *Execution, now int64) {
 	if x.lost {
 		s.lost--
@@ -110,7 +110,7 @@ func (s *slotManager) resumeWaiters(now int64) {
 	})
 }
 
-// cancelWait unblocks x without a slot if it is queued for one.
+// cancelWait removes x from the slot queue and wakes it without granting a slot.
 func (s *slotManager) cancelWait(x *Execution) {
 	if x.waiter == nil {
 		return
@@ -121,8 +121,8 @@ func (s *slotManager) cancelWait(x *Execution) {
 	x.waiter = nil
 }
 
-// batchDemand returns the number of open batch seats. Without this extra capacity,
-// a worker with few slots could never fill a batch.
+// batchDemand returns how many more attempts the open batches can accept. Without
+// this extra capacity, a worker with few slots could never fill a batch.
 func (s *slotManager) batchDemand(epoch time.Time) (n int) {
 	if len(s.seats) == 0 || int64(time.Since(epoch)) < s.fillPausedUntil {
 		return 0

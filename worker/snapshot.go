@@ -100,7 +100,6 @@ func (p *Pool) Held() []Lease {
 	return held
 }
 
-// snapshotLocked is called with pool.mu held.
 func (x *Execution) snapshotLocked() Running {
 	r := Running{
 		ID: x.run.ID, Task: x.Task(), Attempt: x.Attempt(), Fence: x.fence,

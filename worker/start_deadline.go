@@ -18,13 +18,13 @@ func (d *startDeadline) set(at, now int64) {
 
 // passed reports whether the deadline has passed. The monotonic clock stops during
 // suspend, so suspend time is added.
-func (d *startDeadline) passed(now instant) bool {
+func (d *startDeadline) passed(now clockReading) bool {
 	return d.at != never && now.at+int64(d.suspended(now)-d.base) > d.at
 }
 
 // suspended returns Config.Asleep, cached for a millisecond because the call costs
 // as much as a start. Entering suspend takes longer than that.
-func (d *startDeadline) suspended(now instant) time.Duration {
+func (d *startDeadline) suspended(now clockReading) time.Duration {
 	if now.at-d.sampledAt > int64(time.Millisecond) {
 		d.asleep, d.sampledAt = d.sample(), now.at
 	}

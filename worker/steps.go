@@ -20,8 +20,8 @@ type workflowState struct {
 	followed  bool        // the handler returned that result
 }
 
-// Flow returns the host's workflow state for the attempt, calling begin to create
-// it on first use. It returns nil if there is none and begin is nil.
+// Flow returns the opaque workflow state attached to the attempt, calling begin to
+// create it on first use. It returns nil if there is no state and begin is nil.
 func (x *Execution) Flow(begin func() any) any {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -66,9 +66,9 @@ func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
 
-// reportAnyway makes a workflow or step report its end although the scheduler
-// has rejected its lease. The run may have been canceled or timed out, in which
-// case its cleanup is waiting for that report.
+// reportAnyway makes a workflow or step attempt send a report even though its lease
+// was rejected. If the run was canceled or timed out, its cleanup steps are waiting
+// for that report.
 func (x *Execution) reportAnyway() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -93,7 +93,8 @@ func (x *Execution) Host() any { return x.pool.cfg.Host }
 // Left reports whether the handler exited through Leave.
 func (x *Execution) Left() bool { return x.steps != nil && x.steps.left }
 
-// waits reports whether the handler suspended and the attempt still owns the run.
+// waits reports whether the handler exited to wait for other runs, and the attempt
+// was neither canceled nor lost its lease.
 func (s *workflowState) waits(verdict error) bool {
 	return s != nil && s.left && len(s.awaits) > 0 && rank(verdict) < rank(ErrCanceled)
 }

@@ -108,7 +108,7 @@ func (p *Pool) watchOverdueLocked(now int64) {
 // releaseOverdueLocked releases attempts that waited too long, so that other
 // workers can take them. It keeps as many as started since the last check, since
 // those will start soon.
-func (p *Pool) releaseOverdueLocked(now instant) (released int) {
+func (p *Pool) releaseOverdueLocked(now clockReading) (released int) {
 	if now.at < p.timers.overdueAt {
 		return 0
 	}

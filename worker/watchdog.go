@@ -17,7 +17,8 @@ type watchdog struct {
 	checkAt int64
 }
 
-// expectReturn starts the stuck timer of a handler that is being canceled.
+// expectReturn gives a canceled handler Config.StuckAfter to return before it is
+// reported as stuck.
 func (w *watchdog) expectReturn(x *Execution, now int64) {
 	if at := now + int64(w.cfg.StuckAfter); !x.logged && (x.stuckAt == 0 || at < x.stuckAt) {
 		x.stuckAt = at
@@ -25,7 +26,7 @@ func (w *watchdog) expectReturn(x *Execution, now int64) {
 	}
 }
 
-// checkBy schedules a check no later than at.
+// checkBy schedules a scan for stuck handlers no later than the given time.
 func (w *watchdog) checkBy(at int64) {
 	if at < w.checkAt {
 		w.checkAt = at
@@ -53,7 +54,7 @@ func (w *watchdog) takeStuck(now int64) (stuck []*Execution) {
 	return stuck
 }
 
-// logStuck logs one stack trace and a count per task. It is called without the lock.
+// logStuck logs stuck handlers, with one stack trace per task. Call it unlocked.
 func (w *watchdog) logStuck(ctx context.Context, stuck []*Execution, now int64) {
 	if len(stuck) == 0 {
 		return

@@ -11,7 +11,7 @@ type dayMatcher struct {
 	last uint32 // bit n: n days before the last day
 
 	nearest     uint8 // the day of nW, or n of L-nW; there is at most one such item
-	nearestKind nearestKind
+	nearestKind nearestWeekdayMode
 
 	dow uint8    // bit w: each weekday w
 	nth [6]uint8 // bit w of nth[n]: nth weekday w; nth[0] is for the last
@@ -21,10 +21,10 @@ type dayMatcher struct {
 	both           bool // AND the two fields instead of ORing them
 }
 
-type nearestKind uint8
+type nearestWeekdayMode uint8
 
 const (
-	nearestNone nearestKind = iota
+	nearestNone nearestWeekdayMode = iota
 	nearestToDay
 	nearestToLast
 )
@@ -102,14 +102,14 @@ func (s *dayMatcher) weekdays(first, size int) uint32 {
 	return set | spread(s.nth[0], first)&lastWeek
 }
 
-// spread repeats a set of weekdays over a month whose 1st is weekday first.
+// spread converts a weekday mask to a day mask for a month that starts on weekday first.
 func spread(dow uint8, first int) uint32 {
 	const weeks = 1 | 1<<7 | 1<<14 | 1<<21 | 1<<28 | 1<<35
 	return uint32(uint64(dow)*weeks>>first) << 1
 }
 
-// matchesEveryMonth is conservative: it may return false even though every month
-// has a matching day.
+// matchesEveryMonth reports whether every month has a matching day. It may return
+// false negatives.
 func (s *dayMatcher) matchesEveryMonth() bool {
 	const always = 1<<29 - 2 // days 1 to 28
 	dom := s.anyDOM || s.dom&always != 0 || s.last&(1<<28-1) != 0 ||

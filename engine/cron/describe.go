@@ -87,20 +87,20 @@ const (
 	weekend     = 1<<time.Saturday | 1<<time.Sunday
 )
 
-// clockForm selects the phrasing for the times of day.
-type clockForm uint8
+// timePhrasing selects how a description words the times of day.
+type timePhrasing uint8
 
 const (
-	formTimes    clockForm = iota // a few times of day
-	formSeconds                   // some or all seconds of some minutes
-	formMinutes                   // some or all minutes of some hours
-	formHourly                    // one minute of every hour
-	formEvery                     // one minute every few hours, evenly
-	formHourSpan                  // one minute of each hour in a range
-	formHours                     // one minute of many hours
+	formTimes    timePhrasing = iota // a few times of day
+	formSeconds                      // some or all seconds of some minutes
+	formMinutes                      // some or all minutes of some hours
+	formHourly                       // one minute of every hour
+	formEvery                        // one minute every few hours, evenly
+	formHourSpan                     // one minute of each hour in a range
+	formHours                        // one minute of many hours
 )
 
-func (c *matcher) form() clockForm {
+func (c *matcher) form() timePhrasing {
 	times := bits.OnesCount64(c.minute) * bits.OnesCount32(c.hour)
 	_, _, even := evenlySpaced(uint64(c.hour), 24)
 	_, _, isRange := contiguous(uint64(c.hour), 24)

@@ -232,7 +232,7 @@ func (w englishDescriber) nths(s *dayMatcher) []string {
 	return parts
 }
 
-// months returns "" if every month matches.
+// months lists the matching months by name, or returns "" if all match.
 func (w englishDescriber) months(c *matcher) string {
 	if c.month == allMonths {
 		return ""

@@ -73,7 +73,8 @@ func (w chineseDescriber) clock(c *matcher) string {
 	}
 }
 
-// ticks uses unit for intervals and name for ordinals.
+// ticks describes the matching seconds or minutes. unit is the word for a duration
+// (分钟), and name the word for a clock position (分).
 func (w chineseDescriber) ticks(mask uint64, unit, name string) string {
 	start, step, even := evenlySpaced(mask, 60)
 	from, to, isRange := contiguous(mask, 60)

@@ -45,8 +45,8 @@ func (e *Expr) prevUnix(t int64) (int64, bool) {
 	}
 }
 
-// nextFixed fires each local time at its first occurrence. Skipped times fire at
-// the end of the gap if fireSkipped is set.
+// nextFixed implements nextUnix for RunOnce and Skip: a repeated local time fires
+// once. Skipped times fire at the end of the gap if fireSkipped is set.
 func (e *Expr) nextFixed(t int64, fireSkipped bool) (int64, bool) {
 	s := &e.zone.periods[e.zone.at(t)]
 	l := max(t+s.offset, s.frontier)
@@ -97,8 +97,8 @@ func (e *Expr) prevFixed(t int64, fireSkipped bool) (int64, bool) {
 	}
 }
 
-// nextShift delays skipped times by the length of the gap. They then interleave
-// with the next period's times, so both are searched.
+// nextShift implements nextUnix for Shift. Skipped times are delayed by the length
+// of the gap and interleave with regular times, so both are searched.
 func (e *Expr) nextShift(t int64) (int64, bool) {
 	s := &e.zone.periods[e.zone.at(t)]
 	best, found := e.nextShifted(s, t)
@@ -169,8 +169,8 @@ func (e *Expr) prevShifted(s *zonePeriod, t int64) (int64, bool) {
 	return r - s.frontier + s.start, ok && r >= s.frontier
 }
 
-// nextElapsed fires whenever the local time matches. Skipped times fire at the end
-// of the gap if fireSkipped is set.
+// nextElapsed implements nextUnix where a repeated local time fires twice. Skipped
+// times fire at the end of the gap if fireSkipped is set.
 func (e *Expr) nextElapsed(t int64, fireSkipped bool) (int64, bool) {
 	z := e.zone
 	k := z.at(t)

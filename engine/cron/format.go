@@ -14,21 +14,21 @@ func (e *Expr) String() string {
 }
 
 func (a *AST) text(d Dialect) string {
-	p := printer{dialect: d}
+	p := exprPrinter{dialect: d}
 	p.ast(a)
 	return string(p.buf)
 }
 
-// A printer formats a syntax tree for a dialect.
-type printer struct {
+// An exprPrinter formats a syntax tree for a dialect.
+type exprPrinter struct {
 	buf     []byte
 	dialect Dialect
 	field   Field
 }
 
-func (p *printer) text(s string) { p.buf = append(p.buf, s...) }
+func (p *exprPrinter) text(s string) { p.buf = append(p.buf, s...) }
 
-func (p *printer) ast(a *AST) {
+func (p *exprPrinter) ast(a *AST) {
 	if a.Zone != "" {
 		p.text("CRON_TZ=" + a.Zone + " ")
 	}
@@ -70,7 +70,7 @@ func (p *printer) ast(a *AST) {
 	}
 }
 
-func (p *printer) node(n Node) {
+func (p *exprPrinter) node(n Node) {
 	switch n := n.(type) {
 	case Wildcard:
 		if n.Question && p.dialect.Has(quartzDays) {
@@ -119,7 +119,7 @@ func (p *printer) node(n Node) {
 }
 
 // value writes one value, weekdays by name.
-func (p *printer) value(n int) {
+func (p *exprPrinter) value(n int) {
 	if p.field == FieldDayOfWeek {
 		p.text(dayName(time.Weekday(n % 7)))
 		return
@@ -129,7 +129,7 @@ func (p *printer) value(n int) {
 
 // span writes a range. 0-7 stays numeric, because SUN-SUN would mean one day.
 // Quartz, where 7 is Saturday, never produces that range.
-func (p *printer) span(r Range) {
+func (p *exprPrinter) span(r Range) {
 	if p.field == FieldDayOfWeek && r.From == 0 && r.To == 7 {
 		p.text("0-7")
 		return
@@ -139,7 +139,7 @@ func (p *printer) span(r Range) {
 	p.value(r.To)
 }
 
-func (p *printer) fromLast(before int) {
+func (p *exprPrinter) fromLast(before int) {
 	p.text("L")
 	if before > 0 {
 		p.text("-" + strconv.Itoa(before))
@@ -151,7 +151,7 @@ func dayName(w time.Weekday) string { return dayNames[3*w : 3*w+3] }
 
 // text returns the canonical form of one field.
 func (f Field) text(d Dialect, n Node) string {
-	p := printer{dialect: d, field: f}
+	p := exprPrinter{dialect: d, field: f}
 	p.node(n)
 	return string(p.buf)
 }

@@ -176,7 +176,7 @@ func (l *linter) duplicates(f Field, n Node) {
 	}
 }
 
-// years explains years without a firing.
+// years flags an expression that does not fire every year.
 func (l *linter) years() {
 	const common = 1<<7 - 1
 	c := &l.e.matcher
@@ -194,7 +194,7 @@ func (l *linter) years() {
 	}
 }
 
-// months explains months without a firing.
+// months flags selected months that lack a matching day, such as the 31st.
 func (l *linter) months() {
 	c := &l.e.matcher
 	if c.days.matchesEveryMonth() || c.kinds != allKinds {
@@ -228,7 +228,7 @@ func (l *linter) months() {
 	}
 }
 
-// yearKindsForMonth returns the year kinds in which month m has a match.
+// yearKindsForMonth returns the subset of [allKinds] in which month m has a match.
 func (c *matcher) yearKindsForMonth(m int) (kinds uint16) {
 	one := *c
 	one.month = 1 << m

@@ -57,7 +57,8 @@ func (c *matcher) prev(l int64) (r int64, ok bool) {
 	return int64(day)*daySeconds + int64(c.lastTime), ok
 }
 
-// matchesDate takes a date both as y, m, d and as days since the epoch.
+// matchesDate reports whether the date y-m-d matches. day is the same date in days
+// since the epoch.
 func (c *matcher) matchesDate(y, m, d, day int) bool {
 	return c.month>>m&1 != 0 && c.hasYear(y) && c.daysOf(y, m, day-d+1)>>d&1 != 0
 }
@@ -67,7 +68,7 @@ func (c *matcher) hasYear(y int) bool {
 	return c.years[n>>6]>>(n&63)&1 != 0
 }
 
-// daysOf returns the matching days of a month whose first day is first.
+// daysOf returns a month's matching days. first is its 1st, in days since the epoch.
 func (c *matcher) daysOf(y, m, first int) uint32 {
 	lp := leap(y)
 	return c.days.inMonth(weekday(first), int(monthStart[lp][m+1]-monthStart[lp][m]))
@@ -177,7 +178,7 @@ func (c *matcher) prevClock(clock int) int {
 	return h*3600 + highestBit(c.minute)*60 + highestBit(c.second)
 }
 
-// highestBit requires a nonzero mask.
+// highestBit returns the index of the highest set bit of a nonzero mask.
 func highestBit(mask uint64) int { return 63 - bits.LeadingZeros64(mask) }
 
 // precompute sets the fields that are derived from the masks.
@@ -197,7 +198,8 @@ func (c *matcher) precompute() {
 	}
 }
 
-// matchesYearKind reports whether a year of this kind has a matching day.
+// matchesYearKind reports whether a year that starts on weekday jan1 has a matching
+// day. lp is 1 for a leap year.
 func (c *matcher) matchesYearKind(lp, jan1 int) bool {
 	for months := c.month; months != 0; months &= months - 1 {
 		m := bits.TrailingZeros16(months)

@@ -91,7 +91,7 @@ func (p *parser) checkChars(w token) bool {
 	return true
 }
 
-// item parses a list item, or a field that has only one.
+// item parses one comma-separated element of a field.
 func (p *parser) item(w token, inList bool) (Node, bool) {
 	if w.text == "" {
 		return nil, p.fail(KindShape, w.pos, message.CronEmptyItem, message.HintExtraComma)

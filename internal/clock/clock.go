@@ -30,7 +30,8 @@ func Virtual() bool {
 	return now == now.Round(0) // Round(0) strips that reading
 }
 
-// Steady reports whether c never steps, which is true of the system clock in a bubble.
+// Steady reports whether c can never jump, which holds only for [System] under
+// testing/synctest.
 func Steady(c Clock) bool { return c == System && Virtual() }
 
 // Sleep waits for d, and returns false if ctx is done first.
@@ -71,7 +72,7 @@ func (s *Skewed) Now() time.Time { return s.base.Now().Round(0).Add(s.Offset()) 
 // Offset returns how far the clock is ahead of its base.
 func (s *Skewed) Offset() time.Duration { return time.Duration(s.offset.Load()) }
 
-// Step sets the clock forward by d, or back if d is negative, at once.
+// Step moves the clock forward by d, or backward if d is negative.
 func (s *Skewed) Step(d time.Duration) { s.offset.Add(int64(d)) }
 
 // Synchronised returns the value set by SetSynchronised, initially true.

@@ -5,7 +5,7 @@ import "syscall"
 // timeError is adjtimex's TIME_ERROR: the clock is not synchronized.
 const timeError = 5
 
-// Synchronised reports the kernel's NTP status. It is always true in a bubble.
+// Synchronised reports the kernel's NTP status, or true under testing/synctest.
 func (systemClock) Synchronised() bool {
 	if Virtual() {
 		return true

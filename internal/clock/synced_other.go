@@ -2,5 +2,5 @@
 
 package clock
 
-// Synchronised is true only in a bubble, since NTP status is only available on Linux.
+// Synchronised is true only under testing/synctest; NTP status requires Linux.
 func (systemClock) Synchronised() bool { return Virtual() }

@@ -31,11 +31,12 @@ func NewTimer() *Timer {
 	return &Timer{newPlain()}
 }
 
-// C returns the channel on which the Timer fires. It is always the same one and is never closed. The value is the time
-// of firing.
+// C returns the channel that receives the firing time. The channel is never
+// replaced or closed.
 func (t *Timer) C() <-chan time.Time { return t.source.c() }
 
-// Reset makes the Timer fire in d from now; at once if d is not positive. It does nothing after Close.
+// Reset arms the Timer to fire after d, or immediately if d <= 0. It does nothing
+// after Close.
 func (t *Timer) Reset(d time.Duration) { t.source.reset(d) }
 
 // Stop keeps the Timer from firing until the next Reset.

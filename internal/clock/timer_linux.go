@@ -23,7 +23,7 @@ type fdTimer struct {
 	closed bool
 }
 
-// newExact returns nil if a timerfd cannot be created.
+// newExact returns a timerfd-based backend, or nil if timerfd is unavailable.
 func newExact() timerBackend {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
@@ -85,8 +85,9 @@ func (e *fdTimer) run() {
 	}
 }
 
-// fire forwards an expiration, first waiting out any remaining lead time. An
-// expiration that raced with reset reprograms the timer instead.
+// fire sends a kernel expiration to the channel. The timerfd is armed early, so
+// fire spins or rearms until the requested time. An expiration that raced with
+// reset only rearms the timer.
 func (e *fdTimer) fire() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -121,7 +122,7 @@ func (e *fdTimer) disarmLocked() {
 	}
 }
 
-// setLocked makes the kernel's timer expire in d from now, or at once; zero would switch it off.
+// setLocked arms the timerfd for d, but at least 1 ns because zero disarms it.
 func (e *fdTimer) setLocked(now time.Time, d time.Duration) {
 	d = max(d, 1)
 	e.expiry = now.Add(d)
@@ -147,7 +148,8 @@ const (
 	leadStep = 2 * time.Microsecond
 )
 
-// learn updates the estimate, stepping down nine times as far as up.
+// learn adds a latency sample. The estimate falls nine times as fast as it rises,
+// so it converges on the tenth percentile.
 func (l *wakeLatency) learn(took time.Duration) {
 	if took > l.d {
 		l.d = min(l.d+leadStep/10, maxLead)

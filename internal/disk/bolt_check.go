@@ -37,8 +37,8 @@ const (
 
 var order = binary.NativeEndian
 
-// A checker walks the page tree of a bbolt file.
-type checker struct {
+// A pageChecker validates the page tree of a bbolt file.
+type pageChecker struct {
 	pages *pageCache
 	end   uint64   // pages from here on are not in use
 	seen  []uint64 // bit set of the pages that are referred to
@@ -70,7 +70,7 @@ func CheckBolt(f *os.File) (BoltContent, error) {
 	if err != nil {
 		return BoltContent{}, err
 	}
-	c := &checker{
+	c := &pageChecker{
 		pages: newPages(f, m.pageSize),
 		end:   m.end,
 		seen:  make([]uint64, m.end/64+1),
@@ -94,7 +94,7 @@ func corruptf(format string, args ...any) error {
 type boltMeta struct {
 	pageSize                      int
 	root, freelist, end, sequence uint64
-	alone                         bool // the other one is unreadable
+	alone                         bool // the other meta page is unreadable
 }
 
 // findMeta returns the newest intact meta page, as bbolt would choose it.
@@ -119,7 +119,7 @@ func findMeta(f *os.File, size int64) (boltMeta, error) {
 	case !ok:
 		return boltMeta{}, corruptf("no valid meta page")
 	case m.end > uint64(size)/uint64(m.pageSize):
-		return boltMeta{}, corruptf("the file has %d bytes and should have %d pages of %d", size, m.end, m.pageSize)
+		return boltMeta{}, corruptf("file is truncated: got %d bytes, want %d pages of %d bytes", size, m.end, m.pageSize)
 	case m.end < 4:
 		return boltMeta{}, corruptf("invalid meta page")
 	}
@@ -148,7 +148,7 @@ func readMeta(f *os.File, at int64) (boltMeta, bool) {
 
 // tree checks the pages below id, which belong to the bucket at path. Their keys
 // are at least low and below high.
-func (c *checker) tree(path string, id uint64, low, high []byte) error {
+func (c *pageChecker) tree(path string, id uint64, low, high []byte) error {
 	p, err := c.page(id)
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func (c *checker) tree(path string, id uint64, low, high []byte) error {
 }
 
 // page returns a page with its overflow pages, and marks them as in use.
-func (c *checker) page(id uint64) ([]byte, error) {
+func (c *pageChecker) page(id uint64) ([]byte, error) {
 	if id < 2 || id >= c.end {
 		return nil, corruptf("page %d is out of range (%d pages)", id, c.end)
 	}
@@ -174,7 +174,7 @@ func (c *checker) page(id uint64) ([]byte, error) {
 	case order.Uint64(head) != id:
 		return nil, corruptf("found page %d at the position of page %d", order.Uint64(head), id)
 	case flags != branchFlag && flags != leafFlag && flags != freelistFlag:
-		return nil, corruptf("page %d has flags %#x", id, flags)
+		return nil, corruptf("page %d has invalid flags %#x", id, flags)
 	case overflow >= c.end-id:
 		return nil, corruptf("page %d overflows the file", id)
 	}
@@ -193,11 +193,11 @@ func (c *checker) page(id uint64) ([]byte, error) {
 }
 
 // branch checks a branch page. p must not alias the page cache.
-func (c *checker) branch(path string, id uint64, p, low, high []byte) error {
+func (c *pageChecker) branch(path string, id uint64, p, low, high []byte) error {
 	count := int(order.Uint16(p[10:]))
 	at := pageHeader + count*branchHeader // where the next element's key must be
 	if count == 0 || at > len(p) {
-		return corruptf("branch page %d counts %d elements", id, count)
+		return corruptf("branch page %d has an invalid element count of %d", id, count)
 	}
 
 	keys := make([][]byte, count+1)
@@ -231,7 +231,7 @@ func (c *checker) branch(path string, id uint64, p, low, high []byte) error {
 }
 
 // leaf checks a leaf page, and the buckets whose roots are in it.
-func (c *checker) leaf(path string, id uint64, p, low, high []byte) error {
+func (c *pageChecker) leaf(path string, id uint64, p, low, high []byte) error {
 	if order.Uint16(p[8:]) != leafFlag {
 		return corruptf("page %d is neither branch nor leaf", id)
 	}
@@ -239,7 +239,7 @@ func (c *checker) leaf(path string, id uint64, p, low, high []byte) error {
 	count := int(order.Uint16(p[10:]))
 	at := pageHeader + count*leafHeader
 	if at > len(p) {
-		return corruptf("leaf page %d counts %d elements", id, count)
+		return corruptf("leaf page %d has an invalid element count of %d", id, count)
 	}
 	if count > 0 && order.Uint32(p[pageHeader:]) == bucketFlag {
 		p = bytes.Clone(p) // nested buckets may evict it from the cache
@@ -270,14 +270,14 @@ func (c *checker) leaf(path string, id uint64, p, low, high []byte) error {
 	return nil
 }
 
-// element counts a row, or checks a bucket.
-func (c *checker) element(path string, flags uint32, key, value []byte) error {
+// element validates a leaf element: it counts a row or descends into a bucket.
+func (c *pageChecker) element(path string, flags uint32, key, value []byte) error {
 	switch {
 	case flags == 0 && path != "":
 		c.rows[path]++
 		return nil
 	case flags != bucketFlag || len(value) < bucketHeader:
-		return corruptf("bucket %q: an element has flags %#x and %d bytes", path, flags, len(value))
+		return corruptf("bucket %q: invalid element with flags %#x and %d bytes", path, flags, len(value))
 	}
 	child := string(key)
 	if path != "" {
@@ -297,7 +297,7 @@ func (c *checker) element(path string, flags uint32, key, value []byte) error {
 
 // freelist checks that no page of a stored freelist is in use. Our files store no freelist
 // unless another program wrote to them.
-func (c *checker) freelist(id uint64) error {
+func (c *pageChecker) freelist(id uint64) error {
 	if id == noFreelist {
 		return nil
 	}
@@ -315,7 +315,7 @@ func (c *checker) freelist(id uint64) error {
 	for i := range count {
 		free := order.Uint64(p[at+i*8:])
 		if free < 2 || free >= c.end || c.seen[free/64]&(1<<(free%64)) != 0 {
-			return corruptf("page %d is free and in use", free)
+			return corruptf("freelist contains page %d, which is in use or out of range", free)
 		}
 	}
 	return nil

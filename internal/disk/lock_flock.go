@@ -23,5 +23,5 @@ func Lock(f *os.File) error {
 	}
 }
 
-// Unlock releases the lock, which closing does not do while the file is mapped.
+// Unlock releases the file lock. Closing a memory-mapped file does not.
 func Unlock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_UN) }

@@ -120,7 +120,7 @@ func escaped(w uint64) bool {
 // below returns a nonzero word if any byte of w is less than n, for n ≤ 128.
 func below(w, n uint64) uint64 { return (w - n*each) &^ w & high }
 
-// lastWord pads fewer than eight bytes with spaces.
+// lastWord loads fewer than eight bytes into a uint64, padded with spaces.
 func lastWord(text []byte) uint64 {
 	word := [8]byte([]byte("        "))
 	copy(word[:], text)

@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// A reader decodes the first value in data into the zero value v and returns the
-// rest. It returns false, leaving v undefined, unless data is exactly as
+// A decodeFunc decodes the first value in data into the zero value v and returns
+// the rest. It returns false, leaving v undefined, unless data is exactly as
 // [json.Marshal] writes it.
-type reader func(data []byte, v reflect.Value) (rest []byte, ok bool)
+type decodeFunc func(data []byte, v reflect.Value) (rest []byte, ok bool)
 
 var (
 	unmarshaler     = reflect.TypeFor[json.Unmarshaler]()
@@ -21,9 +21,9 @@ var (
 	number          = reflect.TypeFor[json.Number]()
 )
 
-// readerOf returns the reader for t, or nil if t is unsupported. within lists the
+// readerOf returns the decoder for t, or nil if t is unsupported. within lists the
 // enclosing types, to detect recursion.
-func readerOf(t reflect.Type, within []reflect.Type) reader {
+func readerOf(t reflect.Type, within []reflect.Type) decodeFunc {
 	if slices.Contains(within, t) || t == number {
 		return nil
 	}
@@ -56,9 +56,9 @@ func readerOf(t reflect.Type, within []reflect.Type) reader {
 	}
 }
 
-// readerByMethod returns a reader for an Unmarshaler encoded as a string or as
+// readerByMethod returns a decoder for an Unmarshaler encoded as a string or as
 // {"key":"value"}.
-func readerByMethod(t reflect.Type) reader {
+func readerByMethod(t reflect.Type) decodeFunc {
 	if t.Name() == "" {
 		return nil // encoding/json ignores the methods of unnamed types
 	}
@@ -187,7 +187,7 @@ func readFloat(data []byte, v reflect.Value) ([]byte, bool) {
 
 var null = []byte("null")
 
-func pointerReader(t reflect.Type, within []reflect.Type) reader {
+func pointerReader(t reflect.Type, within []reflect.Type) decodeFunc {
 	read := readerOf(t.Elem(), within)
 	if read == nil {
 		return nil
@@ -218,7 +218,7 @@ func readList(data []byte, brackets string, one func(data []byte) ([]byte, bool)
 	return data[1:], data[0] == brackets[1]
 }
 
-func sliceReader(t reflect.Type, within []reflect.Type) reader {
+func sliceReader(t reflect.Type, within []reflect.Type) decodeFunc {
 	read := readerOf(t.Elem(), within)
 	if read == nil || t.Elem().Kind() == reflect.Uint8 { // []byte is base64
 		return nil
@@ -237,7 +237,7 @@ func sliceReader(t reflect.Type, within []reflect.Type) reader {
 	}
 }
 
-func mapReader(t reflect.Type, within []reflect.Type) reader {
+func mapReader(t reflect.Type, within []reflect.Type) decodeFunc {
 	read := readerOf(t.Elem(), within)
 	if read == nil || t.Key().Kind() != reflect.String || reflect.PointerTo(t.Key()).Implements(textUnmarshaler) {
 		return nil
@@ -261,13 +261,13 @@ func mapReader(t reflect.Type, within []reflect.Type) reader {
 	}
 }
 
-type field struct {
+type structField struct {
 	name  []byte // ,"name":
 	index int
-	read  reader
+	read  decodeFunc
 }
 
-func structReader(t reflect.Type, within []reflect.Type) reader {
+func structReader(t reflect.Type, within []reflect.Type) decodeFunc {
 	fields, ok := fieldsOf(t, within)
 	if !ok {
 		return nil
@@ -296,7 +296,7 @@ func structReader(t reflect.Type, within []reflect.Type) reader {
 }
 
 // fieldsOf returns a struct's fields, or false if any needs encoding/json's special rules.
-func fieldsOf(t reflect.Type, within []reflect.Type) (fields []field, ok bool) {
+func fieldsOf(t reflect.Type, within []reflect.Type) (fields []structField, ok bool) {
 	known := make(map[string]bool)
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -313,7 +313,7 @@ func fieldsOf(t reflect.Type, within []reflect.Type) (fields []field, ok bool) {
 			return nil, false
 		}
 		known[name] = true
-		fields = append(fields, field{[]byte(`,"` + name + `":`), i, read})
+		fields = append(fields, structField{[]byte(`,"` + name + `":`), i, read})
 	}
 	return fields, true
 }

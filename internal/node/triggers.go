@@ -64,7 +64,7 @@ func (t *Triggers) Env(find func(name string) *store.Calendar, sc *store.Schedul
 
 // compile compiles a built-in trigger. The dispatcher evaluates custom triggers
 // asynchronously instead.
-func (t *Triggers) compile(st *store.State, sc *store.Schedule) (*trigger.Rule, error) {
+func (t *Triggers) compile(st *store.State, sc *store.Schedule) (*trigger.CompiledTrigger, error) {
 	rule, err := trigger.Compile(&sc.Trigger, t.Env(st.Calendar, sc, nil))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)

@@ -22,16 +22,16 @@ type boltFile struct {
 
 var linesBucket = []byte("lines")
 
-// A boltTable is a table on disk.
+// A boltTable implements kvTable with a bbolt bucket.
 type boltTable struct{ *bbolt.Bucket }
 
-func (b boltTable) cursor() cursor { return b.Cursor() }
+func (b boltTable) cursor() kvCursor { return b.Cursor() }
 
 // ErrClosed means that the store was closed.
 var ErrClosed = errors.New("run log store is closed")
 
 // update calls f in a write transaction with the number of bytes in use.
-func (s *Store) update(f func(r table, used int64) error) error {
+func (s *Store) update(f func(r kvTable, used int64) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -60,7 +60,7 @@ func (s *Store) update(f func(r table, used int64) error) error {
 }
 
 // view calls f in a read transaction.
-func (s *Store) view(f func(r table) error) error {
+func (s *Store) view(f func(r kvTable) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {

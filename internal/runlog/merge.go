@@ -33,8 +33,8 @@ type Merger struct {
 	evicted  bool             // a store may have evicted lines of this run
 }
 
-// NewMerger returns a Merger. A positive newest skips all but that many of the
-// existing lines.
+// NewMerger returns a Merger. If newest is positive, output starts with the last
+// newest lines, like tail -n.
 func NewMerger(newest int) *Merger { return &Merger{newest: newest, returned: make(map[uint64]int64)} }
 
 // Add adds a page read from a store.

@@ -82,7 +82,6 @@ func (s *Sender) Run(ctx context.Context) {
 	}
 }
 
-// notify wakes Run.
 func (s *Sender) notify() {
 	select {
 	case s.wake <- struct{}{}:

@@ -56,7 +56,7 @@ func (s *Store) Put(chunks []Chunk) error {
 	if len(chunks) == 0 {
 		return nil
 	}
-	err := s.update(func(r table, used int64) error {
+	err := s.update(func(r kvTable, used int64) error {
 		for i := range chunks {
 			c := &chunks[i]
 			key := keyOf(c.Run, c.position())
@@ -109,7 +109,7 @@ func (s *Store) Changed() <-chan struct{} {
 }
 
 // remove deletes the keys in [from, to).
-func remove(r table, from, to []byte) error {
+func remove(r kvTable, from, to []byte) error {
 	var keys [][]byte
 	c := r.cursor()
 	for key, _ := c.Seek(from); key != nil && bytes.Compare(key, to) < 0; key, _ = c.Next() {
@@ -118,7 +118,7 @@ func remove(r table, from, to []byte) error {
 	return removeAll(r, keys)
 }
 
-func removeAll(r table, keys [][]byte) error {
+func removeAll(r kvTable, keys [][]byte) error {
 	for _, key := range keys {
 		if err := r.Delete(key); err != nil {
 			return err
@@ -130,7 +130,7 @@ func removeAll(r table, keys [][]byte) error {
 // evict deletes the oldest logs when the store is over its limit, plus a margin to
 // amortize the work. The table's sequence records the time (Unix ms) of the newest
 // evicted run.
-func (s *Store) evict(r table, used int64) error {
+func (s *Store) evict(r kvTable, used int64) error {
 	if used <= s.maxBytes {
 		return nil
 	}
@@ -169,7 +169,7 @@ type Page struct {
 
 // Read returns a page of a run's log.
 func (s *Store) Read(q Query) (p Page, err error) {
-	err = s.view(func(r table) error {
+	err = s.view(func(r kvTable) error {
 		p = Page{End: q.After, Evicted: uint64(q.Run.Time().UnixMilli()) <= r.Sequence()}
 		if q.Last > 0 {
 			p.readLast(r, q)
@@ -207,7 +207,7 @@ func (p *Page) add(q Query, value []byte) (lines int) {
 }
 
 // readLast reads the newest q.Last lines.
-func (p *Page) readLast(r table, q Query) {
+func (p *Page) readLast(r kvTable, q Query) {
 	c := r.cursor()
 	var key, value []byte
 	if next, _ := c.Seek(keyOf(q.Run, endOfRun)); next != nil {
@@ -241,7 +241,7 @@ func (p *Page) readLast(r table, q Query) {
 // Prune deletes the logs of runs older than before for which gone returns true.
 func (s *Store) Prune(before time.Time, gone func(store.RunID) bool) error {
 	var old []store.RunID
-	err := s.view(func(r table) error {
+	err := s.view(func(r kvTable) error {
 		c := r.cursor()
 		for key, _ := c.First(); key != nil; key, _ = c.Seek(keyOf(old[len(old)-1], endOfRun)) {
 			run := store.RunID(key[:runSize])
@@ -258,7 +258,7 @@ func (s *Store) Prune(before time.Time, gone func(store.RunID) bool) error {
 
 	old = slices.DeleteFunc(old, func(run store.RunID) bool { return !gone(run) })
 	for batch := range slices.Chunk(old, pruneBatch) {
-		err := s.update(func(r table, _ int64) error {
+		err := s.update(func(r kvTable, _ int64) error {
 			for _, run := range batch {
 				if err := remove(r, keyOf(run, Position{}), keyOf(run, endOfRun)); err != nil {
 					return err

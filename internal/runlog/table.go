@@ -5,21 +5,21 @@ import (
 	"slices"
 )
 
-// A table is an ordered key-value map, in bbolt or in memory. Slices returned by a
-// cursor are valid until the next write.
-type table interface {
+// A kvTable is an ordered key-value map, in bbolt or in memory. Slices returned by
+// a cursor are valid until the next write.
+type kvTable interface {
 	Get(key []byte) (value []byte) // nil if there is none
 	Put(key, value []byte) error
 	Delete(key []byte) error
-	cursor() cursor
+	cursor() kvCursor
 
 	// The sequence is a counter stored with the table.
 	Sequence() uint64
 	SetSequence(n uint64) error
 }
 
-// A cursor iterates over a table. It returns a nil key past either end.
-type cursor interface {
+// A kvCursor iterates over a kvTable. It returns a nil key past either end.
+type kvCursor interface {
 	First() (key, value []byte)
 	Last() (key, value []byte)
 	Seek(to []byte) (key, value []byte) // first key >= to
@@ -27,19 +27,19 @@ type cursor interface {
 	Prev() (key, value []byte)
 }
 
-// A memoryTable is a table backed by a sorted slice.
+// A memoryTable implements kvTable with a sorted slice.
 type memoryTable struct {
-	rows     []row
+	rows     []kvPair
 	bytes    int64
 	sequence uint64
 }
 
-type row struct{ key, value []byte }
+type kvPair struct{ key, value []byte }
 
-func (r row) size() int64 { return int64(len(r.key) + len(r.value)) }
+func (r kvPair) size() int64 { return int64(len(r.key) + len(r.value)) }
 
 func (m *memoryTable) find(key []byte) (at int, found bool) {
-	return slices.BinarySearchFunc(m.rows, key, func(r row, key []byte) int { return bytes.Compare(r.key, key) })
+	return slices.BinarySearchFunc(m.rows, key, func(r kvPair, key []byte) int { return bytes.Compare(r.key, key) })
 }
 
 func (m *memoryTable) Get(key []byte) []byte {
@@ -54,9 +54,9 @@ func (m *memoryTable) Put(key, value []byte) error {
 	if found {
 		m.bytes -= m.rows[at].size()
 	} else {
-		m.rows = slices.Insert(m.rows, at, row{})
+		m.rows = slices.Insert(m.rows, at, kvPair{})
 	}
-	m.rows[at] = row{key, value}
+	m.rows[at] = kvPair{key, value}
 	m.bytes += m.rows[at].size()
 	return nil
 }
@@ -68,7 +68,7 @@ func (m *memoryTable) Delete(key []byte) error {
 	}
 	m.bytes -= m.rows[at].size()
 	if at == 0 { // fast path for eviction
-		m.rows[0] = row{}
+		m.rows[0] = kvPair{}
 		m.rows = m.rows[1:]
 		return nil
 	}
@@ -83,7 +83,7 @@ func (m *memoryTable) SetSequence(n uint64) error {
 	return nil
 }
 
-func (m *memoryTable) cursor() cursor { return &memoryCursor{memoryTable: m} }
+func (m *memoryTable) cursor() kvCursor { return &memoryCursor{memoryTable: m} }
 
 type memoryCursor struct {
 	*memoryTable

@@ -22,18 +22,19 @@ type Decoder interface {
 	StringMap() map[string]string
 }
 
-// A codec converts one option between its text form and a Template.
-type codec struct {
+// An optionCodec converts one run option between its text form and a Template.
+type optionCodec struct {
 	schema map[string]any
 	parse  func(Decoder) any
 	apply  func(t, defaults *Template, value any) error // value is from parse, or nil
 	render func(t *Template) (value any, present bool)
 }
 
-// scalarCodec stores a value unchanged, treats null as zero, and omits zero.
-func scalarCodec[T comparable](jsonType any, field func(*Template) *T, parse func(Decoder) T) codec {
+// scalarCodec returns a codec for a plain value. Null decodes to the zero value,
+// which is omitted from output.
+func scalarCodec[T comparable](jsonType any, field func(*Template) *T, parse func(Decoder) T) optionCodec {
 	var zero T
-	return codec{
+	return optionCodec{
 		schema: map[string]any{"type": jsonType},
 		parse:  func(d Decoder) any { return parse(d) },
 		apply: func(t, _ *Template, value any) error {
@@ -44,12 +45,13 @@ func scalarCodec[T comparable](jsonType any, field func(*Template) *T, parse fun
 	}
 }
 
-func boolCodec(field func(*Template) *bool) codec {
+func boolCodec(field func(*Template) *bool) optionCodec {
 	return scalarCodec("boolean", field, Decoder.Bool)
 }
 
-// nameCodec validates with [CheckName]. An empty name selects the task's default.
-func nameCodec(what string, field func(*Template) *string) codec {
+// nameCodec returns a codec for a name that must pass [CheckName]. An empty name
+// selects the task's default.
+func nameCodec(what string, field func(*Template) *string) optionCodec {
 	c := scalarCodec("string", field, Decoder.Text)
 	c.apply = func(t, defaults *Template, value any) error {
 		name, _ := value.(string)
@@ -61,15 +63,15 @@ func nameCodec(what string, field func(*Template) *string) codec {
 	return c
 }
 
-// delayCodec stores a duration in nanoseconds.
-func delayCodec(field func(*Template) *int64) codec {
+// delayCodec returns a codec for a duration that is stored in nanoseconds.
+func delayCodec(field func(*Template) *int64) optionCodec {
 	c := scalarCodec("string", field, func(d Decoder) int64 { return int64(d.Duration()) })
 	c.render = func(t *Template) (any, bool) { return time.Duration(*field(t)).String(), *field(t) != 0 }
 	return c
 }
 
 // durationCodec is like delayCodec, but zero selects the task's default.
-func durationCodec(field func(*Template) *int64) codec {
+func durationCodec(field func(*Template) *int64) optionCodec {
 	c := delayCodec(field)
 	c.apply = func(t, defaults *Template, value any) error {
 		ns, _ := value.(int64)
@@ -80,7 +82,7 @@ func durationCodec(field func(*Template) *int64) codec {
 }
 
 // numberCodec accepts a non-negative number in [low, high] and omits the default.
-func numberCodec(low, high, def float64, field func(*Template) *float64) codec {
+func numberCodec(low, high, def float64, field func(*Template) *float64) optionCodec {
 	c := scalarCodec("number", field, func(d Decoder) float64 { return max(d.Number(low, high), explicitZero) })
 	c.schema["minimum"], c.schema["maximum"] = low, high
 	c.render = func(t *Template) (any, bool) {
@@ -93,7 +95,7 @@ func numberCodec(low, high, def float64, field func(*Template) *float64) codec {
 }
 
 // withKeyword extends base with a keyword that represents a special value.
-func withKeyword[T comparable](base codec, field func(*Template) *T, keyword string, value T) codec {
+func withKeyword[T comparable](base optionCodec, field func(*Template) *T, keyword string, value T) optionCodec {
 	c := base
 	c.parse = func(d Decoder) any {
 		if d.Is(keyword) {
@@ -110,21 +112,21 @@ func withKeyword[T comparable](base codec, field func(*Template) *T, keyword str
 	return c
 }
 
-func timeoutCodec() codec {
+func timeoutCodec() optionCodec {
 	field := func(t *Template) *int64 { return &t.Timeout }
 	return withKeyword(durationCodec(field), field, "none", store.NoTimeout)
 }
 
-func attemptsCodec() codec {
+func attemptsCodec() optionCodec {
 	field := func(t *Template) *uint32 { return &t.Retry.Attempts }
 	c := scalarCodec([]string{"integer", "string"}, field, func(d Decoder) uint32 { return uint32(d.Count()) })
 	c.schema["minimum"], c.schema["pattern"] = 0, "^unlimited$"
 	return withKeyword(c, field, "unlimited", store.Unlimited)
 }
 
-func priorityCodec() codec {
+func priorityCodec() optionCodec {
 	names := []string{store.Low.String(), store.Normal.String(), store.High.String(), store.Critical.String()}
-	return codec{
+	return optionCodec{
 		schema: map[string]any{"enum": names},
 		parse:  func(d Decoder) any { return d.Text() },
 		apply: func(t, defaults *Template, value any) error {
@@ -140,7 +142,7 @@ func priorityCodec() codec {
 	}
 }
 
-func metaCodec() codec {
+func metaCodec() optionCodec {
 	toMap := func(pairs []store.Pair) map[string]string {
 		m := make(map[string]string, len(pairs))
 		for _, p := range pairs {
@@ -148,7 +150,7 @@ func metaCodec() codec {
 		}
 		return m
 	}
-	return codec{
+	return optionCodec{
 		schema: map[string]any{"type": "object", "additionalProperties": map[string]any{"type": "string"}},
 		parse:  func(d Decoder) any { return d.StringMap() },
 		apply: func(t, defaults *Template, value any) error {

@@ -6,7 +6,7 @@ import "maps"
 type Field struct {
 	Name    string
 	example any
-	codec
+	optionCodec
 	description string
 }
 

@@ -91,7 +91,7 @@ func RoundUp(n int64) int64 {
 // CheckTime rejects a time that does not fit in int64 Unix nanoseconds.
 func CheckTime(t time.Time) error {
 	if t.IsZero() || t.Year() < 1678 || t.Year() > 2261 {
-		return fmt.Errorf("time %v cannot be represented: %w", t, store.ErrInvalid)
+		return fmt.Errorf("time %v must be within the years 1678 to 2261: %w", t, store.ErrInvalid)
 	}
 	return nil
 }

@@ -244,7 +244,7 @@ func (c *Client) credit() (want Credit, retiring bool) {
 	return Credit{c.cfg.Pool.Capacity(), c.cfg.Pool.Reserved(), c.cfg.Pool.Slots()}, false
 }
 
-// markRetired unblocks Retire.
+// markRetired records that the leader has stopped assigning runs, unblocking Retire.
 func (c *Client) markRetired() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

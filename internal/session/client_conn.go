@@ -231,8 +231,8 @@ func (k *clientConn) pong(f *Pong) error {
 	return nil
 }
 
-// extendDeadlines records the response to a request sent at the given time. The
-// leader considered the worker attached at or after that time.
+// extendDeadlines postpones the pool's start deadline and the cancellation of
+// exclusive attempts, counting from when an acknowledged request was sent.
 func (k *clientConn) extendDeadlines(sent int64) {
 	k.renewed = sent
 	ago := time.Duration(k.clock.now() - sent)

@@ -30,7 +30,8 @@ type clockOffset struct {
 // maxDrift bounds relative drift to 1 in 1000: two clocks slewed by 500 ppm each.
 const maxDrift = 1000
 
-// observe records that a frame with leader timestamp written arrived at now.
+// observe updates the bound from a frame's send time on the leader's clock and its
+// arrival time on the worker's.
 func (a *clockOffset) observe(written, now int64) {
 	least := written - now
 	if a.known {

@@ -70,8 +70,8 @@ func newFrame(k frameKind) wireFrame {
 	return nil
 }
 
-// Session 0 passes. The leader rejects it as unknown, which prompts the worker to
-// open a new one.
+// check validates the capacity. It allows session 0, which the leader rejects as
+// unknown so that the worker opens a new session.
 func (a *Attach) check() error { return checkCapacity(a.Capacity, a.Reserved) }
 
 func (c *Credit) check() error {
@@ -93,7 +93,7 @@ func (c *Cancel) check() error   { return checkEnded(c.Ended) }
 func checkEnded(list []EndedLease) error {
 	for i := range list {
 		if w := list[i].Reason; w < CauseLost || w > CausePreempted {
-			return fmt.Errorf("unknown cause %d", w)
+			return fmt.Errorf("ended lease has unknown cause %d", w)
 		}
 	}
 	return nil
@@ -129,11 +129,11 @@ func pack(f *Assign) *wireAssign {
 // Encode returns the frame's msgp body.
 func (a *Assign) Encode() ([]byte, error) { return pack(a).MarshalMsg(nil) }
 
-// A Decoder decodes the output of [Assign.Encode], interning specs across calls.
-type Decoder struct{ specs store.Specs }
+// An AssignDecoder reverses [Assign.Encode], interning specs across calls.
+type AssignDecoder struct{ specs store.Specs }
 
 // Decode decodes one frame without retaining data. Errors wrap [ErrProtocol].
-func (d *Decoder) Decode(data []byte) (*Assign, error) {
+func (d *AssignDecoder) Decode(data []byte) (*Assign, error) {
 	f, err := decode(kindAssign, data)
 	if err != nil {
 		return nil, err
@@ -141,7 +141,7 @@ func (d *Decoder) Decode(data []byte) (*Assign, error) {
 	return f.(*wireAssign).unpack(&d.specs)
 }
 
-// unpack reverses pack. It takes ownership of the runs.
+// unpack converts the wire form to an Assign, which takes ownership of the runs.
 func (a *wireAssign) unpack(known *store.Specs) (*Assign, error) {
 	specs := make([]*store.Spec, len(a.Specs))
 	for i, raw := range a.Specs {
@@ -230,7 +230,7 @@ func decode(k frameKind, body []byte) (wireFrame, error) {
 	}
 
 	if err == nil && len(rest) > 0 {
-		err = fmt.Errorf("%d trailing bytes", len(rest))
+		err = fmt.Errorf("frame body has %d trailing bytes", len(rest))
 	}
 	if err == nil {
 		err = f.check()

@@ -131,10 +131,10 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 			}
 			resp := &Pong{Sent: f.Sent, SentWall: f.Wall, Got: s.clock.now(), GotWall: s.cfg.Now().UnixNano()}
 			if reason := s.checkSession(l); reason != 0 {
-				l.push(message{frame: &Refused{reason}})
+				l.push(queuedMessage{frame: &Refused{reason}})
 				continue // the writer closes the connection after sending it
 			}
-			l.push(message{frame: resp})
+			l.push(queuedMessage{frame: resp})
 		case *Credit:
 			s.ifCurrent(l, func() {
 				s.cfg.Dispatcher.SetSlots(l.session, f.Slots)
@@ -235,13 +235,13 @@ func endedLeases(st *store.State, session uint64, held []Lease) []EndedLease {
 	return gone
 }
 
-// retire handles a Retire frame.
+// retire stops assigning runs to the worker and confirms with a Retired frame.
 func (s *Server) retire(ctx context.Context, l *serverConn) {
 	if err := s.cfg.Retire(ctx, l.session); err != nil {
 		l.fail(fmt.Errorf("retire: %w", err)) // the worker retries with the next leader
 		return
 	}
-	l.push(message{frame: new(Retired)})
+	l.push(queuedMessage{frame: new(Retired)})
 }
 
 // ifCurrent calls f with mu held, unless a newer connection has replaced l.

@@ -27,11 +27,11 @@ type serverConn struct {
 	progress atomic.Pointer[[]HandlerProgress]
 
 	mu    sync.Mutex // leaf lock
-	queue []message
+	queue []queuedMessage
 }
 
-// A message is an entry in the send queue.
-type message struct {
+// A queuedMessage is an entry in a connection's send queue.
+type queuedMessage struct {
 	run   *store.Run // an assignment
 	due   int64      // ns on the leader's monotonic clock
 	ended EndedLease // a cancellation, if Reason is set
@@ -59,7 +59,7 @@ func (l *serverConn) Assign(grants []dispatch.Grant) {
 	for i := range grants {
 		g := &grants[i]
 		if _, ok := l.held[Lease{g.Run.ID, g.Run.Fence}]; !ok {
-			l.pushLocked(message{run: g.Run, due: after(now, g.In)})
+			l.pushLocked(queuedMessage{run: g.Run, due: after(now, g.In)})
 		}
 	}
 }
@@ -73,21 +73,21 @@ func (l *serverConn) Cancel(run *store.Run, fence uint64) {
 	case run.Becomes() == store.Canceled:
 		reason = CauseCanceled
 	}
-	l.push(message{ended: EndedLease{run.ID, fence, reason}})
+	l.push(queuedMessage{ended: EndedLease{run.ID, fence, reason}})
 }
 
 // Preempt implements [dispatch.Worker].
 func (l *serverConn) Preempt(run *store.Run, fence uint64) {
-	l.push(message{ended: EndedLease{run.ID, fence, CausePreempted}})
+	l.push(queuedMessage{ended: EndedLease{run.ID, fence, CausePreempted}})
 }
 
-func (l *serverConn) push(m message) {
+func (l *serverConn) push(m queuedMessage) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pushLocked(m)
 }
 
-func (l *serverConn) pushLocked(m message) {
+func (l *serverConn) pushLocked(m queuedMessage) {
 	if len(l.queue) >= maxQueue {
 		l.fail(ErrSlow)
 		return
@@ -102,8 +102,9 @@ func (l *serverConn) pushLocked(m message) {
 	}
 }
 
-// take returns the queued messages and reuses done, the previous batch.
-func (l *serverConn) take(done []message) []message {
+// take empties the send queue and returns its messages. The previous batch, done,
+// is reused as the queue's buffer.
+func (l *serverConn) take(done []queuedMessage) []queuedMessage {
 	clear(done)
 	if cap(done) > maxSpare {
 		done = nil
@@ -122,7 +123,7 @@ func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 		return err
 	}
 
-	var queue []message
+	var queue []queuedMessage
 	for {
 		select {
 		case <-ctx.Done():
@@ -150,7 +151,7 @@ func (l *serverConn) refuse(reason Refusal) error {
 }
 
 // pack batches leading messages into one frame and returns how many it used.
-func (l *serverConn) pack(queue []message) (Frame, int) {
+func (l *serverConn) pack(queue []queuedMessage) (Frame, int) {
 	switch m := &queue[0]; {
 	case m.run != nil:
 		return l.packAssign(queue)
@@ -171,7 +172,7 @@ func (l *serverConn) pack(queue []message) (Frame, int) {
 	}
 }
 
-func (l *serverConn) packAssign(queue []message) (*Assign, int) {
+func (l *serverConn) packAssign(queue []queuedMessage) (*Assign, int) {
 	a := &Assign{At: l.clock.now()}
 	for i, size := 0, 0; i < len(queue) && queue[i].run != nil && size < maxPacked; i++ {
 		size += queue[i].run.Msgsize()

@@ -73,7 +73,7 @@ type HandlerProgress struct {
 // Retire requests that no more runs be assigned.
 type Retire struct{}
 
-// Attached accepts an Attach.
+// Attached is the leader's response to a successful Attach.
 type Attached struct {
 	Term  uint64       `msg:"t"`
 	Ended []EndedLease `msg:"e"` // subset of Attach.Held
@@ -137,7 +137,7 @@ type wireGrant struct {
 	Run  *store.Run `msg:"r"` // without its Spec
 }
 
-// Cancel revokes leases.
+// Cancel is the frame with which the leader revokes a worker's leases.
 type Cancel struct {
 	Ended []EndedLease `msg:"e"`
 }

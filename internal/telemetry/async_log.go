@@ -115,7 +115,7 @@ func (h *logHandler) WithGroup(name string) slog.Handler {
 	return &logHandler{lines: h.lines, of: h, with: func(to slog.Handler) slog.Handler { return to.WithGroup(name) }}
 }
 
-// target returns the application's handler for h.
+// target returns the application's handler with h's attributes and groups applied.
 func (h *logHandler) target() slog.Handler {
 	if h.made == nil {
 		h.made = h.with(h.of.target())

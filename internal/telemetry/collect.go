@@ -41,7 +41,7 @@ type NodeGauge struct {
 	Clock   bool          // Offset and Drift are known
 }
 
-// ObserveNodes is [Telemetry.ObserveQueues] for the other nodes of the cluster.
+// ObserveNodes sets the callback for the node gauges; see [Telemetry.ObserveQueues].
 func (t *Telemetry) ObserveNodes(nodes func() []NodeGauge) {
 	if t == nil || t.meters == nil {
 		return
@@ -79,7 +79,7 @@ func (m *meters) reportWorker(o metric.Observer) {
 	}
 }
 
-// queueSeries are the attributes of one queue.
+// queueSeries holds the precomputed metric attributes of one queue.
 type queueSeries struct {
 	depth [store.Running + 1][]metric.ObserveOption // by live state
 	age   []metric.ObserveOption
@@ -94,7 +94,7 @@ func newQueueSeries(name string) *queueSeries {
 	return q
 }
 
-// reportCounters is the callback of the counters.
+// reportCounters observes all counters during a metric collection.
 func (m *meters) reportCounters(_ context.Context, o metric.Observer) error {
 	for _, t := range m.tasks.all() {
 		t.enqueued.report(o, m.enqueued)
@@ -112,7 +112,7 @@ func (m *meters) reportCounters(_ context.Context, o metric.Observer) error {
 	return nil
 }
 
-// reportGauges is the callback of the gauges.
+// reportGauges observes all gauges during a metric collection.
 func (m *meters) reportGauges(_ context.Context, o metric.Observer) error {
 	var leading int64
 	if m.leading.Load() {
@@ -134,7 +134,7 @@ func (m *meters) reportGauges(_ context.Context, o metric.Observer) error {
 			m.reportQueue(o, s, &q)
 			continue
 		}
-		// A gauge takes the last of several values, so the others are added up first.
+		// A gauge keeps only its last value, so sum the overflow queues first.
 		spilled = true
 		rest.Scheduled += q.Scheduled
 		rest.Ready += q.Ready

@@ -8,7 +8,7 @@ import (
 
 // The exported methods are split so that their nil checks can be inlined.
 
-// Enqueued counts n runs that were added.
+// Enqueued counts n newly enqueued runs of a task.
 func (t *Telemetry) Enqueued(task string, n int) {
 	if t == nil || t.meters == nil {
 		return
@@ -35,7 +35,7 @@ func (t *Telemetry) Leased(task string, waited time.Duration) {
 }
 
 func (m *meters) runLeased(task string, waited time.Duration) {
-	m.samples.put(sample{runWait, int64(max(waited, 0)), m.tasks.get(task).started})
+	m.samples.put(histogramSample{runWait, int64(max(waited, 0)), m.tasks.get(task).started})
 }
 
 // Reported records the time from the end of an attempt to its commit.
@@ -43,11 +43,11 @@ func (t *Telemetry) Reported(delay time.Duration) {
 	if t == nil || t.meters == nil {
 		return
 	}
-	t.meters.samples.put(sample{reportDelay, int64(max(delay, 0)), nil})
+	t.meters.samples.put(histogramSample{reportDelay, int64(max(delay, 0)), nil})
 }
 
-// Started counts an attempt whose handler was started, lateness after the run was
-// due. A negative lateness counts as none.
+// Started counts a started attempt and records its delay past the due time, clamped
+// to zero.
 func (t *Telemetry) Started(task string, lateness time.Duration) {
 	if t == nil || t.meters == nil {
 		return
@@ -58,11 +58,11 @@ func (t *Telemetry) Started(task string, lateness time.Duration) {
 func (m *meters) runStarted(task string, lateness time.Duration) {
 	s := m.tasks.get(task).started
 	s.n.Add(1)
-	m.samples.put(sample{startLateness, int64(max(lateness, 0)), s})
+	m.samples.put(histogramSample{startLateness, int64(max(lateness, 0)), s})
 }
 
 // Finished counts a finished attempt, and its run if state is final. A zero outcome
-// means that no attempt was running. A non-positive took is unknown and not recorded.
+// means that no attempt was running. The duration is recorded if positive.
 func (t *Telemetry) Finished(task string, outcome store.Outcome, state store.RunState, took time.Duration) {
 	if t == nil || t.meters == nil {
 		return
@@ -81,7 +81,7 @@ func (m *meters) attemptFinished(task string, outcome store.Outcome, state store
 	a := s.attempts.at(outcome)
 	a.n.Add(1)
 	if took > 0 {
-		m.samples.put(sample{attemptDuration, int64(took), a})
+		m.samples.put(histogramSample{attemptDuration, int64(took), a})
 	}
 }
 
@@ -95,7 +95,7 @@ func (t *Telemetry) LeaseEnded(outcome store.Outcome) {
 
 func (m *meters) leaseEnded(outcome store.Outcome) { m.leases.at(outcome).n.Add(1) }
 
-// Tick counts a ledger row. A zero outcome is ignored.
+// Tick counts a schedule's ledger row by outcome. A zero outcome is ignored.
 func (t *Telemetry) Tick(outcome store.TickOutcome) {
 	if t == nil || t.meters == nil || outcome == 0 {
 		return
@@ -115,14 +115,14 @@ func (t *Telemetry) Committed(commands, bytes int, took time.Duration) {
 
 func (m *meters) committed(commands, bytes int, took time.Duration) {
 	m.samples.put(
-		sample{commitDuration, int64(max(took, 0)), nil},
-		sample{commitCommands, int64(commands), nil},
-		sample{commitBytes, int64(bytes), nil},
+		histogramSample{commitDuration, int64(max(took, 0)), nil},
+		histogramSample{commitCommands, int64(commands), nil},
+		histogramSample{commitBytes, int64(bytes), nil},
 	)
 }
 
-// Flushed records a flush of rows to disk. One that failed is counted as an
-// error, and neither its rows nor its duration are recorded.
+// Flushed records the size and duration of a flush to disk. A failed flush only
+// increments the error counter.
 func (t *Telemetry) Flushed(rows int, took time.Duration, err error) {
 	if t == nil || t.meters == nil {
 		return
@@ -135,7 +135,7 @@ func (m *meters) flushed(rows int, took time.Duration, err error) {
 		m.flushErrors.n.Add(1)
 		return
 	}
-	m.samples.put(sample{flushDuration, int64(max(took, 0)), nil}, sample{flushedRows, int64(rows), nil})
+	m.samples.put(histogramSample{flushDuration, int64(max(took, 0)), nil}, histogramSample{flushedRows, int64(rows), nil})
 }
 
 // Leader records whether this node is the leader. It is idempotent.

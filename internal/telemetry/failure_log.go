@@ -24,11 +24,11 @@ type failureLog struct {
 type failureKey struct{ message, task, text string }
 
 type suppressedFailures struct {
-	newest failure
+	newest failedAttempt
 	n      int
 }
 
-type failure struct {
+type failedAttempt struct {
 	level slog.Level
 	failureKey
 	stack string
@@ -67,7 +67,7 @@ func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Durati
 	if t == nil || t.lines == nil {
 		return
 	}
-	f := failure{level: slog.LevelWarn, run: r, next: next}
+	f := failedAttempt{level: slog.LevelWarn, run: r, next: next}
 	f.task = r.Spec.Task
 	panicked := false
 	if m := r.More; m != nil {
@@ -115,7 +115,7 @@ func cut(text string) string {
 	return strings.ToValidUTF8(text[:maxText-len(mark)], "") + mark
 }
 
-func (l *failureLog) add(f failure) {
+func (l *failureLog) add(f failedAttempt) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.recent == nil {
@@ -170,7 +170,7 @@ func (l *failureLog) release(h *suppressedFailures) {
 
 // write logs a failure with the number suppressed. A run's suppressed attempts are
 // flushed before its final failure, to keep them in order.
-func (l *failureLog) write(f failure, leftOut int) {
+func (l *failureLog) write(f failedAttempt, leftOut int) {
 	r := f.run
 	if r.State == store.Failed {
 		for _, h := range l.recent {

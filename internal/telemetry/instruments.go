@@ -6,7 +6,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 )
 
-// instruments are listed in doc.go; a test keeps the two in sync.
+// instruments holds the OpenTelemetry instruments, which doc.go must list.
 type instruments struct {
 	enqueued, started, finished, attempts metric.Int64ObservableCounter
 	leaseEnds, tickRows                   metric.Int64ObservableCounter
@@ -61,7 +61,6 @@ func (i *instruments) counters() []metric.Observable {
 	}
 }
 
-// make fills in the instruments.
 func (i *instruments) make(m metric.Meter) error {
 	k := instrumentBuilder{m: m}
 	i.enqueued = k.counter("runs.enqueued", "{run}", "Runs added, by a call or by a schedule.")

@@ -13,30 +13,30 @@ import (
 // meters holds the instruments and the counters behind them.
 type meters struct {
 	instruments
-	samples *deliveryQueue[sample] // for the histograms
+	samples *deliveryQueue[histogramSample] // for the histograms
 
 	tasks  *nameTable[*taskSeries]
 	leases *enumSeries[store.Outcome]
 	ticks  *enumSeries[store.TickOutcome]
 
-	duplicates  *nameTable[*series] // outbox rows, by task
-	flushErrors *series
-	leadChanges *series
+	duplicates  *nameTable[*metricSeries] // outbox rows, by task
+	flushErrors *metricSeries
+	leadChanges *metricSeries
 	leading     atomic.Bool
 
 	queues  *nameTable[*queueSeries]
 	observe atomic.Pointer[func() []QueueGauge]
-	nodes   *nameTable[*series]
+	nodes   *nameTable[*metricSeries]
 	peers   atomic.Pointer[func() []NodeGauge]
 	worker  atomic.Pointer[func() WorkerGauge]
 	gauges  metric.Registration
 
-	used, free *series // slots
+	used, free *metricSeries // slots
 }
 
 // taskSeries holds one task's counters.
 type taskSeries struct {
-	enqueued, started *series
+	enqueued, started *metricSeries
 	attempts          *enumSeries[store.Outcome]
 	finished          *enumSeries[store.RunState]
 }
@@ -51,19 +51,19 @@ func newTaskSeries(name string) *taskSeries {
 	}
 }
 
-// newMeters makes the instruments and registers the callbacks.
+// newMeters creates the instruments and registers the collection callbacks.
 func newMeters(meter metric.Meter) (*meters, error) {
 	m := &meters{
 		tasks:       newTable(maxNames, newTaskSeries),
 		leases:      newEnumSeries[store.Outcome](outcomePlaces, "outcome"),
 		ticks:       newEnumSeries[store.TickOutcome](tickPlaces, "outcome"),
-		duplicates:  newTable(maxNames, func(task string) *series { return newSeries(attribute.String("task", task)) }),
+		duplicates:  newTable(maxNames, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
 		flushErrors: newSeries(),
 		leadChanges: newSeries(),
 		used:        newSeries(attribute.String("state", "used")),
 		free:        newSeries(attribute.String("state", "free")),
 		queues:      newTable(maxNames, newQueueSeries),
-		nodes:       newTable(maxNames, func(id string) *series { return newSeries(attribute.String("node", id)) }),
+		nodes:       newTable(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
 	}
 	m.samples = newQueue(maxSamples, m.record)
 	m.samples.gather = gatherFor
@@ -79,7 +79,7 @@ func newMeters(meter metric.Meter) (*meters, error) {
 		return nil, err
 	}
 
-	// Two callbacks, because the gauges end before the counters do: see [Telemetry.Close].
+	// Gauges have their own callback, because [Telemetry.Close] unregisters only them.
 	counters, err := meter.RegisterCallback(m.reportCounters, m.counters()...)
 	if err != nil {
 		return nil, err

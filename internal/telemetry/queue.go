@@ -10,7 +10,7 @@ import (
 // the scheduler, on a dedicated goroutine. Producers never block: overflow is
 // dropped and counted.
 type deliveryQueue[T any] struct {
-	capacity int           // capacity
+	capacity int
 	gather   time.Duration // batching delay after a wake-up
 	deliver  func(T)       // calls the application
 	missed   func(n int)   // if set, receives the number dropped
@@ -33,7 +33,7 @@ func newQueue[T any](room int, deliver func(T)) *deliveryQueue[T] {
 	return &deliveryQueue[T]{capacity: room, deliver: deliver, woken: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
-// put adds to the queue. It may be called under any lock.
+// put enqueues values, dropping any overflow. It may be called under any lock.
 func (q *deliveryQueue[T]) put(all ...T) {
 	q.mu.Lock()
 	before := len(q.waiting)
@@ -42,7 +42,7 @@ func (q *deliveryQueue[T]) put(all ...T) {
 	q.lost += len(all) - fit
 	q.mu.Unlock()
 
-	half := q.capacity / 2 // enough have gathered
+	half := q.capacity / 2 // a half-full queue ends the batching delay
 	if before == 0 || before < half && before+fit >= half {
 		q.wake()
 	}
@@ -86,7 +86,8 @@ func (q *deliveryQueue[T]) run() {
 	}
 }
 
-// deliverAll advances rest before each call, so that a panic skips one value.
+// deliverAll delivers the values in rest. It removes each value first, so that
+// delivery can resume after a panic.
 func (q *deliveryQueue[T]) deliverAll(rest *[]T) {
 	for len(*rest) > 0 && !q.abandoned.Load() {
 		v := (*rest)[0]
@@ -109,7 +110,8 @@ func (q *deliveryQueue[T]) wait() {
 	}
 }
 
-// take swaps the pending values with the previous batch's buffer.
+// take returns the pending values and the drop count, and resets both. The previous
+// batch is reused as the queue's buffer.
 func (q *deliveryQueue[T]) take(before []T) (batch []T, lost int, closing bool) {
 	clear(before)
 	if cap(before) > maxKept {
@@ -133,7 +135,7 @@ func (q *deliveryQueue[T]) guard(call func()) (returned bool) {
 	return true
 }
 
-// close lets run end once everything is delivered.
+// close makes the delivery goroutine exit once the queue is empty.
 func (q *deliveryQueue[T]) close() {
 	q.mu.Lock()
 	q.closing = true

@@ -2,12 +2,12 @@ package telemetry
 
 import "time"
 
-// A sample is a queued histogram value. Unlike counters, histograms call
+// A histogramSample is a queued measurement. Unlike counters, histograms call
 // application code for every value.
-type sample struct {
-	of    histogram
-	value int64   // ns, or a number
-	with  *series // has the attributes
+type histogramSample struct {
+	of    histogramID
+	value int64         // ns, or a number
+	with  *metricSeries // has the attributes
 }
 
 // Samples beyond maxSamples are dropped from the histograms; counters are unaffected.
@@ -16,11 +16,11 @@ const (
 	gatherFor  = 100 * time.Millisecond
 )
 
-// A histogram names one of the instruments.
-type histogram uint8
+// A histogramID identifies the histogram that a sample belongs to.
+type histogramID uint8
 
 const (
-	runWait histogram = iota
+	runWait histogramID = iota
 	startLateness
 	attemptDuration
 	reportDelay
@@ -31,8 +31,7 @@ const (
 	flushedRows
 )
 
-// record calls the instrument.
-func (m *meters) record(s sample) {
+func (m *meters) record(s histogramSample) {
 	seconds := time.Duration(s.value).Seconds()
 	switch s.of {
 	case runWait:

@@ -14,20 +14,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A series is a counter with its precomputed attribute set.
-type series struct {
+// A metricSeries is a counter with its precomputed attribute set.
+type metricSeries struct {
 	n       atomic.Int64
 	observe []metric.ObserveOption
 	record  []metric.RecordOption
 }
 
-func newSeries(attrs ...attribute.KeyValue) *series {
+func newSeries(attrs ...attribute.KeyValue) *metricSeries {
 	set := metric.WithAttributeSet(attribute.NewSet(attrs...))
-	return &series{observe: []metric.ObserveOption{set}, record: []metric.RecordOption{set}}
+	return &metricSeries{observe: []metric.ObserveOption{set}, record: []metric.RecordOption{set}}
 }
 
 // report observes the series' count as the value of c.
-func (s *series) report(o metric.Observer, c metric.Int64Observable) {
+func (s *metricSeries) report(o metric.Observer, c metric.Int64Observable) {
 	o.ObserveInt64(c, s.n.Load(), s.observe...)
 }
 
@@ -39,23 +39,23 @@ const (
 )
 
 // An enumSeries holds one lazily created series per outcome or state.
-type enumSeries[W enum] struct {
+type enumSeries[W stringerEnum] struct {
 	key  string               // attribute key of the enum
 	with []attribute.KeyValue // the other attributes
-	of   []atomic.Pointer[series]
+	of   []atomic.Pointer[metricSeries]
 }
 
-type enum interface {
+type stringerEnum interface {
 	~uint8
 	String() string
 }
 
-func newEnumSeries[W enum](places int, key string, with ...attribute.KeyValue) *enumSeries[W] {
-	return &enumSeries[W]{key: key, with: with, of: make([]atomic.Pointer[series], places)}
+func newEnumSeries[W stringerEnum](places int, key string, with ...attribute.KeyValue) *enumSeries[W] {
+	return &enumSeries[W]{key: key, with: with, of: make([]atomic.Pointer[metricSeries], places)}
 }
 
 // at returns the series for w. Only the first call allocates.
-func (f *enumSeries[W]) at(w W) *series {
+func (f *enumSeries[W]) at(w W) *metricSeries {
 	if int(w) >= len(f.of)-1 {
 		w = math.MaxUint8
 	}
@@ -67,7 +67,7 @@ func (f *enumSeries[W]) at(w W) *series {
 	return place.Load()
 }
 
-// report observes those series of the family that exist.
+// report observes the count of every series created so far.
 func (f *enumSeries[W]) report(o metric.Observer, c metric.Int64Observable) {
 	for i := range f.of {
 		if s := f.of[i].Load(); s != nil {
@@ -83,12 +83,12 @@ type nameTable[V any] struct {
 	other V
 	build func(name string) V
 
-	snap atomic.Pointer[snapshot[V]]
+	snap atomic.Pointer[nameTableSnapshot[V]]
 	mu   sync.Mutex // serializes the replacing of snap
 }
 
-// A snapshot is immutable once published.
-type snapshot[V any] struct {
+// A nameTableSnapshot is an immutable version of a nameTable's contents.
+type nameTableSnapshot[V any] struct {
 	byName map[string]V
 	all    []V  // in insertion order, so the SDK's cardinality limit always affects the same series
 	full   bool // the overflow entry is in use, and comes last
@@ -96,7 +96,7 @@ type snapshot[V any] struct {
 
 func newTable[V any](limit int, build func(name string) V) *nameTable[V] {
 	t := &nameTable[V]{limit: limit, other: build(Other), build: build}
-	t.snap.Store(new(snapshot[V]))
+	t.snap.Store(new(nameTableSnapshot[V]))
 	return t
 }
 
@@ -112,7 +112,7 @@ func (t *nameTable[V]) get(name string) V {
 	return t.add(name)
 }
 
-// add copies the map, which happens at most limit+1 times.
+// add inserts name by copy-on-write, which happens at most limit+1 times.
 func (t *nameTable[V]) add(name string) V {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -124,7 +124,7 @@ func (t *nameTable[V]) add(name string) V {
 	case old.full:
 		return t.other
 	case len(old.byName) == t.limit:
-		t.snap.Store(&snapshot[V]{byName: old.byName, all: append(old.all, t.other), full: true})
+		t.snap.Store(&nameTableSnapshot[V]{byName: old.byName, all: append(old.all, t.other), full: true})
 		return t.other
 	}
 	name = strings.Clone(name) // it may alias a large buffer
@@ -133,7 +133,7 @@ func (t *nameTable[V]) add(name string) V {
 	maps.Copy(byName, old.byName)
 	byName[name] = v
 	// Appending in place is safe: readers of the older snapshots do not look beyond their length.
-	t.snap.Store(&snapshot[V]{byName: byName, all: append(old.all, v)})
+	t.snap.Store(&nameTableSnapshot[V]{byName: byName, all: append(old.all, v)})
 	return v
 }
 

@@ -23,9 +23,8 @@ var (
 	newRoot  = trace.WithNewRoot()
 )
 
-// StartEnqueue starts the span of a call that adds n runs of a task, as a child
-// of the span in ctx. The returned context holds it, for [Telemetry.Traceparent];
-// the caller ends it.
+// StartEnqueue starts a child span for enqueuing n runs of a task, and returns a
+// context for [Telemetry.Traceparent]. The caller must end the span.
 func (t *Telemetry) StartEnqueue(ctx context.Context, task string, n int) (context.Context, Span) {
 	if t == nil || t.tracer == nil {
 		return ctx, Span{}
@@ -59,13 +58,9 @@ func traceparent(ctx context.Context) string {
 	return string(c)
 }
 
-// StartAttempt starts the span of an attempt: the root of a trace of its own,
-// whatever span ctx holds, with a link to the span that traceparent names. A
-// traceparent that is empty or malformed gives no link. The returned context is
-// the handler's; the caller ends the span with [Span.EndAttempt].
-//
-// A sampler sees the task and the link; the other attributes are set on spans
-// that are recorded.
+// StartAttempt starts an attempt's span as the root of a new trace, linked to
+// traceparent if that is valid. Pass the returned context to the handler, and end
+// the span with [Span.EndAttempt]. Samplers see only the task and the link.
 func (t *Telemetry) StartAttempt(
 	ctx context.Context, task, traceparent string, run store.RunID, attempt uint32,
 ) (context.Context, Span) {
@@ -98,7 +93,7 @@ func parse(ctx context.Context, traceparent string) trace.SpanContext {
 	if traceparent == "" {
 		return trace.SpanContext{}
 	}
-	// Extract leaves the context as it is if it finds nothing, so it starts from one without a span.
+	// Clear the current span, which Extract would keep if traceparent is invalid.
 	bare := trace.ContextWithSpanContext(ctx, trace.SpanContext{})
 	c := traceCarrier(traceparent)
 	return trace.SpanContextFromContext(propagation.TraceContext{}.Extract(bare, &c))
@@ -157,7 +152,7 @@ func (s Span) fail(text string, err error) {
 	}
 }
 
-// A traceCarrier is a traceparent in the form the propagator reads and writes.
+// A traceCarrier adapts a traceparent string to [propagation.TextMapCarrier].
 type traceCarrier string
 
 // Get returns the value of a header.

@@ -14,8 +14,7 @@ import (
 	tracenoop "go.opentelemetry.io/otel/trace/noop"
 )
 
-// Scope is the name of the meter and of the tracer that report for the
-// scheduler.
+// Scope is the OpenTelemetry instrumentation scope of the scheduler.
 const Scope = "github.com/escapement-go/scheduler"
 
 // Other replaces task and queue names beyond the first 1,000.
@@ -119,7 +118,7 @@ func (t *Telemetry) Close() error {
 	return t.closeErr
 }
 
-// end flushes both queues concurrently.
+// end closes the log and histogram queues and waits until both are flushed.
 func (t *Telemetry) end() (err error) {
 	if t.lines != nil {
 		t.failures.close()
@@ -138,7 +137,7 @@ func (t *Telemetry) end() (err error) {
 	return err
 }
 
-// abandon discards the undelivered values.
+// abandon discards undelivered log records and histogram samples.
 func (t *Telemetry) abandon() {
 	if t.lines != nil {
 		t.lines.abandoned.Store(true)
@@ -148,5 +147,5 @@ func (t *Telemetry) abandon() {
 	}
 }
 
-// utf8 sanitizes text, since one invalid string fails a whole OTLP export.
+// utf8 replaces invalid UTF-8, since one invalid string fails a whole OTLP export.
 func utf8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }

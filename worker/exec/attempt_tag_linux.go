@@ -147,7 +147,7 @@ func killTagged(ctx context.Context, match func(attemptTag) bool) {
 	}
 }
 
-// killOnce kills the matches of one scan and reports whether there were any.
+// killOnce kills the processes whose tags match, and reports whether it found any.
 func killOnce(match func(attemptTag) bool) bool {
 	pids := taggedPIDs(match)
 	for _, pid := range pids {

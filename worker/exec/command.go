@@ -29,7 +29,7 @@ type commandRunner struct {
 // follows, which identifies orphans after a crash.
 const ownPrefix = "escapement-"
 
-// run is the task handler.
+// run is the task handler. It runs the program as a local process.
 func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 	args, secrets, err := c.prepare(ctx, in)
 	if err != nil {
@@ -79,14 +79,14 @@ func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 // pipes open.
 const pipeDrainTimeout = 10 * time.Second
 
-// A termination records whether a program was forced to exit.
-type termination struct {
+// A terminationCause records whether and why a program was forced to exit.
+type terminationCause struct {
 	stopped   bool // its attempt was canceled
 	oomKilled bool // it exceeded its memory limit
 }
 
 // exitError converts a program's exit into the attempt's error.
-func exitError(ctx context.Context, p *Program, exit Exit, end termination, errs *outputWriter) error {
+func exitError(ctx context.Context, p *Program, exit Exit, end terminationCause, errs *outputWriter) error {
 	var err error
 	switch {
 	case end.stopped:

@@ -69,7 +69,7 @@ const (
 	labelTag = "escapement.mark" // see attemptTag
 )
 
-// run is the task handler.
+// run is the task handler. It runs the program in a new container.
 func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 	args, secrets, err := c.prepare(ctx, in)
 	if err != nil {
@@ -123,7 +123,7 @@ func (c *containerRunner) runContainer(ctx context.Context, e *engineClient, spe
 }
 
 // execute starts a container and waits for its exit and remaining output.
-func (c *containerRunner) execute(ctx context.Context, e *engineClient, name, stdin string, out, errs io.Writer) (code int, end termination, err error) {
+func (c *containerRunner) execute(ctx context.Context, e *engineClient, name, stdin string, out, errs io.Writer) (code int, end terminationCause, err error) {
 	streams, err := e.attach(ctx, name, c.Stdin)
 	if err != nil {
 		return 0, end, err
@@ -217,7 +217,7 @@ func (c *containerRunner) create(ctx context.Context, e *engineClient, name stri
 	return e.call(ctx, http.MethodPost, path, spec, nil)
 }
 
-// spec returns the body of the create request.
+// spec returns the body of the engine's create-container request.
 func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secrets map[string]string, withInit bool) map[string]any {
 	spec := map[string]any{
 		"Image": c.container.Image, "Cmd": args, "Env": c.environment(ctx, in, secrets), "User": c.User, "WorkingDir": c.Dir,
@@ -246,7 +246,7 @@ func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secr
 }
 
 // await waits for the container to exit, stopping it when ctx is done.
-func (c *containerRunner) await(ctx context.Context, e *engineClient, name string) (code int, end termination, err error) {
+func (c *containerRunner) await(ctx context.Context, e *engineClient, name string) (code int, end terminationCause, err error) {
 	code, err = e.wait(ctx, name)
 	if err != nil && ctx.Err() != nil {
 		code, end.stopped, err = c.terminate(ctx, e, name)

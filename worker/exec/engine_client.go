@@ -122,14 +122,14 @@ func (e *engineClient) send(ctx context.Context, method, path string, body any) 
 	return nil, newEngineError(resp)
 }
 
-// call is do with callTimeout.
+// call is like [engineClient.do], but times out after callTimeout.
 func (e *engineClient) call(ctx context.Context, method, path string, body, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return e.do(ctx, method, path, body, into)
 }
 
-// do sends a request and decodes the response, unless into is nil.
+// do sends an API request and decodes the JSON response if into is non-nil.
 func (e *engineClient) do(ctx context.Context, method, path string, body, into any) error {
 	resp, err := e.send(ctx, method, e.version+path, body)
 	if err != nil {

@@ -160,7 +160,7 @@ func checkURL(text string) error {
 // maxBody is the number of response bytes retained.
 const maxBody = 64 << 10
 
-// run is the task handler.
+// run is the task handler. It sends one request and classifies the response.
 func (c *httpRunner) run(ctx context.Context, in Request) (Response, error) {
 	if err := c.Params.check(in.Params); err != nil {
 		return Response{}, scheduler.Permanent(err)

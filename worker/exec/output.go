@@ -24,7 +24,7 @@ type outputWriter struct {
 	tail    []byte
 }
 
-// Write never blocks or fails, so output cannot stall the program.
+// Write logs complete lines. It never blocks or fails, so it cannot stall the program.
 func (s *outputWriter) Write(p []byte) (int, error) {
 	n, limit := len(p), maxLine+s.secrets.longest
 	for len(p) > 0 {

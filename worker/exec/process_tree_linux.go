@@ -28,13 +28,13 @@ type processTree struct {
 }
 
 // execute starts the program and waits for it and its descendants to exit.
-func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end termination, err error) {
+func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end terminationCause, err error) {
 	if err := processSweeper.clear(ctx, clearProcesses); err != nil {
-		return termination{}, err
+		return terminationCause{}, err
 	}
 	t := &processTree{tag: newAttemptTag()}
 	if t.group, err = newCgroup(c.sandbox.cgroupParent, t.tag, c.Limits); err != nil {
-		return termination{}, err
+		return terminationCause{}, err
 	}
 	defer t.group.remove()
 
@@ -46,7 +46,7 @@ func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end termi
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL, Credential: c.sandbox.credential}
 	t.group.attach(cmd.SysProcAttr)
 	if err := cmd.Start(); err != nil {
-		return termination{}, err
+		return terminationCause{}, err
 	}
 	t.leader = cmd.Process.Pid
 

@@ -35,9 +35,9 @@ func processTag() attemptTag { return "" }
 func (attemptTag) orphaned() bool { return false }
 
 // execute starts the program and waits for it. Descendants are not killed.
-func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (termination, error) {
+func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (terminationCause, error) {
 	if err := cmd.Start(); err != nil {
-		return termination{}, err
+		return terminationCause{}, err
 	}
 	exited := make(chan struct{})
 	go func() { // awaited below
@@ -47,7 +47,7 @@ func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (terminati
 
 	select {
 	case <-exited:
-		return termination{}, nil
+		return terminationCause{}, nil
 	case <-ctx.Done():
 	}
 	if cmd.Process.Signal(syscall.SIGTERM) == nil { // unsupported on Windows
@@ -61,5 +61,5 @@ func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (terminati
 	}
 	_ = cmd.Process.Kill() // may have exited
 	<-exited
-	return termination{stopped: true}, nil
+	return terminationCause{stopped: true}, nil
 }

@@ -216,7 +216,6 @@ func (p *Program) prepare(ctx context.Context, in Args) (args []string, secrets 
 	return args, secrets, err
 }
 
-// check validates the caller's input.
 func (p *Program) check(in Args) error {
 	if err := p.Params.check(in.Params); err != nil {
 		return scheduler.Permanent(err)

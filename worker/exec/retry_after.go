@@ -27,7 +27,7 @@ func honorRetryAfter(ctx context.Context, err error, header http.Header) error {
 	return &defaultDelayError{err, max(wait, backoff)}
 }
 
-// A defaultDelayError adds a retry delay to an error that may have its own.
+// A defaultDelayError sets a retry delay, unless the wrapped error specifies one.
 type defaultDelayError struct {
 	err   error
 	delay time.Duration

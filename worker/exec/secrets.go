@@ -32,7 +32,7 @@ func fetchSecrets(ctx context.Context, secrets map[string]Secret) (map[string]st
 // A redactor replaces secrets with ***.
 type redactor struct {
 	replace *strings.Replacer
-	wrapped wrappedMatcher
+	wrapped wrappedBase64Matcher
 	longest int // length of the longest encoded secret, allowing for line breaks
 }
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// A wrappedMatcher finds the base64 forms of secrets across line breaks, which
-// base64(1), PEM and MIME insert. The breaks may be indented, JSON-escaped or
+// A wrappedBase64Matcher finds the base64 forms of secrets across line breaks,
+// which base64(1), PEM and MIME insert. The breaks may be indented, JSON-escaped or
 // replaced with spaces by a shell.
-type wrappedMatcher []string
+type wrappedBase64Matcher []string
 
 // minWrapWidth is the shortest run of base64 characters that counts as a wrapped
 // line in streamed output. It keeps ordinary lines from being buffered.
@@ -16,7 +16,7 @@ const minWrapWidth = 16
 
 // redact replaces each fragment of a wrapped secret with *** and preserves the
 // separators. It returns s unchanged if no secret in it is wrapped.
-func (m wrappedMatcher) redact(s string) string {
+func (m wrappedBase64Matcher) redact(s string) string {
 	if len(m) == 0 {
 		return s
 	}
@@ -49,7 +49,7 @@ func (m wrappedMatcher) redact(s string) string {
 // mayContinue reports whether text ends in a wrapped line with an incomplete
 // secret, so that it cannot be redacted without the next line. Only the last
 // window bytes are searched.
-func (m wrappedMatcher) mayContinue(text []byte, window int) bool {
+func (m wrappedBase64Matcher) mayContinue(text []byte, window int) bool {
 	text = bytes.TrimSuffix(text, []byte("\r"))
 	if len(m) == 0 || len(text) < minWrapWidth || bytes.ContainsFunc(text[len(text)-minWrapWidth:], notBase64) {
 		return false

@@ -253,7 +253,8 @@ func (c *Client) invokeAtMostOnce(ctx context.Context, method string, req, res p
 	}
 }
 
-// mutationError is callError for a write whose outcome may be unknown.
+// mutationError adds the operation to a write's error, and wraps
+// [scheduler.ErrOutcomeUnknown] if the write may have been applied.
 func mutationError(uncertain bool, err error, op string, args ...any) error {
 	switch {
 	case err == nil:

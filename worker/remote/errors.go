@@ -47,7 +47,7 @@ const (
 	unknownOutcome = "outcome_unknown"
 	formatLevel    = "format_level"
 
-	// levelsKey is the format of the key of a formatLevel fault.
+	// levelsKey formats the levels of a [scheduler.LevelError] for Fault.Key.
 	levelsKey = "required=%d active=%d"
 )
 

@@ -39,7 +39,7 @@ func fromWorker(m *pb.FromWorker) session.Frame {
 	return nil
 }
 
-// toCredit clamps values that could overflow the dispatcher's counters.
+// toCredit converts c, clamping values that could overflow the dispatcher's counters.
 func toCredit(c *pb.Credit) *session.Credit {
 	const limit = 1 << 20
 	return &session.Credit{Capacity: int(min(c.GetAny(), limit)), Reserved: int(min(c.GetCritical(), limit)), Slots: int(min(c.GetSlots(), limit))}
@@ -72,7 +72,7 @@ func toLeader(f session.Frame) *pb.FromWorker {
 	return new(pb.FromWorker)
 }
 
-// Reason enums have the same values in messages and frames.
+// toWorker converts a leader's frame to protobuf. Reason enums have equal values.
 
 func toWorker(f session.Frame, records bool) *pb.FromLeader {
 	switch f := f.(type) {
@@ -144,7 +144,7 @@ func assignment(g session.Grant) *pb.Assignment {
 
 // A frameDecoder decodes the leader's messages for a Go worker.
 type frameDecoder struct {
-	runs      session.Decoder
+	runs      session.AssignDecoder
 	fragments reassembler
 }
 

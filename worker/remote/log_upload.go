@@ -61,15 +61,16 @@ func logBatch(chunks []runlog.Chunk, limit int) (batch []*pb.Speech) {
 	return batch
 }
 
-// flushLogs runs before reporting, so that a finished run's log is complete. It
-// delays results by at most a second.
+// flushLogs uploads buffered logs for up to a second. It is called before reporting
+// results, so that a finished run's log is complete.
 func (w *Worker) flushLogs(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_ = w.logs.Flush(ctx) // the remainder is sent later
 }
 
-// drainLogs briefly retries the final flush. Nodes ignore logs from a closed session.
+// drainLogs uploads the remaining logs at shutdown, retrying briefly. The session
+// must still be open, or nodes ignore them.
 func (w *Worker) drainLogs(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, retireTimeout)
 	defer cancel()
@@ -83,8 +84,6 @@ const maxLogLine = 16 << 10
 
 // sources lists the valid line sources.
 var sources = []string{runlog.FromLogger, runlog.FromOutput, "stdout", "stderr", runlog.Gap}
-
-// Conversions between log lines and protobuf messages.
 
 func lineToProto(l *runlog.Line) *pb.Line {
 	return &pb.Line{Number: l.Number, Time: l.Time, Source: l.Source, Level: int32(l.Level), Text: l.Text}

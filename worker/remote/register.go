@@ -119,7 +119,7 @@ func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, er
 	return ses, s.admit(ctx, ses.Node, ses.Tasks...)
 }
 
-// admitHolder is admitWorker that also requires the session to hold the lease.
+// admitHolder authorizes a worker's request and verifies that it holds the lease.
 func (s *service) admitHolder(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	_, err := s.admitWorker(ctx, session)
 	if err == nil {

@@ -12,12 +12,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A spool persists reports until a node acknowledges them. Each file holds one
-// encoded Complete command.
+// A reportSpool persists reports until a node acknowledges them. Each file holds
+// one encoded Complete command.
 //
 // Resending is harmless, because only the current lease holder's report is applied.
 // So the spool needs no file locks and tolerates failed deletions.
-type spool struct {
+type reportSpool struct {
 	dir     string // "" disables the spool
 	log     *slog.Logger
 	files   []string
@@ -32,7 +32,7 @@ const spoolPattern = "*.reports"
 //
 // After a session change it rewrites them all: a report is accepted only from the
 // session that holds the lease, and some may have been saved under the old one.
-func (s *spool) save(session uint64, reports []store.Report) {
+func (s *reportSpool) save(session uint64, reports []store.Report) {
 	if session != s.session {
 		s.n, s.session = 0, session
 	}
@@ -68,7 +68,7 @@ func decodeReports(data []byte) (*store.Complete, error) {
 }
 
 // write creates a spool file atomically.
-func (s *spool) write(data []byte) (name string, err error) {
+func (s *reportSpool) write(data []byte) (name string, err error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return "", err
 	}
@@ -99,16 +99,16 @@ func (s *spool) write(data []byte) (name string, err error) {
 
 // clear removes the files of an acknowledged batch. Newer reports form the next
 // batch and are saved again if it is delayed.
-func (s *spool) clear() {
+func (s *reportSpool) clear() {
 	for _, file := range s.files {
 		_ = os.Remove(file)
 	}
 	s.files, s.n = nil, 0
 }
 
-// recovered yields the batches of earlier processes. Calling clear removes the one
-// last yielded.
-func (s *spool) recovered() iter.Seq[*store.Complete] {
+// recovered yields the report batches that earlier processes left on disk. Calling
+// clear deletes the batch last yielded.
+func (s *reportSpool) recovered() iter.Seq[*store.Complete] {
 	return func(yield func(*store.Complete) bool) {
 		if s.dir == "" {
 			return

@@ -35,7 +35,7 @@ type stepLog struct {
 	fence uint64
 }
 
-// call tries each node in turn. Repeating a request is safe.
+// call sends an idempotent Steps request, failing over between nodes.
 func (l stepLog) call(ctx context.Context, limit time.Duration, req *pb.StepsRequest) (*pb.StepsResponse, error) {
 	req.Session, req.Run, req.Fence = l.w.session.Load(), l.run[:], l.fence
 	res := new(pb.StepsResponse)
@@ -90,7 +90,7 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 	return res.Missed, err
 }
 
-// errAwaitTimeout ends a wait that has a timeout.
+// errAwaitTimeout is the cancellation cause when Await exceeds its limit.
 var errAwaitTimeout = errors.New("remote: timed out waiting for step")
 
 func (l stepLog) Await(ctx context.Context, id store.RunID, limit time.Duration) (*store.Run, error) {
@@ -123,7 +123,7 @@ func (l stepLog) Cancel(ctx context.Context, id store.RunID) error {
 	return err
 }
 
-// Steps serves a stepLog.
+// Steps reads or updates a workflow's steps on behalf of a remote worker.
 func (w workersServer) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.StepsResponse, error) {
 	if err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence); err != nil {
 		return nil, statusOf(err)
@@ -267,7 +267,7 @@ func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	}
 	for _, value := range values {
 		if len(value) > 0 && !json.Valid(value) {
-			return fmt.Errorf("an input or a signal is not JSON: %w", scheduler.ErrInvalid)
+			return fmt.Errorf("next run's input or withdrawn signal's value is not JSON: %w", scheduler.ErrInvalid)
 		}
 	}
 	return nil

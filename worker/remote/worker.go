@@ -34,7 +34,7 @@ type Worker struct {
 	name     string
 	patience time.Duration
 	pool     *worker.Pool // set by Run
-	spool    *spool
+	spool    *reportSpool
 	logs     *runlog.Sender
 	opts     node.Config
 	client   *Client
@@ -82,7 +82,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	set.Codec = client.recordCodec
 	w := &Worker{
 		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, client: client,
-		spool: &spool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
+		spool: &reportSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
 		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
 		streamLoop: nodes.stalls.loop("receiving runs"), reportLoop: nodes.stalls.loop("reporting results"), logLoop: nodes.stalls.loop("uploading logs"),
 	}

@@ -13,10 +13,10 @@ import (
 // A Schedule is a stored or proposed schedule with its compiled trigger.
 type Schedule struct {
 	*store.Schedule
-	Rule    *trigger.Rule // nil if this node cannot evaluate the trigger
-	RuleErr error         // why Rule is nil
-	Where   string        // file:line:column, if proposed by a schedule file
-	Shift   int64         // wall clock minus the trigger's clock, ns
+	Rule    *trigger.CompiledTrigger // nil if this node cannot evaluate the trigger
+	RuleErr error                    // why Rule is nil
+	Where   string                   // file:line:column, if proposed by a schedule file
+	Shift   int64                    // wall clock minus the trigger's clock, ns
 
 	BlockingStep *store.Run // the step that makes it skip ticks, if any
 }
@@ -97,7 +97,7 @@ func (sc *Schedule) searchStart(from int64) int64 {
 	}
 }
 
-// starts is like ticks, but adds each tick's jitter.
+// starts yields the run start times in [from, to): each tick plus its jitter.
 func (sc *Schedule) starts(from, to int64) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		for at := range sc.ticks(from, to) {

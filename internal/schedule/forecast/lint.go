@@ -144,7 +144,7 @@ func DescribeSkips(sc *store.Schedule, step *store.Run) string {
 		sc.Skips, run, run.Time().UTC().Format("2006-01-02 15:04 MST"))
 }
 
-// lintDay checks the ticks of the next 24 hours.
+// lintDay checks the next 24 hours for overlapping runs and excessive catch-up.
 func (sc *Schedule) lintDay(now int64, took time.Duration, out findingReporter) {
 	const limit = 2000
 	n, last, gap := 0, int64(0), int64(math.MaxInt64)

@@ -35,7 +35,7 @@ func (r *rowExpander) row(row *store.Tick) bool {
 	return ok
 }
 
-// flush yields the held row, and backfilled ticks up to a time.
+// flush yields the ticks of the buffered row, and backfilled ticks at or before to.
 func (r *rowExpander) flush(to int64) bool {
 	row := r.held
 	r.held = nil
@@ -55,7 +55,7 @@ func (r *rowExpander) flush(to int64) bool {
 	return r.backfilled(to)
 }
 
-// backfilled yields the backfilled ticks up to a time.
+// backfilled yields the buffered backfill ticks at or before to.
 func (r *rowExpander) backfilled(to int64) bool {
 	for len(r.backfill) > 0 && r.backfill[0].From <= to {
 		row := r.backfill[0]
@@ -85,7 +85,8 @@ func (r *rowExpander) tick(row *store.Tick, at int64) bool {
 	return r.yield(t, nil)
 }
 
-// tickAt narrows a row to one tick, if the row can be expanded.
+// tickAt returns a copy of row that starts at the given tick and, if the row can be
+// expanded, covers only that tick.
 func (r *rowExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	t := *row
 	if t.From = at; r.canExpand(row) {
@@ -112,7 +113,8 @@ func shortTime(t, other time.Time) string {
 	return t.Format(layout)
 }
 
-// canExpand reports whether the row was recorded under the compiled trigger.
+// canExpand reports whether the row's individual ticks can be recomputed, which
+// requires that it was recorded under the current trigger.
 func (r *rowExpander) canExpand(row *store.Tick) bool {
 	return r.view.Rule != nil && row.Version >= r.view.Schedule.Since
 }

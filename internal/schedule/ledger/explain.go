@@ -91,7 +91,7 @@ func (v *View) explainAbsence(at int64) string {
 	return message.TickNotRetained
 }
 
-// queueDelay describes what blocks the first queued start, or returns "".
+// queueDelay explains why the first queued tick has not started, or returns "".
 func (v *View) queueDelay() string {
 	sc := v.Schedule
 	first := &sc.Waiting[0]

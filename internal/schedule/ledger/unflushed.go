@@ -20,7 +20,7 @@ type rowKey struct {
 
 func keyOf(t *store.Tick) rowKey { return rowKey{t.Schedule, t.To, t.Backfill} }
 
-// compare matches the on-disk order, where a backfill follows its original tick.
+// compare orders rows as on disk: by last tick, with a backfill after the original.
 func compare(a, v rowKey) int {
 	order := cmp.Compare(a.to, v.to)
 	switch {

@@ -12,10 +12,10 @@ import (
 
 // A View reads one schedule's ledger. It is not safe for concurrent use.
 type View struct {
-	Schedule *store.Schedule // or its tombstone, if deleted
-	Rule     *trigger.Rule   // nil if this node cannot evaluate the trigger
-	RuleErr  error           // why Rule is nil
-	Zone     *time.Location  // for formatting times
+	Schedule *store.Schedule          // or its tombstone, if deleted
+	Rule     *trigger.CompiledTrigger // nil if this node cannot evaluate the trigger
+	RuleErr  error                    // why Rule is nil
+	Zone     *time.Location           // for formatting times
 
 	Wall, Elapsed int64 // clock readings when the view was opened
 

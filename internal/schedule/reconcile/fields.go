@@ -39,22 +39,22 @@ func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Definit
 
 // TriggerFields is a trigger in the schedule file format.
 type TriggerFields struct {
-	Cron     string        `json:"cron,omitempty"`
-	Every    string        `json:"every,omitempty"`
-	After    string        `json:"after,omitempty"`
-	AfterAll []string      `json:"after_all,omitempty"`
-	Times    []time.Time   `json:"times,omitempty"`
-	Custom   *customFields `json:"custom,omitempty"`
-	Zone     string        `json:"zone,omitempty"`
-	Dialect  string        `json:"dialect,omitempty"`
-	DST      string        `json:"dst,omitempty"`
-	HashKey  string        `json:"hash_key,omitempty"`
-	Jitter   string        `json:"jitter,omitempty"`
-	Start    time.Time     `json:"start,omitzero"`
-	End      time.Time     `json:"end,omitzero"`
+	Cron     string               `json:"cron,omitempty"`
+	Every    string               `json:"every,omitempty"`
+	After    string               `json:"after,omitempty"`
+	AfterAll []string             `json:"after_all,omitempty"`
+	Times    []time.Time          `json:"times,omitempty"`
+	Custom   *customTriggerFields `json:"custom,omitempty"`
+	Zone     string               `json:"zone,omitempty"`
+	Dialect  string               `json:"dialect,omitempty"`
+	DST      string               `json:"dst,omitempty"`
+	HashKey  string               `json:"hash_key,omitempty"`
+	Jitter   string               `json:"jitter,omitempty"`
+	Start    time.Time            `json:"start,omitzero"`
+	End      time.Time            `json:"end,omitzero"`
 }
 
-type customFields struct {
+type customTriggerFields struct {
 	Name   string          `json:"name"`
 	Params json.RawMessage `json:"params,omitempty"`
 }
@@ -78,7 +78,7 @@ func TriggerFieldsOf(t *store.Trigger) TriggerFields {
 	case store.TriggerDelay:
 		w.After = duration(t.Every)
 	case store.TriggerCustom:
-		w.Custom = &customFields{t.Name, t.Params}
+		w.Custom = &customTriggerFields{t.Name, t.Params}
 	default: // other kinds need only the common fields
 	}
 
@@ -88,8 +88,8 @@ func TriggerFieldsOf(t *store.Trigger) TriggerFields {
 	return w
 }
 
-// leadingFields are the fields of a schedule that precede its run options.
-type leadingFields struct {
+// scheduleHeaderFields are the JSON fields that precede a schedule's run options.
+type scheduleHeaderFields struct {
 	ID string `json:"id"`
 	TriggerFields
 	Except []exceptFields `json:"except,omitempty"`
@@ -119,7 +119,7 @@ type exceptFields struct {
 // Fields renders a schedule as a JSON schedule file entry. Configurable defaults
 // are explicit, so [Config.Change] recreates the same schedule in any application.
 func Fields(sc *store.Schedule) json.RawMessage {
-	f := leadingFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
+	f := scheduleHeaderFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
 	run := runspec.Template{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
 	policy := policyFields{
 		CatchUpAge: duration(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: duration(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,

@@ -34,7 +34,7 @@ func (c *Config) InCode() *DeclarationSet {
 // ReadFiles parses the schedule files at path and the sources' latest contents,
 // without consulting the state. It joins all errors, each with its position.
 func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclarationSet, error) {
-	r := &setBuilder{
+	r := &declarationSetBuilder{
 		cfg: c, set: &DeclarationSet{Owner: c.App, Generation: c.Generation},
 		positions: make(map[string]schedfile.Pos), ics: make(map[string]icsResult),
 	}
@@ -69,8 +69,8 @@ func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclarationS
 	return set, schedfile.Join(r.errs...)
 }
 
-// A setBuilder merges schedule files into one DeclarationSet.
-type setBuilder struct {
+// A declarationSetBuilder merges schedule files into one DeclarationSet.
+type declarationSetBuilder struct {
 	cfg       *Config
 	set       *DeclarationSet
 	owner     schedfile.Pos            // where the owner is set
@@ -82,7 +82,7 @@ type setBuilder struct {
 }
 
 // add merges a file or records its error. ics resolves its iCalendar references.
-func (r *setBuilder) add(f *schedfile.File, err error, ics icsResolver) {
+func (r *declarationSetBuilder) add(f *schedfile.File, err error, ics icsResolver) {
 	if err != nil {
 		r.errs = append(r.errs, err)
 		return
@@ -129,7 +129,7 @@ type icsResult struct {
 }
 
 // resolveICS reads each referenced file once; schedules share its contents.
-func (r *setBuilder) resolveICS(x *schedfile.Except) (store.Exclusion, error) {
+func (r *declarationSetBuilder) resolveICS(x *schedfile.Except) (store.Exclusion, error) {
 	if x.Inline() {
 		return inlineICS(x)
 	}
@@ -162,7 +162,8 @@ func readICS(dir, name string) (store.Exclusion, error) {
 	return x, err
 }
 
-// inlineICS accepts only inline data, so that API callers cannot read local files.
+// inlineICS returns an exclusion's inline iCalendar data. It rejects paths, so that
+// API callers cannot read local files.
 func inlineICS(x *schedfile.Except) (store.Exclusion, error) {
 	if !x.Inline() {
 		return store.Exclusion{}, fmt.Errorf("ics %.64q must be inline iCalendar data: %w", x.ICS, store.ErrInvalid)

@@ -203,7 +203,8 @@ func (p *candidateSchedule) schedule(wall, elapsed int64) forecast.Schedule {
 	return sc
 }
 
-// candidates checks definitions against the state and the options.
+// candidates pairs each definition with its stored schedule, and records ownership
+// conflicts, duplicates and unknown tasks.
 func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Definition, started bool) []candidateSchedule {
 	list := make([]candidateSchedule, len(defs))
 	anyTask := !started && r.cfg.NoTasks // nothing to check task names against

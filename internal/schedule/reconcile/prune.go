@@ -19,8 +19,8 @@ type undeclaredSchedule struct {
 	owner *DeclarationSet
 }
 
-// findUndeclared returns the schedules that a set's owner declared in the same or
-// an earlier generation and that are now in no set, sorted by ID.
+// findUndeclared returns the schedules that no current set declares, but that a
+// set's owner did in the same or an earlier generation. They are sorted by ID.
 func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclarationSet) (list []undeclaredSchedule) {
 	declared := make(map[string]bool)
 	for _, set := range now {
@@ -83,7 +83,8 @@ func (r *Reconciler) prune(ctx context.Context, files *DeclarationSet) error {
 
 const maxUndeclaredWarnings = 20
 
-// pruneOnce makes one pass and reports whether another is needed.
+// pruneOnce deletes or logs undeclared schedules, and reports whether a deletion
+// was deferred and must be retried.
 func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclarationSet, sources []*cachedSource, warn bool) (deferred bool, err error) {
 	old := false // a node of an older generation is running
 	for ses := range node.Walk(r.node, (*store.State).Sessions) {
@@ -124,8 +125,8 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclarationSet, sourc
 	return deferred, nil
 }
 
-// confirmUndeclared rereads the files and sources and filters list again. Another
-// node may have created a schedule from a newer version than this node had read.
+// confirmUndeclared rereads the files and sources and returns the schedules in list
+// that are still undeclared. Another node may have read a newer version.
 func (r *Reconciler) confirmUndeclared(ctx context.Context, list []undeclaredSchedule, sources []*cachedSource) ([]undeclaredSchedule, error) {
 	if err := refreshSources(ctx, sources); err != nil {
 		return nil, err

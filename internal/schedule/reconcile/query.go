@@ -140,8 +140,8 @@ func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.S
 	}
 }
 
-// Missing calls [ledger.View.Missing] for the past ticks in [from, to). The local
-// state must already include all acknowledged writes.
+// Missing returns a backfill for the past ticks in [from, to) that did not run; see
+// [ledger.View.Missing]. The local state must include all acknowledged writes.
 func (r *Reconciler) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
 	var sc *store.Schedule
 	r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })

@@ -190,7 +190,8 @@ func (r *Reconciler) declare(ctx context.Context, d *Definition) error {
 	return nil
 }
 
-// recordDeferred stores err in status, or clears it, and logs any change.
+// recordDeferred stores in status why declarations are deferred, and logs any
+// change. A nil err clears status.
 func (r *Reconciler) recordDeferred(status *atomic.Pointer[error], err error) {
 	last := status.Load()
 	if err == nil {

@@ -84,7 +84,7 @@ func (v *cachedSource) call(ctx context.Context) (a sourceResult) {
 	}()
 	a.data, a.err = v.Read(ctx)
 	if a.err == nil && ctx.Err() != nil {
-		a.err = fmt.Errorf("returned after the deadline: %w", ctx.Err())
+		a.err = fmt.Errorf("source function returned after the deadline: %w", ctx.Err())
 	}
 	a.data = bytes.Clone(a.data) // the source may reuse its buffer
 	return a

@@ -94,11 +94,11 @@ func CheckTrigger(t *store.Trigger) error {
 	interval := t.Kind == store.TriggerEvery || t.Kind == store.TriggerDelay
 	switch {
 	case t.Kind == 0:
-		return fmt.Errorf("zero Trigger: %w", store.ErrInvalid)
+		return fmt.Errorf("a trigger is required, got the zero Trigger: %w", store.ErrInvalid)
 	case t.Kind == store.TriggerEvery && every < time.Millisecond:
-		return fmt.Errorf("every %v: %w: shorter than a millisecond", every, store.ErrInvalid)
+		return fmt.Errorf("every %v: %w: the interval must be at least a millisecond", every, store.ErrInvalid)
 	case t.Kind == store.TriggerDelay && every < time.Millisecond:
-		return fmt.Errorf("after %v: %w: shorter than a millisecond", every, store.ErrInvalid)
+		return fmt.Errorf("after %v: %w: the delay must be at least a millisecond", every, store.ErrInvalid)
 	case t.Kind == store.TriggerAfterAll && (t.Zone != "" || t.DST != 0 || len(t.Except) > 0):
 		return fmt.Errorf("an AfterAll trigger cannot have a zone, DST policy or calendar: %w", store.ErrInvalid)
 	case interval && (t.Zone != "" || t.DST != 0):
@@ -116,7 +116,7 @@ func CheckTrigger(t *store.Trigger) error {
 }
 
 // CheckFires rejects a cron expression that never matches.
-func CheckFires(rule *trigger.Rule, t *store.Trigger) error {
+func CheckFires(rule *trigger.CompiledTrigger, t *store.Trigger) error {
 	if c := rule.Cron(); c != nil && c.Next(time.Unix(0, 0)).IsZero() {
 		return fmt.Errorf("cron %q never fires: %w", t.Expr, store.ErrInvalid)
 	}

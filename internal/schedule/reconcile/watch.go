@@ -146,7 +146,7 @@ func (r *Reconciler) declareChanged(ctx context.Context, defs []*Definition) (er
 	return nil
 }
 
-// rejectFiles records err, and logs it if it has changed.
+// rejectFiles records why the schedule files were rejected, and logs a new reason.
 func (r *Reconciler) rejectFiles(err error) {
 	r.filesDeferred.Store(nil)
 	if last := r.filesErr.Swap(&err); last == nil || (*last).Error() != err.Error() {

@@ -94,7 +94,8 @@ type Canary struct {
 	Runs       int
 }
 
-// Except is an exclusion. A valid one sets the fields of only one form.
+// Except describes times at which a schedule does not fire. It must set exactly one
+// of Days, Calendar, ICS, From and To, or Window and Length.
 type Except struct {
 	Pos      Pos
 	Days     []string

@@ -53,7 +53,8 @@ func (w *RunFields) FieldError(field string, err error) error {
 	return &Error{Pos: w.At(field), Err: err, Field: field}
 }
 
-// runFields parses a mapping of the run fields and the given others.
+// runFields parses a mapping's task, input and run options into w. others holds the
+// parsers for any additional keys.
 func (p *parser) runFields(n *yaml.Node, w *RunFields, others map[string]func(*yaml.Node)) {
 	w.Pos, w.Positions, w.Options = p.pos(n), make(map[string]Pos), make(runspec.Values)
 	known := map[string]func(*yaml.Node){

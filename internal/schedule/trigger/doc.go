@@ -1,3 +1,3 @@
-// Package trigger compiles a [store.Trigger] and its exclusions into a [Rule] that
-// computes ticks. Cron expressions are delegated to engine/cron.
+// Package trigger turns a [store.Trigger] and its exclusions into a
+// [CompiledTrigger] that computes ticks. Cron expressions use engine/cron.
 package trigger

@@ -17,7 +17,7 @@ type exclusion interface {
 }
 
 // excluded returns the end of the excluded range that contains tick, or 0.
-func (r *Rule) excluded(tick int64) (until int64) {
+func (r *CompiledTrigger) excluded(tick int64) (until int64) {
 	t := time.Unix(0, tick).In(r.Location())
 	for _, x := range r.except {
 		if end := x.until(t); !end.IsZero() {
@@ -27,7 +27,7 @@ func (r *Rule) excluded(tick int64) (until int64) {
 	return until
 }
 
-func (r *Rule) exclude(x *store.Exclusion, env *Env) error {
+func (r *CompiledTrigger) exclude(x *store.Exclusion, env *Env) error {
 	switch {
 	case x.Calendar != "":
 		var c *store.Calendar

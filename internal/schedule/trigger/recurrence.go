@@ -30,7 +30,7 @@ func dateAt(y int, m time.Month, d int) epochDay {
 
 func (d epochDay) utc() time.Time { return time.Unix(int64(d)*86_400, 0).UTC() }
 
-// weekday returns 0 for Monday, as in rrule-go.
+// weekday returns the day of the week with Monday as 0, as in rrule-go.
 func (d epochDay) weekday() int { return int((d%7 + 10) % 7) }
 
 // maxInterval exceeds the number of supported days.

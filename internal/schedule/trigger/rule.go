@@ -31,9 +31,9 @@ type Env struct {
 	Shift int64
 }
 
-// A Rule is a compiled trigger. Its ticks are in ns on the trigger's clock. It is
-// safe for concurrent use if its custom trigger is.
-type Rule struct {
+// A CompiledTrigger computes a schedule's ticks, in ns on the trigger's clock. It
+// is safe for concurrent use unless it wraps a custom trigger that is not.
+type CompiledTrigger struct {
 	data      *store.Trigger
 	loc       *time.Location
 	cron      *cron.Expr
@@ -42,10 +42,10 @@ type Rule struct {
 	except    []exclusion
 }
 
-// Compile returns the rule for t, which it retains. Errors include [ErrUnknown] and
+// Compile compiles t and retains a reference to it. Errors include [ErrUnknown] and
 // those of engine/cron.
-func Compile(t *store.Trigger, env Env) (*Rule, error) {
-	r := &Rule{data: t, loc: time.UTC}
+func Compile(t *store.Trigger, env Env) (*CompiledTrigger, error) {
+	r := &CompiledTrigger{data: t, loc: time.UTC}
 
 	var err error
 	switch t.Kind {
@@ -135,7 +135,7 @@ func Location(t *store.Trigger, id string) (*time.Location, error) {
 
 // Err returns the custom trigger's failure, if any. Check it after a search: once
 // the trigger has failed, Next returns 0 and Last finds no later ticks.
-func (r *Rule) Err() error {
+func (r *CompiledTrigger) Err() error {
 	if r.customErr == nil {
 		return nil
 	}
@@ -143,14 +143,14 @@ func (r *Rule) Err() error {
 }
 
 // Cron returns the cron expression, or nil for other kinds of trigger.
-func (r *Rule) Cron() *cron.Expr { return r.cron }
+func (r *CompiledTrigger) Cron() *cron.Expr { return r.cron }
 
 // Location returns the trigger's time zone.
-func (r *Rule) Location() *time.Location { return r.loc }
+func (r *CompiledTrigger) Location() *time.Location { return r.loc }
 
 // Excluded returns the end of the exclusion that suppresses a tick at the given
 // time, or 0 if no tick is suppressed.
-func (r *Rule) Excluded(at int64) int64 {
+func (r *CompiledTrigger) Excluded(at int64) int64 {
 	if r.bounded(at-1) != at {
 		return 0
 	}
@@ -161,7 +161,7 @@ func (r *Rule) Excluded(at int64) int64 {
 const maxSkips = 10_000
 
 // Next returns the first tick strictly after the given time, 0 if there is none.
-func (r *Rule) Next(after int64) int64 {
+func (r *CompiledTrigger) Next(after int64) int64 {
 	for range maxSkips {
 		next := r.bounded(after)
 		if next == 0 || len(r.except) == 0 {
@@ -176,8 +176,9 @@ func (r *Rule) Next(after int64) int64 {
 	return 0
 }
 
-// bounded is Next without exclusions.
-func (r *Rule) bounded(after int64) int64 {
+// bounded returns the next tick between the trigger's start and end, ignoring
+// calendar exclusions.
+func (r *CompiledTrigger) bounded(after int64) int64 {
 	switch {
 	case after == math.MaxInt64:
 		return 0
@@ -193,7 +194,7 @@ func (r *Rule) bounded(after int64) int64 {
 	return next
 }
 
-func (r *Rule) next(after int64) int64 {
+func (r *CompiledTrigger) next(after int64) int64 {
 	switch r.data.Kind {
 	case store.TriggerAfterAll: // State.Apply arms it when the upstream schedules succeed
 		return 0
@@ -215,8 +216,9 @@ func (r *Rule) next(after int64) int64 {
 	}
 }
 
-// Last returns the latest tick <= at, given a known tick armed <= at.
-func (r *Rule) Last(armed, at int64) int64 {
+// Last returns the latest tick no later than at. The search starts from armed,
+// which must itself be a tick no later than at.
+func (r *CompiledTrigger) Last(armed, at int64) int64 {
 	if r.data.Until != 0 && at >= r.data.Until {
 		at = r.data.Until - 1
 	}
@@ -241,7 +243,7 @@ func (r *Rule) Last(armed, at int64) int64 {
 
 // search implements Last by binary search, since Next is monotonic. Its cost is
 // independent of the number of ticks.
-func (r *Rule) search(armed, at int64) int64 {
+func (r *CompiledTrigger) search(armed, at int64) int64 {
 	low, high := armed, at // invariant: no tick in (high, at]
 	last := armed
 	for low < high {

@@ -19,7 +19,7 @@ func cronTrigger(expr, zone string, except ...store.Exclusion) *store.Trigger {
 	return &store.Trigger{Kind: store.TriggerCron, Expr: expr, Zone: zone, Dialect: standard, Except: except}
 }
 
-func compile(t *testing.T, data *store.Trigger, env trigger.Env) *trigger.Rule {
+func compile(t *testing.T, data *store.Trigger, env trigger.Env) *trigger.CompiledTrigger {
 	t.Helper()
 	r, err := trigger.Compile(data, env)
 	if err != nil {
@@ -29,7 +29,7 @@ func compile(t *testing.T, data *store.Trigger, env trigger.Env) *trigger.Rule {
 }
 
 // ticks returns the first n ticks after a time in the rule's zone.
-func ticks(t *testing.T, r *trigger.Rule, after string, n int) string {
+func ticks(t *testing.T, r *trigger.CompiledTrigger, after string, n int) string {
 	t.Helper()
 	from, err := time.ParseInLocation("2006-01-02 15:04", after, r.Location())
 	if err != nil {

@@ -33,7 +33,7 @@ type callKey struct {
 	preview  bool
 }
 
-// A triggerCall is in flight, or has a result that has not been collected.
+// A triggerCall is one invocation of a custom trigger, with its eventual result.
 type triggerCall struct {
 	query   *dispatch.TriggerQuery // nil for a preview
 	began   time.Time
@@ -120,7 +120,7 @@ func (c *callGroup) run(key callKey, e *triggerCall, f func() (dispatch.QueryRes
 	e.result, e.err = f()
 }
 
-// drop removes e, unless it has been replaced.
+// drop forgets the finished call e, unless a newer call has taken its key.
 func (c *callGroup) drop(key callKey, e *triggerCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -137,7 +137,7 @@ func (c *callGroup) busy(key callKey, q *dispatch.TriggerQuery) bool {
 	return e != nil && !e.finished() && !equivalent(e.query, q)
 }
 
-// equivalent reports whether a's result is also valid for the later query b.
+// equivalent reports whether the result of query a can be reused for a later query b.
 func equivalent(a, b *dispatch.TriggerQuery) bool {
 	x, y := a.Schedule, b.Schedule
 	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&

@@ -263,7 +263,7 @@ func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.QueryResult, 
 	return dispatch.QueryResult{}, failed
 }
 
-// An errorRank orders errors by how much they reveal about the trigger.
+// An errorRank selects the most informative error when several nodes fail.
 type errorRank int
 
 const (

@@ -12,7 +12,8 @@ import (
 )
 
 // A Preview evaluates local custom triggers for one read-only operation, such as a
-// forecast. Each timeout halves the next. It is not safe for concurrent use.
+// forecast. Its time limit halves whenever a call times out. It is not safe for
+// concurrent use.
 type Preview struct {
 	evaluator *Evaluator
 	done      <-chan struct{} // the context's Done
@@ -31,7 +32,7 @@ const minTimeout = 10 * time.Millisecond
 func ReduceTimeout(timeout time.Duration) time.Duration { return max(timeout/2, minTimeout) }
 
 // Build returns a schedule's custom trigger, which reports later failures through
-// [trigger.Rule.Err]. It returns [ErrUnavailable] if the trigger times out, panics
+// [trigger.CompiledTrigger.Err]. It returns [ErrUnavailable] if the trigger times out, panics
 // or is not registered locally, and otherwise the context's or function's error.
 func (q *Preview) Build(id, name string, params []byte) (cron.Schedule, error) {
 	built := make(chan cron.Schedule, 1) // the function may return after the timeout
