@@ -5,6 +5,7 @@ import (
 	"math"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/store"
@@ -88,4 +89,21 @@ func TestEntries_RetainedUntilArchived(t *testing.T) {
 	if first := begins(); first < 1000 {
 		t.Errorf("first index with everything archived = %d, want at least 1000", first)
 	}
+}
+
+func TestEntries_OmitsUncommitted(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
+		leader := c.leader()
+		id := leader.Status().ID
+		openSessionOn(c.testCluster, id)
+		c.partition(id, true)
+
+		// The isolated leader appends the entry but cannot commit it.
+		if err := callWithin(t, leader, 100*time.Millisecond, enqueue(1, 10)); !errors.Is(err, cluster.ErrOutcomeUnknown) {
+			t.Fatalf("call without quorum = %v, want ErrOutcomeUnknown", err)
+		}
+		if entries, err := leader.Entries(leader.Applied(), 10_000); len(entries) != 0 || err != nil {
+			t.Errorf("Entries after the applied index = %d entries, %v; want none", len(entries), err)
+		}
+	}, "a", "b", "c")
 }

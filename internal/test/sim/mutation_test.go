@@ -15,6 +15,7 @@ type patch struct {
 }
 
 // mutants lists deliberate bugs and the test that must catch each.
+// Bugs that random simulation rarely exposes are assigned to a deterministic test.
 var mutants = []struct {
 	name    string
 	test    string
@@ -23,13 +24,13 @@ var mutants = []struct {
 	{"report with a stale fence is accepted", lostWorkers, []patch{
 		{"store/apply_attempt.go", `r.State != Running || r.Fence != rep.Fence || r.Session != session {`, `r.State != Running {`},
 	}},
-	{"loss of a stopping worker counts as a crash", singleNode, []patch{
+	{"loss of a stopping worker counts as a crash", "./store TestEndLease_StoppingWorkerIsNotACrash", []patch{
 		{"store/apply_attempt.go", `ses != nil && ses.Stops {`, `ses != nil && ses.Slots > 1<<20 {`},
 	}},
 	{"cleanup does not wait for canceled handlers", "./internal/test/apitest/cleanup TestCleanup_WaitsForInterruptedWork", []patch{
 		{"store/apply_followup.go", `case len(r.Steps().Revoked) > 0:`, `case false:`},
 	}},
-	{"retried call is applied twice", threeNodes, []patch{
+	{"retried call is applied twice", "./store TestSession_AppliesRetriedCommandOnce", []patch{
 		{"store/table_session.go", `if kept, ok := ses.results[c.Seq]; ok {`, `if kept, ok := ses.results[c.Seq]; ok && c.Kind == KindOpenSession {`},
 	}},
 	{"missed ticks are not recorded", singleNode, []patch{
@@ -46,7 +47,7 @@ var mutants = []struct {
 	{"overlap policy is ignored", singleNode, []patch{
 		{"store/apply_overlap.go", `if !sc.Contended() {`, `if true {`},
 	}},
-	{"retrying run blocks its schedule", singleNode, []patch{
+	{"retrying run blocks its schedule", "./internal/test/apitest/schedules TestSchedule_RecoversByNextTickAfterOutage", []patch{
 		{"store/apply_tick.go", `r.State == Scheduled && r.Due > s.after(delay):`, `r.Due < 0:`},
 	}},
 	{"catch-up run has no timeout", singleNode, []patch{
@@ -210,7 +211,7 @@ var mutants = []struct {
 	{"snapshot omits history", snapshots, []patch{
 		{"store/memstore/backup.go", `		add(frames.Tick, &at, t)`, `		_, _ = at, t`},
 	}},
-	{"removed node keeps its session", members, []patch{
+	{"removed node keeps its session", "./internal/dispatch TestDispatcher_ExclusiveRunsOutlastTheRemovalOfTheirNode", []patch{
 		{"store/model_node.go", `		s.sessionTable.endAll(id, false)`, `		_ = id`},
 	}},
 	{"node is ready before its promotion", "TestSim_RollingReplacement", []patch{
@@ -219,7 +220,7 @@ var mutants = []struct {
 	{"follower that missed a promotion rejects the candidate", "TestReplace_LeaderBeforePromotionReachesFollower", []patch{
 		{"cluster/promotion.go", `if nonvoter && voter >= 0 {`, `if nonvoter && false {`},
 	}},
-	{"hung disk is not detected", singleNode, []patch{
+	{"hung disk is not detected", "./cluster TestNode_ReportsHungLog", []patch{
 		{"cluster/guarded_log.go", `g.writes.limit = logWriteTimeout`, `g.writes.limit = time.Hour`},
 	}},
 	{"new leader derives elapsed time from its wall clock", elections, []patch{
@@ -306,7 +307,7 @@ var mutants = []struct {
 	{"log is compacted before it is archived", "./cluster TestEntries_RetainedUntilArchived", []patch{
 		{"cluster/archive.go", `return min(durable, archived+minTrailing)`, `return durable`},
 	}},
-	{"archive includes uncommitted entries", historicalViews, []patch{
+	{"archive includes uncommitted entries", "./cluster TestEntries_OmitsUncommitted", []patch{
 		{"cluster/archive.go", `	applied, inst := n.Applied(), n.inst.Load()
 `, `	applied, inst := uint64(0), n.inst.Load()
 	if inst != nil {
