@@ -10,7 +10,7 @@ run:
 issues:
   max-issues-per-linter: 0
   max-same-issues: 0
-  # With the default, one finding of a line hides the others.
+  # By default, only one finding per line is reported.
   uniq-by-line: false
 
 formatters:
@@ -68,14 +68,14 @@ linters:
       check-type-assertions: false
       check-blank: false
       exclude-functions:
-        # After Commit it says that the transaction is closed, and that is what a deferred one is for.
+        # A deferred Rollback is expected to fail after Commit.
         - (*go.etcd.io/bbolt.Tx).Rollback
         # Neither can fail.
         - (hash.Hash).Write
         - (*github.com/cespare/xxhash/v2.Digest).Write
 
     errorlint:
-      errorf: false # %w is a promise, and %v is how not to make it
+      errorf: false # %v deliberately keeps a cause out of the API contract
 
     exhaustive:
       check: [switch]
@@ -87,14 +87,14 @@ linters:
       analyze-types: true
       exclude-godoc-examples: true
       forbid:
-        - {pattern: '^context\.(Background|TODO)$', msg: "in library code a context comes from the caller"}
-        - {pattern: '^time\.(After|Tick)$', msg: "use a timer that is stopped"}
-        - {pattern: '^(fmt\.Print(|f|ln)|print|println)$', msg: "a library prints nothing"}
-        - {pattern: '^os\.Exit$', msg: "a library does not exit"}
+        - {pattern: '^context\.(Background|TODO)$', msg: "use the caller's context"}
+        - {pattern: '^time\.(After|Tick)$', msg: "use a timer and stop it"}
+        - {pattern: '^(fmt\.Print(|f|ln)|print|println)$', msg: "library code must not print"}
+        - {pattern: '^os\.Exit$', msg: "library code must not exit"}
         - {pattern: '^log\.', msg: "log through the injected slog.Logger"}
-        - {pattern: '^slog\.(SetDefault|SetLogLoggerLevel)$', msg: "a library sets no global default"}
-        - {pattern: '^signal\.', msg: "a library traps no signals"}
-        - {pattern: '^http\.DefaultServeMux$', msg: "a library touches no global mux"}
+        - {pattern: '^slog\.(SetDefault|SetLogLoggerLevel)$', msg: "library code must not change global defaults"}
+        - {pattern: '^signal\.', msg: "library code must not trap signals"}
+        - {pattern: '^http\.DefaultServeMux$', msg: "library code must not use the global mux"}
         - {pattern: '^time\.(Now|Since|Until|Sleep|NewTimer|NewTicker|AfterFunc)$', msg: "a pure core takes the time as an argument"}
 
     godoclint:
@@ -102,7 +102,7 @@ linters:
       enable: [no-unused-link]
 
     modernize:
-      disable: [omitzero] # it changes what is written
+      disable: [omitzero] # would change the encoded output
 
     nolintlint:
       require-explanation: true
@@ -147,10 +147,10 @@ linters:
       key-naming-case: snake
 
     staticcheck:
-      checks: [all, "-QF*", -ST1000, -ST1003, -ST1020, -ST1021, -ST1022] # comments and names are revive's and godoclint's
+      checks: [all, "-QF*", -ST1000, -ST1003, -ST1020, -ST1021, -ST1022] # revive and godoclint check comments and names
 
     thelper:
-      benchmark: {begin: false} # the body of a benchmark with a parameter is no helper
+      benchmark: {begin: false} # parameterized benchmark bodies are not helpers
 
     usetesting:
       context-background: true
@@ -161,14 +161,14 @@ linters:
     warn-unused: false
     paths: ['_gen\.go$', '_gen_test\.go$', '\.pb\.go$', '(^|/)testdata/']
     rules:
-      # Time in the pure packages alone.
+      # Only deterministic packages are barred from reading the clock.
       - linters: [forbidigo]
         text: a pure core takes the time
         path-except: '^(engine|engine/cron|dag|store)/[^/]+\.go$'
-      # godoclint says it once.
+      # godoclint already reports this.
       - linters: [revive]
         text: 'exported: comment on exported .* should be of the form'
-      # Programs and tests print, exit and begin their own contexts.
+      # Programs and tests may print, exit and create root contexts.
       - linters: [forbidigo, sloglint]
         path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest|schedulertest|scripts|console/(ui|browser)|internal/test/(apitest|sim|harness|testmain)|store/storetest)/)'
       - linters: [containedctx, contextcheck, exhaustive, noctx, unparam]
@@ -176,15 +176,15 @@ linters:
       - linters: [godoclint, revive]
         path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest|internal/test/apitest)/)'
         text: '(exported|should start with symbol name|package-comments|should have a package comment|pkg-doc|unused-receiver|empty-block)'
-      # What a test or a program leaves unclosed ends with it.
+      # Tests and programs release their resources on exit.
       - linters: [errcheck]
         path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest)/)'
         text: 'Error return value of .*\.(Close|Shutdown|Remove|RemoveAll|Rollback|Fprint.*)` is not checked'
-      # The body of a test that is given to schedulertest.Run is no helper.
+      # Test bodies passed to schedulertest.Run are not helpers.
       - linters: [thelper]
         path: '_test\.go$'
         text: 'should start from t.Helper'
-      # Methods that one interface asks of all inputs.
+      # An interface dictates the signatures of these methods.
       - linters: [unparam]
         path: '^console/'
         text: '\.target - result 1'
