@@ -171,6 +171,7 @@ func (s *stepRules) addOne(n *NewStep, spec *Spec, f *stepGroup, t *stepNode, nu
 	t.run = n.Run.ID
 	step := n.Step
 	step.Parent, step.Number, step.Adoption, step.node = f.parent.run, number, nil, t
+	step.More = s.stepIndex.shareShape(step.More)
 	r := &Run{ID: n.Run.ID, Spec: spec, Input: nilIfEmpty(n.Run.Input), Key: n.Run.Key, Clock: Elapsed, Due: Never, Created: s.meta.Wall, Step: &step, More: more}
 	if len(n.Run.Meta) > 0 || n.Run.Trace != "" {
 		r.More = &RunMore{Meta: n.Run.Meta, Trace: n.Run.Trace}

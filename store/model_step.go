@@ -31,13 +31,13 @@ type Step struct {
 
 	// The following fields require format level 2.
 
-	At             int64     `msg:"ca,omitempty"` // earliest start, ns wall; 0 if there is none
-	UndoWithParent bool      `msg:"cu,omitempty"` // when it succeeds, its parent adopts its [StepUndo] steps
-	Adoption       *Adoption `msg:"co,omitempty"` // nil unless an ancestor has adopted this step
+	At       int64     `msg:"ca,omitempty"` // earliest start, ns wall; 0 if there is none
+	Adoption *Adoption `msg:"co,omitempty"` // nil unless an ancestor has adopted this step
 
-	More   *StepMore `msg:"wm,omitempty"`
-	Marker bool      `msg:"wk,omitempty"` // a [StepValue] that records the outcome of a wait rather than work
-	Nested bool      `msg:"wn,omitempty"` // declared inside an inline step, so a replay may not declare it again
+	More           *StepMore `msg:"wm,omitempty"`
+	UndoWithParent bool      `msg:"cu,omitempty"` // when it succeeds, its parent adopts its [StepUndo] steps
+	Marker         bool      `msg:"wk,omitempty"` // a [StepValue] that records the outcome of a wait rather than work
+	Nested         bool      `msg:"wn,omitempty"` // declared inside an inline step, so a replay may not declare it again
 
 	node *stepNode // nil unless the step is live
 }
@@ -72,27 +72,27 @@ const (
 
 // Steps is the workflow state of a run. It is immutable like its Run.
 type Steps struct {
-	Added   uint32   `msg:"n"`           // number of steps declared
-	Awaits  []RunID  `msg:"a,omitempty"` // steps that the suspended handler waits for
-	Ending  RunState `msg:"e,omitempty"` // final state once its steps have finished; 0 while the handler may still run
-	Follow  RunID    `msg:"f,omitzero"`  // the step whose result is the run's; then all others have to succeed too
-	Failed  string   `msg:"b,omitempty"` // the first required step that failed, and why
-	Undone  bool     `msg:"u,omitempty"` // a step with [StepUndo] was released
-	Tidied  []RunID  `msg:"t,omitempty"` // needs of the [StepFinally] steps that ran after an unsuccessful end
-	Paused  bool     `msg:"p,omitempty"` // no attempt or step starts, see [State.PausedBy]
-	Cut     bool     `msg:"c,omitempty"` // its steps are being canceled over several entries
-	Signals []Signal `msg:"s,omitempty"` // unread signals, in order; for a signal wait, see [Run.Answer]
+	Added     uint32   `msg:"n"`            // number of steps declared
+	Awaits    []RunID  `msg:"a,omitempty"`  // steps that the suspended handler waits for
+	Ending    RunState `msg:"e,omitempty"`  // final state once its steps have finished; 0 while the handler may still run
+	Follow    RunID    `msg:"f,omitzero"`   // the step whose result is the run's; then all others have to succeed too
+	Failed    string   `msg:"b,omitempty"`  // the first required step that failed, and why
+	Undone    bool     `msg:"u,omitempty"`  // a step with [StepUndo] was released
+	Tidied    []RunID  `msg:"t,omitempty"`  // needs of the [StepFinally] steps that ran after an unsuccessful end
+	Paused    bool     `msg:"p,omitempty"`  // no attempt or step starts, see [State.PausedBy]
+	Cut       bool     `msg:"c,omitempty"`  // its steps are being canceled over several entries
+	HoldsKey  bool     `msg:"ck,omitempty"` // level 2: counts against [Queue].KeyLimit during its cleanup
+	AwaitsAny bool     `msg:"wa,omitempty"` // level 2: the first of Awaits to finish resumes the handler
+	Signals   []Signal `msg:"s,omitempty"`  // unread signals, in order; for a signal wait, see [Run.Answer]
 
 	// The following fields require format level 2.
 
 	Revoked       []RevokedLease  `msg:"cr,omitempty"` // handlers that must return before cleanup starts
 	StopBy        int64           `msg:"cs,omitempty"` // ns elapsed at which cleanup stops waiting, see [StopTimeout]
-	HoldsKey      bool            `msg:"ck,omitempty"` // counts against [Queue].KeyLimit during its cleanup
 	FailedCleanup []FailedCleanup `msg:"cf,omitempty"` // of the run and its descendants, in order of failure
 	Published     *Published      `msg:"cp,omitempty"`
 
-	Waits     *Waits `msg:"ww,omitempty"`
-	AwaitsAny bool   `msg:"wa,omitempty"` // the first of Awaits to finish resumes the handler
+	Waits *Waits `msg:"ww,omitempty"`
 }
 
 // A RevokedLease identifies an attempt that was canceled or timed out, and

@@ -1002,15 +1002,15 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.UndoWithParent == false {
+	if z.Adoption == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Adoption == nil {
+	if z.More == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.More == nil {
+	if z.UndoWithParent == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
@@ -1087,11 +1087,6 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.At)
 		}
 		if (zb0001Mask & 0x400) == 0 { // if not omitted
-			// string "cu"
-			o = append(o, 0xa2, 0x63, 0x75)
-			o = msgp.AppendBool(o, z.UndoWithParent)
-		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "co"
 			o = append(o, 0xa2, 0x63, 0x6f)
 			if z.Adoption == nil {
@@ -1113,7 +1108,7 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "wm"
 			o = append(o, 0xa2, 0x77, 0x6d)
 			if z.More == nil {
@@ -1125,6 +1120,11 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "cu"
+			o = append(o, 0xa2, 0x63, 0x75)
+			o = msgp.AppendBool(o, z.UndoWithParent)
 		}
 		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "wk"
@@ -1239,12 +1239,6 @@ func (z *Step) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "At")
 				return
 			}
-		case "cu":
-			z.UndoWithParent, bts, err = msgp.ReadBoolBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "UndoWithParent")
-				return
-			}
 		case "co":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -1321,6 +1315,12 @@ func (z *Step) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "cu":
+			z.UndoWithParent, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "UndoWithParent")
+				return
+			}
 		case "wk":
 			z.Marker, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -1351,7 +1351,7 @@ func (z *Step) Msgsize() (s int) {
 	for za0001 := range z.Needs {
 		s += z.Needs[za0001].Msgsize()
 	}
-	s += 2 + z.First.Msgsize() + 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3
+	s += 2 + z.First.Msgsize() + 3 + msgp.Int64Size + 3
 	if z.Adoption == nil {
 		s += msgp.NilSize
 	} else {
@@ -1363,7 +1363,7 @@ func (z *Step) Msgsize() (s int) {
 	} else {
 		s += z.More.Msgsize()
 	}
-	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize
+	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize
 	return
 }
 
@@ -1458,35 +1458,35 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Signals == nil {
+	if z.HoldsKey == false {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.Revoked == nil {
+	if z.AwaitsAny == false {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.StopBy == 0 {
+	if z.Signals == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.HoldsKey == false {
+	if z.Revoked == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.FailedCleanup == nil {
+	if z.StopBy == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Published == nil {
+	if z.FailedCleanup == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Waits == nil {
+	if z.Published == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.AwaitsAny == false {
+	if z.Waits == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
@@ -1559,6 +1559,16 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Cut)
 		}
 		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "ck"
+			o = append(o, 0xa2, 0x63, 0x6b)
+			o = msgp.AppendBool(o, z.HoldsKey)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "wa"
+			o = append(o, 0xa2, 0x77, 0x61)
+			o = msgp.AppendBool(o, z.AwaitsAny)
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Signals)))
@@ -1570,7 +1580,7 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "cr"
 			o = append(o, 0xa2, 0x63, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Revoked)))
@@ -1591,17 +1601,12 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Revoked[za0004].Session)
 			}
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "cs"
 			o = append(o, 0xa2, 0x63, 0x73)
 			o = msgp.AppendInt64(o, z.StopBy)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
-			// string "ck"
-			o = append(o, 0xa2, 0x63, 0x6b)
-			o = msgp.AppendBool(o, z.HoldsKey)
-		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "cf"
 			o = append(o, 0xa2, 0x63, 0x66)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.FailedCleanup)))
@@ -1637,7 +1642,7 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "cp"
 			o = append(o, 0xa2, 0x63, 0x70)
 			if z.Published == nil {
@@ -1655,7 +1660,7 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Published.Seq)
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "ww"
 			o = append(o, 0xa2, 0x77, 0x77)
 			if z.Waits == nil {
@@ -1667,11 +1672,6 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
-		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
-			// string "wa"
-			o = append(o, 0xa2, 0x77, 0x61)
-			o = msgp.AppendBool(o, z.AwaitsAny)
 		}
 	}
 	return
@@ -1775,6 +1775,18 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Cut")
 				return
 			}
+		case "ck":
+			z.HoldsKey, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "HoldsKey")
+				return
+			}
+		case "wa":
+			z.AwaitsAny, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AwaitsAny")
+				return
+			}
 		case "s":
 			var zb0004 uint32
 			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1852,12 +1864,6 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.StopBy, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "StopBy")
-				return
-			}
-		case "ck":
-			z.HoldsKey, bts, err = msgp.ReadBoolBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "HoldsKey")
 				return
 			}
 		case "cf":
@@ -1983,12 +1989,6 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
-		case "wa":
-			z.AwaitsAny, bts, err = msgp.ReadBoolBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "AwaitsAny")
-				return
-			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2011,7 +2011,7 @@ func (z *Steps) Msgsize() (s int) {
 	for za0002 := range z.Tidied {
 		s += z.Tidied[za0002].Msgsize()
 	}
-	s += 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0003 := range z.Signals {
 		s += z.Signals[za0003].Msgsize()
 	}
@@ -2019,7 +2019,7 @@ func (z *Steps) Msgsize() (s int) {
 	for za0004 := range z.Revoked {
 		s += 1 + 2 + z.Revoked[za0004].Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	}
-	s += 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.ArrayHeaderSize
+	s += 3 + msgp.Int64Size + 3 + msgp.ArrayHeaderSize
 	for za0005 := range z.FailedCleanup {
 		s += 1 + 2 + z.FailedCleanup[za0005].Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.FailedCleanup[za0005].Name) + 2 + msgp.BoolSize
 	}
@@ -2035,6 +2035,5 @@ func (z *Steps) Msgsize() (s int) {
 	} else {
 		s += z.Waits.Msgsize()
 	}
-	s += 3 + msgp.BoolSize
 	return
 }

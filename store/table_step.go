@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"iter"
+	"reflect"
 	"slices"
 )
 
@@ -18,6 +19,28 @@ type stepIndex struct {
 	revoked          map[uint64]revokedLeaseEntry // index of [Steps].Revoked, by fence
 	revokedBySession map[uint64]int               // number of entries in revoked
 	leasesForOwner   map[RunID][]RevokedLease     // left by finished steps for their owners; empty between commands
+
+	shapes map[string]*StepMore // see shareShape
+}
+
+// maxSharedShapes limits the cache of shareShape.
+const maxSharedShapes = 256
+
+// shareShape returns a shared copy of m if it holds only a signal's shape, which is
+// the same for all waits on that signal. Otherwise it returns m.
+func (s *stepIndex) shareShape(m *StepMore) *StepMore {
+	if m == nil || m.Shape == "" || !reflect.DeepEqual(m, &StepMore{Shape: m.Shape}) {
+		return m
+	}
+	if shared := s.shapes[m.Shape]; shared != nil {
+		return shared
+	}
+	if s.shapes == nil || len(s.shapes) == maxSharedShapes {
+		s.shapes = make(map[string]*StepMore)
+	}
+	m = &StepMore{Shape: m.Shape} // the command may still belong to its caller
+	s.shapes[m.Shape] = m
+	return m
 }
 
 // A stepNode is a live run's node in the dependency graph. Unlike the record that
