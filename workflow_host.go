@@ -200,7 +200,7 @@ func (f *workflowHost) newContinuation(ctx context.Context, call Call) (*continu
 	case call.Task() != f.attempt.Task():
 		return nil, Permanent(fmt.Errorf("the run belongs to task %q: %w", f.attempt.Task(), ErrInvalid))
 	case !f.attempt.Run().CanContinue():
-		return nil, Permanent(fmt.Errorf("steps and runs of schedules cannot continue as new: %w", ErrInvalid))
+		return nil, Permanent(fmt.Errorf("ContinueAsNew is not allowed in a step or in a run started by a schedule: %w", ErrInvalid))
 	}
 	if err := f.RequireLevel2(ctx, "ContinueAsNew"); err != nil {
 		return nil, err

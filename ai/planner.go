@@ -33,7 +33,7 @@ func (pl *planner) propose(ctx context.Context, d Draft) (p Proposal, err error)
 	}
 	switch {
 	case d.By == "" || (d.Set == nil) == (d.Action == nil):
-		err = fmt.Errorf("an author and exactly one of Set and Action are required: %w", scheduler.ErrInvalid)
+		err = fmt.Errorf("draft requires By and exactly one of Set and Action: %w", scheduler.ErrInvalid)
 	case d.Queue != "":
 		err = pl.planQueue(ctx, &p)
 	case d.Action != nil:

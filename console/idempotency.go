@@ -16,8 +16,9 @@ import (
 const (
 	keyLifetime = 24 * time.Hour
 
-	// A full table takes about 11 of the 32 MiB available to records. With
-	// 100,000 keys, the chance that any bucket overflows is below one in a million.
+	// Dimensions of the idempotency key table. When full it uses about 11 MiB of
+	// the record store's 32 MiB. With 100,000 keys, the chance that any bucket
+	// overflows is below one in a million.
 	// The number of buckets and the entry layout are stored formats.
 	keyBuckets    = 4096
 	keysPerBucket = 64
@@ -25,7 +26,7 @@ const (
 	keyEntrySize  = keyHashSize + len(scheduler.RunID{})
 )
 
-// A idempotencyTable turns an Idempotency-Key into the ID of the run or operation that
+// An idempotencyTable turns an Idempotency-Key into the ID of the run or operation that
 // the request creates. The scheduler rejects a second use of that ID.
 //
 // A UUIDv7 is its own ID. Other keys cannot simply be hashed into one, because an

@@ -16,6 +16,8 @@ import (
 
 // interruptedLocked reports whether a write failed because the attempt is over.
 // From then on, no inline function is called.
+//
+//nolint:contextcheck // it reads the cause of the attempt's own context
 func (f *Flow) interruptedLocked(err error) bool {
 	if err == nil || !f.x.Ended() && !errors.Is(err, worker.ErrLeaseLost) {
 		return false

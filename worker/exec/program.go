@@ -145,7 +145,7 @@ func (p Program) compile() (Program, error) {
 	if p.Extra != nil {
 		var err error
 		if p.Extra, err = anchor(p.Extra); err != nil {
-			errs = append(errs, fmt.Errorf("extra arguments: %w", err))
+			errs = append(errs, fmt.Errorf("invalid Program.Extra pattern: %w", err))
 		}
 	}
 	if p.Judge == nil {

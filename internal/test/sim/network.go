@@ -68,7 +68,7 @@ func (n *Network) SetPath(from, to string, p LinkConfig) {
 	n.fireLocked()
 }
 
-// LinkConfig returns the configuration of the link from one node to another.
+// Path returns the configuration of the link from one node to another.
 func (n *Network) Path(from, to string) LinkConfig {
 	n.mu.Lock()
 	defer n.mu.Unlock()
