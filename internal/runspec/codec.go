@@ -84,7 +84,10 @@ func durationCodec(field func(*Template) *int64) optionCodec {
 // numberCodec accepts a non-negative number in [low, high] and omits the default.
 func numberCodec(low, high, def float64, field func(*Template) *float64) optionCodec {
 	c := scalarCodec("number", field, func(d Decoder) float64 { return max(d.Number(low, high), explicitZero) })
-	c.schema["minimum"], c.schema["maximum"] = low, high
+	c.schema["minimum"] = low
+	if high < maxFactor { // otherwise unbounded
+		c.schema["maximum"] = high
+	}
 	c.render = func(t *Template) (any, bool) {
 		if *field(t) == explicitZero {
 			return 0, true
