@@ -17,7 +17,7 @@ import (
 // interruptedLocked reports whether a write failed because the attempt is over.
 // From then on, no inline function is called.
 //
-//nolint:contextcheck // it reads the cause of the attempt's own context
+//nolint:contextcheck,nolintlint // reads the attempt's own context; contextcheck reports this at the callers
 func (f *Flow) interruptedLocked(err error) bool {
 	if err == nil || !f.x.Ended() && !errors.Is(err, worker.ErrLeaseLost) {
 		return false

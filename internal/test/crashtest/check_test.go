@@ -110,10 +110,10 @@ func TestCheck_ReportsViolations(t *testing.T) {
 			change(h, runA, func(r *scheduler.Run) { r.Result = mustJSON(crashtest.RunResult{N: 8, Fence: 3}) })
 		}},
 		{"result without a handler return", "never returned", func(h *crashtest.History) { h.Events = h.Events[:5] }},
-		{"unexpected failure", "of kind steps failed", func(h *crashtest.History) {
+		{"unexpected failure", "of kind steps has unexpected state failed", func(h *crashtest.History) {
 			change(h, runA, func(r *scheduler.Run) { r.State = scheduler.Failed })
 		}},
-		{"unexpected success", "of kind doomed succeeded", func(h *crashtest.History) {
+		{"unexpected success", "of kind doomed has unexpected state succeeded", func(h *crashtest.History) {
 			change(h, runB, func(r *scheduler.Run) { r.State = scheduler.Succeeded })
 		}},
 		{"changed final state", "changed from", func(h *crashtest.History) { h.Seen[0].State = scheduler.Canceled }},

@@ -272,7 +272,7 @@ func mutations() []mutation {
 		{"results", "is unfinished", func(s *sim.Trace) {
 			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.RunInput{Kind: sim.Plain})}
 		}},
-		{"results", "has failed", func(s *sim.Trace) {
+		{"results", "unexpected state failed", func(s *sim.Trace) {
 			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.RunInput{Kind: sim.Plain}), State: store.Failed}
 		}},
 		{"unique keys", "which run", func(s *sim.Trace) { drop(s, store.EventFinished, 2) }},
