@@ -27,3 +27,7 @@ fi
 
 "${GO:-go}" -C ai mod edit -require="github.com/escapement-go/scheduler@$version"
 echo "ai requires the root module at $version"
+
+# Pseudo-versions from the same second sort by hash. Make sure that the next
+# commit has a later timestamp, or Go could treat it as the older version.
+sleep 1
