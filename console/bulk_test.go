@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -129,6 +130,7 @@ func TestOperation_SurvivesLostResponse(t *testing.T) {
 		var o console.Operation
 		w.mustDo(&o, "POST runs/retry?task=partner", `{"rate": 1}`)
 		time.Sleep(5 * time.Second)
+		synctest.Wait() // let any progress write finish
 		response := records.Open[console.Operation](w.s, "console.operations")
 		r, err := response.Get(w.Context(), o.ID.String())
 		if err == nil {
@@ -140,6 +142,7 @@ func TestOperation_SurvivesLostResponse(t *testing.T) {
 		if o = w.awaitOperation(o.ID); o.State != "done" || o.Done != 30 {
 			t.Errorf("got %+v, want all 30 done", o)
 		}
+		synctest.Wait() // the record is written after the local state changes
 		if r, err := response.Get(w.Context(), o.ID.String()); err != nil || r.Value.State != "done" {
 			t.Errorf("record = %+v, %v, want done", r.Value, err)
 		}
