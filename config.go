@@ -27,7 +27,7 @@ import (
 type config struct {
 	node.Config
 
-	bases   map[string]*settings                // run defaults of locally handled tasks
+	bases   map[string]*runSettings             // run defaults of locally handled tasks
 	decodes map[string]func(input []byte) error // input validators of those tasks
 
 	codec        Codec // Config.Codec is its internal adapter
@@ -64,7 +64,7 @@ func newConfig(opts []Option) (*config, error) {
 			HandlerLogger: slog.New(telemetry.Standard(math.MinInt)),
 			LogHandler:    telemetry.Standard(slog.LevelWarn),
 		},
-		bases:        make(map[string]*settings),
+		bases:        make(map[string]*runSettings),
 		decodes:      make(map[string]func([]byte) error),
 		drainTimeout: defaultDrainTimeout,
 	}

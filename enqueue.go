@@ -81,7 +81,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*s
 	calls = inheritTenant(ctx, calls)
 	caller := worker.Current(ctx)
 	e := &store.Enqueue{Runs: make([]store.NewRun, len(calls))}
-	var last *settings
+	var last *runSettings
 	var spec uint32 // of last
 	index := make(map[string]uint32)
 	for i := range calls {

@@ -29,11 +29,11 @@ func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) er
 
 // handlerOption returns an option that registers a handler. It keeps *config out of
 // generic functions, which are compiled in the caller's package; see [components].
-func handlerOption(name string, base *settings, h worker.Handler, decodes func(input []byte) error) Option {
+func handlerOption(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) Option {
 	return option(func(c *config) { c.addHandler(name, base, h, decodes) })
 }
 
-func (c *config) addHandler(name string, base *settings, h worker.Handler, decodes func(input []byte) error) {
+func (c *config) addHandler(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) {
 	switch {
 	case base == nil:
 		c.addError(fmt.Errorf("handler for a zero Task; use NewTask: %w", ErrInvalid))

@@ -21,7 +21,7 @@ import (
 // If no worker matches, the run waits, and [Scheduler.Explain] and
 // [Scheduler.Health] report why.
 func Requires(label string, anyOf ...string) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckUnreservedName("label", label))
 		wanted := slices.DeleteFunc(slices.Clone(s.spec.Labels), func(l store.Pair) bool { return l.Key == label })
 		if len(anyOf) == 0 {
@@ -43,7 +43,7 @@ func Requires(label string, anyOf ...string) RunOption {
 // A handler keeps its resources while it waits for another run, but releases them
 // if it is suspended.
 func Uses(resource string, n int) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckName("resource", resource))
 		if n < 0 || n > math.MaxInt32 {
 			s.check(fmt.Errorf("amount %d of resource %s must be between 0 and 2147483647: %w", n, resource, ErrInvalid))
@@ -66,7 +66,7 @@ func Uses(resource string, n int) RunOption {
 // handler that does not return keeps running, and another is preempted instead.
 // Runs are not preempted in their first 10 seconds or after three interruptions.
 func Preemptible() RunOption {
-	return runOption(func(s *settings) { s.spec.Preemptible = true })
+	return runOption(func(s *runSettings) { s.spec.Preemptible = true })
 }
 
 // SetCanary routes a share of a task's runs to workers of the given version and the

@@ -16,16 +16,16 @@ import (
 type RunOption interface {
 	ScheduleOption
 	StepOption
-	applyRun(*settings)
+	applyRun(*runSettings)
 }
 
-type runOption func(*settings)
+type runOption func(*runSettings)
 
-func (f runOption) applyRun(s *settings)             { f(s) }
+func (f runOption) applyRun(s *runSettings)          { f(s) }
 func (f runOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, f) }
 
-// settings holds resolved run options. After encode it is shared and immutable.
-type settings struct {
+// runSettings holds resolved run options. After encode it is shared and immutable.
+type runSettings struct {
 	spec   store.Spec
 	raw    []byte // spec, encoded
 	unique string
@@ -42,19 +42,19 @@ type settings struct {
 // DefaultQueue is the queue used when [InQueue] is not set.
 const DefaultQueue = runspec.DefaultQueue
 
-func newSettings(task string) *settings {
-	s := &settings{spec: runspec.Default(task)}
+func newSettings(task string) *runSettings {
+	s := &runSettings{spec: runspec.Default(task)}
 	s.check(runspec.CheckUnreservedName("task name", task))
 	return s
 }
 
-func (s *settings) check(err error) {
+func (s *runSettings) check(err error) {
 	if s.err == nil {
 		s.err = err
 	}
 }
 
-func (s *settings) apply(opts []RunOption) {
+func (s *runSettings) apply(opts []RunOption) {
 	for _, o := range opts {
 		if o == nil {
 			s.check(fmt.Errorf("nil option: %w", ErrInvalid))
@@ -66,7 +66,7 @@ func (s *settings) apply(opts []RunOption) {
 
 // encode caches the encoded spec in s.raw, without the concurrency key so that many
 // runs can share it.
-func (s *settings) encode() {
+func (s *runSettings) encode() {
 	bare := s.spec
 	bare.Key = ""
 	s.raw = bare.Encode()
@@ -78,7 +78,7 @@ type (
 	tenantOption string
 )
 
-func (k keyOption) applyRun(s *settings) {
+func (k keyOption) applyRun(s *runSettings) {
 	s.check(runspec.CheckName("key", string(k)))
 	s.spec.Key = string(k)
 }
@@ -86,7 +86,7 @@ func (k keyOption) applyRun(s *settings) {
 func (k keyOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, k) }
 func (k keyOption) applyStep(s *stepSettings)        { s.run = append(s.run, k) }
 
-func (name tenantOption) applyRun(s *settings) {
+func (name tenantOption) applyRun(s *runSettings) {
 	s.check(runspec.CheckUnreservedName("tenant name", string(name)))
 	if name == AnyTenant {
 		s.check(fmt.Errorf("tenant name %q is reserved for AnyTenant: %w", string(name), ErrInvalid))
@@ -99,7 +99,7 @@ func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.ru
 
 // like returns shared settings and the concurrency key if opts set only a key or
 // tenant, which avoids a copy per call. Otherwise shared is false.
-func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool) {
+func (s *runSettings) like(opts []RunOption) (of *runSettings, key string, shared bool) {
 	of = s
 	for _, o := range opts {
 		switch o := o.(type) {
@@ -123,12 +123,12 @@ func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool
 // tenantCache caches a task's settings for recently used tenants.
 type tenantCache struct {
 	seed maphash.Seed
-	sets [64]atomic.Pointer[settings]
+	sets [64]atomic.Pointer[runSettings]
 }
 
 func newTenantCache() *tenantCache { return &tenantCache{seed: maphash.MakeSeed()} }
 
-func (t *tenantCache) of(s *settings, name tenantOption) *settings {
+func (t *tenantCache) of(s *runSettings, name tenantOption) *runSettings {
 	at := &t.sets[maphash.String(t.seed, string(name))%uint64(len(t.sets))]
 	if set := at.Load(); set != nil && set.spec.Tenant == string(name) {
 		return set
@@ -140,7 +140,7 @@ func (t *tenantCache) of(s *settings, name tenantOption) *settings {
 	return set
 }
 
-func (s *settings) with(opts []RunOption) *settings {
+func (s *runSettings) with(opts []RunOption) *runSettings {
 	n := *s
 	n.tenants = nil
 	n.meta = slices.Clone(s.meta)
@@ -155,12 +155,12 @@ func (s *settings) with(opts []RunOption) *settings {
 // In delays the run by d, regardless of wall-clock adjustments. If d is not
 // positive, the run is due immediately.
 func In(d time.Duration) RunOption {
-	return runOption(func(s *settings) { s.delay, s.at = max(d, 0), time.Time{} })
+	return runOption(func(s *runSettings) { s.delay, s.at = max(d, 0), time.Time{} })
 }
 
 // At makes the run due at wall-clock time t, or immediately if t has passed.
 func At(t time.Time) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		if err := runspec.CheckTime(t); err != nil {
 			s.check(err)
 			return
@@ -174,7 +174,7 @@ func At(t time.Time) RunOption {
 
 // InQueue sets the run's queue. The default is [DefaultQueue].
 func InQueue(name string) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckUnreservedName("queue name", name))
 		s.spec.Queue = name
 	})
@@ -211,7 +211,7 @@ func (p *PriorityClass) UnmarshalText(text []byte) error {
 // Priority sets the run's priority. To prevent starvation, it rises as the run
 // waits; see [StartWithin].
 func Priority(class PriorityClass) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		if class > Critical {
 			s.check(fmt.Errorf("unknown priority class %d: %w", class, ErrInvalid))
 		}
@@ -225,7 +225,7 @@ func Priority(class PriorityClass) RunOption {
 //
 // d is rounded up to 1, 2 or 5 times a power of ten.
 func StartWithin(d time.Duration) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		if d <= 0 {
 			s.check(fmt.Errorf("StartWithin must be positive, got %v: %w", d, ErrInvalid))
 		}
@@ -248,7 +248,7 @@ const NoTimeout time.Duration = store.NoTimeout
 // before an hour. The default is one day for [Custom] triggers, and none if fewer
 // than three ticks remain.
 func Timeout(d time.Duration) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckPositive("timeout", d))
 		s.spec.Timeout = int64(d)
 	})
@@ -263,7 +263,7 @@ func Timeout(d time.Duration) RunOption {
 // reconnects before the run is reassigned. A worker cannot distinguish a partition
 // from a cluster outage, so an outage also stops exclusive runs.
 func Exclusive() RunOption {
-	return runOption(func(s *settings) { s.spec.Exclusive = true })
+	return runOption(func(s *runSettings) { s.spec.Exclusive = true })
 }
 
 // TotalTimeout limits the whole run, including retries and steps, to d from when it
@@ -271,7 +271,7 @@ func Exclusive() RunOption {
 // with [ErrTimeout] regardless of its [Backoff]. [Undo] and [Finally] steps still
 // run and are not subject to d. The default is no limit.
 func TotalTimeout(d time.Duration) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		if d <= 0 {
 			s.check(fmt.Errorf("TotalTimeout must be positive, got %v: %w", d, ErrInvalid))
 		}
@@ -286,7 +286,7 @@ func TotalTimeout(d time.Duration) RunOption {
 // missed. For a schedule's manual, backfilled and retried runs, it counts from when
 // the overlap policy releases the run.
 func ExpireAfter(d time.Duration) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckPositive("expiry", d))
 		s.spec.ExpireAfter = int64(d)
 	})
@@ -318,7 +318,7 @@ type Backoff struct {
 
 // Retry sets how handler errors are retried.
 func Retry(b Backoff) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		retry, err := runspec.Backoff(b).Retry()
 		s.check(err)
 		s.spec.Retry = retry
@@ -329,7 +329,7 @@ func Retry(b Backoff) RunOption {
 // 255 bytes. A duplicate returns a [*UniqueError]. The key is released when the run
 // finishes, or later with [UniqueFor].
 func Unique(key string) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckName("unique key", key))
 		s.unique = key
 	})
@@ -338,7 +338,7 @@ func Unique(key string) RunOption {
 // UniqueFor holds the [Unique] key for at least d after enqueueing, even if the run
 // finishes sooner. Passing it to a call without a key is an error.
 func UniqueFor(d time.Duration) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		if d <= 0 {
 			s.check(fmt.Errorf("UniqueFor must be positive, got %v: %w", d, ErrInvalid))
 		}
@@ -349,7 +349,7 @@ func UniqueFor(d time.Duration) RunOption {
 // Meta attaches a searchable key-value pair to the run. Steps inherit it unless
 // they set the same key.
 func Meta(key, value string) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckName("meta key", key))
 		at, found := slices.BinarySearchFunc(s.meta, key, func(p store.Pair, k string) int { return cmp.Compare(p.Key, k) })
 		if found {
@@ -365,7 +365,7 @@ func Meta(key, value string) RunOption {
 // is idempotent and safe to retry after [ErrOutcomeUnknown]. The guarantee lasts
 // until retention deletes the run.
 func WithID(id RunID) RunOption {
-	return runOption(func(s *settings) {
+	return runOption(func(s *runSettings) {
 		if s.id = store.RunID(id); !s.id.Valid() {
 			s.check(fmt.Errorf("run ID %v is not a version 7 UUID: %w", id, ErrInvalid))
 		}

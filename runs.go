@@ -205,7 +205,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 		return RunID{}, opError(err, "run %v again", id)
 	}
 
-	set := &settings{spec: *r.Spec}
+	set := &runSettings{spec: *r.Spec}
 	set.spec.Key = r.Key // the shared spec omits the key
 	if limit, _ := r.Timeout(); limit != 0 {
 		set.spec.Timeout = limit // preserve the schedule's default timeout
@@ -218,7 +218,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 
 // callOf rebuilds the Call for one run of an enqueue command.
 func callOf(spec *store.Spec, n *store.NewRun) Call {
-	set := &settings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried}
+	set := &runSettings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried}
 	set.spec.Key = n.Key
 	if n.Clock == store.Wall {
 		set.at = time.Unix(0, n.Due)

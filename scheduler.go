@@ -23,17 +23,17 @@ type Scheduler struct {
 	components any // *components
 }
 
-// components holds a Scheduler's components. It is stored as an any because otherwise
+// schedulerComponents holds a Scheduler's components. It is stored as an any because otherwise
 // every importing package would instantiate the generic code reachable from these
 // types, adding about a second to its build.
-type components struct {
+type schedulerComponents struct {
 	cfg        *config
 	node       *node.Node
 	reconciler *reconcile.Reconciler
 }
 
 // componentsOf returns s's components. A method would expose their types to importers.
-func componentsOf(s *Scheduler) *components { return s.components.(*components) }
+func componentsOf(s *Scheduler) *schedulerComponents { return s.components.(*schedulerComponents) }
 
 // New creates a scheduler without starting it. It reports all invalid options in one error.
 func New(opts ...Option) (*Scheduler, error) {
@@ -41,7 +41,7 @@ func New(opts ...Option) (*Scheduler, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scheduler{&components{cfg: cfg}}
+	s := &Scheduler{&schedulerComponents{cfg: cfg}}
 	if componentsOf(s).node, err = node.New(cfg.nodeConfig(s)); err != nil {
 		return nil, fmt.Errorf("scheduler: %w", err)
 	}
@@ -208,7 +208,7 @@ func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err e
 	if err != nil {
 		return nil, err
 	}
-	return &Scheduler{&components{cfg: componentsOf(s).cfg, node: past, reconciler: reconcile.New(componentsOf(s).cfg.declarations(), past)}}, nil
+	return &Scheduler{&schedulerComponents{cfg: componentsOf(s).cfg, node: past, reconciler: reconcile.New(componentsOf(s).cfg.declarations(), past)}}, nil
 }
 
 // Export writes an anonymized recording of the scheduling decisions between from
@@ -236,7 +236,7 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 	if err != nil {
 		return nil, nil, err
 	}
-	then = &Scheduler{&components{cfg: cfg}}
+	then = &Scheduler{&schedulerComponents{cfg: cfg}}
 	n, play, err := node.Replay(ctx, cfg.nodeConfig(then), recording)
 	if err != nil {
 		return nil, nil, err

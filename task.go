@@ -19,7 +19,7 @@ import (
 // Declare it once and share the value between producers and workers.
 type Task[In, Out any] struct {
 	name string
-	base *settings
+	base *runSettings
 }
 
 // None is the output of tasks that have no result.
@@ -116,7 +116,7 @@ func (t Task[In, Out]) Future(c Client, id RunID) Future[Out] {
 
 // A Call is a task bound to an input and options; see [Task.With].
 type Call struct {
-	settings *settings
+	settings *runSettings
 	key      string // overrides the key in settings if not empty
 	input    []byte
 	err      error
@@ -145,7 +145,7 @@ func (c Call) with(opts []RunOption) Call {
 }
 
 // mergedSettings returns the settings with the call's key merged in.
-func (c Call) mergedSettings() *settings {
+func (c Call) mergedSettings() *runSettings {
 	if c.key == "" {
 		return c.settings
 	}

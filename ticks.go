@@ -60,20 +60,20 @@ type Tick struct {
 
 // tickJSON encodes a Tick with Late as a duration string.
 type tickJSON struct {
-	*plainTick
+	*tickWithoutMarshaler
 	Late string `json:"late,omitempty"`
 }
 
-type plainTick Tick
+type tickWithoutMarshaler Tick
 
 // MarshalJSON implements [json.Marshaler].
 func (t Tick) MarshalJSON() ([]byte, error) {
-	return json.Marshal(tickJSON{(*plainTick)(&t), duration(t.Late)})
+	return json.Marshal(tickJSON{(*tickWithoutMarshaler)(&t), duration(t.Late)})
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (t *Tick) UnmarshalJSON(data []byte) error {
-	v := tickJSON{plainTick: (*plainTick)(t)}
+	v := tickJSON{tickWithoutMarshaler: (*tickWithoutMarshaler)(t)}
 	if err := json.Unmarshal(data, &v); err != nil || v.Late == "" {
 		return err
 	}

@@ -55,7 +55,7 @@ type Canary struct {
 func (c Canary) applySchedule(d *scheduleBuilder) {
 	d.def.Canary = reconcile.NewCanary(c.Share, c.Failures, c.MaxLatency, c.Runs)
 	if len(c.Tenants) > 0 {
-		d.how = append(d.how, runOption(func(s *settings) {
+		d.how = append(d.how, runOption(func(s *runSettings) {
 			s.check(fmt.Errorf("Canary.Tenants applies only to SetCanary, not to schedules: %w", ErrInvalid))
 		}))
 	}

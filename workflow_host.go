@@ -19,8 +19,8 @@ var errNoHandler = fmt.Errorf("not called by a handler of this scheduler: %w", E
 // inlineSettings are shared by all inline steps.
 var inlineSettings = newSettings("step")
 
-// A remoteHost is a remote worker, whose handlers reach their steps over RPC.
-type remoteHost interface {
+// A remoteWorkflowHost is a remote worker, whose handlers reach their steps over RPC.
+type remoteWorkflowHost interface {
 	Client
 	StepLog(x *worker.Execution) workflow.StepLog
 	MaxPayload() int
@@ -50,7 +50,7 @@ func flowOf(ctx context.Context) (*workflowHost, error) {
 	switch host := x.Host().(type) {
 	case *Scheduler:
 		f.client, f.log, f.maxPayload = host, componentsOf(host).node.Runs.StepLog(x.ID()), componentsOf(host).cfg.MaxPayload
-	case remoteHost:
+	case remoteWorkflowHost:
 		f.client, f.log, f.maxPayload = host, host.StepLog(x), host.MaxPayload()
 	default:
 		return nil, errNoHandler

@@ -42,17 +42,17 @@ type batcher struct {
 	rejectErr    error      // returned while raft and remote are nil
 	inflight     []*batch
 	drained      chan struct{} // closed when inflight becomes empty, if not nil
-	senders      *senderGroup  // nil before start
+	senders      *batchSenders // nil before start
 	lastReleased chan struct{} // released channel of this group's last batch, or nil
-	progress     queueProgress
+	progress     intakeProgress
 
 	commitLatency atomic.Int64 // moving average, ns
 	pool          sync.Pool    // of *pendingCall
 }
 
-// senderGroup is a set of goroutines that take turns submitting batches. When a
+// batchSenders is a set of goroutines that take turns submitting batches. When a
 // hung disk blocks them inside Raft, a new group takes over so that calls can be forwarded.
-type senderGroup struct {
+type batchSenders struct {
 	token   chan struct{} // held while building and submitting an entry
 	retired chan struct{} // closed when another group takes over
 }
@@ -102,7 +102,7 @@ func newBatcher(n *Node) *batcher {
 
 // start launches new sender goroutines and tells any previous senders to exit.
 func (b *batcher) start() {
-	s := &senderGroup{token: make(chan struct{}, 1), retired: make(chan struct{})}
+	s := &batchSenders{token: make(chan struct{}, 1), retired: make(chan struct{})}
 	s.token <- struct{}{}
 
 	b.mu.Lock()

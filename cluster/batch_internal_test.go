@@ -32,7 +32,7 @@ func TestSizeOf_ApproximatesSteps(t *testing.T) {
 
 // An idle batcher must not pin its last entry, which may be megabytes.
 func TestBatcher_DoesNotRetainSubmittedBatch(t *testing.T) {
-	b, s := newBatcher(new(Node)), new(senderGroup)
+	b, s := newBatcher(new(Node)), new(batchSenders)
 	b.senders = s
 	bt := &batch{released: make(chan struct{})}
 	stored := weak.Make(bt)

@@ -35,7 +35,7 @@ func (c *commitNotifier) notify(at logPosition) {
 
 // run sends commit notices to followers until ctx is done.
 func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
-	round := &noticeSender{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
+	round := &commitNoticeSender{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
 	for {
 		select {
 		case <-c.wakeup:
@@ -46,8 +46,8 @@ func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
 	}
 }
 
-// noticeSender sends the commit notices of one leader term.
-type noticeSender struct {
+// commitNoticeSender sends the commit notices of one leader term.
+type commitNoticeSender struct {
 	*commitNotifier
 	inst *raftInstance
 
@@ -57,7 +57,7 @@ type noticeSender struct {
 
 // send notifies each follower with no notice in flight. The others are notified
 // afterward if the commit index has advanced.
-func (r *noticeSender) send() {
+func (r *commitNoticeSender) send() {
 	at := r.committed.Load()
 	if at == nil || r.inst.raft.LastIndex() != at.index {
 		return // the next entry carries the commit index
@@ -78,7 +78,7 @@ func (r *noticeSender) send() {
 }
 
 // begin marks a follower busy and reports whether it was idle.
-func (r *noticeSender) begin(id raft.ServerID) bool {
+func (r *commitNoticeSender) begin(id raft.ServerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -87,7 +87,7 @@ func (r *noticeSender) begin(id raft.ServerID) bool {
 	return free
 }
 
-func (r *noticeSender) end(id raft.ServerID) {
+func (r *commitNoticeSender) end(id raft.ServerID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.busy[id] = false
@@ -100,7 +100,7 @@ const (
 )
 
 // sendTo sends commit index at to follower s, retrying briefly if s lacks the entry.
-func (r *noticeSender) sendTo(s raft.Server, at *logPosition) {
+func (r *commitNoticeSender) sendTo(s raft.Server, at *logPosition) {
 	self := []byte(r.node.cfg.ID)
 	for range maxNoticeAttempts {
 		taken, err := r.inst.trans.sendNotice(s.ID, s.Address, &raft.AppendEntriesRequest{

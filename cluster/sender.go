@@ -11,7 +11,7 @@ import (
 )
 
 // run builds and submits batches until shutdown or until a new group replaces s.
-func (b *batcher) run(s *senderGroup) {
+func (b *batcher) run(s *batchSenders) {
 	for {
 		select {
 		case <-s.token:
@@ -68,7 +68,7 @@ func (b *batcher) backOff() bool {
 
 // nextBatch waits for calls and returns a batch with its destination: r or, if r is
 // nil, the leader's connection. The batch is nil when the sender must exit.
-func (b *batcher) nextBatch(s *senderGroup) (bt *batch, r *raft.Raft, to *peerConn) {
+func (b *batcher) nextBatch(s *batchSenders) (bt *batch, r *raft.Raft, to *peerConn) {
 	for {
 		select {
 		case <-s.retired:
@@ -155,7 +155,7 @@ func (l *callQueue) move(bt *batch, capacity int) (left int) {
 
 // send prepares, encodes and submits a batch. The caller holds the token. It
 // returns nil, nil for an empty batch.
-func (b *batcher) send(s *senderGroup, bt *batch, r *raft.Raft) (raft.ApplyFuture, error) {
+func (b *batcher) send(s *batchSenders, bt *batch, r *raft.Raft) (raft.ApplyFuture, error) {
 	if !b.node.replica.prepare(&bt.body) {
 		return nil, ErrNotLeader
 	}
@@ -180,7 +180,7 @@ func (b *batcher) send(s *senderGroup, bt *batch, r *raft.Raft) (raft.ApplyFutur
 // Raft chooses at random between applying one entry and writing the next, and
 // writing first delays workers by an fsync. Only a single node waits; in a cluster
 // it would cost a round trip per entry.
-func (b *batcher) awaitPrevious(s *senderGroup) {
+func (b *batcher) awaitPrevious(s *batchSenders) {
 	if b.node.cfg.Cluster != nil {
 		return
 	}
@@ -198,7 +198,7 @@ func (b *batcher) awaitPrevious(s *senderGroup) {
 
 // markSubmitted records that bt is being submitted to Raft as data. If a new group
 // has replaced s, it returns false and the caller must not submit bt.
-func (b *batcher) markSubmitted(s *senderGroup, bt *batch, data []byte) bool {
+func (b *batcher) markSubmitted(s *batchSenders, bt *batch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.senders != s {

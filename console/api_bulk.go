@@ -31,11 +31,11 @@ type LeftAlone struct {
 
 type bulkInput struct {
 	runsFilter
-	Body bulk `body:""`
+	Body bulkOptions `body:""`
 }
 
-// bulk holds the options of a bulk action.
-type bulk struct {
+// bulkOptions holds the options of a bulk action.
+type bulkOptions struct {
 	First int    `json:"first,omitempty"` // retry this many first, and the rest only if they succeed; 0 retries all
 	Rate  int    `json:"rate,omitempty"`  // maximum runs per second; 0 is unlimited
 	Count int    `json:"count"`           // expected number of runs, from the preview; required to cancel more than 100

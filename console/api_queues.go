@@ -62,12 +62,12 @@ type tenantPath struct {
 
 type queueInput struct {
 	queuePath
-	Body queueBounds `body:""`
+	Body queueLimitsPatch `body:""`
 }
 
-// queueBounds is a partial update of a [scheduler.Queue]. Omitted fields are
+// queueLimitsPatch is a partial update of a [scheduler.Queue]. Omitted fields are
 // unchanged; 0 or {} removes a limit.
-type queueBounds struct {
+type queueLimitsPatch struct {
 	Limit      *int               `json:"limit,omitempty"`       // cluster-wide concurrency limit
 	KeyLimit   *int               `json:"key_limit,omitempty"`   // the same limit, per key
 	Rate       *scheduler.Rate    `json:"rate,omitempty"`        // start rate limit: {"n": 10, "per": "1m", "burst": 2}
@@ -79,12 +79,12 @@ type queueBounds struct {
 
 type tenantInput struct {
 	tenantPath
-	Body tenantBounds `body:""`
+	Body tenantLimits `body:""`
 }
 
-// tenantBounds replaces the settings of a [scheduler.Tenant]. Omitted fields are
+// tenantLimits replaces the settings of a [scheduler.Tenant]. Omitted fields are
 // inherited from the tenant named in like.
-type tenantBounds struct {
+type tenantLimits struct {
 	Like         string         `json:"like,omitempty"`          // tenant to inherit from, such as a pricing tier
 	Weight       int            `json:"weight,omitempty"`        // fair-share weight
 	Limit        int            `json:"limit,omitempty"`         // concurrency limit; -1 is unlimited
@@ -110,12 +110,12 @@ type calendarInput struct {
 
 // calendar excludes the union of its parts.
 type calendar struct {
-	Except []calendarPart `json:"except"`
+	Except []calendarExclusion `json:"except"`
 }
 
-// calendarPart is one "except" entry, as in a schedule file. Set days, from and to,
+// calendarExclusion is one "except" entry, as in a schedule file. Set days, from and to,
 // window and length, or ics.
-type calendarPart struct {
+type calendarExclusion struct {
 	Days   []string  `json:"days,omitempty"` // 2026-12-25
 	From   time.Time `json:"from,omitzero"`
 	To     time.Time `json:"to,omitzero"`

@@ -71,15 +71,15 @@ type Explanation struct {
 }
 
 type enqueueInput struct {
-	Body submission `body:""`
+	Body enqueueRequest `body:""`
 }
 
 type enqueueManyInput struct {
-	Body submissions `body:""`
+	Body enqueueManyRequest `body:""`
 }
 
-// submission is a request to enqueue a run.
-type submission struct {
+// enqueueRequest is a request to enqueue a run.
+type enqueueRequest struct {
 	Task    string          `json:"task,omitempty"`
 	Name    string          `json:"name,omitempty"` // alias of task
 	Input   json.RawMessage `json:"input,omitempty"`
@@ -101,8 +101,8 @@ type submission struct {
 	task scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
 }
 
-type submissions struct {
-	Runs []submission `json:"runs"`
+type enqueueManyRequest struct {
+	Runs []enqueueRequest `json:"runs"`
 }
 
 type signalInput struct {
@@ -111,7 +111,7 @@ type signalInput struct {
 	Value json.RawMessage `body:""` // for an approval {"approved": true, "note": "…"}; "by" is the user
 }
 
-type tallyQuery struct {
+type runCountsQuery struct {
 	runsFilter
 	By []string `query:"by"` // state, task, queue, tenant, cause, minute, hour
 }
@@ -135,7 +135,7 @@ type Count struct {
 	Took99 string    `json:"took_p99,omitempty"`
 }
 
-type causesQuery struct {
+type failureCausesQuery struct {
 	runsFilter
 	Limit int `query:"limit"` // default 20
 }

@@ -80,11 +80,11 @@ type updateScheduleInput struct {
 
 type backfillInput struct {
 	schedulePath
-	Body backfill `body:""`
+	Body backfillRequest `body:""`
 }
 
-// backfill is a time range whose ticks should run.
-type backfill struct {
+// backfillRequest is a time range whose ticks should run.
+type backfillRequest struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`             // exclusive
 	Pace string    `json:"pace,omitempty"` // minimum interval between starts
@@ -97,11 +97,11 @@ type Backfilled struct {
 
 type rollbackInput struct {
 	schedulePath
-	Body rollback `body:""`
+	Body rollbackRequest `body:""`
 }
 
-// rollback names the version to restore.
-type rollback struct {
+// rollbackRequest names the version to restore.
+type rollbackRequest struct {
 	Version int `json:"version"`
 }
 

@@ -55,11 +55,11 @@ type TickAnswer struct {
 }
 
 type triggerInput struct {
-	Body triggerQuestion `body:""`
+	Body triggerPreviewRequest `body:""`
 }
 
-// triggerQuestion is a request to preview a trigger.
-type triggerQuestion struct {
+// triggerPreviewRequest is a request to preview a trigger.
+type triggerPreviewRequest struct {
 	triggerFields
 	From time.Time `json:"from,omitzero"`   // start of the preview; default: now
 	N    int       `json:"ticks,omitempty"` // number of ticks; default 5, at most 100

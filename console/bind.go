@@ -28,25 +28,25 @@ func bind(r *http.Request, in any) error {
 		return fmt.Errorf("%w: request body exceeds %d bytes", scheduler.ErrPayloadTooLarge, e.Limit)
 	}
 	if err != nil {
-		return &invalidError{err}
+		return &invalidRequestError{err}
 	}
 	return nil
 }
 
 // invalid returns a formatted error that matches [scheduler.ErrInvalid].
 func invalid(format string, args ...any) error {
-	return &invalidError{fmt.Errorf(format, args...)}
+	return &invalidRequestError{fmt.Errorf(format, args...)}
 }
 
 // invalidField is like invalid and sets [Problem.In] to a field of the body.
 func invalidField(field, format string, args ...any) error {
-	return &invalidError{&httpbind.FieldError{Field: field, Err: fmt.Errorf(format, args...)}}
+	return &invalidRequestError{&httpbind.FieldError{Field: field, Err: fmt.Errorf(format, args...)}}
 }
 
-// invalidError matches [scheduler.ErrInvalid] without adding to the message.
-type invalidError struct{ error }
+// invalidRequestError matches [scheduler.ErrInvalid] without adding to the message.
+type invalidRequestError struct{ error }
 
-func (e *invalidError) Unwrap() []error { return []error{scheduler.ErrInvalid, e.error} }
+func (e *invalidRequestError) Unwrap() []error { return []error{scheduler.ErrInvalid, e.error} }
 
 // clampOrDefault returns fallback if n is 0, and otherwise n capped at limit.
 func clampOrDefault(n, fallback, limit int) int {

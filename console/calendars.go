@@ -56,7 +56,7 @@ func (h *calendarHandler) delete(q *request, in calendarPath) (noContent, error)
 	return noContent{}, h.sched.DeleteCalendar(q.ctx(), in.Name)
 }
 
-func (p *calendarPart) calendar() (scheduler.Calendar, error) {
+func (p *calendarExclusion) calendar() (scheduler.Calendar, error) {
 	switch {
 	case len(p.Days) > 0:
 		return scheduler.Days(p.Days...), nil

@@ -27,7 +27,7 @@ func (in *enqueueInput) target(v *handlerSet, _ *request) (Target, error) {
 }
 
 // applyDefaults resolves the task and fills in its default queue and tenant.
-func (s *submission) applyDefaults(sched *scheduler.Scheduler) {
+func (s *enqueueRequest) applyDefaults(sched *scheduler.Scheduler) {
 	task, defaults := internals.Task(sched, cmp.Or(s.Task, s.Name))
 	s.task = task.(scheduler.Task[json.RawMessage, json.RawMessage])
 	if defaults != nil {
@@ -35,7 +35,7 @@ func (s *submission) applyDefaults(sched *scheduler.Scheduler) {
 	}
 }
 
-func (s *submission) asTarget() Target {
+func (s *enqueueRequest) asTarget() Target {
 	return Target{Task: cmp.Or(s.Task, s.Name), Queue: cmp.Or(s.Queue, scheduler.DefaultQueue), Tenant: s.Tenant}
 }
 
@@ -61,7 +61,7 @@ func (h *enqueueHandler) enqueue(q *request, in enqueueInput) (Run, error) {
 }
 
 // matches reports whether r has the submission's task and input.
-func (s *submission) matches(r *scheduler.Run) bool {
+func (s *enqueueRequest) matches(r *scheduler.Run) bool {
 	return r.Task == s.asTarget().Task && sameJSON(r.Input, firstJSON(s.Input, s.Payload))
 }
 
@@ -178,7 +178,7 @@ func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
 }
 
 // repeatedBatch returns the runs that an earlier, identical request enqueued.
-func (h *enqueueHandler) repeatedBatch(q *request, key scheduler.RunID, batch []submission) (out Runs, err error) {
+func (h *enqueueHandler) repeatedBatch(q *request, key scheduler.RunID, batch []enqueueRequest) (out Runs, err error) {
 	if _, err := h.sched.Get(q.ctx(), batchRunID(key, len(batch))); err == nil {
 		return Runs{}, errKeyUsed // the original batch was longer
 	}
@@ -207,10 +207,10 @@ func (h *enqueueHandler) again(q *request, in runPath) (Run, error) {
 		return Run{}, err
 	}
 	made, err := h.sched.RunAgain(q.ctx(), in.ID, scheduler.WithID(id))
-	return h.result(q, id, made, (&submission{Task: in.run.Task, Input: in.run.Input}).matches, err)
+	return h.result(q, id, made, (&enqueueRequest{Task: in.run.Task, Input: in.run.Input}).matches, err)
 }
 
-func (s *submission) call(scope Scope) (scheduler.Call, error) {
+func (s *enqueueRequest) call(scope Scope) (scheduler.Call, error) {
 	on := s.asTarget()
 	if !scope.contains(on.Tenant, on.Queue) {
 		return scheduler.Call{}, fmt.Errorf("%w: tenant %q or queue %q is outside your scope", errForbidden, on.Tenant, on.Queue)
@@ -235,7 +235,7 @@ func firstJSON(a, b json.RawMessage) json.RawMessage {
 	return json.RawMessage("null")
 }
 
-func (s *submission) options() (opts []scheduler.RunOption, err error) {
+func (s *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 	for _, d := range []struct {
 		field, text string
 		option      func(time.Duration) scheduler.RunOption

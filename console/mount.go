@@ -57,14 +57,14 @@ func escapedSuffix(raw, rest string) string {
 	return ""
 }
 
-type mountKey struct{}
+type mountPathKey struct{}
 
 func withMount(ctx context.Context, mount string) context.Context {
-	return context.WithValue(ctx, mountKey{}, mount)
+	return context.WithValue(ctx, mountPathKey{}, mount)
 }
 
 // mountPath returns the mount path that the router stored in r's context.
 func mountPath(r *http.Request) string {
-	mount, _ := r.Context().Value(mountKey{}).(string)
+	mount, _ := r.Context().Value(mountPathKey{}).(string)
 	return mount
 }

@@ -317,12 +317,29 @@ func (d *document) scheduleFields() object {
 	return object{"$ref": "#/components/schemas/" + name}
 }
 
+// releasedSchemaNames lists the types whose published schema has a different name.
+var releasedSchemaNames = map[string]string{
+	"backfillRequest":        "Backfill",
+	"bulkOptions":            "Bulk",
+	"calendarExclusion":      "CalendarPart",
+	"enqueueManyRequest":     "Submissions",
+	"enqueueRequest":         "Submission",
+	"queueLimitsPatch":       "QueueBounds",
+	"restoreScheduleRequest": "BringBack",
+	"rollbackRequest":        "Rollback",
+	"tenantLimits":           "TenantBounds",
+	"triggerPreviewRequest":  "TriggerQuestion",
+}
+
 // named registers a struct as a component and returns its name.
 func (d *document) named(t reflect.Type) string {
 	if name := d.names[t]; name != "" {
 		return name
 	}
 	name := strings.ToUpper(t.Name()[:1]) + t.Name()[1:]
+	if released := releasedSchemaNames[t.Name()]; released != "" {
+		name = released
+	}
 	if d.schemas[name] != nil { // name collision with the root package
 		name = "Scheduler" + name
 	}
@@ -330,7 +347,7 @@ func (d *document) named(t reflect.Type) string {
 	schema := object{"type": "object"}
 	d.schemas[name] = schema // register first, since the type may be recursive
 	if about := d.docs[t.Name()]; about != "" {
-		schema["description"] = about
+		schema["description"] = strings.Replace(about, t.Name(), name, 1)
 	}
 	properties, required := object{}, []string{}
 	d.fields(t, properties, &required)

@@ -19,7 +19,7 @@ type queueHandler struct {
 	now   func() time.Time
 	stats *statsCache
 
-	heads       cache[queueHeads]
+	heads       cache[oldestReadyRuns]
 	stateCounts cache[[]Count]
 }
 
@@ -120,9 +120,9 @@ func (h *queueHandler) get(q *request, in queuePath) (Queue, error) {
 	return Queue{}, scheduler.ErrNotFound
 }
 
-// queueHeads holds the oldest ready run of each queue and of each task that no
+// oldestReadyRuns holds the oldest ready run of each queue and of each task that no
 // worker can run.
-type queueHeads struct {
+type oldestReadyRuns struct {
 	oldest        map[string]scheduler.Run  // by queue
 	gates         map[string]map[string]int // by queue; see [Queue.Gates]
 	unschedulable []scheduler.Run
@@ -130,8 +130,8 @@ type queueHeads struct {
 
 // loadHeads fetches the oldest ready runs from the leader, without their inputs.
 // The result is empty if there is no leader.
-func (h *queueHandler) loadHeads(ctx context.Context) (queueHeads, error) {
-	f := queueHeads{oldest: make(map[string]scheduler.Run), gates: make(map[string]map[string]int)}
+func (h *queueHandler) loadHeads(ctx context.Context) (oldestReadyRuns, error) {
+	f := oldestReadyRuns{oldest: make(map[string]scheduler.Run), gates: make(map[string]map[string]int)}
 	waits := func(id scheduler.RunID) (scheduler.Run, bool) {
 		r, err := h.sched.Get(ctx, id)
 		r.Input = nil

@@ -119,7 +119,7 @@ func (q *request) ifMatch() string {
 func (q *request) takeParam(name string) (string, error) {
 	query, err := httpbind.ParseQuery(q.http.URL.RawQuery)
 	if err != nil {
-		return "", &invalidError{err}
+		return "", &invalidRequestError{err}
 	}
 	value, err := httpbind.Single(name, query[name])
 	if err != nil {

@@ -10,14 +10,14 @@ import (
 )
 
 type restoreInput struct {
-	ID   string    `path:"id"`
-	Body bringBack `body:""`
+	ID   string                 `path:"id"`
+	Body restoreScheduleRequest `body:""`
 
 	historical scheduler.Schedule // set by target
 }
 
-// bringBack specifies the time to restore a schedule from.
-type bringBack struct {
+// restoreScheduleRequest specifies the time to restore a schedule from.
+type restoreScheduleRequest struct {
 	At time.Time `json:"at"`
 }
 

@@ -21,7 +21,7 @@ type statsHandler struct {
 	forecast   cache[[]scheduler.Count]
 }
 
-func (h *statsHandler) tally(q *request, in tallyQuery) (Tally, error) {
+func (h *statsHandler) tally(q *request, in runCountsQuery) (Tally, error) {
 	f, err := in.runsFilter.matcher(q)
 	if err != nil {
 		return Tally{}, err
@@ -35,7 +35,7 @@ func (h *statsHandler) tally(q *request, in tallyQuery) (Tally, error) {
 	return out, err
 }
 
-func (h *statsHandler) pulse(q *request, in pulseQuery) (Pulse, error) {
+func (h *statsHandler) pulse(q *request, in activityQuery) (Pulse, error) {
 	minutes := clampOrDefault(in.Minutes, 60, 24*60)
 	now := h.now().UTC()
 	out := Pulse{From: now.Truncate(time.Minute).Add(time.Duration(1-minutes) * time.Minute), Minutes: make([]Minute, minutes), Soon: []Coming{}}

@@ -30,7 +30,7 @@ func (in *enqueueManyInput) validate() error {
 }
 
 // validate checks one submission. prefix is its path in the request body.
-func (s *submission) validate(prefix string) error {
+func (s *enqueueRequest) validate(prefix string) error {
 	switch {
 	case s.Task != "" && s.Name != "":
 		return invalidField(prefix+"name", "is an alias of task; set only one")
@@ -46,7 +46,7 @@ func (s *submission) validate(prefix string) error {
 
 // checkNewNames rejects surrounding whitespace in the name of a queue or tenant
 // that the submission would create. Existing names stay valid.
-func (s *submission) checkNewNames(ctx context.Context, sched *scheduler.Scheduler, prefix string) error {
+func (s *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.Scheduler, prefix string) error {
 	queue, tenant := checkTrimmed(prefix+"queue", s.Queue), checkTrimmed(prefix+"tenant", s.Tenant)
 	if queue == nil && tenant == nil {
 		return nil
@@ -56,7 +56,7 @@ func (s *submission) checkNewNames(ctx context.Context, sched *scheduler.Schedul
 	if err != nil {
 		return err
 	}
-	defaults := submission{Task: s.Task, Name: s.Name}
+	defaults := enqueueRequest{Task: s.Task, Name: s.Name}
 	defaults.applyDefaults(sched)
 	if s.Queue == defaults.Queue || slices.ContainsFunc(stats.Queues, func(q scheduler.QueueStats) bool { return q.Name == s.Queue }) {
 		queue = nil
@@ -79,7 +79,7 @@ func (in *runsQuery) validate() error {
 	return nil
 }
 
-func (in *tallyQuery) validate() error {
+func (in *runCountsQuery) validate() error {
 	for _, field := range in.By {
 		if !slices.Contains(groupByFields, field) {
 			return invalid("parameter by must be one of %s, got %q", strings.Join(groupByFields, ", "), field)

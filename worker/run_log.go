@@ -15,7 +15,7 @@ import (
 // An attemptLog holds an attempt's run log writers.
 type attemptLog struct {
 	writer *runlog.Voice
-	output *runlog.Output
+	output *runlog.LineWriter
 }
 
 // openLog returns the attempt's log, or nil if run logs are disabled.
@@ -26,7 +26,7 @@ func (x *Execution) openLog() *attemptLog {
 	}
 	x.log.CompareAndSwap(nil, &attemptLog{
 		writer: x.pool.cfg.Log.Voice(x.run.ID, x.fence, x.Attempt()),
-		output: runlog.NewOutput(func(line string) { x.Say(runlog.FromOutput, line) }),
+		output: runlog.NewLineWriter(func(line string) { x.Say(runlog.FromOutput, line) }),
 	})
 	return x.log.Load()
 }

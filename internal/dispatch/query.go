@@ -88,27 +88,27 @@ func NewQuery(st *store.State, sc *store.Schedule, kind QueryKind, now int64) *T
 	return q
 }
 
-// tickPair is a [CompiledTrigger] with only two consecutive ticks.
-type tickPair struct{ armed, next int64 }
+// twoTickTrigger is a [CompiledTrigger] with only two consecutive ticks.
+type twoTickTrigger struct{ armed, next int64 }
 
-func (k tickPair) Next(after int64) int64 {
+func (k twoTickTrigger) Next(after int64) int64 {
 	if after < k.armed {
 		return k.armed
 	}
 	return k.next
 }
 
-func (k tickPair) Last(armed, at int64) int64 {
+func (k twoTickTrigger) Last(armed, at int64) int64 {
 	if k.next != 0 && k.next <= at {
 		return k.next
 	}
 	return armed
 }
 
-// tickList is a [CompiledTrigger] backed by a sorted list.
-type tickList []int64
+// tickListTrigger is a [CompiledTrigger] backed by a sorted list.
+type tickListTrigger []int64
 
-func (l tickList) Next(after int64) int64 {
+func (l tickListTrigger) Next(after int64) int64 {
 	if at, _ := slices.BinarySearch(l, after+1); at < len(l) {
 		return l[at]
 	}
@@ -116,7 +116,7 @@ func (l tickList) Next(after int64) int64 {
 }
 
 // Last exists only to satisfy [CompiledTrigger].
-func (tickList) Last(armed, _ int64) int64 { return armed }
+func (tickListTrigger) Last(armed, _ int64) int64 { return armed }
 
 // A memoizedTrigger caches the results of a custom trigger's Next method.
 type memoizedTrigger struct {

@@ -87,7 +87,7 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
-		return tickList{w.From}, false
+		return tickListTrigger{w.From}, false
 	}
 	if w.Since == 0 && !a.triggers.isCustom(sc) {
 		rule, err := a.triggers.rule(e.st, sc)
@@ -112,7 +112,7 @@ func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule Compiled
 	if result == nil {
 		return nil, true
 	}
-	return tickList(result.Ticks), true
+	return tickListTrigger(result.Ticks), true
 }
 
 // startCommand builds the command that starts the runs for sc.Waiting[0].

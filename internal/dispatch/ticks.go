@@ -128,7 +128,7 @@ func (a *timerQueue) decideCustom(e *draftEntry, sc *store.Schedule) {
 		}
 		a.propose(e, sc, &t)
 	default:
-		a.decideBy(e, tickPair{sc.Next, result.Next}, sc)
+		a.decideBy(e, twoTickTrigger{sc.Next, result.Next}, sc)
 	}
 }
 

@@ -88,7 +88,7 @@ func TestOutput_IndependentOfWriteSize(t *testing.T) {
 	var want []string
 	for _, size := range []int{len(text), 1, 7, 1000} {
 		var lines []string
-		o := runlog.NewOutput(func(line string) { lines = append(lines, line) })
+		o := runlog.NewLineWriter(func(line string) { lines = append(lines, line) })
 		for rest := text; rest != ""; {
 			n := min(size, len(rest))
 			if wrote, err := o.Write([]byte(rest[:n])); wrote != n || err != nil {

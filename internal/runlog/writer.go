@@ -50,19 +50,19 @@ func split(text string, limit int) (first, rest string) {
 	return text[:limit], text[limit:]
 }
 
-// An Output is a writer that splits data into lines. It is safe for concurrent use.
-type Output struct {
+// An LineWriter is a writer that splits data into lines. It is safe for concurrent use.
+type LineWriter struct {
 	emit func(text string)
 
 	mu   sync.Mutex // guards line
 	line []byte     // incomplete line
 }
 
-// NewOutput returns an Output that calls emit with each line, minus the newline.
-func NewOutput(emit func(text string)) *Output { return &Output{emit: emit} }
+// NewLineWriter returns a LineWriter that calls emit with each line, minus the newline.
+func NewLineWriter(emit func(text string)) *LineWriter { return &LineWriter{emit: emit} }
 
 // Write implements [io.Writer]. It never fails.
-func (o *Output) Write(p []byte) (int, error) {
+func (o *LineWriter) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n := len(p)
@@ -88,7 +88,7 @@ func (o *Output) Write(p []byte) (int, error) {
 }
 
 // splitLocked emits the start of an overlong line, up to a rune boundary.
-func (o *Output) splitLocked() {
+func (o *LineWriter) splitLocked() {
 	end := maxLine
 	for end > maxLine-utf8.UTFMax && !utf8.RuneStart(o.line[end]) {
 		end--
@@ -97,13 +97,13 @@ func (o *Output) splitLocked() {
 	o.line = append(o.line[:0], o.line[end:]...)
 }
 
-func (o *Output) endLocked() {
+func (o *LineWriter) endLocked() {
 	o.emit(string(bytes.TrimSuffix(o.line, []byte("\r"))))
 	o.line = o.line[:0]
 }
 
 // Close emits any unterminated line.
-func (o *Output) Close() {
+func (o *LineWriter) Close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.line) > 0 {

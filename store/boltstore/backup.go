@@ -167,7 +167,7 @@ func (s *Store) replace(r io.Reader) error {
 		_ = s.file.close(false) // already unlinked
 	}
 	s.file, s.header, s.err, s.retry = f, head, nil, false
-	s.tallies = tallyCache{} // transaction IDs have changed
+	s.tallies = runCountsCache{} // transaction IDs have changed
 	return disk.SyncDir(s.dir)
 }
 

@@ -17,7 +17,7 @@ import (
 func filterIndexKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
 
 // buildFilterIndex encodes a bucket's filter index, or returns nil if a filter is corrupt.
-func buildFilterIndex(b *bbolt.Bucket, now bucketSum) []byte {
+func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
 	body := now.append(nil)
 	c := b.Cursor()
 	for key, row := c.Last(); key != nil; key, row = c.Prev() {
@@ -31,7 +31,7 @@ func buildFilterIndex(b *bbolt.Bucket, now bucketSum) []byte {
 }
 
 // readFilterIndex returns a part's filter index, or nil if it is missing or stale.
-func readFilterIndex(tx *bbolt.Tx, p *segmentPart) []byte {
+func readFilterIndex(tx *bbolt.Tx, p *segmentBucketCursor) []byte {
 	_, name := split(p.path)
 	key := filterIndexKey([]byte(name))
 	row := tx.Bucket([]byte(talliesBucket)).Get(key)

@@ -125,7 +125,7 @@ func (s *Store) write(f *store.Flush, next *databaseHeader) (w *flushWriter, stu
 type flushWriter struct {
 	tx    *bbolt.Tx
 	rows  *rowArena
-	known map[string]bucketSum // before this transaction
+	known map[string]bucketChecksum // before this transaction
 	next  *databaseHeader
 	// tables holds the buckets used so far, by path; nil if dropped.
 	tables       map[string]*checksummedBucket
@@ -170,7 +170,7 @@ func (w *flushWriter) table(path string, fill float64) (*checksummedBucket, erro
 
 	// A bucket dropped in this transaction starts empty.
 	if last, gone := w.tables[path]; gone && last == nil {
-		t.sum = bucketSum{}
+		t.sum = bucketChecksum{}
 	}
 	if k, _ := b.Cursor().Last(); k != nil {
 		t.last = bytes.Clone(k)

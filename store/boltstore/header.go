@@ -21,8 +21,8 @@ const fileFormat = 1
 type databaseHeader struct {
 	meta   store.Meta
 	config []byte
-	sums   map[string]bucketSum // by path
-	totals bucketSum            // sum of the sums bucket
+	sums   map[string]bucketChecksum // by path
+	totals bucketChecksum            // sum of the sums bucket
 }
 
 // initLayout creates the buckets of an empty database.
@@ -136,8 +136,8 @@ func readMetaRow(tx *bbolt.Tx) (m store.Meta, err error) {
 
 // readSums reads and verifies the bucket sums and the configuration.
 func (h *databaseHeader) readSums(tx *bbolt.Tx) error {
-	h.sums = make(map[string]bucketSum)
-	var got bucketSum
+	h.sums = make(map[string]bucketChecksum)
+	var got bucketChecksum
 	err := tx.Bucket([]byte(sumsBucket)).ForEach(func(key, row []byte) error {
 		body, err := open(sumsBucket, key, row)
 		if err != nil {

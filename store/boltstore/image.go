@@ -134,8 +134,8 @@ func rowsOf[T any](s *Store, index uint64, bucket string, decode func(key, row [
 type rowReader[T any] struct {
 	decode func(key, row []byte) (T, error)
 	chunk  []T
-	sum    bucketSum // of the rows so far
-	after  []byte    // the last key; nil: none yet
+	sum    bucketChecksum // of the rows so far
+	after  []byte         // the last key; nil: none yet
 	done   bool
 }
 

@@ -142,7 +142,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 		return err
 	}
 
-	m.next = databaseHeader{meta: m.old.meta, config: m.old.config, sums: make(map[string]bucketSum)}
+	m.next = databaseHeader{meta: m.old.meta, config: m.old.config, sums: make(map[string]bucketChecksum)}
 	if err := m.db.Update(initLayout); err != nil {
 		return err
 	}
@@ -174,7 +174,7 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 		b = b.Bucket([]byte(child))
 	}
 
-	got := bucketSum{runs: want.runs}
+	got := bucketChecksum{runs: want.runs}
 	c := b.Cursor()
 	for key, row := c.First(); key != nil; releasePages(tx) {
 		err := m.commit(func(w *flushWriter) error {
@@ -287,7 +287,7 @@ func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 	// Neighboring events mostly concern neighboring runs, so cache whole blocks.
 	m.tasks[id] = prunedTask
 	parts := partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hourOf(keyTime(id[:])))
-	for _, p := range append(parts, &segmentPart{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
+	for _, p := range append(parts, &segmentBucketCursor{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
 		key, row := floor(p.c, id[:])
 		if key == nil {
 			continue

@@ -67,8 +67,8 @@ func read[T any, P recordPointer[T]](bucket string, key, row []byte) (*T, error)
 	return rec, nil
 }
 
-// A bucketSum is an order-independent checksum of a bucket.
-type bucketSum struct {
+// A bucketChecksum is an order-independent checksum of a bucket.
+type bucketChecksum struct {
 	rows   uint64
 	bytes  uint64 // of keys and rows
 	digest uint64 // sum of the rows' hashes; a row's checksum covers its key
@@ -77,27 +77,27 @@ type bucketSum struct {
 
 const sumSize = 32
 
-func (s *bucketSum) add(key, row []byte) {
+func (s *bucketChecksum) add(key, row []byte) {
 	s.rows++
 	s.bytes += uint64(len(key) + len(row))
 	s.digest += xxhash.Sum64(row)
 }
 
-func (s *bucketSum) remove(key, row []byte) {
+func (s *bucketChecksum) remove(key, row []byte) {
 	s.rows--
 	s.bytes -= uint64(len(key) + len(row))
 	s.digest -= xxhash.Sum64(row)
 }
 
-func (s *bucketSum) append(b []byte) []byte {
+func (s *bucketChecksum) append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint64(b, s.rows)
 	b = binary.LittleEndian.AppendUint64(b, s.bytes)
 	b = binary.LittleEndian.AppendUint64(b, s.digest)
 	return binary.LittleEndian.AppendUint64(b, s.runs)
 }
 
-func parseSum(b []byte) bucketSum {
-	return bucketSum{
+func parseSum(b []byte) bucketChecksum {
+	return bucketChecksum{
 		rows:   binary.LittleEndian.Uint64(b),
 		bytes:  binary.LittleEndian.Uint64(b[8:]),
 		digest: binary.LittleEndian.Uint64(b[16:]),

@@ -47,12 +47,12 @@ type runScan struct {
 	spec   *store.Spec // last spec checked
 	wanted bool        // whether runs of spec may match
 
-	count   *runCounter  // nil when listing
-	tallies *tallyCache  // nil when listing
-	live    *blockCursor // nil if the query excludes live runs
-	low     []byte       // inclusive lower bound
-	before  []byte       // exclusive upper bound of the remaining IDs
-	from    []byte       // before, at the start of this transaction
+	count   *runCounter     // nil when listing
+	tallies *runCountsCache // nil when listing
+	live    *blockCursor    // nil if the query excludes live runs
+	low     []byte          // inclusive lower bound
+	before  []byte          // exclusive upper bound of the remaining IDs
+	from    []byte          // before, at the start of this transaction
 	started bool
 	dense   bool // the last transaction reached its limit
 	done    bool
@@ -140,9 +140,9 @@ func (w *runScan) chunk(tx *bbolt.Tx) error {
 				w.pause(next)
 				return nil
 			}
-			var parts []*segmentPart
+			var parts []*segmentBucketCursor
 			if w.q.Wants(store.Final) {
-				parts = slices.DeleteFunc(partsOf(history, historyBucket, hour), func(p *segmentPart) bool { return w.finishedBefore(tx, hour, p) })
+				parts = slices.DeleteFunc(partsOf(history, historyBucket, hour), func(p *segmentBucketCursor) bool { return w.finishedBefore(tx, hour, p) })
 			}
 			if !w.countHour(tx, hour, parts) {
 				for _, part := range parts {
@@ -197,7 +197,7 @@ func (w *runScan) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool)
 
 // finishedBefore reports whether a part was last written well before FinishedSince,
 // and can be skipped.
-func (w *runScan) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentPart) bool {
+func (w *runScan) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentBucketCursor) bool {
 	const tolerance = int64(time.Hour) // allows for skew between the two clocks
 
 	if w.q.FinishedSince == 0 {
@@ -271,7 +271,7 @@ func (w *runScan) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCu
 // addHistoryCursor adds a history bucket, using its filter index if the query is
 // selective. With dense matches, rereading the index in each transaction would cost
 // more than it saves.
-func (w *runScan) addHistoryCursor(tx *bbolt.Tx, part *segmentPart, bound []byte) {
+func (w *runScan) addHistoryCursor(tx *bbolt.Tx, part *segmentBucketCursor, bound []byte) {
 	if w.filter.selective() && !w.dense {
 		if index := readFilterIndex(tx, part); index != nil {
 			p := &blockCursor{path: part.path, c: part.b.Cursor(), bound: bound, index: index}

@@ -36,8 +36,8 @@ func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	return period, true
 }
 
-// A segmentPart is a cursor over one bucket of an hour's runs or a day's ticks.
-type segmentPart struct {
+// A segmentBucketCursor is a cursor over one bucket of an hour's runs or a day's ticks.
+type segmentBucketCursor struct {
 	number uint32
 	path   string
 	b      *bbolt.Bucket
@@ -46,21 +46,21 @@ type segmentPart struct {
 }
 
 // partsOf returns the parts of a period, newest first.
-func partsOf(group *bbolt.Bucket, parent string, period uint32) []*segmentPart {
-	var parts []*segmentPart
+func partsOf(group *bbolt.Bucket, parent string, period uint32) []*segmentBucketCursor {
+	var parts []*segmentBucketCursor
 	c := group.Cursor()
 	first := segmentName(period, 0)
 	for k, _ := c.Seek(first[:]); len(k) == 8 && bytes.Equal(k[:4], first[:4]); k, _ = c.Next() {
 		_, number := parseSegmentName(k)
 		b := group.Bucket(k)
-		parts = append(parts, &segmentPart{number: number, path: parent + "/" + string(k), b: b, c: b.Cursor()})
+		parts = append(parts, &segmentBucketCursor{number: number, path: parent + "/" + string(k), b: b, c: b.Cursor()})
 	}
 	slices.Reverse(parts)
 	return parts
 }
 
 // seek moves to the first row at or after low, or to the last row before high.
-func (p *segmentPart) seek(low, high []byte, reverse bool) {
+func (p *segmentBucketCursor) seek(low, high []byte, reverse bool) {
 	if !reverse {
 		p.k, p.row = p.c.Seek(low)
 		return
@@ -74,7 +74,7 @@ func (p *segmentPart) seek(low, high []byte, reverse bool) {
 	p.k, p.row = p.c.Last()
 }
 
-func (p *segmentPart) move(reverse bool) {
+func (p *segmentBucketCursor) move(reverse bool) {
 	if reverse {
 		p.k, p.row = p.c.Prev()
 	} else {
@@ -83,19 +83,19 @@ func (p *segmentPart) move(reverse bool) {
 }
 
 // outside reports whether the cursor has left [low, high).
-func (p *segmentPart) outside(low, high []byte, reverse bool) bool {
+func (p *segmentBucketCursor) outside(low, high []byte, reverse bool) bool {
 	return p.k == nil || reverse && bytes.Compare(p.k, low) < 0 || !reverse && high != nil && bytes.Compare(p.k, high) >= 0
 }
 
 // merge calls fn once per key in [low, high), in order, until it returns false. A
 // nil high is unbounded.
-func merge(parts []*segmentPart, low, high []byte, reverse bool, fn func(p *segmentPart) bool) {
+func merge(parts []*segmentBucketCursor, low, high []byte, reverse bool, fn func(p *segmentBucketCursor) bool) {
 	for _, p := range parts {
 		p.seek(low, high, reverse)
 	}
 
 	for {
-		var best *segmentPart
+		var best *segmentBucketCursor
 		for _, p := range parts {
 			if p.outside(low, high, reverse) {
 				continue

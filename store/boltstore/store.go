@@ -25,7 +25,7 @@ type Store struct {
 	tallied []byte     // last history bucket visited by persistTallies
 
 	closing atomic.Bool // aborts a backup in progress
-	tallies tallyCache
+	tallies runCountsCache
 
 	mu     sync.RWMutex  // guards the fields below; read-locked during read transactions
 	file   *databaseFile // nil once closed, and after a failed reopen
@@ -82,7 +82,7 @@ func (s *Store) reopen(stuck bool) error {
 		_ = s.file.close(stuck) // it failed already
 		s.file = nil
 	}
-	s.tallies = tallyCache{} // transaction IDs may have changed
+	s.tallies = runCountsCache{} // transaction IDs may have changed
 	uncache(s.path())
 	if err := s.open(); err != nil {
 		s.err = fmt.Errorf("reopen %s after a failed commit: %w", s.dir, err)

@@ -9,7 +9,7 @@ import (
 // A checksummedBucket is a bucket in a transaction, with its checksum.
 type checksummedBucket struct {
 	b    *bbolt.Bucket
-	sum  bucketSum
+	sum  bucketChecksum
 	last []byte // upper bound of the keys; nil if empty
 }
 

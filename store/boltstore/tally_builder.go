@@ -6,21 +6,21 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A tallyBuilder counts finished runs for each base grouping. Consecutive runs
+// A runCountsBuilder counts finished runs for each base grouping. Consecutive runs
 // usually share a spec and minute, so it caches their counters by spec pointer.
-type tallyBuilder struct {
+type runCountsBuilder struct {
 	tallies [len(baseGroupings)]store.Tally // nil if there are too many groups
-	specs   map[*store.Spec]*specCounters
+	specs   map[*store.Spec]*runCountersByState
 }
 
-// specCounters caches, by state, the counters for a spec's runs without a cause.
-type specCounters struct {
+// runCountersByState caches, by state, the counters for a spec's runs without a cause.
+type runCountersByState struct {
 	minute int64
 	counts [len(baseGroupings)][briefStates + 1]*store.Counted // per-minute groupings refer to minute
 }
 
-func newTallyBuilder() *tallyBuilder {
-	all := &tallyBuilder{specs: make(map[*store.Spec]*specCounters)}
+func newTallyBuilder() *runCountsBuilder {
+	all := &runCountsBuilder{specs: make(map[*store.Spec]*runCountersByState)}
 	for i := range baseGroupings {
 		all.tallies[i] = make(store.Tally)
 	}
@@ -28,7 +28,7 @@ func newTallyBuilder() *tallyBuilder {
 }
 
 // builder returns a builder initialized with a copy of p.
-func (p *bucketTally) builder() *tallyBuilder {
+func (p *bucketRunCounts) builder() *runCountsBuilder {
 	all := newTallyBuilder()
 	for i, base := range p.base {
 		if base == nil {
@@ -42,13 +42,13 @@ func (p *bucketTally) builder() *tallyBuilder {
 }
 
 // part returns the accumulated counts, tagged with the bucket's checksum.
-func (all *tallyBuilder) part(now bucketSum) *bucketTally {
+func (all *runCountsBuilder) part(now bucketChecksum) *bucketRunCounts {
 	all.dropOversized()
-	return &bucketTally{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}
+	return &bucketRunCounts{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}
 }
 
 // dropOversized discards the groupings that exceed maxGroups.
-func (all *tallyBuilder) dropOversized() {
+func (all *runCountsBuilder) dropOversized() {
 	for i, t := range all.tallies {
 		if len(t) > maxGroups {
 			all.tallies[i] = nil
@@ -60,7 +60,7 @@ func (all *tallyBuilder) dropOversized() {
 }
 
 // add counts a finished run. It calls read only if the brief is insufficient.
-func (all *tallyBuilder) add(r *packedRun, read func() (*store.Run, error)) error {
+func (all *runCountsBuilder) add(r *packedRun, read func() (*store.Run, error)) error {
 	if r.shared == nil || r.brief.Failed {
 		run, err := read()
 		if err != nil {
@@ -76,7 +76,7 @@ func (all *tallyBuilder) add(r *packedRun, read func() (*store.Run, error)) erro
 
 	of := all.specs[r.shared]
 	if of == nil {
-		of = new(specCounters)
+		of = new(runCountersByState)
 		all.specs[r.shared] = of
 	}
 	minute := store.ByMinute.Time(keyTime(r.id))
@@ -105,7 +105,7 @@ func (all *tallyBuilder) add(r *packedRun, read func() (*store.Run, error)) erro
 }
 
 // countBucket counts a history bucket and returns the number of blocks read.
-func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *tallyBuilder, blocks int, err error) {
+func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *runCountsBuilder, blocks int, err error) {
 	all = newTallyBuilder()
 	var block []packedRun
 	c := b.Cursor()

@@ -11,19 +11,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// tallyCache caches run counts per hour. It is filled on demand and cleared after
+// runCountsCache caches run counts per hour. It is filled on demand and cleared after
 // tallyTTL without queries.
 //
 // The tally of a history bucket is valid while the bucket's sum is unchanged. A
 // commit that only adds runs updates it; any other change evicts it. Live runs
 // share one bucket, so their tallies are validated by transaction ID instead.
 // Settled hours are also stored; see persistTallies.
-type tallyCache struct {
+type runCountsCache struct {
 	mu       sync.Mutex // guards the fields below
-	parts    map[string]*bucketTally
-	groups   int                   // total in parts
-	live     map[uint32]*liveTally // by hour
-	changes  map[uint32]int        // by hour: last transaction that may have changed its live runs
+	parts    map[string]*bucketRunCounts
+	groups   int                       // total in parts
+	live     map[uint32]*liveRunCounts // by hour
+	changes  map[uint32]int            // by hour: last transaction that may have changed its live runs
 	lastUsed time.Time
 }
 
@@ -39,9 +39,9 @@ func baseOf(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
 
-// A bucketTally holds the counts of a history bucket. Each Tally is immutable.
-type bucketTally struct {
-	sum    bucketSum
+// A bucketRunCounts holds the counts of a history bucket. Each Tally is immutable.
+type bucketRunCounts struct {
+	sum    bucketChecksum
 	stored bool                            // base is only in the database
 	base   [len(baseGroupings)]store.Tally // nil if there are too many groups
 	by     map[store.Field]store.Tally     // cached rollups
@@ -62,7 +62,7 @@ var maxAllGroups = 100_000 // lowered by tests
 
 // get returns a bucket's cached counts, grouped by the given fields, if its
 // checksum still equals now. It returns nil, true if there are too many groups.
-func (t *tallyCache) get(path string, now bucketSum, by store.Field) (tally store.Tally, known bool) {
+func (t *runCountsCache) get(path string, now bucketChecksum, by store.Field) (tally store.Tally, known bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.lastUsed = time.Now()
@@ -83,9 +83,9 @@ func (t *tallyCache) get(path string, now bucketSum, by store.Field) (tally stor
 }
 
 // putLocked caches the run counts of the history bucket at path.
-func (t *tallyCache) putLocked(path string, p *bucketTally) {
+func (t *runCountsCache) putLocked(path string, p *bucketRunCounts) {
 	if t.parts == nil {
-		t.parts = make(map[string]*bucketTally)
+		t.parts = make(map[string]*bucketRunCounts)
 	}
 	t.dropLocked(path)
 	t.parts[path] = p
@@ -95,13 +95,13 @@ func (t *tallyCache) putLocked(path string, p *bucketTally) {
 
 // putRollupLocked caches tally, the run counts of bucket p aggregated by the given
 // fields, and evicts other buckets if the cache is full.
-func (t *tallyCache) putRollupLocked(path string, p *bucketTally, by store.Field, tally store.Tally) {
+func (t *runCountsCache) putRollupLocked(path string, p *bucketRunCounts, by store.Field, tally store.Tally) {
 	t.groups += len(tally) - len(p.by[by])
 	p.by[by] = tally
 	t.trimLocked(path)
 }
 
-func (t *tallyCache) dropLocked(path string) {
+func (t *runCountsCache) dropLocked(path string) {
 	if p := t.parts[path]; p != nil {
 		t.groups -= p.groups()
 		delete(t.parts, path)
@@ -109,12 +109,12 @@ func (t *tallyCache) dropLocked(path string) {
 }
 
 // putStored caches a tally that was read from the database.
-func (t *tallyCache) putStored(path string, now bucketSum, by store.Field, tally store.Tally) {
+func (t *runCountsCache) putStored(path string, now bucketChecksum, by store.Field, tally store.Tally) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.parts[path]
 	if p == nil || p.sum != now {
-		p = &bucketTally{sum: now, stored: true, by: make(map[store.Field]store.Tally)}
+		p = &bucketRunCounts{sum: now, stored: true, by: make(map[store.Field]store.Tally)}
 		t.putLocked(path, p)
 	}
 	t.putRollupLocked(path, p, by, tally)
@@ -122,7 +122,7 @@ func (t *tallyCache) putStored(path string, now bucketSum, by store.Field, tally
 
 // trimLocked evicts the oldest buckets until the cache holds at most maxAllGroups
 // groups. It never evicts the bucket at the path newest.
-func (t *tallyCache) trimLocked(newest string) {
+func (t *runCountsCache) trimLocked(newest string) {
 	for t.groups > maxAllGroups && len(t.parts) > 1 {
 		oldest := ""
 		for path := range t.parts {
@@ -134,7 +134,7 @@ func (t *tallyCache) trimLocked(newest string) {
 	}
 }
 
-func (p *bucketTally) groups() (n int) {
+func (p *bucketRunCounts) groups() (n int) {
 	for _, base := range p.base {
 		n += len(base)
 	}
@@ -145,7 +145,7 @@ func (p *bucketTally) groups() (n int) {
 }
 
 // applyCommit updates the cache after a commit.
-func (t *tallyCache) applyCommit(w *flushWriter) {
+func (t *runCountsCache) applyCommit(w *flushWriter) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if time.Since(t.lastUsed) > tallyTTL {
@@ -173,7 +173,7 @@ func (t *tallyCache) applyCommit(w *flushWriter) {
 
 // countHour counts an hour from its tallies, and reports whether that was possible.
 // It covers live and finished runs in one transaction, since runs move between the two.
-func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentPart) (counted bool) {
+func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor) (counted bool) {
 	c := w.count
 	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.Records() {
 		return false
@@ -221,7 +221,7 @@ func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentPart) (co
 
 // hourTallies returns an hour's tallies and the stored versions of the runs in
 // newer, which must be subtracted. ok is false on errors or too many groups.
-func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentPart, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
+func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := w.tally(tx, p, by)
 		if err != nil || t == nil {
@@ -235,7 +235,7 @@ func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentPart, b
 			return nil, nil, false
 		}
 		all = append(all, t.at(baseOf(by), w.q.Wall, w.q.Elapsed))
-		parts = append(parts, &segmentPart{path: runsBucket, b: tx.Bucket([]byte(runsBucket))})
+		parts = append(parts, &segmentBucketCursor{path: runsBucket, b: tx.Bucket([]byte(runsBucket))})
 	}
 
 	for _, p := range parts {
@@ -253,7 +253,7 @@ func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentPart, b
 }
 
 // storedRun returns a run from a part, or nil.
-func (w *runScan) storedRun(p *segmentPart, id *store.RunID) (*store.Run, error) {
+func (w *runScan) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.Run, error) {
 	packed, err := findRun(p.b, p.path, id[:])
 	if err != nil || packed == nil {
 		return nil, err
@@ -262,7 +262,7 @@ func (w *runScan) storedRun(p *segmentPart, id *store.RunID) (*store.Run, error)
 }
 
 // tally returns a part's counts, or nil if there are too many groups.
-func (w *runScan) tally(tx *bbolt.Tx, p *segmentPart, by store.Field) (store.Tally, error) {
+func (w *runScan) tally(tx *bbolt.Tx, p *segmentBucketCursor, by store.Field) (store.Tally, error) {
 	body, err := lookup(tx.Bucket([]byte(sumsBucket)), sumsBucket, []byte(p.path))
 	if err != nil || len(body) != sumSize {
 		return nil, err

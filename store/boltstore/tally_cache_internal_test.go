@@ -15,12 +15,12 @@ func TestTallyCache_BoundsRollups(t *testing.T) {
 		tenants.Of(store.Group{Tenant: strconv.Itoa(i)}).N = 1
 	}
 
-	var all tallyCache
+	var all runCountsCache
 	for hour := range 20 {
-		all.putStored("history/"+strconv.Itoa(hour), bucketSum{runs: 1}, store.ByState, states)
+		all.putStored("history/"+strconv.Itoa(hour), bucketChecksum{runs: 1}, store.ByState, states)
 	}
 	for hour := range 20 {
-		all.putStored("history/"+strconv.Itoa(hour), bucketSum{runs: 1}, store.ByTenant, tenants)
+		all.putStored("history/"+strconv.Itoa(hour), bucketChecksum{runs: 1}, store.ByTenant, tenants)
 	}
 
 	n := 0

@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A liveTally counts the live runs of an hour. It keeps their future due times,
+// A liveRunCounts counts the live runs of an hour. It keeps their future due times,
 // because a run's state changes when it becomes due.
-type liveTally struct {
+type liveRunCounts struct {
 	tx            int                                                     // transaction that built it
 	wall, elapsed int64                                                   // clocks when it was built
 	groups        [len(baseGroupings)]map[liveRunGroupKey]*liveRunCounter // nil if there are too many groups
@@ -30,7 +30,7 @@ type liveRunCounter struct {
 
 // at returns the run counts for baseGroupings[base], with each run's state derived
 // from the given clock readings.
-func (t *liveTally) at(base int, wall, elapsed int64) store.Tally {
+func (t *liveRunCounts) at(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
 	add := func(g liveRunGroupKey, when int64, n int) {
 		if n > 0 {
@@ -53,7 +53,7 @@ func (t *liveTally) at(base int, wall, elapsed int64) store.Tally {
 
 // invalidateLive records that a transaction is about to change the live runs of the
 // hours. Tallies built by earlier transactions become invalid.
-func (t *tallyCache) invalidateLive(tx int, hours []uint32) {
+func (t *runCountsCache) invalidateLive(tx int, hours []uint32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.changes == nil {
@@ -66,7 +66,7 @@ func (t *tallyCache) invalidateLive(tx int, hours []uint32) {
 }
 
 // getLive returns an hour's live tally if it is valid for the transaction, or nil.
-func (t *tallyCache) getLive(tx int, hour uint32, q *store.Query) *liveTally {
+func (t *runCountsCache) getLive(tx int, hour uint32, q *store.Query) *liveRunCounts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	known := t.live[hour]
@@ -76,22 +76,22 @@ func (t *tallyCache) getLive(tx int, hour uint32, q *store.Query) *liveTally {
 	return known
 }
 
-func (t *tallyCache) putLive(hour uint32, tally *liveTally) {
+func (t *runCountsCache) putLive(hour uint32, tally *liveRunCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.live == nil {
-		t.live = make(map[uint32]*liveTally)
+		t.live = make(map[uint32]*liveRunCounts)
 	}
 	t.live[hour] = tally
 }
 
-// liveTally returns an hour's live tally, building it if necessary.
-func (w *runScan) liveTally(tx *bbolt.Tx, hour uint32) (*liveTally, error) {
+// liveRunCounts returns an hour's live tally, building it if necessary.
+func (w *runScan) liveTally(tx *bbolt.Tx, hour uint32) (*liveRunCounts, error) {
 	if t := w.tallies.getLive(tx.ID(), hour, w.q); t != nil {
 		return t, nil
 	}
 
-	t := &liveTally{tx: tx.ID(), wall: w.q.Wall, elapsed: w.q.Elapsed}
+	t := &liveRunCounts{tx: tx.ID(), wall: w.q.Wall, elapsed: w.q.Elapsed}
 	for i := range baseGroupings {
 		t.groups[i] = make(map[liveRunGroupKey]*liveRunCounter)
 	}
@@ -138,7 +138,7 @@ type liveSpecCounters struct {
 	counts [2][briefStates + 1][len(baseGroupings)]*liveRunCounter
 }
 
-func (t *liveTally) add(w *runScan, r *packedRun, specs map[*store.Spec]*liveSpecCounters) error {
+func (t *liveRunCounts) add(w *runScan, r *packedRun, specs map[*store.Spec]*liveSpecCounters) error {
 	if r.shared == nil || r.brief.Failed {
 		run, err := w.read.read(runsBucket, r)
 		if err != nil {
@@ -166,7 +166,7 @@ func (t *liveTally) add(w *runScan, r *packedRun, specs map[*store.Spec]*liveSpe
 }
 
 // counts returns a run's counter in each base grouping.
-func (t *liveTally) counts(r *packedRun, spec *store.Spec, cause store.Cause) (counts [len(baseGroupings)]*liveRunCounter) {
+func (t *liveRunCounts) counts(r *packedRun, spec *store.Spec, cause store.Cause) (counts [len(baseGroupings)]*liveRunCounter) {
 	for i, by := range baseGroupings {
 		g := liveRunGroupKey{clock: r.brief.Clock, Group: by.Of(store.Group{
 			Time: keyTime(r.id), Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: r.brief.State, Cause: cause,
@@ -179,7 +179,7 @@ func (t *liveTally) counts(r *packedRun, spec *store.Spec, cause store.Cause) (c
 	return counts
 }
 
-func (t *liveTally) addTo(n *liveRunCounter, r *packedRun) {
+func (t *liveRunCounts) addTo(n *liveRunCounter, r *packedRun) {
 	now := t.elapsed
 	if r.brief.Clock == store.Wall {
 		now = t.wall

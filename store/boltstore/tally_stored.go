@@ -87,7 +87,7 @@ func (w *flushWriter) settled(name []byte) bool {
 
 // complete returns a bucket's cached tallies if they are current and include the
 // base groupings, or else nil.
-func (t *tallyCache) complete(path string, now bucketSum) *bucketTally {
+func (t *runCountsCache) complete(path string, now bucketChecksum) *bucketRunCounts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if p := t.parts[path]; p != nil && p.sum == now && !p.stored {
@@ -103,7 +103,7 @@ func (t *tallyCache) complete(path string, now bucketSum) *bucketTally {
 //	  names               count, then length and bytes of each
 //	  groups              count, then for each: time; name indexes of task, queue and
 //	                      tenant; state; cause; runs; bin count; per bin, delta and runs
-func (p *bucketTally) append(b []byte) []byte {
+func (p *bucketRunCounts) append(b []byte) []byte {
 	b = p.sum.append(b)
 	for _, by := range storedGroupings {
 		base := p.base[baseOf(by)]
@@ -170,7 +170,7 @@ func appendTally(b []byte, t store.Tally) []byte {
 
 // storedSum returns the bucket sum that a cache row was built from, without
 // verifying the row.
-func storedSum(row []byte) (s bucketSum) {
+func storedSum(row []byte) (s bucketChecksum) {
 	if len(row) < rowHeader+sumSize {
 		return s
 	}
@@ -179,7 +179,7 @@ func storedSum(row []byte) (s bucketSum) {
 
 // storedTally reads a bucket's persisted counts if its checksum still equals now.
 // It returns nil, true if there are too many groups.
-func storedTally(tx *bbolt.Tx, path string, now bucketSum, by store.Field) (t store.Tally, known bool) {
+func storedTally(tx *bbolt.Tx, path string, now bucketChecksum, by store.Field) (t store.Tally, known bool) {
 	_, name := split(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))
 	if row == nil || storedSum(row) != now {

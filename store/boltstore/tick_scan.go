@@ -121,10 +121,10 @@ func (l *tickScan) chunk(tx *bbolt.Tx) error {
 }
 
 // read reads rows of a period until the chunk is full.
-func (l *tickScan) read(parts []*segmentPart) (full bool) {
+func (l *tickScan) read(parts []*segmentBucketCursor) (full bool) {
 	low, high := l.rest()
 	bytesRead := 0
-	merge(parts, low, high, l.reverse, func(p *segmentPart) bool {
+	merge(parts, low, high, l.reverse, func(p *segmentBucketCursor) bool {
 		t, err := read[store.Tick](pathText(p.path), p.k, p.row)
 		if err == nil && t.From >= l.to && !t.Backfill && !l.reverse {
 			l.done = true
@@ -142,7 +142,7 @@ func (l *tickScan) read(parts []*segmentPart) (full bool) {
 
 // begin starts reading a day's buckets, checking the rows next to the key range for
 // corruption.
-func (l *tickScan) begin(parts []*segmentPart) {
+func (l *tickScan) begin(parts []*segmentBucketCursor) {
 	l.begun = true
 	for _, p := range parts {
 		if err := checkNeighbors(p.b, p.path, l.low, l.high); err != nil {
@@ -152,7 +152,7 @@ func (l *tickScan) begin(parts []*segmentPart) {
 }
 
 // end verifies the row at each cursor, which a corrupt key may have moved past the range.
-func (l *tickScan) end(parts []*segmentPart) {
+func (l *tickScan) end(parts []*segmentBucketCursor) {
 	for _, p := range parts {
 		if p.k == nil {
 			continue

@@ -310,10 +310,10 @@ func (w *flushWriter) journalChunks() (chunks []string, total uint64) {
 }
 
 // sum returns a bucket's checksum, including this transaction's changes.
-func (w *flushWriter) sum(path string) bucketSum {
+func (w *flushWriter) sum(path string) bucketChecksum {
 	if t, used := w.tables[path]; used {
 		if t == nil {
-			return bucketSum{}
+			return bucketChecksum{}
 		}
 		return t.sum
 	}

@@ -13,7 +13,7 @@ import (
 
 // WriteLive writes an image, which excludes the history, as frames.
 func WriteLive(w io.Writer, img *store.Image) error {
-	l := &liveWriter{w: bufio.NewWriterSize(w, 256<<10)}
+	l := &liveStateWriter{w: bufio.NewWriterSize(w, 256<<10)}
 	for _, write := range []func() error{
 		func() error { return l.record(Meta, &img.Meta) },
 		func() error { return section(l, Arrivals, img.Arrivals) },
@@ -41,12 +41,12 @@ func WriteLive(w io.Writer, img *store.Image) error {
 	return nil
 }
 
-type liveWriter struct {
+type liveStateWriter struct {
 	w   *bufio.Writer
 	buf []byte
 }
 
-func (l *liveWriter) frame(kind byte, put func([]byte) ([]byte, error)) (err error) {
+func (l *liveStateWriter) frame(kind byte, put func([]byte) ([]byte, error)) (err error) {
 	if l.buf, err = Append(l.buf[:0], kind, put); err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (l *liveWriter) frame(kind byte, put func([]byte) ([]byte, error)) (err err
 	return err
 }
 
-func (l *liveWriter) record(kind byte, rec msgp.Marshaler) error {
+func (l *liveStateWriter) record(kind byte, rec msgp.Marshaler) error {
 	return l.frame(kind, rec.MarshalMsg)
 }
 
@@ -70,7 +70,7 @@ type recordPointer[T any] interface {
 	msgp.Unmarshaler
 }
 
-func section[T any, P recordPointer[T]](l *liveWriter, kind byte, all func(func(*T) error) error) error {
+func section[T any, P recordPointer[T]](l *liveStateWriter, kind byte, all func(func(*T) error) error) error {
 	return all(func(rec *T) error { return l.record(kind, P(rec)) })
 }
 

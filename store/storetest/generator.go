@@ -35,14 +35,14 @@ type Generator struct {
 	leapt         int64 // length of the unsettled leap
 
 	ids       []store.RunID // recent IDs, oldest first
-	rows      map[store.RunID]finalRow
+	rows      map[store.RunID]finishedRunRow
 	schedules []string
 	sessions  []*clientSession
 	stepped   bool // the wall clock was set back for this batch
 }
 
-// finalRow is a finished run and the index at which it was read.
-type finalRow struct {
+// finishedRunRow is a finished run and the index at which it was read.
+type finishedRunRow struct {
 	run  *store.Run
 	asOf uint64
 }
@@ -63,7 +63,7 @@ func NewGenerator(seed uint64) *Generator {
 		Clock: true, Prune: true, Level: store.FormatLevel,
 		rng:  rand.New(rand.NewPCG(seed, 0)),
 		wall: start, elapsed: start,
-		rows: make(map[store.RunID]finalRow),
+		rows: make(map[store.RunID]finishedRunRow),
 	}
 }
 
@@ -113,7 +113,7 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	for i := range events {
 		e := &events[i]
 		if e.Kind == store.EventFinished {
-			g.rows[e.Run.ID] = finalRow{e.Run, index}
+			g.rows[e.Run.ID] = finishedRunRow{e.Run, index}
 		}
 		if e.Kind == store.EventScheduleSet && !slices.Contains(g.schedules, e.Schedule.ID) {
 			g.schedules = append(g.schedules, e.Schedule.ID)

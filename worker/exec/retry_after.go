@@ -24,19 +24,19 @@ func honorRetryAfter(ctx context.Context, err error, header http.Header) error {
 	}
 	run := worker.Current(ctx).Run()
 	backoff := time.Duration(run.Spec.Retry.Delay(run.Failures+1, rand.Uint64()))
-	return &defaultDelayError{err, max(wait, backoff)}
+	return &defaultRetryDelayError{err, max(wait, backoff)}
 }
 
-// A defaultDelayError sets a retry delay, unless the wrapped error specifies one.
-type defaultDelayError struct {
+// A defaultRetryDelayError sets a retry delay, unless the wrapped error specifies one.
+type defaultRetryDelayError struct {
 	err   error
 	delay time.Duration
 }
 
-func (e *defaultDelayError) Error() string { return e.err.Error() }
+func (e *defaultRetryDelayError) Error() string { return e.err.Error() }
 
 // Unwrap lists err first, because the first delay in the tree applies.
-func (e *defaultDelayError) Unwrap() []error {
+func (e *defaultRetryDelayError) Unwrap() []error {
 	return []error{e.err, scheduler.RetryAfter(e.err, e.delay)}
 }
 

@@ -21,25 +21,25 @@ import (
 // dictionary attacks.
 type redactor struct {
 	secret []byte
-	rules  map[reflect.Type][]fieldRule // by struct type and field index
+	rules  map[reflect.Type][]redactionRule // by struct type and field index
 	known  store.Specs
 }
 
-// A fieldRule specifies how a field is redacted.
-type fieldRule byte
+// A redactionRule specifies how a field is redacted.
+type redactionRule byte
 
 const (
-	redactField fieldRule = iota // pseudonymize strings and drop bytes
-	keepField                    // including nested values
-	hashBytes                    // pseudonymize bytes too, since a changed input is a new schedule version
-	keepPrefix                   // keep the queue or task name before the first NUL
-	redactSpecs                  // decode, redact and re-encode
-	keepDates                    // keep only the times of an iCalendar file
+	redactField redactionRule = iota // pseudonymize strings and drop bytes
+	keepField                        // including nested values
+	hashBytes                        // pseudonymize bytes too, since a changed input is a new schedule version
+	keepPrefix                       // keep the queue or task name before the first NUL
+	redactSpecs                      // decode, redact and re-encode
+	keepDates                        // keep only the times of an iCalendar file
 )
 
 // fieldRules lists the exceptions to full redaction: names that come from the
 // program, trigger definitions, and messages written by the scheduler.
-var fieldRules = map[string]fieldRule{
+var fieldRules = map[string]redactionRule{
 	"Spec.Task": keepField, "Spec.Queue": keepField, "Spec.Labels": keepField, "Spec.Uses": keepField, "Spec.Zone": keepField,
 	"Pair.Key": keepField, "Schedule.Input": hashBytes, "Canary.Input": hashBytes,
 	"Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
@@ -61,13 +61,13 @@ var fieldRules = map[string]fieldRule{
 func newRedactor() *redactor {
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret) // it never fails
-	return &redactor{secret: secret, rules: make(map[reflect.Type][]fieldRule)}
+	return &redactor{secret: secret, rules: make(map[reflect.Type][]redactionRule)}
 }
 
 // redact redacts a record or batch in place, given a pointer to it.
 func (v *redactor) redact(record any) { v.walk(reflect.ValueOf(record).Elem(), redactField) }
 
-func (v *redactor) walk(x reflect.Value, m fieldRule) {
+func (v *redactor) walk(x reflect.Value, m redactionRule) {
 	switch x.Kind() {
 	case reflect.String:
 		x.SetString(v.text(x.String(), m))
@@ -92,7 +92,7 @@ func (v *redactor) walk(x reflect.Value, m fieldRule) {
 	}
 }
 
-func (v *redactor) slice(x reflect.Value, m fieldRule) {
+func (v *redactor) slice(x reflect.Value, m redactionRule) {
 	switch {
 	case x.Type().Elem().Kind() != reflect.Uint8:
 		for i := range x.Len() {
@@ -112,7 +112,7 @@ func (v *redactor) slice(x reflect.Value, m fieldRule) {
 }
 
 // fields returns the rule for each field of a struct.
-func (v *redactor) fields(t reflect.Type) []fieldRule {
+func (v *redactor) fields(t reflect.Type) []redactionRule {
 	rules, known := v.rules[t]
 	if !known {
 		for f := range t.Fields() {
@@ -129,7 +129,7 @@ func (v *redactor) spec(s *store.Spec) *store.Spec {
 	return s
 }
 
-func (v *redactor) text(s string, m fieldRule) string {
+func (v *redactor) text(s string, m redactionRule) string {
 	if m != keepPrefix {
 		return v.pseudonym(s)
 	}

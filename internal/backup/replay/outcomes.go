@@ -75,10 +75,12 @@ func startOf(now *store.Meta, r *store.Run) int64 {
 	return max(due, now.Elapsed)
 }
 
-// A timeBase converts elapsed time to wall time, using the offset at the start of a trace.
-type timeBase struct{ wall, elapsed int64 }
+// A wallTimeConverter converts elapsed time to wall time, using the offset at the start of a trace.
+type wallTimeConverter struct{ wall, elapsed int64 }
 
-func (t timeBase) of(elapsed int64) time.Time { return time.Unix(0, t.wall+elapsed-t.elapsed).UTC() }
+func (t wallTimeConverter) of(elapsed int64) time.Time {
+	return time.Unix(0, t.wall+elapsed-t.elapsed).UTC()
+}
 
 // ended records that the run finished or was rescheduled.
 func (x *runOutcome) ended(e *store.Event, now *store.Meta) {

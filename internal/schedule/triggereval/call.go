@@ -20,10 +20,10 @@ const Timeout = 5 * time.Second
 // resultTTL is how long the result of a timed-out call is cached for a retry.
 const resultTTL = time.Minute
 
-// A callGroup runs each trigger call in a goroutine, which is abandoned if it
+// A inFlightCalls runs each trigger call in a goroutine, which is abandoned if it
 // hangs. Each schedule has at most one call for the dispatcher and one for previews
 // in flight; further calls wait.
-type callGroup struct {
+type inFlightCalls struct {
 	mu      sync.Mutex // guards running
 	running map[callKey]*triggerCall
 }
@@ -37,7 +37,7 @@ type callKey struct {
 type triggerCall struct {
 	query   *dispatch.TriggerQuery // nil for a preview
 	began   time.Time
-	waiting int           // callers awaiting the result; guarded by callGroup.mu
+	waiting int           // callers awaiting the result; guarded by inFlightCalls.mu
 	done    chan struct{} // closed once the fields below are set
 	result  dispatch.QueryResult
 	err     error
@@ -55,7 +55,7 @@ func (c *triggerCall) finished() bool {
 // do runs f, or shares the result of a pending call for an equivalent query. It
 // returns [dispatch.ErrSlow] once timeout has passed, the call has run for
 // [Timeout], or done is closed. A panic in f becomes a [*worker.PanicError].
-func (c *callGroup) do(done <-chan struct{}, timeout time.Duration, key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
+func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
 	for end := time.Now().Add(timeout); ; {
 		e, mine := c.enter(key, q, f)
 		finished := e.wait(done, time.Until(end))
@@ -77,7 +77,7 @@ func (c *callGroup) do(done <-chan struct{}, timeout time.Duration, key callKey,
 }
 
 // enter starts or finds the call for key, and reports whether its result is for q.
-func (c *callGroup) enter(key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (e *triggerCall, mine bool) {
+func (c *inFlightCalls) enter(key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (e *triggerCall, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e = c.running[key]
@@ -105,7 +105,7 @@ func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
 	return c.finished()
 }
 
-func (c *callGroup) run(key callKey, e *triggerCall, f func() (dispatch.QueryResult, error)) {
+func (c *inFlightCalls) run(key callKey, e *triggerCall, f func() (dispatch.QueryResult, error)) {
 	defer func() {
 		if v := recover(); v != nil {
 			e.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: debug.Stack()}}
@@ -121,7 +121,7 @@ func (c *callGroup) run(key callKey, e *triggerCall, f func() (dispatch.QueryRes
 }
 
 // drop forgets the finished call e, unless a newer call has taken its key.
-func (c *callGroup) drop(key callKey, e *triggerCall) {
+func (c *inFlightCalls) drop(key callKey, e *triggerCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.running[key] == e {
@@ -130,7 +130,7 @@ func (c *callGroup) drop(key callKey, e *triggerCall) {
 }
 
 // busy reports whether a call for a different query is in flight.
-func (c *callGroup) busy(key callKey, q *dispatch.TriggerQuery) bool {
+func (c *inFlightCalls) busy(key callKey, q *dispatch.TriggerQuery) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := c.running[key]

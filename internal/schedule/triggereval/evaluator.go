@@ -42,7 +42,7 @@ const peerTimeout = 4 * time.Second
 // An Evaluator calls local and remote custom triggers. It is safe for concurrent use.
 type Evaluator struct {
 	cfg   Config
-	calls callGroup
+	calls inFlightCalls
 	ctx   context.Context //nolint:containedctx // parent of all evaluations; set by Start
 	stop  context.CancelFunc
 	work  sync.WaitGroup // excludes the trigger calls, which may never return
@@ -55,7 +55,7 @@ type Evaluator struct {
 
 // New returns an Evaluator. Only previews work before [Evaluator.Start].
 func New(cfg Config) *Evaluator {
-	return &Evaluator{cfg: cfg, calls: callGroup{running: make(map[callKey]*triggerCall)}, hosts: make(map[string]string)}
+	return &Evaluator{cfg: cfg, calls: inFlightCalls{running: make(map[callKey]*triggerCall)}, hosts: make(map[string]string)}
 }
 
 // Start enables evaluation until [Evaluator.Close]. It ignores ctx's cancellation.
@@ -263,17 +263,17 @@ func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.QueryResult, 
 	return dispatch.QueryResult{}, failed
 }
 
-// An errorRank selects the most informative error when several nodes fail.
-type errorRank int
+// An errorPriority selects the most informative error when several nodes fail.
+type errorPriority int
 
 const (
-	rankMissing     errorRank = iota // not registered on the node
-	rankUnreachable                  // the node did not respond
-	rankSlow                         // registered, but timed out
-	rankEvaluated                    // the trigger ran, successfully or not
+	rankMissing     errorPriority = iota // not registered on the node
+	rankUnreachable                      // the node did not respond
+	rankSlow                             // registered, but timed out
+	rankEvaluated                        // the trigger ran, successfully or not
 )
 
-func rankOf(err error) errorRank {
+func rankOf(err error) errorPriority {
 	switch {
 	case errors.Is(err, errUnreachable):
 		return rankUnreachable

@@ -15,7 +15,7 @@ const maxTickLateness = 10 * time.Second
 // checkCatchUp verifies the count and pace of catch-up ticks.
 func checkCatchUp(s *Trace) (b Violations) {
 	schedules := make(map[string]*store.Schedule)
-	next := make(map[paceKey]int64)
+	next := make(map[rateLimitKey]int64)
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Batch.Commands {
@@ -66,14 +66,14 @@ func (b *Violations) checkCatchUpTick(a *AppliedEntry, sc *store.Schedule, t *st
 	}
 }
 
-// paceKey identifies the starts of one kind and schedule that share a rate limit.
-type paceKey struct {
+// rateLimitKey identifies the starts of one kind and schedule that share a rate limit.
+type rateLimitKey struct {
 	schedule string
 	kind     store.WaitKind
 }
 
-func (b *Violations) checkPace(a *AppliedEntry, c *store.StartCommand, next map[paceKey]int64) {
-	key := paceKey{c.Schedule, c.Wait.Kind}
+func (b *Violations) checkPace(a *AppliedEntry, c *store.StartCommand, next map[rateLimitKey]int64) {
+	key := rateLimitKey{c.Schedule, c.Wait.Kind}
 	if early := time.Duration(next[key] - a.Elapsed); early > 0 {
 		b.add("entry %d: schedule %q: paced start is %v early", a.Index, c.Schedule, early)
 	}
