@@ -157,9 +157,9 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Pl
 	return p, started, err
 }
 
-// with merges c with the given options into the declarations for a dry run. c's own
-// schedules are included only before Start; afterward they are stored. Files and
-// sources form one set, so overriding any includes the rest.
+// with returns the schedule declarations for a dry run of the given options. The
+// scheduler's own declarations are included only before Start; afterward they are
+// stored. Overriding one file or source includes all the others, since they form one set.
 func (c *config) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil

@@ -302,7 +302,7 @@ func (t Tenant) record(name string) (store.Queue, error) {
 		return store.Queue{}, fmt.Errorf("weight must be between 0 and 2147483647, got %d: %w", t.Weight, ErrInvalid)
 	}
 	if t.Like == name && name != "" || t.Like == AnyTenant {
-		return store.Queue{}, fmt.Errorf("Tenant.Like must name a different, specific tenant, got %q: %w", t.Like, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("Tenant.Like must name another tenant, and not AnyTenant, got %q: %w", t.Like, ErrInvalid)
 	}
 	if name == AnyTenant && t.Like != "" { // inheritance stops at AnyTenant
 		return store.Queue{}, fmt.Errorf("AnyTenant cannot inherit from another tenant, got Like %q: %w", t.Like, ErrInvalid)

@@ -72,7 +72,7 @@ func (s *runSettings) encode() {
 	s.raw = bare.Encode()
 }
 
-// Key and ForTenant have their own types so that [settings.like] can detect them.
+// Key and ForTenant have their own option types so that [runSettings.like] can detect them.
 type (
 	keyOption    string
 	tenantOption string
@@ -97,8 +97,8 @@ func (name tenantOption) applyRun(s *runSettings) {
 func (name tenantOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, name) }
 func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.run, name) }
 
-// like returns shared settings and the concurrency key if opts set only a key or
-// tenant, which avoids a copy per call. Otherwise shared is false.
+// like avoids copying the settings when opts set only a concurrency key or tenant.
+// In that case it returns cached settings, the key and true.
 func (s *runSettings) like(opts []RunOption) (of *runSettings, key string, shared bool) {
 	of = s
 	for _, o := range opts {

@@ -25,7 +25,7 @@ var (
 	scheduleActions = []string{"pause", "resume", "run", "backfill"}
 )
 
-// planAction validates an action and records its targets as evidence.
+// planAction validates a proposed action and lists the affected runs for the reviewer.
 func (pl *planner) planAction(ctx context.Context, p *Proposal) error {
 	act := p.Action
 	switch {

@@ -19,7 +19,7 @@ import (
 // Errors returned by the advisor, in addition to those of package scheduler.
 var (
 	ErrNoModel = errors.New("no model is configured")
-	ErrBudget  = errors.New("question budget exhausted") // daily token or concurrency limit
+	ErrBudget  = errors.New("token budget or concurrency limit for questions reached") // daily token or concurrency limit
 
 	ErrDigest = errors.New("digest does not match the proposal")
 	ErrStale  = errors.New("the schedule has changed") // since the proposal was created

@@ -97,8 +97,8 @@ func (a *analyzer) findings(ctx context.Context) (found []Finding, err error) {
 	return found, err
 }
 
-// partialFindings is like findings, but if some rules fail while others produce
-// findings, it returns the error as a warning.
+// partialFindings returns the findings of the analysis rules. If only some rules
+// fail, their error is returned as a warning.
 func (a *analyzer) partialFindings(ctx context.Context) (found []Finding, warning string, err error) {
 	found, err = a.findings(ctx)
 	if err != nil && len(found) > 0 {
@@ -147,8 +147,8 @@ func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	return slices.Clone(l.found), l.err
 }
 
-// resume runs the remaining rules and stores their errors in l. It fails only if
-// the input cannot be loaded or ctx is done.
+// resume evaluates the analysis rules that have not run yet and collects their
+// errors. It fails only if their input cannot be loaded or ctx is done.
 func (a *analyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
 	if l.input == nil {
 		if l.input, err = a.loadInput(ctx); err != nil {

@@ -155,8 +155,8 @@ func (as *assistant) fallbackAnswer(ctx context.Context, c Caller, about Subject
 	return b.String()
 }
 
-// failureQuestion fills in the text of a question about q.Run and returns its cache
-// key. The key includes the tenant, because an answer may quote run logs.
+// failureQuestion sets q's text to ask why q.Run failed, and returns the cache key
+// for the answer. The key includes the tenant, because an answer may quote run logs.
 func (as *assistant) failureQuestion(ctx context.Context, q *Question) (key string, err error) {
 	r, err := as.sched.Get(ctx, q.Run)
 	if err == nil && q.Tenant != "" && r.Tenant != q.Tenant {

@@ -112,7 +112,7 @@ func (t *conversation) run(ctx context.Context) {
 
 func isAnswer(r Reply) bool { return len(r.Calls) == 0 && strings.TrimSpace(r.Text) != "" }
 
-// answerWithoutModel answers from the rules. cause may be nil.
+// answerWithoutModel replies with rule-based findings after the model failed to answer.
 func (t *conversation) answerWithoutModel(ctx context.Context, cause error) {
 	note := "the model did not answer; showing rule findings instead"
 	if cause != nil {

@@ -131,7 +131,7 @@ func mean(h scheduler.Histogram) (seconds float64) {
 // maxRollupBytes leaves headroom below the 64 KiB record limit.
 const maxRollupBytes = 48 << 10
 
-// busiest returns as many of the busiest tasks as fit in a record.
+// busiest returns the tasks with the most runs, up to an encoded size of maxRollupBytes.
 func busiest[V any, N cmp.Ordered](tasks map[string]V, runs func(V) N) map[string]V {
 	const others = 90 // maximum bytes per entry, excluding the name
 	size := 0

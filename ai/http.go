@@ -148,7 +148,7 @@ func (h *httpAPI) serveProposal(ctx context.Context, _ Caller, in proposalPath) 
 func authorize(r *http.Request, who func(r *http.Request) (Caller, error), right Right) (Caller, error) {
 	c, err := who(r)
 	if err == nil && (c.Right < right || c.Tenant != "") {
-		err = errors.New("caller lacks the required right")
+		err = errors.New("caller lacks the required permission")
 	}
 	if err != nil {
 		return c, &forbiddenError{err}

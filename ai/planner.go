@@ -255,7 +255,8 @@ func displayValue(value json.RawMessage) (s string) {
 	return escapeInvisible(s)
 }
 
-// replay simulates last week's ticks with the change and rejects a regression.
+// replay simulates last week's ticks under the proposed schedule, and returns an
+// error if the outcome is worse than under the current one.
 func (pl *planner) replay(ctx context.Context, p *Proposal, prev *scheduler.Schedule, is json.RawMessage) error {
 	week, err := loadScheduleWeek(ctx, pl.sched, prev, time.Now())
 	if err != nil || len(week.ticks) == 0 {
@@ -263,10 +264,10 @@ func (pl *planner) replay(ctx context.Context, p *Proposal, prev *scheduler.Sche
 	}
 	before, after := stat.Replay(week.ticks, policyOf(prev.Definition())), stat.Replay(week.ticks, policyOf(is))
 	if after.Ended > before.Ended {
-		return fmt.Errorf("last week it would have terminated %s that succeeded: %w", formatRuns(after.Ended-before.Ended), scheduler.ErrInvalid)
+		return fmt.Errorf("last week this timeout would have terminated %s that succeeded: %w", formatRuns(after.Ended-before.Ended), scheduler.ErrInvalid)
 	}
 	if after.Skipped > before.Skipped {
-		return fmt.Errorf("last week it would have skipped %s more ticks: %w", formatCount(after.Skipped-before.Skipped), scheduler.ErrInvalid)
+		return fmt.Errorf("last week this change would have skipped %s more ticks: %w", formatCount(after.Skipped-before.Skipped), scheduler.ErrInvalid)
 	}
 	p.Effect.Before, p.Effect.After = &before, &after
 	return nil

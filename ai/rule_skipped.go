@@ -55,8 +55,8 @@ func (a *analyzer) checkSkippedTicks(ctx context.Context, s *ruleInput) (found [
 	return found, nil
 }
 
-// hasSkipped reports whether the previous evaluation found skipped ticks. Rollups
-// do not show a hung attempt once a retry succeeds.
+// hasSkipped reports whether the previous analysis found that the schedule skipped
+// ticks. Aggregated statistics cannot show this once a hung attempt has been retried.
 func (a *analyzer) hasSkipped(id string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -88,8 +88,8 @@ func (sg *suggester) approveByPolicy(ctx context.Context, p Proposal, past []Pro
 
 const policyApprover = "policy" // approver name for [Config.Approve]
 
-// suppresses reports whether p blocks a rule's draft: p is pending for the same
-// target, or is similar and was decided recently. Stale proposals do not count as decided.
+// suppresses reports whether draft d would duplicate proposal p: p is pending for
+// the same schedule or queue, or made a similar change and was reviewed recently.
 func (p *Proposal) suppresses(d *Draft, now time.Time) bool {
 	if p.Schedule != d.Schedule || p.Queue != d.Queue {
 		return false

@@ -256,8 +256,8 @@ func (b *batcher) enqueue(cmd store.Command, forwarded bool) (*pendingCall, erro
 	return w, nil
 }
 
-// admit queues w and reports whether its queue was empty. If busy is not nil, it is
-// returned instead, unless the call will be forwarded to the leader.
+// admit queues a call and reports whether the queue was empty. A non-nil busy
+// rejects the call, unless the call will be forwarded to the leader.
 func (b *batcher) admit(w *pendingCall, forwarded bool, busy *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.failure()
 	b.mu.Lock()

@@ -85,7 +85,7 @@ func classify(err error) error {
 		errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return ErrNotLeader
 	case err == nil:
-		return outcomeUnknown(errors.New("entry applied without delivering its results"))
+		return outcomeUnknown(errors.New("log entry was applied, but its results were not delivered"))
 	}
 	return outcomeUnknown(err)
 }

@@ -59,7 +59,7 @@ func (f *bootstrapper) read() (empty bool, err error) {
 
 	stored, err := log.Get(incarnationKey)
 	if err != nil && !isNotFound(err) {
-		return false, corruptf("read incarnation: %v", err)
+		return false, corruptf("read data directory ID: %v", err)
 	}
 	if len(stored) > 0 {
 		n.incarnation = string(stored)
@@ -67,7 +67,7 @@ func (f *bootstrapper) read() (empty bool, err error) {
 	}
 	n.incarnation = uuid.NewString()
 	if err := log.Set(incarnationKey, []byte(n.incarnation)); err != nil {
-		return false, fmt.Errorf("write incarnation: %w", err)
+		return false, fmt.Errorf("write data directory ID: %w", err)
 	}
 	return empty, nil
 }

@@ -69,7 +69,7 @@ func (s *callServer) handleFrame(kind frameKind, body []byte) error {
 		})
 		return nil
 	}
-	return fmt.Errorf("%w: unexpected kind %d", errFrame, kind)
+	return fmt.Errorf("%w: unexpected frame type %d", errFrame, kind)
 }
 
 func (s *callServer) reply(kind frameKind, body marshaler) {

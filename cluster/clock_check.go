@@ -20,9 +20,10 @@ type clockCheck struct {
 	inst *raftInstance
 }
 
-// beforeLeading reports whether a newly elected node should lead and whether its
-// wall clock is verified. It transfers leadership if a quorum agrees on a different
-// time. Peers are queried only when in doubt, because a dead one costs probeTimeout.
+// beforeLeading checks a newly elected leader's wall clock, and transfers
+// leadership if a quorum agrees on a different time. Peers are queried only if the
+// clock disagrees with the previous leader's, because a dead peer takes
+// probeTimeout to fail.
 func (c *clockCheck) beforeLeading() (leads, verified bool) {
 	n, members := c.node, c.inst.members()
 	if n.conns == nil || soleVoter(members, n.cfg.ID) {
@@ -107,9 +108,9 @@ type clockSample struct {
 	ok            bool  // the peer responded
 }
 
-// samplePeers reads the peers' clocks and adopts elapsed time from any that tracks
-// it. It returns how far the local wall clock is ahead of the median and whether a
-// quorum agrees on that median.
+// samplePeers returns how far the local wall clock is ahead of the cluster's
+// median, and whether a quorum agrees on that median. It also updates this node's
+// estimate of the cluster's monotonic time from the responses.
 func (c *clockCheck) samplePeers(members raft.Configuration) (off int64, agreed bool) {
 	n := c.node
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
@@ -169,8 +170,8 @@ func (c *clockCheck) samplePeer(ctx context.Context, id string) clockSample {
 	return clockSample{}
 }
 
-// clockQuorum returns the median offset and whether a majority of voters is within
-// bound of it.
+// clockQuorum returns the median clock offset, and whether a majority of the voters
+// differ from it by at most bound.
 func clockQuorum(offsets []int64, voters int, bound int64) (off int64, agreed bool) {
 	off = median(offsets)
 	near := 0

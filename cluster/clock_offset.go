@@ -80,7 +80,8 @@ func (o *offsetEstimator) drift(at time.Time) float64 {
 	return float64(by-o.older.offset) / float64(at.Sub(o.older.at))
 }
 
-// minimumOffset returns the offset closest to zero within the error margin by.
+// minimumOffset returns the smallest clock offset consistent with a measurement of
+// offset ± by.
 func minimumOffset(offset, by int64) int64 {
 	if offset < 0 {
 		return min(offset+by, 0)

@@ -39,9 +39,9 @@ type clockAnchor struct {
 
 func (k *clockAnchor) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
 
-// observe records a peer's clocks, read within the last trip ns. The local estimate
-// is only clamped to that interval, so a delayed reading has little effect and
-// drift cannot accumulate.
+// observe updates the estimate of the cluster's time from a peer's clock readings,
+// which are at most trip ns old. The estimate moves only if it contradicts them, so
+// a delayed reading has little effect and drift cannot accumulate.
 func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 	if elapsed == 0 || trip < 0 {
 		return
@@ -112,8 +112,8 @@ func (c *clusterClock) stop() {
 // downtime, if any, that this node added to elapsed time.
 func (c *clusterClock) leapRecorded() bool { return c.lastElapsed.Load() >= c.leapEnd.Load() }
 
-// needsSyncPoint reports whether m.Known, the last timestamp from a synchronized
-// wall clock, is missing or has drifted and should be replaced by b's timestamps.
+// needsSyncPoint reports whether the stored reference timestamp, m.Known, is
+// missing or has drifted, so that the batch's timestamps should replace it.
 func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	if m.Leap != nil || c.leapEnd.Load() != 0 {
 		return false // the old point is needed to settle the leap
@@ -152,8 +152,8 @@ func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	}
 }
 
-// settle computes by how much the downtime in m was overestimated, for the next
-// entry to correct. The wall clock must be trustworthy.
+// settle computes by how much the cluster's downtime was overestimated at restart,
+// so that the next log entry can correct it. Call it once the wall clock is verified.
 func (c *clusterClock) settle(m *store.Meta) {
 	wall, elapsed := c.now()
 	excess := m.FalseLeap(store.Moment{Wall: wall, Elapsed: elapsed})

@@ -77,7 +77,8 @@ func (r *commitNoticeSender) send() {
 	}
 }
 
-// begin marks a follower busy and reports whether it was idle.
+// begin marks a commit notice to a follower as in flight, or returns false if one
+// already is.
 func (r *commitNoticeSender) begin(id raft.ServerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

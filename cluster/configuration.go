@@ -39,7 +39,7 @@ func decodeConfiguration(b []byte) (uint64, raft.Configuration, error) {
 	var stored storedConfiguration
 	var c raft.Configuration
 	if err := json.Unmarshal(b, &stored); err != nil {
-		return 0, c, corruptf("stored configuration: %v", err)
+		return 0, c, corruptf("decode stored Raft configuration: %v", err)
 	}
 
 	if stored.Format != configurationFormat {

@@ -126,8 +126,8 @@ func (f *leaderConnector) forwardTo(r *peerConn) {
 	own.Wait()
 }
 
-// A waitReason explains why a node is unavailable, with the delay before that is
-// logged. The zero value means it is available.
+// A waitReason describes why a node is unavailable and how long to wait before
+// logging a warning. The zero value means that the node is available.
 type waitReason struct {
 	reason    string
 	warnAfter time.Duration

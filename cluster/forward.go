@@ -9,8 +9,7 @@ import (
 // A follower batches calls too and forwards each batch as one frame. A frame and a
 // wakeup per call would cost the leader more than the call itself.
 
-// follow sets the connection used to forward calls, which may be nil, and reports
-// whether it changed.
+// follow sets or clears the connection to the leader, and reports whether it changed.
 func (b *batcher) follow(r *peerConn) (updated bool) {
 	b.mu.Lock()
 	updated = b.remote != r

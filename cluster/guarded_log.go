@@ -134,8 +134,8 @@ func (g *guardedLog) DeleteRange(lo, hi uint64) error {
 // beginInstall durably records that a snapshot at index is about to replace the log.
 func (g *guardedLog) beginInstall(index uint64) error { return g.SetUint64(installedKey, index) }
 
-// finishInstall arranges a Raft restart if the log extends to the index of the
-// snapshot just installed. Call it before Raft empties the log.
+// finishInstall schedules a Raft restart if an installed snapshot replaced log
+// entries at or beyond its index. Call it before Raft empties the log.
 func (g *guardedLog) finishInstall(index uint64) {
 	last, err := g.inner.LastIndex()
 	switch {
@@ -194,9 +194,9 @@ func (g *guardedLog) GetUint64(key []byte) (uint64, error) {
 // FirstIndex implements [raft.LogStore].
 func (g *guardedLog) FirstIndex() (uint64, error) { return g.inner.FirstIndex() }
 
-// quiet stops Raft from waking an idle single node until end is called. A leader
-// reads its oldest entry every ten seconds for an unused metric. Nothing else reads
-// applied entries on a single node, so GetLog blocks that goroutine.
+// quiet suppresses Raft's periodic wake-ups on a single node until end is called.
+// Raft reads the oldest log entry every ten seconds for a metric that is never
+// used. Nothing else reads applied entries on a single node, so GetLog can block that read.
 func (g *guardedLog) quiet() (end func()) {
 	alone := make(chan struct{})
 	g.quietUntil.Store(&alone)
@@ -256,8 +256,8 @@ func (g *guardedLog) outside(index uint64) bool {
 	return err == nil && (index < first || index > last)
 }
 
-// expected reports whether the entry is committed but not yet applied, in which
-// case Raft panics if it is missing.
+// expected reports whether the log entry is committed but not yet applied. Raft
+// panics if such an entry is missing.
 func (g *guardedLog) expected(index uint64) bool {
 	expects := g.expects.Load()
 	return expects != nil && (*expects)(index)

@@ -82,8 +82,9 @@ func (l *connManager) claimID(meta *store.Meta, h *hello) bool {
 	return true
 }
 
-// idInUse probes the known addresses of h's node ID for another live process. If h
-// has the registered data directory (recorded), only a process that also has it counts.
+// idInUse reports whether another live process uses the connecting peer's node ID.
+// If recorded is true, the peer has the member's registered data directory, and
+// only a process with the same directory ID counts.
 func (l *connManager) idInUse(h *hello, incarnation string, recorded bool) bool {
 	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 	defer cancel()

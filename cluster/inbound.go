@@ -60,8 +60,9 @@ func (t *transport) has(index, term uint64) bool {
 	return index <= t.applied() || t.guard.has(index, term)
 }
 
-// skipSnapshot drains a stale snapshot and responds as Raft does to a heartbeat.
-// The heartbeat comes last because success also confirms the sender's leadership.
+// skipSnapshot discards a snapshot that this node does not need, and passes Raft a
+// heartbeat in its place. The heartbeat follows the transfer, because a successful
+// response also confirms the sender's leadership.
 func (t *transport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapshotRequest, out chan<- raft.RPC) {
 	if _, err := io.Copy(io.Discard, rpc.Reader); err != nil {
 		rpc.Respond(nil, err)

@@ -29,7 +29,7 @@ func (inst *raftInstance) members() raft.Configuration {
 	return inst.raft.GetConfiguration().Configuration()
 }
 
-// latestMembers returns the configuration of the running instance, if any.
+// latestMembers returns Raft's latest membership, which is empty if Raft is not running.
 func (n *Node) latestMembers() raft.Configuration {
 	if inst := n.inst.Load(); inst != nil {
 		return inst.members()

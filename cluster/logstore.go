@@ -174,7 +174,7 @@ func probeWritable(dir string) (err error) {
 	path := filepath.Join(dir, probeName)
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("probe directory: %w", err)
+		return fmt.Errorf("check that the directory is writable: %w", err)
 	}
 	_, err = f.Write(make([]byte, probeBytes))
 	if err == nil {

@@ -186,9 +186,9 @@ func (r *replica) setApplied(index uint64) {
 	}
 }
 
-// lead sets whether this node is the leader. Under the state lock it runs the
-// callback first and then, on a change, the OnLead hook. A panic in either halts
-// the node and makes lead return false.
+// lead records whether this node is the leader. Under the state lock, it calls
+// first() and, if leadership changed, the OnLead hook. A panic in either halts the
+// node and makes lead return false.
 func (r *replica) lead(leading bool, first func()) (ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

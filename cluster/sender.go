@@ -174,8 +174,7 @@ func (b *batcher) send(s *batchSenders, bt *batch, r *raft.Raft) (raft.ApplyFutu
 	return r.ApplyLog(raft.Log{Data: data, Extensions: checksum(data)}, 0), nil
 }
 
-// awaitPrevious blocks until the previous entry is about to be applied or the group
-// is retired.
+// awaitPrevious blocks a single node's sender until the previous batch has committed.
 //
 // Raft chooses at random between applying one entry and writing the next, and
 // writing first delays workers by an fsync. Only a single node waits; in a cluster

@@ -194,8 +194,8 @@ func (n *Node) withDiskFault(ended error) error {
 	return ended
 }
 
-// preferUnknown returns unknownErr if set, since a later failure does not rule out
-// an earlier commit.
+// preferUnknown returns an earlier try's ErrOutcomeUnknown, if any, instead of err,
+// because that try may still have committed.
 func preferUnknown(unknownErr, err error) error {
 	if unknownErr != nil {
 		return unknownErr

@@ -136,7 +136,7 @@ func (s *supervisor) reopen() *raftInstance {
 	}
 }
 
-// rejection returns the error for calls made after inst has ended.
+// rejection returns the error with which calls fail after a Raft instance has stopped.
 func (s *supervisor) rejection(inst *raftInstance) error {
 	if err := s.node.stopErr(); err != nil {
 		return err

@@ -204,7 +204,7 @@ func expectFrame(r io.Reader, limit int, kind frameKind, v unmarshaler) error {
 		return err
 	}
 	if got != kind {
-		return fmt.Errorf("%w: kind %d, expected %d", errFrame, got, kind)
+		return fmt.Errorf("%w: frame type %d, expected %d", errFrame, got, kind)
 	}
 	return parseFrame(body, v)
 }

@@ -112,8 +112,8 @@ func scanCauses(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, l
 	return mostFrequent(all, limit), nil
 }
 
-// failureFilters splits f into filters for failed and scheduled runs, omitting a
-// state that f excludes.
+// failureFilters returns one copy of f for failed runs and one for scheduled runs,
+// omitting a state that f excludes.
 func failureFilters(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 	for _, state := range []scheduler.RunState{scheduler.Failed, scheduler.Scheduled} {
 		if len(f.States) > 0 && !slices.Contains(f.States, state) {

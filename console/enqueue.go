@@ -65,8 +65,8 @@ func (s *enqueueRequest) matches(r *scheduler.Run) bool {
 	return r.Task == s.asTarget().Task && sameJSON(r.Input, firstJSON(s.Input, s.Payload))
 }
 
-// result converts the outcome of an enqueue to a response. If a run with the ID key
-// already exists, it is returned only if the function same accepts it.
+// result builds the response to an enqueue request. If the idempotency key was used
+// before, it returns the earlier run, provided that same reports a match.
 func (h *enqueueHandler) result(q *request, key, id scheduler.RunID, same func(*scheduler.Run) bool, err error) (Run, error) {
 	switch {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):

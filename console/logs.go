@@ -94,7 +94,7 @@ func (h *logHandler) get(q *request, in logQuery) (*streamResponse, error) {
 	return out, nil
 }
 
-// writeLine writes l as JSON. A non-empty head makes it a server-sent event.
+// writeLine writes a log line as JSON, or as a server-sent event if the prefix head is set.
 func writeLine(w io.Writer, head string, l *scheduler.LogLine) error {
 	data, err := encode(l)
 	if err != nil {

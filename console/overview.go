@@ -64,7 +64,7 @@ func (h *overviewHandler) get(q *request, _ noContent) (Overview, error) {
 	return out, err
 }
 
-// loadAlertInput adds failure causes, schedules and signal waits to s.
+// loadAlertInput loads the failures, schedules and pending signals that alert rules need.
 func (h *overviewHandler) loadAlertInput(q *request, s *alertInput) (err error) {
 	f, err := runsFilter{}.matcher(q)
 	if err != nil || f.none {

@@ -239,7 +239,7 @@ func (h *queueHandler) queueForUpdate(q *request, in queuePath) (scheduler.Queue
 		return scheduler.Queue{}, err
 	}
 	if !q.matchesVersion(queueVersion(current.Queue())) {
-		return scheduler.Queue{}, fmt.Errorf("%w: the queue's limits differ", errChanged)
+		return scheduler.Queue{}, fmt.Errorf("%w: the queue's limits have changed", errChanged)
 	}
 	return current.Queue(), nil
 }

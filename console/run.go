@@ -71,7 +71,7 @@ func explainRun(q *request, sched *scheduler.Scheduler, id scheduler.RunID) (sch
 	return e, err
 }
 
-// reloadRun returns a run after a change, or err if the change failed.
+// reloadRun fetches a run for the response to an update. A non-nil err is returned as is.
 func reloadRun(q *request, sched *scheduler.Scheduler, id scheduler.RunID, err error) (Run, error) {
 	if err != nil {
 		return Run{}, err

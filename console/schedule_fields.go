@@ -50,7 +50,8 @@ func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
 	return on
 }
 
-// pinScope writes the target's queue and tenant to f, overriding the task's defaults.
+// pinScope sets the schedule's queue and tenant explicitly, so that task defaults
+// do not apply.
 func (f Fields) pinScope(on Target) {
 	f["queue"], _ = json.Marshal(on.Queue)
 	f["tenant"], _ = json.Marshal(on.Tenant)

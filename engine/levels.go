@@ -150,9 +150,9 @@ func (v *wheelLevels) setSafe() {
 	}
 }
 
-// advance cascades timers until each level starts ahead slots after the slot that
-// contains tick. It moves at most steps timers (unlimited if negative) and reports
-// whether it finished. Lower levels go first, to free their slots.
+// advance moves timers to finer levels of the wheel as time reaches tick, working
+// the given number of slots ahead. It moves at most steps timers (unlimited if
+// negative) and reports whether it finished. Lower levels go first, to free their slots.
 func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	defer w.setSafe()
 	for l := range levelCount {

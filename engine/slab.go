@@ -143,7 +143,7 @@ func (s *slab[P]) release(i uint32) {
 	s.free = i
 }
 
-// spend queues the popped timer i to be freed in the next batch.
+// spend marks an expired timer's storage for release, which happens in batches.
 func (s *slab[P]) spend(i uint32) {
 	if s.nSpent == len(s.spent) {
 		s.collect()

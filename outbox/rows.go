@@ -116,8 +116,8 @@ func (r *relay) selectDue(ctx context.Context, tx querier, now time.Time) ([]cla
 	return rows, found.Err()
 }
 
-// earliestDelivery converts a tried time to nanoseconds, allowing a minute of clock
-// skew between database and scheduler.
+// earliestDelivery converts the time of a row's first delivery attempt from ms to
+// ns, subtracting a minute to allow for clock skew between database and scheduler.
 func earliestDelivery(tried int64) int64 {
 	if tried == 0 {
 		return 0
@@ -137,7 +137,7 @@ func (r *relay) deliver(ctx context.Context, rows []claimedRow) error {
 }
 
 // errDeferred marks a row that was claimed but not submitted.
-var errDeferred = errors.New("deferred to the next round")
+var errDeferred = errors.New("delivery deferred to the next batch")
 
 // enqueue submits rows strictly in order and records each outcome in its row. The
 // scheduler rejects a batch as a whole, so the batch size is halved until the

@@ -7,8 +7,8 @@ type tickLedger struct {
 	history *segmentTable
 }
 
-// record writes the outcome t to the ledger. Its ticks go to n.Decided or, if they
-// may still fire after the clock is set back, to n.Loose.
+// record stores the outcome of one or more ticks. It marks them as final in the
+// schedule, unless they may still fire after the clock is set back.
 func (s *tickLedger) record(n *Schedule, t Tick) {
 	s.announce(n, &t)
 
@@ -24,7 +24,8 @@ func (s *tickLedger) record(n *Schedule, t Tick) {
 	n.decide(t)
 }
 
-// write records the outcome of ticks that were passed to reserve earlier.
+// write stores the outcome of ticks that [tickLedger.reserve] has already marked as
+// decided.
 func (s *tickLedger) write(n *Schedule, t Tick) {
 	s.announce(n, &t)
 	s.writeTick(t)
@@ -53,9 +54,9 @@ func (s *tickLedger) writeTick(t Tick) {
 	s.dirty.Ticks = append(s.dirty.Ticks, TickRow{seg, t})
 }
 
-// splitLoose removes the ticks of t from n.Loose and returns the rows to write for
-// t. Rows are keyed by their last tick, so t is split wherever a loose row ends
-// inside it, in order to overwrite that row.
+// splitLoose returns the ledger rows to write for t, and removes its ticks from the
+// schedule's provisional outcomes, n.Loose. Rows are keyed by their last tick, so t
+// is split wherever a provisional row ends, in order to overwrite that row.
 func (s *tickLedger) splitLoose(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {

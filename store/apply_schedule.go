@@ -202,8 +202,8 @@ func (s *scheduleRules) change(n, old *Schedule, next int64) {
 	}
 }
 
-// catchesUpAll reports whether the policy of sc certainly runs all overdue ticks of
-// old. Apply can neither count ticks nor evaluate custom triggers.
+// catchesUpAll reports whether sc's catch-up policy is certain to run every overdue
+// tick of its previous version. It is conservative, since Apply cannot evaluate triggers.
 func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 	left := old.undecided(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&

@@ -98,7 +98,7 @@ func (s *base) emit(e Event) {
 	}
 }
 
-// unflushed returns the flushes whose rows are not yet known to be durable, the older one first.
+// unflushed returns the changes being written to disk, if any, followed by the newer ones.
 func (s *base) unflushed() []*Flush {
 	if s.taken == nil {
 		return []*Flush{s.dirty}

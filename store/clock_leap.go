@@ -22,8 +22,8 @@ type Leap struct {
 	Over []Span `msg:"o"`
 }
 
-// Passed reports whether an elapsed time is within the leap, and so may not really
-// have been reached. It is false for a nil Leap.
+// Passed reports whether the elapsed time t falls within the unconfirmed clock
+// jump, and so may not really have been reached. It is false for a nil Leap.
 func (l *Leap) Passed(t int64) bool { return l != nil && l.span(t) >= 0 }
 
 // span returns the index of the interval that contains t, or -1.
@@ -31,7 +31,7 @@ func (l *Leap) span(t int64) int {
 	return slices.IndexFunc(l.Over, func(s Span) bool { return s.From < t && t <= s.To })
 }
 
-// To returns the elapsed time at which the leap ended.
+// To returns the reading of the elapsed clock after the jump.
 func (l *Leap) To() int64 { return l.Over[len(l.Over)-1].To }
 
 // A Moment is a simultaneous reading of both clocks, in ns.
@@ -75,8 +75,8 @@ func (l *Leap) correction(excess int64) *clockJumpAdjuster {
 	return c
 }
 
-// shift corrects an elapsed time. A time within the leap is always shifted; a later
-// one only if old indicates that it was computed before the leap.
+// shift corrects the elapsed time t for the clock jump. A time after the jump is
+// changed only if old is true, which means that it was computed before the jump.
 func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	by := int64(0)
 	if i := c.span(t); i >= 0 {
@@ -97,7 +97,7 @@ func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 	return t
 }
 
-// old reports whether a wall time precedes the leap.
+// old reports whether a wall time precedes the clock jump.
 func (c *clockJumpAdjuster) old(wall int64) bool { return wall <= c.Wall }
 
 // correctLeap adjusts all stored elapsed times after an excessive clock jump. It
@@ -187,9 +187,9 @@ func (c *clockJumpAdjuster) run(r *Run, now int64) *Run {
 	return &n
 }
 
-// predatesLeap reports whether a run's time t was certainly computed before the
-// leap. Most times are computed at creation. Those of steps and manual starts are
-// computed at release, which is offset ns before t.
+// predatesLeap reports whether a run's timestamp t was certainly computed before
+// the clock jump. Most are computed when the run is created; for steps and manual
+// runs it is when they are unblocked, offset ns before t.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
 	case !c.old(r.Created) || m != nil && m.Revived > 0:
@@ -202,7 +202,8 @@ func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	return true
 }
 
-// armedBeforeLeap reports whether sc.Next was computed before the leap.
+// armedBeforeLeap reports whether the schedule's next tick was computed before the
+// clock jump.
 func (c *clockJumpAdjuster) armedBeforeLeap(sc *Schedule) bool {
 	since := func(to int64) bool { return to > c.Over[0].From }
 	return c.old(sc.ChangedAt) &&

@@ -280,9 +280,9 @@ type PutCalendar struct {
 	Delete   bool     `msg:"d,omitempty"`
 }
 
-// PauseSchedule pauses or resumes a schedule. The armed tick is kept, and the
-// leader decides the ticks of the pause on resume. For a pause, Result.N is how
-// long, in ns, a run that was dispatched early may still start.
+// PauseSchedule pauses or resumes a schedule. Ticks that fall within the pause get
+// their outcomes on resume. For a pause, Result.N is the time in ns during which a
+// run that was already sent to a worker may still start.
 type PauseSchedule struct {
 	ID     string `msg:"i"`
 	Paused bool   `msg:"p,omitempty"`
@@ -440,7 +440,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrFormat, err)
 	case len(rest) != 0:
-		return nil, fmt.Errorf("%w: %d bytes follow the batch", ErrFormat, len(rest))
+		return nil, fmt.Errorf("%w: batch has %d trailing bytes", ErrFormat, len(rest))
 	case b.Level == 0:
 		return nil, fmt.Errorf("%w: no format level", ErrFormat)
 	}

@@ -52,8 +52,8 @@ type ChangedRun struct {
 	Gone bool
 }
 
-// Before returns the segment that may hold the previous final row of a retried run.
-// The backend must delete that row, so that each run has only one.
+// Before returns the history segment that may still hold an earlier record of a
+// retried run. The backend must delete that record, so that each run has only one.
 func (c *ChangedRun) Before() (at SegmentKey, had bool) {
 	if c.Run == nil || c.Run.More == nil || c.Run.More.Home == 0 {
 		return SegmentKey{}, false

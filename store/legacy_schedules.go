@@ -164,8 +164,8 @@ func (s legacyRules) abandonTicks(n *Schedule, reason string) {
 	}
 }
 
-// recordTick writes a ledger row. When n.Loose is full it evicts the oldest row,
-// whereas level 1 evicts the shortest.
+// recordTick stores a tick's outcome. If there are too many provisional outcomes
+// (n.Loose), the oldest becomes final, whereas format level 1 picks the shortest.
 func (s legacyRules) recordTick(n *Schedule, t Tick) {
 	s.ledger.announce(n, &t)
 	rows := s.ledger.splitLoose(n, t)

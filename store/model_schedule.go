@@ -424,8 +424,8 @@ type Tick struct {
 	Late     int64       `msg:"l,omitempty"`
 }
 
-// LetGo reports whether the ticks may still fire if the clock is set back. A tick
-// merged into an existing run may not, because that run does its work.
+// LetGo reports whether the outcome is provisional: the ticks did not run, and may
+// still fire if the clock is set back. A tick merged into an existing run is final.
 func (t *Tick) LetGo() bool {
 	return t.Outcome == TickMissed || t.Outcome == TickMerged && t.Run.IsZero()
 }

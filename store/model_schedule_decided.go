@@ -59,9 +59,9 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 // maxDecided limits a schedule's decided spans and loose rows.
 const maxDecided = 16
 
-// decideFrom appends a span that starts at now to sc.Decided. At the limit it
-// merges the two closest past spans, or the two closest overall if fewer than two
-// are past. A tick in the merged gap never gets an outcome, but no tick gets two.
+// decideFrom starts a new range of processed ticks in sc.Decided at time now. If
+// there are too many ranges it merges the two closest, preferring past ones. A tick
+// between the two then never gets an outcome, but no tick gets two.
 func (sc *Schedule) decideFrom(now int64) {
 	spans := slices.Clone(sc.Decided)
 	if len(spans) >= maxDecided {
@@ -92,9 +92,9 @@ func joinNearest(spans []Span, n int) []Span {
 	return slices.Delete(spans, nearest+1, nearest+2)
 }
 
-// addLoose records missed or merged ticks that may still fire if the clock is set
-// back. Over the limit, the shortest row becomes final: after a wrong clock, a long
-// row may span years of the future and would stall the schedule.
+// addLoose records provisional outcomes for ticks that may still fire if the clock
+// is set back. If there are too many, the shortest range becomes final: after a
+// clock error, a long one may span years of the future and would stall the schedule.
 func (sc *Schedule) addLoose(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
@@ -126,7 +126,7 @@ func (sc *Schedule) decide(t Tick) {
 	sc.Decided = grow(sc.Decided, t.From, t.To)
 }
 
-// grow extends the last span over [from, to] and merges those it overlaps.
+// grow extends the last time range to include [from, to], and merges overlapping ranges.
 func grow(decided []Span, from, to int64) []Span {
 	spans := slices.Clone(decided)
 	cur := &spans[len(spans)-1]
@@ -143,8 +143,8 @@ func grow(decided []Span, from, to int64) []Span {
 	return spans
 }
 
-// cover adds the past range [from, to] to sc.Decided. At the limit it merges the
-// two closest past spans.
+// cover marks the past ticks in [from, to] as processed. If sc.Decided then has too
+// many ranges, it merges the two closest past ones.
 func (sc *Schedule) cover(from, to int64) {
 	last := len(sc.Decided) - 1
 	if cur := sc.Decided[last]; from <= cur.To && cur.From <= to {
@@ -160,8 +160,8 @@ func (sc *Schedule) cover(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// growFrom moves the span containing now to the end of sc.Decided, where new ticks
-// extend it, or starts one. Reuse avoids merging over undecided ticks.
+// growFrom makes the range that contains now the last in sc.Decided, creating it if
+// needed, so that new ticks extend it without covering unprocessed ones.
 func (sc *Schedule) growFrom(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

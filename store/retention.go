@@ -7,7 +7,8 @@ import "slices"
 // steps of live workflows to a new part. Each node derives those rows from its
 // state, so the log does not carry them.
 
-// A Keep moves the steps of Parents from a dropped segment to the segment To.
+// A Keep lists the workflows whose steps must survive the pruning of a history
+// segment, and the segment to move them to.
 type Keep struct {
 	To      SegmentKey
 	Parents map[RunID]struct{}
@@ -54,7 +55,7 @@ func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 	}
 }
 
-// dropped reports whether f prunes a finished run of an earlier flush.
+// dropped reports whether this flush deletes the finished run c from the history.
 func (f *Flush) dropped(c *ChangedRun) bool {
 	at := c.Segment
 	for _, key := range f.Dropped {

@@ -151,7 +151,7 @@ func (s *auditLog) addLevel1(n Change) {
 	s.emit(Event{Kind: EventChanged, Change: &n})
 }
 
-// absorb merges earlier, which is row i, into n and deletes that row.
+// absorb merges the earlier audit record at index i into n, and deletes it.
 func (s *auditLog) absorb(class auditClass, n, earlier *Change, i int) {
 	n.Target, n.Detail, n.At, n.Until, n.Count = earlier.Target, earlier.Detail, earlier.At, n.At, earlier.Count+n.Count
 	s.dirty.Records[s.rows[class][i].ID()] = nil

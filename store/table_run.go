@@ -47,7 +47,7 @@ func (s *runTable) count(r *Run, by int) {
 	}
 }
 
-// replace publishes n as the new version of the live run r (nil for a new run).
+// replace stores n as the new version of the live run r, which is nil for a new run.
 func (s *runTable) replace(r, n *Run) {
 	if r != nil {
 		s.count(r, -1)
@@ -69,7 +69,7 @@ func (s *runTable) publish(r, n *Run, kind EventKind) {
 	s.emit(Event{Kind: kind, Run: n})
 }
 
-// requeue publishes n as pending. outcome is 0 unless an attempt ended.
+// requeue replaces r with n, which becomes pending. outcome is 0 unless an attempt ended.
 func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 	n.State, n.Place = Scheduled, PlaceHeld
 	if outcome.ReturnsStart() {
@@ -99,7 +99,7 @@ func (s *runTable) rearchive(n *Run, seg SegmentKey) {
 	s.dirty.finished.add(s.dirty.Runs, n.slot)
 }
 
-// changed returns n's entry in the next flush, allocating it if necessary.
+// changed returns the run's entry in the next write to disk, adding one if necessary.
 func (s *runTable) changed(n *Run) *ChangedRun {
 	if n.listed != s.window {
 		n.listed, n.slot = s.window, s.dirty.addRun()

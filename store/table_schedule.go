@@ -173,7 +173,7 @@ func (s *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.uses(calendar) })
 }
 
-// Limited yields, in no order, the elapsed-clock schedules with wall-clock bounds.
+// Limited yields, in no order, the interval schedules that have a start or end time.
 func (s *scheduleTable) Limited() iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.Trigger.limited() })
 }

@@ -154,9 +154,8 @@ func (s *segmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int6
 	s.resetPart(key)
 }
 
-// markTorn flags the other parts of an hour when one with steps is dropped. A run
-// may be in a later part than its steps, and retrying it without them would repeat
-// completed work.
+// markTorn marks an hour's remaining history segments as incomplete when one that
+// held steps is pruned. Retrying a workflow without its steps would repeat completed work.
 func (s *segmentTable) markTorn(gone *Segment) {
 	if gone.Steps == 0 {
 		return
@@ -169,7 +168,8 @@ func (s *segmentTable) markTorn(gone *Segment) {
 	}
 }
 
-// retainSteps creates a part for the retained steps of a dropped segment.
+// retainSteps creates a history segment for the steps that must outlive the pruned
+// segment seg.
 //
 // If the hour has several parts, the count is an upper bound, capped at the dropped
 // segment's own. The error disappears when the new part is dropped.

@@ -26,8 +26,8 @@ type stepIndex struct {
 // maxSharedShapes limits the cache of shareShape.
 const maxSharedShapes = 256
 
-// shareShape returns a shared copy of m if it holds only a signal's shape, which is
-// the same for all waits on that signal. Otherwise it returns m.
+// shareShape interns m if it holds only a signal's type description, to save memory
+// when many steps wait for the same signal. Otherwise it returns m.
 func (s *stepIndex) shareShape(m *StepMore) *StepMore {
 	if m == nil || m.Shape == "" || !reflect.DeepEqual(m, &StepMore{Shape: m.Shape}) {
 		return m
@@ -188,8 +188,8 @@ func (s *stepIndex) needed(step *Run) bool {
 	})
 }
 
-// hasBlanketUndo reports whether an unsuccessful run, or its unsuccessful ancestor,
-// has an undo step without needs. Such a step may compensate any work, so all work
+// hasBlanketUndo reports whether a failed or canceled run, or such an ancestor, has
+// an Undo step without dependencies. That step may compensate any work, so all work
 // must stop before it starts.
 func (s *stepIndex) hasBlanketUndo(f *stepGroup) bool {
 	for ; f != nil; f = f.parent.group {

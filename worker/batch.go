@@ -196,8 +196,8 @@ func (b *Batch[In, Out]) execute(g *batchGroup[In, Out]) {
 	}
 }
 
-// takeSlot waits until the group has a pool slot or is empty, then lets further
-// attempts join without slots of their own.
+// takeSlot waits until the batch has a worker slot or is empty. Attempts that join
+// it later share that slot.
 func (b *Batch[In, Out]) takeSlot(g *batchGroup[In, Out]) {
 	p := g.call.pool
 	p.mu.Lock()

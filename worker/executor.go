@@ -22,8 +22,8 @@ type executor struct {
 	reported bool          // wake the reporter after unlocking
 }
 
-// wakeReporter wakes the reporter if g has queued a report. Call it after unlocking
-// pool.mu, which the reporter needs.
+// wakeReporter wakes the goroutine that delivers results, if g has queued one. Call
+// it after unlocking pool.mu.
 func (g *executor) wakeReporter(p *Pool) {
 	if g.reported {
 		g.reported = false

@@ -85,8 +85,8 @@ func (p *Pool) capacityLocked() int {
 // it received runs of other tasks instead.
 const batchFillPause = int64(10 * time.Second)
 
-// openSeatsLocked lets n attempts of a task start without slots to join a batch,
-// beginning with those already queued.
+// openSeatsLocked lets up to n attempts of a task join an open batch without a
+// worker slot of their own, beginning with those already queued.
 func (p *Pool) openSeatsLocked(task string, n int) {
 	for _, x := range p.ready.pull(task, n) {
 		p.joining.push(x)

@@ -124,8 +124,8 @@ func (r *readyQueue) pop(now int64, critical bool) *Execution {
 	return r.queues[best].pop()
 }
 
-// overdue removes and returns the attempts that became ready at or before limit.
-// The first keep attempts in start order are exempt.
+// overdue removes and returns the attempts that have been waiting since the time
+// limit or earlier, except for the keep attempts that are next to start.
 func (r *readyQueue) overdue(limit int64, keep int) (out []*Execution) {
 	for c := len(r.queues) - 1; c >= 0; c-- {
 		out = append(out, r.queues[c].sift(r.queues[c].n, func(x *Execution) bool {

@@ -144,8 +144,8 @@ func (r *reporter) deliver(ctx context.Context, batch []store.Report) (took int6
 	}
 }
 
-// acked removes the attempts in done from the pool and records their commit
-// latency, took (ns). The reports in rest remain in flight.
+// acked removes the attempts whose reports have committed (done), and records the
+// commit latency in ns. The reports in rest are still in flight.
 func (r *reporter) acked(done, rest []store.Report, took int64) {
 	for part := range slices.Chunk(done, lockChunk) {
 		r.mu.Lock()

@@ -59,9 +59,8 @@ func (x *Execution) LeaveForAny(awaits ...store.RunID) {
 // Context returns the context that the pool passed to the handler.
 func (x *Execution) Context() context.Context { return (*handlerContext)(x) }
 
-// Follow makes a step's result the run's result. followed indicates that the step
-// already succeeded and the handler is returning its result. It must be called on
-// the handler's goroutine, after Flow.
+// Follow makes the result of step id the run's result. Set followed if the step has
+// already succeeded. It must be called on the handler's goroutine, after Flow.
 func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }

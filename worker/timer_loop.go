@@ -85,7 +85,7 @@ func (p *Pool) fireTimers() (due int64) {
 		p.cfg.OnCapacity(capacity)
 	}
 	if released > 0 {
-		p.cfg.Logger.LogAttrs(p.base, slog.LevelDebug, "released runs that found no free slot", slog.Int(keyRuns, released))
+		p.cfg.Logger.LogAttrs(p.base, slog.LevelDebug, "returned runs to the scheduler because no slot was free", slog.Int(keyRuns, released))
 	}
 	p.watchdog.logStuck(p.base, stuck, now.at)
 	return due

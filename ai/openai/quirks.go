@@ -86,7 +86,7 @@ func (e *serverError) Error() string {
 // case the same request may succeed. e may be nil.
 func (e *serverError) isBadCall() bool { return e != nil && e.code == "tool_use_failed" }
 
-// blamesRequest reports whether omitting a feature could avoid the error.
+// blamesRequest reports whether the error may be due to an unsupported request parameter.
 func (e *serverError) blamesRequest() bool {
 	switch e.status {
 	case http.StatusUnauthorized, http.StatusRequestTimeout, http.StatusTooManyRequests:

@@ -69,9 +69,10 @@ func predict(past []float64, hours int) []float64 {
 	return list
 }
 
-// backtestErrors returns the 92nd percentile error for each day of the horizon, in
-// units of [scale]. The margin over 90 allows for new behavior. It backtests daily
-// after the first two weeks and uses the last four weeks of errors.
+// backtestErrors tests the forecast against the last four weeks of hourly run
+// counts, and returns its error for each of the seven days ahead, in units of
+// [scale]. It uses the 92nd percentile, so that a 90% interval has a margin for new
+// behavior.
 func backtestErrors(past []float64) [7]float64 {
 	var off [7][]float64
 	for at := 2 * week; at < len(past); at += day {

@@ -63,7 +63,8 @@ func run(ctx context.Context, p *program.Program) error {
 		scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour, MaxRuns: 100_000_000, MaxBytes: 1 << 40}))
 }
 
-// database generates a database, measures queries and converts it to a data directory.
+// database generates a test database, benchmarks queries on it, and restores it as
+// a data directory.
 func database(ctx context.Context, p *program.Program, node string) error {
 	s, err := boltstore.Open(p.Dir, boltstore.Options{})
 	if err != nil {
@@ -259,7 +260,7 @@ func (w *dataset) endedRun(i int) store.ChangedRun {
 	return store.ChangedRun{ID: r.ID, Run: r, Final: true, Segment: key}
 }
 
-// liveRun returns a pending run from the last day. Two thirds are due.
+// liveRun generates the i-th pending run. Every third run is due in the future.
 func (w *dataset) liveRun(i int) store.ChangedRun {
 	r := w.run(i, w.id(int64(6*24*time.Hour)+int64(float64(i)/float64(*live)*float64(24*time.Hour))))
 	if i%3 == 0 {

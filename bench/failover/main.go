@@ -327,8 +327,8 @@ func (t *testCluster) round(ctx context.Context, gracefully bool) (gap time.Dura
 	return gap, t.start(leader)
 }
 
-// pause returns the longest gap between starts or, after a kill, the time from the
-// kill to the end of that gap. It returns 0 until enough ticks have started.
+// pause returns how long run starts were interrupted by stopping the leader, or 0
+// if too few runs have started since.
 func (t *testCluster) pause(leader string, ended time.Time, gracefully bool) (longest time.Duration) {
 	var at []time.Time
 	for _, s := range t.starts {

@@ -24,7 +24,7 @@ var (
 	hold    = scheduler.NewJob[int]("hold", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 100}))
 )
 
-// handlers returns the task handlers. Each attempt of hold calls held.
+// handlers returns the benchmark's handlers. The "hold" task calls held when it starts.
 func handlers(held func()) []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithFunc(nothing, func(context.Context, string) error { return nil }),

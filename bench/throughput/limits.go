@@ -69,8 +69,8 @@ func (l limitConfig) tenant() scheduler.RunOption {
 	return scheduler.ForTenant(fmt.Sprint("tenant ", rand.IntN(l.tenants)))
 }
 
-// with appends tenant and key options. It builds the key even if unused, so that
-// all configurations pay that cost.
+// with appends the tenant and concurrency key to opts. It formats a key even if
+// none is used, so that all benchmark configurations pay the same cost.
 func (l limitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption) []scheduler.RunOption {
 	if tenant != nil {
 		opts = append(opts, tenant)

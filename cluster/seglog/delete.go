@@ -42,7 +42,7 @@ func (l *Log) DeleteRange(lo, hi uint64) error {
 	case hi < last && lo <= first: // entries were appended meanwhile
 		return l.deleteHead(hi + 1)
 	case hi < last:
-		return fmt.Errorf("%w: %d..%d of %d..%d", ErrMiddle, lo, hi, first, last)
+		return fmt.Errorf("%w: cannot delete entries %d..%d from a log with %d..%d", ErrMiddle, lo, hi, first, last)
 	case lo <= first:
 		return l.deleteAll()
 	}

@@ -102,12 +102,12 @@ func (s *mirroredFile) load() ([]byte, error) {
 func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 	n := int64(binary.LittleEndian.Uint32(b[12:]))
 	if string(b[:8]) != slotMagic || n > slotValue {
-		return nil, 0, &CorruptError{name, 0, "both slots are corrupt"}
+		return nil, 0, &CorruptError{name, 0, "both copies of the manifest are corrupt"}
 	}
 
 	sum := crc32.Update(crc32.Checksum(b[:24], castagnoli), castagnoli, b[slotHeader:slotHeader+n])
 	if sum != binary.LittleEndian.Uint32(b[24:]) {
-		return nil, 0, &CorruptError{name, 0, "both slots are corrupt"}
+		return nil, 0, &CorruptError{name, 0, "both copies of the manifest are corrupt"}
 	}
 
 	if v := binary.LittleEndian.Uint32(b[8:]); v != formatVersion {

@@ -102,7 +102,8 @@ func (s *dayMatcher) weekdays(first, size int) uint32 {
 	return set | spread(s.nth[0], first)&lastWeek
 }
 
-// spread converts a weekday mask to a day mask for a month that starts on weekday first.
+// spread converts a bit mask of weekdays to a bit mask of days of the month, given
+// the weekday of the 1st.
 func spread(dow uint8, first int) uint32 {
 	const weeks = 1 | 1<<7 | 1<<14 | 1<<21 | 1<<28 | 1<<35
 	return uint32(uint64(dow)*weeks>>first) << 1

@@ -97,8 +97,8 @@ func (l *linter) add(s Severity, r Rule, f Field, times []time.Time, format stri
 	l.found = append(l.found, Finding{s, r, f, fmt.Sprintf(format, args...), times})
 }
 
-// firings flags a window without firings, and reports whether the expression ever
-// fires again.
+// firings adds a finding if the expression does not fire in the checked period, and
+// reports whether it ever fires again.
 func (l *linter) firings() bool {
 	next := l.e.Next(l.from.Add(-1))
 	switch {

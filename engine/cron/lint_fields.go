@@ -228,7 +228,8 @@ func (l *linter) months() {
 	}
 }
 
-// yearKindsForMonth returns the subset of [allKinds] in which month m has a match.
+// yearKindsForMonth returns a bit mask of the 14 possible year layouts (starting
+// weekday, leap or not) in which month m has a matching day.
 func (c *matcher) yearKindsForMonth(m int) (kinds uint16) {
 	one := *c
 	one.month = 1 << m

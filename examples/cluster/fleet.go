@@ -160,8 +160,8 @@ func (f *nodeSupervisor) do(text string) error {
 	return fmt.Errorf("unknown command %q", do)
 }
 
-// await waits for node by, or any node if by is empty, to print a line that starts
-// with word. It returns that node's ID.
+// await waits for an output line that starts with word and returns the node that
+// printed it. A non-empty by restricts the wait to that node.
 func (f *nodeSupervisor) await(ctx context.Context, word, by string) (id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

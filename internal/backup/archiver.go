@@ -66,8 +66,9 @@ const (
 	maxVerifyBytes = 128 << 20      // largest segment to verify, since its state is loaded into memory
 )
 
-// archived returns the index up to which the log may be truncated. On a nearly full
-// disk it retains nothing: a gap loses some history, but a full disk stops the scheduler.
+// archived returns the index up to which the Raft log may be truncated. On a nearly
+// full disk there is no limit: a gap in the archive loses some history, but a full
+// disk stops the scheduler.
 func (a *archiver) archived() uint64 {
 	if a.free(a.dataDir) < minFreeBytes {
 		return math.MaxUint64

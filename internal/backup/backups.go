@@ -105,8 +105,8 @@ func (s *Service) untilNext(last *Status) time.Duration {
 	return max(s.policy.Every-age, 0)
 }
 
-// after returns the status following an attempt, retaining the previous file if
-// none was written. It does not modify last, which may have concurrent readers.
+// after returns the status that follows a backup attempt. If no file was written,
+// it reports the previous backup. last is not modified, as it may have concurrent readers.
 func (b Status) after(last *Status, err error) *Status {
 	if b.File == "" {
 		b.File, b.Time = last.File, last.Time

@@ -11,9 +11,9 @@ import (
 // or a restart.
 const missedAfter = int64(10 * time.Second)
 
-// decision returns the command for a schedule's due ticks, or nil if none is due,
-// and the next tick. It skips sc.Next if a calendar excludes it or it already has
-// an outcome, as after a backward clock step.
+// decision returns the command that records a schedule's due ticks, or nil if none
+// is due, and the time of the next tick. It skips a tick that a calendar excludes
+// or that already has an outcome, as after the clock was set back.
 func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
 	if _, done := sc.DecidedAt(sc.Next); done || excluded {
 		next = nextUndecided(rule, sc, sc.Next)
@@ -73,8 +73,9 @@ const (
 	tooMany    = "more ticks were missed than the schedule makes up"
 )
 
-// firstToRun returns the first tick up to last that should run, or 0, and the
-// outcome of the ticks before it.
+// firstToRun applies the catch-up limits to the overdue ticks up to last. It
+// returns the first tick that should run, or 0, and the outcome to record for
+// earlier ticks.
 func firstToRun(rule CompiledTrigger, sc *store.Schedule, last, now int64) (first int64, skipped store.DecidedSpan) {
 	oldest, old := int64(math.MinInt64), store.TooOld
 	if sc.MaxAge > 0 {
@@ -138,8 +139,8 @@ func inPause(sc *store.Schedule, tick int64) bool {
 	return sc.Pause.To != 0 && sc.Pause.From <= tick && tick <= sc.Pause.To
 }
 
-// skippedSpans returns the ranges of unprocessed ticks up to last. Ranges within a
-// pause are marked as paused; the others copy their outcome from like.
+// skippedSpans returns the ranges of ticks up to last that have no outcome yet.
+// Ranges within a pause are marked as paused; the others get the given outcome.
 func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
 	paused := store.DecidedSpan{Outcome: store.TickPaused, Reason: store.WasPaused}
 	add := func(like store.DecidedSpan, from, to int64) {

@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// followRevoked updates the deadlines of sessions that are still running canceled
-// handlers, so that workflow cleanup does not wait forever for a lost worker.
+// followRevoked sets a deadline for each disconnected worker that was running a
+// canceled handler, so that workflow cleanup does not wait for it forever.
 func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
 	for session := range r.revoked {
 		if !st.HasRevoked(session) {

@@ -167,8 +167,8 @@ func (g *grantPass) grantFresh(r draftRun) {
 	g.lease(&g.input, r.id)
 }
 
-// lease reserves the run for the worker chosen by the gates, which must have been
-// evaluated since the previous lease.
+// lease assigns the run to l.worker. The caller must have checked the run's limits
+// since the previous call.
 func (g *grantPass) lease(l *gateInput, run store.RunID) {
 	w := l.worker
 	if g.leases == nil {
@@ -224,8 +224,9 @@ func (g *grantPass) pick() grantCandidate {
 	return best
 }
 
-// front is like [readyQueue.front], but returns runs to the timer queue if a
-// backward clock step made them no longer due. They would block the runs behind them.
+// front returns a tier's next run; see [readyQueue.front]. Runs that are no longer
+// due because the clock was set back return to the timer queue, so that they block
+// no others.
 func (g *grantPass) front(t *priorityTier) (*runHeap, gateInput, *gate) {
 	for {
 		w, lk, closed := g.ready.front(t, g.instant)

@@ -69,7 +69,7 @@ func (lim *limiter) forgetKeys() {
 	lim.keysLeft = lim.keys.Len()
 }
 
-// setSlots updates the cluster's slot count, which affects [queue.limitExceedsSlots].
+// setSlots records the total number of worker slots and reconsiders blocked runs.
 func (lim *limiter) setSlots(n uint64) {
 	if lim.slots == n {
 		return
@@ -124,7 +124,8 @@ func (lim *limiter) keyOf(r *store.Run) *keyUsage {
 	return lim.key(r.KeyID())
 }
 
-// block excludes w, or its whole queue or tenant, from dispatch until gate g opens.
+// block suspends dispatch of w's runs, or of their whole queue or tenant, until the
+// condition g is met.
 func (lim *limiter) block(w *runHeap, l *gateInput, g *gate) {
 	by := g.blocker(w)
 	by.block(w)
@@ -227,7 +228,7 @@ func (lim *limiter) startReturned(st *store.State, r *store.Run) {
 	l.unblock()
 }
 
-// unblock reconsiders the runs blocked by the lease's queue, tenant and key.
+// unblock resumes dispatch for the lease's queue, tenant and concurrency key.
 func (l *lease) unblock() {
 	l.queue.unblock()
 	l.tenant.unblock()

@@ -149,7 +149,7 @@ func (w *memoizedTrigger) Last(armed, at int64) int64 {
 	return w.CompiledTrigger.Last(armed, at)
 }
 
-// list returns up to maxListed ticks from wait.From through wait.To.
+// list returns up to maxListed of the trigger's ticks in a queued time range.
 func (w *memoizedTrigger) list(wait store.Wait) QueryResult {
 	var a QueryResult
 	for at := wait.From; at != 0 && at <= wait.To; at = w.Next(at) {

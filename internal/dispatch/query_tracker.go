@@ -158,8 +158,8 @@ func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind QueryKind) 
 	return queried.result
 }
 
-// await is like query, but if the result is missing, its arrival causes the
-// schedule to be processed again.
+// await returns the result of evaluating a schedule's custom trigger. If it has not
+// arrived, await returns nil and the schedule is processed again when it does.
 func (a *timerQueue) await(st *store.State, sc *store.Schedule, kind QueryKind) *QueryResult {
 	result := a.query(st, sc, kind)
 	a.queries.get(sc.Number, kind).awaited = result == nil

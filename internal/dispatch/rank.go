@@ -20,7 +20,7 @@ type queueGroup struct {
 	of     map[*tenant]*tenantShare
 }
 
-// A tenantShare holds one tenant's runs in a queueGroup.
+// A tenantShare holds one tenant's ready runs of one queue and priority.
 type tenantShare struct {
 	heapPosition
 	group  *queueGroup
@@ -94,7 +94,8 @@ func (r *fairShareHeap[T]) put(t T, in bool) {
 	}
 }
 
-// reposition restores the order of the enclosing heaps after w's head or blocker changed.
+// reposition updates w's place in the dispatch order after its first run has
+// changed or it was blocked or unblocked.
 func (w *runHeap) reposition() {
 	to := w.share
 	if len(w.entries) > 0 {
@@ -123,7 +124,7 @@ func (s *tenantShare) reposition() {
 
 func (g *queueGroup) reposition() { g.parent().put(g, len(g.shares) > 0) }
 
-// parent returns the heap that contains the group.
+// parent returns the heap that contains the group, which depends on whether it is blocked.
 func (g *queueGroup) parent() *fairShareHeap[*queueGroup] {
 	if g.held {
 		return &g.tier.held
@@ -140,7 +141,8 @@ func (g *queueGroup) block(held bool) {
 	}
 }
 
-// findShare returns the share that w belongs in, creating it if needed.
+// findShare returns the [tenantShare] for w's tenant, queue and priority, creating
+// it if needed.
 func (w *runHeap) findShare() *tenantShare {
 	t := w.lane.group.tier(w)
 	g := t.free

@@ -74,7 +74,8 @@ func (a *timerQueue) recompute(sc *store.Schedule) {
 	a.toRecompute = append(a.toRecompute, sc.Number)
 }
 
-// mayRecompute reports whether any schedule in toRecompute has no command in flight.
+// mayRecompute reports whether a schedule needs its next tick recomputed and has no
+// uncommitted command.
 func (a *timerQueue) mayRecompute() bool {
 	return slices.ContainsFunc(a.toRecompute, func(number uint64) bool { return a.schedules.armed(number) != deciding })
 }
@@ -112,7 +113,7 @@ func rearmed(st *store.State, sc *store.Schedule, next int64) store.RearmTick {
 	return store.RearmTick{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next, Next: next, Calendars: st.CalendarsOf(sc)}
 }
 
-// rearmRejected resets the timers of due ticks that a Rearm command did not move.
+// rearmRejected restarts the tick timers of the schedules for which m was ignored.
 func (a *timerQueue) rearmRejected(st *store.State, m *store.Rearm) {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]
@@ -163,7 +164,8 @@ func nextIntervalTick(rule CompiledTrigger, sc *store.Schedule, now int64) int64
 // previous leader may not have processed.
 const recentCalendarChange = int64(10 * time.Minute)
 
-// followCalendars reprocesses recent calendar changes at the start of a term.
+// followCalendars recomputes the schedules whose calendars changed recently, in
+// case the previous leader did not.
 func (a *timerQueue) followCalendars(st *store.State) {
 	for _, c := range st.Calendars() {
 		if c.Changed > st.Meta().Wall-recentCalendarChange {

@@ -98,7 +98,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 	return ready
 }
 
-// heldBy returns the name of the gate that blocks w, or "worker".
+// heldBy names the limit that blocks the first run in w, or returns "worker" if none does.
 func (b *readyQueue) heldBy(w *runHeap, now instant) string {
 	l := b.headInput(w, now)
 	for i := range gates {
@@ -137,16 +137,15 @@ func (q *queue) headroom(elapsed int64, slots uint64) *spareCapacity {
 	return &spareCapacity{permits: min(places, limit), starts: limit, taken: make(map[*queue]int)}
 }
 
-// fraction returns the fraction of the demand that may start.
+// fraction returns the share of the pending runs that the rate limit allows to start.
 func (o *spareCapacity) fraction() float64 {
 	return min(float64(o.starts)/float64(max(o.demand, 1)), 1)
 }
 
-// queues returns the lane's queue and its tenant's queue.
+// queues returns the limits that apply to the runs: their queue's and their tenant's.
 func (l *runLane) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
 
-// demand returns how many of the lane's runs the per-key limits allow to start
-// within the demandAhead window.
+// demand returns how many of the runs could start within demandAhead under per-key limits.
 func (l *runLane) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)

@@ -132,7 +132,8 @@ func (a *timerQueue) decideCustom(e *draftEntry, sc *store.Schedule) {
 	}
 }
 
-// blameTrigger attributes late ticks to the failed trigger rather than to downtime.
+// blameTrigger changes the recorded reason for late ticks from downtime to an
+// unresponsive trigger.
 func blameTrigger(t *store.TickCommand) {
 	if t.Reason == notRunning {
 		t.Reason = noAnswer

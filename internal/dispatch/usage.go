@@ -38,8 +38,8 @@ func freePermits(limit uint32, busy int) int {
 	return max(int(limit)-busy, 0)
 }
 
-// limitExceedsSlots reports whether the workers have too few slots to exceed the
-// limit (see [store.State.Slots]), so that they may prefetch runs. It is false
+// limitExceedsSlots reports whether the queue's concurrency limit is at least the
+// total number of worker slots, so that workers may prefetch its runs. It is false
 // while a Critical run is pending, which prefetching would starve.
 func (q *queue) limitExceedsSlots(l *gateInput) bool {
 	return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
@@ -73,7 +73,8 @@ func (q *queue) idle() bool {
 	return !q.mayBlock() && !q.Keyed() && q.Routing == "" && q.unused()
 }
 
-// group returns the queue's group in t, creating it if needed.
+// group returns the container for the queue's runs in a priority tier, creating it
+// if needed.
 func (q *queue) group(t *priorityTier) *queueGroup {
 	for _, g := range q.groups {
 		if g.tier == t {
@@ -85,7 +86,7 @@ func (q *queue) group(t *priorityTier) *queueGroup {
 	return g
 }
 
-// block excludes w's whole queue group from dispatch.
+// block suspends dispatch of the queue's runs that have the same priority as w.
 func (q *queue) block(w *runHeap) { w.share.group.block(true) }
 
 func (q *queue) unblock() {
@@ -122,9 +123,9 @@ func (k *keyUsage) unblock() {
 	}
 }
 
-// laneKeyFor returns k if its runs need their own lane, or nil if they can share
-// the keyless lane because the key has capacity for all of them. Many keys with a
-// run or two each therefore cost almost nothing.
+// laneKeyFor returns k if that key's limits may block its runs, which then need a
+// [runLane] of their own. Otherwise it returns nil and the runs share one, so that
+// many keys with a run or two each cost almost nothing.
 func (q *queue) laneKeyFor(k *keyUsage, elapsed int64) *keyUsage {
 	if k == nil || !lanePerKey(&q.Queue) && k.lanes == 0 && min(freePermits(q.KeyLimit, k.busy()), q.KeyRate.Room(k.next, elapsed)) > int(k.loose) {
 		return nil
@@ -132,5 +133,5 @@ func (q *queue) laneKeyFor(k *keyUsage, elapsed int64) *keyUsage {
 	return k
 }
 
-// lanePerKey reports whether every key of q needs its own lane.
+// lanePerKey reports whether the queue's runs must always be grouped by concurrency key.
 func lanePerKey(q *store.Queue) bool { return q.Routing == store.RouteByKey }

@@ -82,9 +82,9 @@ func marshalList(v reflect.Value) (data []byte, ok bool) {
 
 var marshaler = reflect.TypeFor[json.Marshaler]()
 
-// Decoder compiles a function equivalent to [json.Unmarshal] into a zero T, safe
-// for concurrent use. plain reports that the fast path was taken, which implies
-// that there are no [Unknown] fields.
+// Decoder returns a function equivalent to [json.Unmarshal] into a zero T, which is
+// safe for concurrent use. The function's boolean result is true if it took the
+// fast path, in which case the data has no unknown fields.
 func Decoder[T any]() func(data []byte, v *T) (plain bool, err error) {
 	read := readerOf(reflect.TypeFor[T](), nil)
 	return func(data []byte, v *T) (plain bool, err error) {

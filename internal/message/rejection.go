@@ -53,6 +53,12 @@ var rejectionForms = []struct{ stored, display string }{
 	},
 	{"a step needs at most %s others", "a step can depend on at most %s others"},
 	{"it needs a step that runs at the end", "step cannot depend on an Undo or Finally step"},
+	{"it waits for signal %s", "the step is waiting for signal %s"},
+	{"the run has fewer steps", "command refers to steps that the run does not have"},
+	{"the ID of a step has the time of its run", "a step's ID must have the same timestamp as its run's ID"},
+	{"no step: %s", "step has an invalid ID, name or options: %s"},
+	{"more needs are met than it has", "step has more finished dependencies than dependencies"},
+	{"a need is said to be met, and has not ended", "a dependency is marked as finished, but is still active"},
 
 	// Schedules and calendars.
 	{"a version on trial changes what runs, not when", "a canary can change only the task, input and run options"},
@@ -60,6 +66,10 @@ var rejectionForms = []struct{ stored, display string }{
 	{"the schedule is of another version", "schedule version does not match"},
 	{"%s starts of its schedule wait for their turn already", "its schedule already has %s queued starts"},
 	{"%s spans of ticks wait for their turn already", "schedule already has %s queued tick ranges"},
+	{"the schedule has no tick to keep", "schedule was deleted concurrently"},
+	{"the schedule does not keep its tick", "schedule was modified concurrently"},
+	{"the schedules that it ticks after are not in order", "AfterAll schedules must be sorted and unique"},
+	{"only a trigger of that kind ticks after other schedules", "only an AfterAll trigger can depend on other schedules"},
 	{"a calendar names another one", "a calendar must not contain a named calendar"},
 	{"schedule %s excludes it", "calendar is in use by schedule %s"},
 }

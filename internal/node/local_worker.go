@@ -255,7 +255,7 @@ func (h *localWorker) journaled(f worker.Handler) worker.Handler {
 		}
 		permit, err := h.journal.Begin(x.Fence())
 		if err != nil {
-			h.log.Warn("run postponed: cannot journal its start", keyRun, x.ID(), keyError, err)
+			h.log.Warn("run postponed: cannot record its start on disk", keyRun, x.ID(), keyError, err)
 			return nil, worker.Snooze(time.Second)
 		}
 		defer h.journal.End(permit)

@@ -43,7 +43,7 @@ func (r *Replica) setRaft(raft *cluster.Node) {
 	r.raft = raft
 }
 
-// identity returns id and raft. It is safe to call during startup.
+// identity returns the node's ID and Raft instance. It is safe to call during startup.
 func (r *Replica) identity() (string, *cluster.Node) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -187,8 +187,8 @@ func (r *Replica) queueNames() iter.Seq[string] {
 	}
 }
 
-// retire marks a session as stopping. It precedes the drain, during which the
-// process may be killed.
+// retire records that a worker is shutting down, so that it gets no new leases.
+// Call it before draining, during which the process may be killed.
 //
 // Once it returns, the session gets no further leases, so the worker can release
 // all that it has not started.

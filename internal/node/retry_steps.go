@@ -78,8 +78,8 @@ func (r *Runs) withAncestors(root store.RunID, steps []store.RunID) (all []store
 	return slices.Compact(all), nil
 }
 
-// withForced returns the record of a finished workflow, marked so that its next
-// retry repeats the steps in forced, including those of child workflows.
+// withForced returns a copy of a finished workflow's record, marked so that the
+// next retry repeats the given steps, including steps of child workflows.
 func (r *Runs) withForced(row *store.Run, forced []store.RunID) (*store.Run, error) {
 	if len(forced) == 0 || row.Steps() == nil {
 		return row, nil

@@ -10,11 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// withHandledFailures prepares the row of a finished workflow for a retry.
+// withHandledFailures infers which step failures a workflow from an earlier release
+// had handled, and marks them in its record so that a retry does not repeat those steps.
 //
-// Handlers at format level 1 did not record which failures they handled, so
-// this infers it: a step was declared after the failure, and the run's stored
-// error does not name it. Other rows are returned unchanged.
+// Handlers at format level 1 did not record which failures they handled, so this
+// infers it: a step was declared after the failure, and the run's stored error does
+// not name it. Other rows are returned unchanged.
 func (r *Runs) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
 	if st := row.Steps(); st == nil || st.Added == 0 || st.Waits != nil || !r.replica.AtLevel(store.Level2) {
 		return row, nil

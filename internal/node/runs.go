@@ -222,8 +222,8 @@ func (r *Runs) change(ctx context.Context, kind store.Kind, id store.RunID) erro
 	}
 }
 
-// finalRow builds a command that carries a finished run's row, because Apply never
-// reads the disk.
+// finalRow builds a command that includes a finished run's stored record, because
+// the state machine never reads the disk.
 func (r *Runs) finalRow(ctx context.Context, id store.RunID) (store.RunCommand, error) {
 	c := store.RunCommand{ID: id}
 	r.replica.View(func(st *store.State) { c.AsOf = st.Meta().Index })

@@ -80,7 +80,7 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 	}
 }
 
-// withOwnRow attaches the stored row of the run, if it has finished.
+// withOwnRow adds the workflow's stored record to the command if the workflow has finished.
 func (l stepLog) withOwnRow(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	late := store.RunCommand{ID: l.run}
 	run, err := l.runs.Get(Linearizable(ctx), l.run)

@@ -64,7 +64,7 @@ func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
 	}
 }
 
-// notify sends finished runs to their waiters, and nil to those of anyEvent.
+// notify wakes the callers that wait for a run that finished in events, or for any event.
 func (w *runWaiters) notify(events []store.Event) {
 	if w.n.Load() == 0 {
 		return

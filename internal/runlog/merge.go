@@ -53,8 +53,8 @@ func (m *Merger) Add(p *Page) {
 	m.evicted = m.evicted || p.Evicted
 }
 
-// Next returns the next entries. Unless final is set, it stops before a gap and
-// sets held, because the missing lines may have reached a store after it was read.
+// Next returns the next log lines in order. Unless final is set, it stops at
+// missing lines, which may still arrive, and returns held = true.
 func (m *Merger) Next(final bool) (lines []Entry, held bool) {
 	slices.SortStableFunc(m.pending, compare)
 	if m.newest > 0 && len(m.pending) > 0 { // lines before the tail are skipped, not missing

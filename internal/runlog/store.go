@@ -127,9 +127,9 @@ func removeAll(r kvTable, keys [][]byte) error {
 	return nil
 }
 
-// evict deletes the oldest logs when the store is over its limit, plus a margin to
-// amortize the work. The table's sequence records the time (Unix ms) of the newest
-// evicted run.
+// evict deletes the oldest logs once the store exceeds maxBytes, until it is a
+// sixteenth below that limit. It records the time of the newest deleted run as the
+// table's sequence number.
 func (s *Store) evict(r kvTable, used int64) error {
 	if used <= s.maxBytes {
 		return nil

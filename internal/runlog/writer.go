@@ -50,7 +50,7 @@ func split(text string, limit int) (first, rest string) {
 	return text[:limit], text[limit:]
 }
 
-// An LineWriter is a writer that splits data into lines. It is safe for concurrent use.
+// A LineWriter splits its input into lines. It is safe for concurrent use.
 type LineWriter struct {
 	emit func(text string)
 

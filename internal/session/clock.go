@@ -40,7 +40,7 @@ func (a *clockOffset) observe(written, now int64) {
 	*a = clockOffset{least, now, true}
 }
 
-// at returns the bound as of now, rounding drift up.
+// at returns the clock offset's lower bound at time now, allowing for drift.
 func (a *clockOffset) at(now int64) int64 { return a.bound - (now-a.observedAt+maxDrift-1)/maxDrift }
 
 // until returns the delay after which the leader's clock must have reached due.

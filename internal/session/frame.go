@@ -102,7 +102,7 @@ func checkEnded(list []EndedLease) error {
 func (a *wireAssign) check() error {
 	for i := range a.Grants {
 		if g := &a.Grants[i]; g.Run == nil || g.Run.Spec != nil || int(g.Spec) >= len(a.Specs) {
-			return fmt.Errorf("grant %d lacks a run or spec", i)
+			return fmt.Errorf("assignment %d lacks a run or its options", i)
 		}
 	}
 	return nil

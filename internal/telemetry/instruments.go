@@ -63,7 +63,7 @@ func (i *instruments) counters() []metric.Observable {
 
 func (i *instruments) make(m metric.Meter) error {
 	k := instrumentBuilder{m: m}
-	i.enqueued = k.counter("runs.enqueued", "{run}", "Runs added, by a call or by a schedule.")
+	i.enqueued = k.counter("runs.enqueued", "{run}", "Runs enqueued by callers or schedules.")
 	i.started = k.counter("runs.started", "{run}", "Attempts whose handler was started.")
 	i.finished = k.counter("runs.finished", "{run}", "Runs that reached a final state.")
 	i.attempts = k.counter("attempts.finished", "{attempt}", "Attempts that ended, by outcome.")
@@ -75,21 +75,21 @@ func (i *instruments) make(m metric.Meter) error {
 
 	i.leader = k.upDown("leader", "{leader}", "1 while this process leads, else 0.")
 	i.depth = k.upDown("queue.depth", "{run}", "Live runs of a queue, by state.")
-	i.oldest = k.gauge("queue.oldest_age", "s", "Wait of a queue's oldest ready run.")
+	i.oldest = k.gauge("queue.oldest_age", "s", "How long a queue's oldest ready run has been waiting.")
 	i.contact = k.gauge("node.contact_age", "s", "Time since another node's last heartbeat.")
 	i.clockOffset = k.gauge("node.clock_offset", "s", "Another node's wall clock minus the leader's.")
 	i.clockDrift = k.gauge("node.clock_drift", "s/s", "Rate of change of a node's clock offset.")
 
-	i.slots = k.upDown("worker.slots", "{slot}", "Slots of this process for handlers.")
+	i.slots = k.upDown("worker.slots", "{slot}", "Maximum number of concurrent handlers in this process.")
 	i.unreported = k.upDown("worker.unreported", "{attempt}", "Finished attempts whose reports are not yet committed.")
 	i.lost = k.gauge("worker.contact_age", "s", "Time since a remote worker disconnected, or 0.")
 
-	i.wait = k.seconds("run.wait", "From a run's due time to its lease.", attemptBounds)
-	i.lateness = k.seconds("run.start_lateness", "From a run's due time to its start.", latenessBounds)
-	i.attemptTime = k.seconds("attempt.duration", "From start to end of an attempt.", attemptBounds)
+	i.wait = k.seconds("run.wait", "Time from when a run is due until it is leased.", attemptBounds)
+	i.lateness = k.seconds("run.start_lateness", "Time from when a run is due until it starts.", latenessBounds)
+	i.attemptTime = k.seconds("attempt.duration", "Duration of an attempt.", attemptBounds)
 	i.reportTime = k.seconds("report.delay", "Time from the end of an attempt to its commit.", latenessBounds)
 	i.commitTime = k.seconds("commit.duration", "Time from encoding a batch to responding to its callers.", commitBounds)
-	i.flushTime = k.seconds("flush.duration", "Writing a flush to disk.", flushBounds)
+	i.flushTime = k.seconds("flush.duration", "Duration of a flush to disk.", flushBounds)
 	i.batchSize = k.sizes("commit.batch_size", "{command}", "Commands in a batch.", batchBounds)
 	i.entrySize = k.sizes("commit.entry_size", "By", "Encoded size of a batch.", sizeBounds)
 	i.flushRows = k.sizes("flush.rows", "{row}", "Rows written by a flush.", rowsBounds)

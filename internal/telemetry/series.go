@@ -54,7 +54,7 @@ func newEnumSeries[W stringerEnum](places int, key string, with ...attribute.Key
 	return &enumSeries[W]{key: key, with: with, of: make([]atomic.Pointer[metricSeries], places)}
 }
 
-// at returns the series for w. Only the first call allocates.
+// at returns the metric series for an enum value, creating it on first use.
 func (f *enumSeries[W]) at(w W) *metricSeries {
 	if int(w) >= len(f.of)-1 {
 		w = math.MaxUint8

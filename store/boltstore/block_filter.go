@@ -53,7 +53,7 @@ func nameHash[T ~string | ~[]byte](kind uint64, name T) uint64 {
 	return (xxhash.Sum64String(string(name)) + kind) * 0x9e3779b97f4a7c15
 }
 
-// causeHash only adds the domain, since a cause is already a hash.
+// causeHash returns the Bloom filter hash of a failure cause.
 func causeHash(c store.Cause) uint64 { return uint64(c) ^ causeName }
 
 func pairHash(p store.Pair) uint64 {
@@ -151,7 +151,8 @@ func filterSum(key, filter []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, filter[filterSumSize:])
 }
 
-// cutFilter decodes the filter that starts a block body. Its meta aliases body.
+// cutFilter decodes the filter at the start of a block and returns the remaining
+// bytes. The result aliases body.
 func cutFilter(body []byte) (m blockFilter, rest []byte, err error) {
 	if len(body) < filterSize || len(body) < filterSize+int(body[filterSize-1]) {
 		return blockFilter{}, nil, errBlock

@@ -131,8 +131,9 @@ func (p *blockUpdater) group(t *checksummedBucket, path string, changes []runCha
 	return n, p.put(t)
 }
 
-// merge combines p.old and the changes below next into p.merged. It returns the
-// number consumed and whether they had any effect.
+// merge applies the changes with IDs below next to the current block's runs,
+// storing the result in p.merged. It returns how many it consumed and whether any
+// had an effect.
 func (p *blockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
 	p.merged, p.scratch = p.merged[:0], p.scratch[:0]
 	old := p.old

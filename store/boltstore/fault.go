@@ -11,7 +11,7 @@ func guard(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = &readFaultError{CorruptError{Reason: fmt.Sprintf("read fault: %v", p)}}
+			err = &readFaultError{CorruptError{Reason: fmt.Sprintf("memory fault while reading the database: %v", p)}}
 		}
 	}()
 	return fn()

@@ -59,7 +59,8 @@ func (h *databaseHeader) write(tx *bbolt.Tx, rows *rowArena) error {
 	return meta.Put(stateKey, state)
 }
 
-// appendTotals encodes the row that binds the sums and configuration to the log index.
+// appendTotals encodes the database's overall checksum, log index and configuration
+// checksum.
 func (h *databaseHeader) appendTotals(b []byte) []byte {
 	b = h.totals.append(b)
 	b = append(b, 0)

@@ -102,7 +102,7 @@ func rowsOf[T any](s *Store, index uint64, bucket string, decode func(key, row [
 		for !r.done {
 			err := s.view(func(tx *bbolt.Tx) error {
 				if s.header.meta.Index != index {
-					return fmt.Errorf("image of index %d read after a commit of index %d", index, s.header.meta.Index)
+					return fmt.Errorf("state at log index %d was overwritten by index %d while being read", index, s.header.meta.Index)
 				}
 				if err := r.read(tx.Bucket([]byte(bucket))); err != nil || !r.done {
 					return err

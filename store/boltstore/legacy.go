@@ -60,7 +60,7 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 	return m, err
 }
 
-// unpackLegacyBlock returns the runs of a block without a filter or briefs. They
+// unpackLegacyBlock returns the runs of a block in the first release's layout. They
 // alias body.
 func unpackLegacyBlock(body []byte) ([]packedRun, error) {
 	r := legacyReader{rest: body}

@@ -59,7 +59,7 @@ func read[T any, P recordPointer[T]](bucket string, key, row []byte) (*T, error)
 	rec := new(T)
 	rest, err := P(rec).UnmarshalMsg(body)
 	if err == nil && len(rest) > 0 {
-		err = fmt.Errorf("%d bytes follow the record", len(rest))
+		err = fmt.Errorf("record has %d trailing bytes", len(rest))
 	}
 	if err != nil {
 		return nil, &CorruptError{Bucket: bucket, Key: keyText(key), Reason: err.Error()}

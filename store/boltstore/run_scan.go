@@ -103,7 +103,8 @@ type blockCursor struct {
 	index    []byte      // remaining filter index, or nil
 }
 
-// next returns the next run's ID or, if no block is open, an exclusive upper bound.
+// next returns the next run's ID and true or, between blocks, an exclusive upper
+// bound on it.
 func (p *blockCursor) next() (id []byte, open bool) {
 	if n := len(p.runs); n > 0 {
 		return p.runs[n-1].id, true
@@ -111,7 +112,7 @@ func (p *blockCursor) next() (id []byte, open bool) {
 	return p.bound, false
 }
 
-// above reports whether p's next run may be newer than o's.
+// above reports whether cursor p may yield a higher run ID next than cursor o.
 func (p *blockCursor) above(o *blockCursor) bool {
 	a, open := p.next()
 	b, _ := o.next()
@@ -195,8 +196,8 @@ func (w *runScan) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool)
 	return max(hour, hourOf(keyTime(newest))), true
 }
 
-// finishedBefore reports whether a part was last written well before FinishedSince,
-// and can be skipped.
+// finishedBefore reports whether all runs in a history bucket finished before the
+// query's FinishedSince, so that the bucket can be skipped.
 func (w *runScan) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentBucketCursor) bool {
 	const tolerance = int64(time.Hour) // allows for skew between the two clocks
 
@@ -219,7 +220,7 @@ func (w *runScan) full(p *blockCursor) bool {
 	return enough && bytes.Compare(p.position(), w.from) < 0
 }
 
-// bound returns the exclusive upper bound of an hour's remaining IDs.
+// bound returns the exclusive upper bound on the run IDs left to scan in the given hour.
 func (w *runScan) bound(hour uint32) []byte {
 	end := runKeyAt(int64(hour+1) * msPerHour)
 	if bytes.Compare(end[:], w.before) > 0 {
@@ -228,7 +229,8 @@ func (w *runScan) bound(hour uint32) []byte {
 	return end[:]
 }
 
-// endsBefore reports whether an hour may have a newer run than p's next.
+// endsBefore reports whether the cursor's next run was created before the end of
+// the given hour.
 func (p *blockCursor) endsBefore(hour uint32) bool {
 	end := runKeyAt(int64(hour+1) * msPerHour)
 	id, _ := p.next()
@@ -241,7 +243,8 @@ func (w *runScan) pause(p *blockCursor) {
 	w.before, w.started, w.limit = p.position(), true, min(2*w.limit, maxChunkRuns)
 }
 
-// position returns a copy of the exclusive upper bound of p's remaining runs.
+// position returns the key at which to resume the scan, an exclusive upper bound on
+// run IDs.
 func (p *blockCursor) position() []byte {
 	id, open := p.next()
 	if id = bytes.Clone(id); open {
@@ -250,8 +253,8 @@ func (p *blockCursor) position() []byte {
 	return id
 }
 
-// addCursor adds a bucket to the merge. The first transaction verifies the block
-// above the range, which a corrupt key may have moved there.
+// addCursor includes a bucket in the scan. At the start of a scan it also verifies
+// the block just above the range, in case a corrupt key has moved a block there.
 func (w *runScan) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
 	p := &blockCursor{path: path, c: b.Cursor(), bound: bound}
 	if p.key, p.row = p.c.Seek(w.before); p.key == nil {
@@ -367,7 +370,7 @@ func (w *runScan) open(p *blockCursor) {
 	}
 }
 
-// mayMatch checks a run's ID, spec and brief against the query.
+// mayMatch reports whether a run may match the query, without decoding the whole record.
 func (w *runScan) mayMatch(r *packedRun) bool {
 	if bytes.Compare(r.id, w.before) >= 0 || bytes.Compare(r.id, w.low) < 0 || !w.q.OfBrief(r.brief) {
 		return false

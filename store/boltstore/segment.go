@@ -45,7 +45,7 @@ type segmentBucketCursor struct {
 	k, row []byte // k is nil at the end
 }
 
-// partsOf returns the parts of a period, newest first.
+// partsOf returns a cursor for each history bucket of an hour or day, newest first.
 func partsOf(group *bbolt.Bucket, parent string, period uint32) []*segmentBucketCursor {
 	var parts []*segmentBucketCursor
 	c := group.Cursor()

@@ -131,7 +131,8 @@ func testRevival(t *testing.T, p Place) {
 	}
 }
 
-// revived marks r as a retried run whose previous row is in the given part.
+// revived marks r as a retried run whose earlier record is in the given history
+// segment part.
 func revived(r *store.Run, part uint32) *store.Run {
 	if r.More == nil {
 		r.More = new(store.RunMore)

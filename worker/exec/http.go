@@ -112,7 +112,7 @@ func (e Endpoint) compile() (*httpRunner, error) {
 	names := maps.Clone(e.Params)
 	for _, name := range slices.Sorted(maps.Keys(e.Secrets)) {
 		if _, duplicate := e.Params[name]; duplicate || !paramName.MatchString(name) || e.Secrets[name] == nil {
-			errs = append(errs, fmt.Errorf("secret %q must be non-nil and have a valid name that no parameter uses: %w", name, scheduler.ErrInvalid))
+			errs = append(errs, fmt.Errorf("secret %q is nil, has an invalid name, or has the same name as a parameter: %w", name, scheduler.ErrInvalid))
 		}
 		if names == nil {
 			names = make(Params)

@@ -46,7 +46,7 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 			q.Level, store.FormatLevel, scheduler.ErrInvalid))
 	}
 	if q.Process == 0 {
-		err = errors.Join(err, fmt.Errorf("process must be a nonzero random number: %w", scheduler.ErrInvalid))
+		err = errors.Join(err, fmt.Errorf("worker process identifier must be a nonzero random number: %w", scheduler.ErrInvalid))
 	}
 	if err != nil {
 		return nil, statusOf(err)

@@ -85,8 +85,8 @@ func (c *meteredContext) charge() time.Duration {
 	return max(debt, minPause)
 }
 
-// pause sleeps and starts the next slice. On a busy machine pauses overrun, so
-// the slice grows to keep the work progressing.
+// pause sleeps for d and starts a new time slice. If the sleep overran, as on a
+// busy machine, the slice is lengthened so that the work still progresses.
 func (c *meteredContext) pause(d time.Duration) {
 	end := time.Now().Add(d)
 	sleep, cancel := context.WithDeadline(c.Context, end)

@@ -114,8 +114,8 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 	a.BadSegments = append(a.BadSegments, BadSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
 }
 
-// endBefore sets p's end from the header of its successor. If a segment is missing
-// in between, it scans p instead.
+// endBefore sets the segment's last index and time from the next segment's header,
+// or by scanning the segment if the two are not adjacent.
 func (p *Segment) endBefore(next *Segment, h segmentHeader) error {
 	if next.prev == p.Index {
 		p.Last, p.To = h.After, time.Unix(0, h.Until).UTC()
@@ -336,10 +336,10 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 	}
 }
 
-// State rebuilds the state just after the last entry stamped at or before t. It
-// replays the log from a snapshot whose index, returned as from, is at most common.
-// The state holds only the history since that snapshot, unflushed. check is called
-// after each entry and can abort the replay.
+// State rebuilds the scheduler's state as of time t by replaying the archived log.
+// It starts from a snapshot at or before log index common, and returns that
+// snapshot's index as from. The state includes only the history since the snapshot.
+// check is called after each entry and can abort the replay.
 //
 // Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
 func (a *Archive) State(ctx context.Context, t time.Time, common uint64, check func(*store.State) error) (state *store.State, from uint64, err error) {
@@ -365,7 +365,7 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, check f
 	return state, p.Index, nil
 }
 
-// pauser returns a function that lets a throttled context pause.
+// pauser returns a function that sleeps if ctx has used up its CPU budget.
 func pauser(ctx context.Context) func() { return func() { _ = ctx.Err() } }
 
 // checkContext lets a throttled context pause, and returns its cause if it is done.
@@ -376,8 +376,9 @@ func checkContext(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// Highest returns upper bounds on the fences and session IDs that the cluster
-// issued. Issuing one takes more than a byte of log, so file sizes bound them.
+// Highest returns upper bounds on the fencing tokens and session IDs that the
+// cluster issued. Each takes at least a byte of log, so the bounds follow from the
+// file sizes.
 func (a *Archive) Highest() (fence, session uint64) {
 	for _, p := range a.Segments {
 		size := uint64(0)
@@ -402,8 +403,8 @@ func (a *Archive) Predecessor() *Archive {
 	return before
 }
 
-// Covering returns the archive that covers t: a or one of its predecessors. Their
-// logs are identical up to the index common.
+// Covering returns the archive that contains time t: this one, or that of a cluster
+// it was restored from. The two logs are identical up to the returned index.
 func (a *Archive) Covering(t time.Time) (at *Archive, common uint64) {
 	common = math.MaxUint64
 	for at = a; at != nil && len(at.Segments) > 0; at = at.Predecessor() {

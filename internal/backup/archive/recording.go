@@ -114,7 +114,8 @@ func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segment
 	return frames.ReadLive(again)
 }
 
-// image returns a lazily redacted image, without tool records and the audit log.
+// image returns a view of the stored state that redacts records as they are read.
+// It omits replicated documents and the audit log.
 func (v *redactor) image(img *store.Image) *store.Image {
 	c := *img
 	v.redact(&c.Meta)

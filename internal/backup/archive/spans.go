@@ -35,8 +35,8 @@ func (a *Archive) Spans() (list []TimeRange) {
 	return list
 }
 
-// ResolveEnds scans for the ends of other nodes' logs if node's own has a gap.
-// Otherwise a dead node's last segment would look open-ended and hide the gap.
+// ResolveEnds finds where the other nodes' archived logs end, if the given node's
+// log has a gap. Otherwise a dead node's last segment would appear to cover the gap.
 func (a *Archive) ResolveEnds(node string) {
 	if !slices.ContainsFunc(a.Segments, func(p Segment) bool { return p.Node == node && p.Last != math.MaxUint64 && a.next(&p) == nil }) {
 		return
@@ -48,7 +48,7 @@ func (a *Archive) ResolveEnds(node string) {
 	}
 }
 
-// Restorable returns the part of each of [Archive.Spans] that follows its first backup.
+// Restorable returns the time ranges that a backup plus the archived log can restore.
 func (a *Archive) Restorable() (list []TimeRange) {
 	for _, s := range a.Spans() {
 		var first *File
@@ -162,7 +162,7 @@ func (a *Archive) scanEnds() {
 	}
 }
 
-// restorable is [Archive.Restorable] for a stopped cluster.
+// restorable returns the restorable time ranges of an archive that is no longer written.
 func restorable(a *Archive) []TimeRange {
 	a.scanEnds()
 	return a.Restorable()

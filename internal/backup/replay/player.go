@@ -196,8 +196,9 @@ func (p *Player) resize() {
 	clear(p.resized)
 }
 
-// rewrite adapts a recorded command to the replayed state. It reports false for a
-// superseded declaration.
+// rewrite adjusts a recorded command's session and log index for the replay. It
+// returns false if the command declares something that the replaying program
+// declares itself.
 func (p *Player) rewrite(c store.Command) (_ store.Command, ok bool) {
 	if p.overridden[declared(&c)] {
 		return c, false

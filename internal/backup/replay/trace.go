@@ -196,7 +196,7 @@ func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *sto
 	}
 }
 
-// delayStart accounts for the ns that a leased run waited for a slot.
+// delayStart moves the attempt's start later by the time that it waited for a worker slot.
 func (t *recordedAttempt) delayStart(ns int64) {
 	if ns <= 0 {
 		return

@@ -67,8 +67,8 @@ func (r *rowExpander) backfilled(to int64) bool {
 	return true
 }
 
-// tick yields one tick of a row, or the backfill that overrides it. A span that
-// cannot be expanded is never overridden, because it covers other ticks too.
+// tick yields the outcome of the tick at the given time, or of its backfill if
+// there is one. A row that covers several ticks and cannot be split is yielded unchanged.
 func (r *rowExpander) tick(row *store.Tick, at int64) bool {
 	t := r.tickAt(row, at)
 	if len(r.backfill) == 0 || r.backfill[0].From != at || t.To != at {

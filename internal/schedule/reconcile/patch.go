@@ -88,7 +88,8 @@ func (c *Config) resolveTask(d *Definition, e *schedulePatch) (task string, err 
 	return task, nil
 }
 
-// resolveRun applies f to old, or to the task's defaults if old is nil.
+// resolveRun applies the parsed run options to old, or to the task's defaults if
+// old is nil.
 func resolveRun(f *schedfile.RunFields, task string, defaults *TaskDefaults, old *runspec.Template) (runspec.Template, error) {
 	if err := runspec.CheckName("task name", task); err != nil {
 		return runspec.Template{}, f.FieldError("task", err)

@@ -70,7 +70,7 @@ func TestChange_RejectsInvalidFields(t *testing.T) {
 		{`{"task": "report", "every": "1h", "zone": "UTC"}`, "an interval has no zone or DST policy"},
 		{`{"task": "report", "every": "1h", "start": "2026-06-02T00:00:00Z", "end": "2026-06-01T00:00:00Z"}`, "is not before the end"},
 		{`{"task": "report", "cron": "@daily", "overlap": "wait"}`, "want skip, allow, replace or queue(n)"},
-		{`{"task": "report", "cron": "@daily", "catch_up_count": 5}`, "these require CatchUpAll"},
+		{`{"task": "report", "cron": "@daily", "catch_up_count": 5}`, "require CatchUpAll"},
 		{`{"task": "report", "cron": "@daily", "tsak": "x"}`, `unknown field "tsak"`},
 		{`{"task": "report", "cron": "@daily", "input": "` + strings.Repeat("x", 99) + `"}`, "input of 101 bytes"},
 		{`{"id": "another", "task": "report", "cron": "@daily"}`, `the fields belong to schedule "another"`},

@@ -153,7 +153,7 @@ func (p *parser) expandedSize(n *yaml.Node, depth int) int {
 		whole, closed := p.anchors[n.Alias]
 		p.aliased += whole
 		if !closed && len(p.errs) == 0 {
-			p.fail(n, errors.New("the alias refers to itself"))
+			p.fail(n, errors.New("the YAML alias refers to itself"))
 		}
 		if p.aliased > maxAliased && len(p.errs) == 0 {
 			p.fail(n, fmt.Errorf("YAML aliases expand to more than %d bytes", maxAliased))

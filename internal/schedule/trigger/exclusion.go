@@ -104,9 +104,9 @@ func (s excludedSpans) until(t time.Time) time.Time {
 	return time.Unix(0, end)
 }
 
-// An excludedWindow starts whenever an expression matches. Its length is in local
-// time, so a weekend ends at midnight despite a DST transition, and both passes of
-// a repeated hour are excluded.
+// An excludedWindow is a recurring period without ticks that starts whenever a cron
+// expression matches. Its length is measured in local time, so it ends at the same
+// time of day across DST changes.
 type excludedWindow struct {
 	expr   *cron.Expr // in UTC; evaluated on local times
 	length time.Duration

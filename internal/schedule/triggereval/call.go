@@ -20,9 +20,9 @@ const Timeout = 5 * time.Second
 // resultTTL is how long the result of a timed-out call is cached for a retry.
 const resultTTL = time.Minute
 
-// A inFlightCalls runs each trigger call in a goroutine, which is abandoned if it
-// hangs. Each schedule has at most one call for the dispatcher and one for previews
-// in flight; further calls wait.
+// inFlightCalls runs each call to a custom trigger in a goroutine, which is
+// abandoned if it hangs. Each schedule has at most one call in flight for the
+// dispatcher and one for previews; further calls wait.
 type inFlightCalls struct {
 	mu      sync.Mutex // guards running
 	running map[callKey]*triggerCall
@@ -76,7 +76,8 @@ func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key call
 	}
 }
 
-// enter starts or finds the call for key, and reports whether its result is for q.
+// enter returns the in-flight trigger call for key, starting f if there is none.
+// mine reports whether that call answers the query q.
 func (c *inFlightCalls) enter(key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (e *triggerCall, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

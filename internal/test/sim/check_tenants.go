@@ -135,7 +135,7 @@ func checkShares(s *Trace) (b Violations) {
 	return b
 }
 
-// concerns reports whether other can inherit settings from tenant.
+// concerns reports whether a change to tenant's settings can affect the tenant named other.
 func (b limitModel) concerns(tenant, other string) bool {
 	return tenant == other || tenant == store.AnyTenant || tenant == b[store.TenantQueue(other)].Like
 }

@@ -40,7 +40,8 @@ func (w *simulation) injectMembershipFault(ctx context.Context, n *node, b fault
 	return func() { w.start(ctx, n) }, true
 }
 
-// remove has the node "by" remove n from the cluster. An error is only logged.
+// remove removes n from the cluster by calling RemoveNode on another node. Errors
+// are only logged.
 func (w *simulation) remove(ctx context.Context, by, n *node) {
 	var l *process
 	if by != nil {
