@@ -64,7 +64,7 @@ func (s *enqueuer) mayEnqueue(e *Enqueue, specs []*Spec) Result {
 			return Result{Code: CodeInvalid, Run: n.ID, Text: "no such clock"}
 		case !n.ID.Valid():
 			return Result{Code: CodeInvalid, Run: n.ID, Text: "run ID is not a UUIDv7"}
-		case s.runs.live[n.ID] != nil || seen.id(i) || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf):
+		case s.runs.LiveRun(n.ID) != nil || seen.id(i) || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf):
 			return Result{Code: CodeConflict, Run: n.ID}
 		}
 
@@ -116,7 +116,7 @@ func (s *enqueuer) add(n *NewRun, spec *Spec) {
 
 // retryNow expedites a pending run or revives a finished one.
 func (s *enqueuer) retryNow(c *RunCommand) Result {
-	if r := s.runs.live[c.ID]; r != nil {
+	if r := s.runs.LiveRun(c.ID); r != nil {
 		return s.expedite(r)
 	}
 	if res := s.mayRevive(c); res.Code != OK {

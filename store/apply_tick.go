@@ -96,7 +96,7 @@ func (s *startRules) fire(n *Schedule, t *TickCommand) {
 		s.ledger.reserve(n, t.Nominal, t.Nominal)
 		n.wait(Wait{Kind: WaitQueued, From: t.Nominal, To: t.Nominal})
 		return
-	case s.runs.live[t.Run] != nil:
+	case s.runs.LiveRun(t.Run) != nil:
 		tick.Outcome, tick.Reason = TickBlocked, idInUse
 		s.ledger.record(n, tick)
 		return
@@ -147,7 +147,7 @@ func (s *startRules) checkQuota(spec *Spec, n *Schedule, verdict overlapDecision
 		more := 1
 		if verdict == startsInstead {
 			for _, id := range n.Live {
-				if r := s.runs.live[id]; r != nil && r.State != Running && (r.Spec.Queue == q.Name || TenantQueue(r.Spec.Tenant) == q.Name) {
+				if r := s.runs.LiveRun(id); r != nil && r.State != Running && (r.Spec.Queue == q.Name || TenantQueue(r.Spec.Tenant) == q.Name) {
 					more--
 				}
 			}
@@ -168,7 +168,7 @@ func (s *startRules) checkQuota(spec *Spec, n *Schedule, verdict overlapDecision
 func (s *startRules) expedite(live []RunID, delay int64) (by RunID, status string) {
 	var r *Run
 	for _, id := range live {
-		switch other := s.runs.live[id]; {
+		switch other := s.runs.LiveRun(id); {
 		case other.Phase(s.meta.Wall, s.meta.Elapsed) == Running:
 			return id, ""
 		case r == nil:

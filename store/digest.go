@@ -20,7 +20,7 @@ func (s *State) Digest() uint64 {
 		d.add(&p.Arrivals)
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(s.runTable.live), RunID.Compare) {
-		d.add(s.runTable.live[id])
+		d.add(s.runTable.LiveRun(id))
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.scheduleTable.byID)) {
 		d.add(s.scheduleTable.Schedule(id))

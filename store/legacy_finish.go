@@ -98,7 +98,7 @@ func (s legacyRules) createManualRuns(n *Schedule) {
 	var waiting []Wait
 	for _, w := range n.Waiting {
 		if w.Kind == WaitManual {
-			if s.runTable.live[w.Run] != nil {
+			if s.runTable.LiveRun(w.Run) != nil {
 				continue // a39920b also dropped a start whose ID was in use
 			}
 			r := s.starts.newRun(n, RunNow{Run: w.Run})

@@ -20,7 +20,7 @@ func (s legacyRules) lease(l *Lease) (res Result) {
 		return Result{Code: CodeSessionGone}
 	}
 	for i, id := range l.Runs {
-		res.setItem(i, len(l.Runs), s.grant(l.Session, s.runTable.live[id]))
+		res.setItem(i, len(l.Runs), s.grant(l.Session, s.runTable.LiveRun(id)))
 	}
 	return res
 }
@@ -58,7 +58,7 @@ func (s legacyRules) missedDeadline(r *Run) bool {
 
 // leased returns the run that holds the lease with the given fence, or nil.
 func (s legacyRules) leased(id RunID, fence uint64) *Run {
-	if r := s.runTable.live[id]; r != nil && r.State == Running && r.Fence == fence {
+	if r := s.runTable.LiveRun(id); r != nil && r.State == Running && r.Fence == fence {
 		return r
 	}
 	return nil
@@ -157,7 +157,7 @@ func (s legacyRules) checkpoint(c *Checkpoint) Result {
 }
 
 func (s legacyRules) cancel(c *RunCommand) Result {
-	r := s.runTable.live[c.ID]
+	r := s.runTable.LiveRun(c.ID)
 	if r == nil {
 		return c.notLive()
 	}
@@ -170,7 +170,7 @@ func (s legacyRules) cancel(c *RunCommand) Result {
 
 func (s legacyRules) expire(e *Expire) Result {
 	for _, id := range e.Runs {
-		if r := s.runTable.live[id]; r != nil && r.State == Scheduled && s.missedDeadline(r) {
+		if r := s.runTable.LiveRun(id); r != nil && r.State == Scheduled && s.missedDeadline(r) {
 			s.abort(r, Expired, 0, "expired before it started")
 		}
 	}
@@ -199,7 +199,7 @@ func (s legacyRules) finish(r, n *Run, outcome Outcome) {
 }
 
 func (s legacyRules) retryNow(c *RunCommand) Result {
-	r := s.runTable.live[c.ID]
+	r := s.runTable.LiveRun(c.ID)
 	switch {
 	case r == nil:
 		return s.revive(c)

@@ -51,7 +51,7 @@ func (s legacyRules) fire(n *Schedule, t *TickCommand) {
 		return
 	case verdict == startsNever:
 		tick.Outcome, tick.Run, tick.Reason = TickSkipped, blocker, n.skipReason()
-	case s.runTable.live[t.Run] != nil:
+	case s.runTable.LiveRun(t.Run) != nil:
 		tick.Outcome, tick.Reason = TickBlocked, idInUse
 	default:
 		if verdict == startsInstead {
@@ -72,7 +72,7 @@ func (s legacyRules) runNow(c *RunNow) Result {
 		return Result{Code: CodeNotFound, Text: c.Schedule}
 	case !c.Run.Valid():
 		return Result{Code: CodeInvalid, Run: c.Run, Text: "run ID is not a UUIDv7"}
-	case s.runTable.live[c.Run] != nil:
+	case s.runTable.LiveRun(c.Run) != nil:
 		return Result{Code: CodeConflict, Run: c.Run}
 	}
 
@@ -134,7 +134,7 @@ func (s legacyRules) start(c StartCommand) Result {
 
 func (s legacyRules) startWaiting(n *Schedule, kind WaitKind, start RunNow) {
 	t := Tick{From: start.Nominal, To: start.Nominal, Outcome: TickBlocked, Reason: idInUse, Backfill: kind == WaitBackfill}
-	if s.runTable.live[start.Run] == nil {
+	if s.runTable.LiveRun(start.Run) == nil {
 		t.Outcome, t.Run, t.Reason = TickRan, start.Run, waitReasons[kind]
 		t.Late = max(s.now(n.Trigger.TickClock())-start.Nominal, 0)
 		t.Version = s.spawn(n, start, 0)
@@ -161,7 +161,7 @@ func (s legacyRules) spawn(n *Schedule, start RunNow, delay int64) (version uint
 
 func (s legacyRules) cancelLive(n *Schedule) {
 	for _, id := range n.Live {
-		if r := s.runTable.live[id]; r != nil {
+		if r := s.runTable.LiveRun(id); r != nil {
 			s.abort(r, Canceled, OutcomeCanceled, "canceled: a later run of its schedule took its place")
 		}
 	}

@@ -23,7 +23,7 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 
 		o := unblockPredictor{s: s, yield: yield}
 		for rep := range reports {
-			r := s.runs.live[rep.Run]
+			r := s.runs.LiveRun(rep.Run)
 			if r == nil || r.Step == nil || r.State != Running || r.Fence != rep.Fence || rep.Outcome != OutcomeSucceeded {
 				continue
 			}
@@ -50,7 +50,7 @@ func (o *unblockPredictor) succeeds(step *Run) {
 		if o.stopped || other.open > 1 && increment(&o.met, other) < other.open {
 			continue
 		}
-		if r := o.s.runs.live[other.run]; r != nil && (other.run == step.Step.Parent || r.Step.When == StepNow) {
+		if r := o.s.runs.LiveRun(other.run); r != nil && (other.run == step.Step.Parent || r.Step.When == StepNow) {
 			o.stopped = !o.yield(r)
 		}
 	}
@@ -61,7 +61,7 @@ func (o *unblockPredictor) succeeds(step *Run) {
 		return
 	}
 	if done := increment(&o.done, f); f.liveCleanup == 0 && f.live == done && !o.stopped {
-		parent := o.s.runs.live[f.parent.run]
+		parent := o.s.runs.LiveRun(f.parent.run)
 		if st := parent.Steps(); st.Ending == Succeeded && st.Failed == "" {
 			o.succeeds(parent)
 		}

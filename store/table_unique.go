@@ -34,7 +34,7 @@ func (s *uniqueTable) loadRun(r *Run) {
 // elapsed time.
 func (s *uniqueTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
 	u := s.byKey[uniqueKey(task, key)]
-	if u == nil || s.runs.live[u.Holder] == nil && u.Until <= elapsed && !s.meta.Leap.Passed(u.Until) {
+	if u == nil || s.runs.LiveRun(u.Holder) == nil && u.Until <= elapsed && !s.meta.Leap.Passed(u.Until) {
 		return RunID{}, false
 	}
 	return u.Holder, true
@@ -86,7 +86,7 @@ func (s *uniqueTable) free() {
 		// so letting one block the heap during a leap would make replicas diverge.
 		next := s.held[0]
 		u := s.byKey[next.key]
-		current := u != nil && u.Until == next.until && s.runs.live[u.Holder] == nil
+		current := u != nil && u.Until == next.until && s.runs.LiveRun(u.Holder) == nil
 		if current && !s.passed(next.until) {
 			return
 		}
