@@ -124,7 +124,8 @@ type Run struct {
 	Started  time.Time `json:"started,omitzero"`  // of the current attempt if its worker responds, otherwise of the last reported one
 	Finished time.Time `json:"finished,omitzero"` // zero until the state is final
 
-	// Worker is the current or last worker. It is empty once that process has exited.
+	// Worker names the node or remote worker of the current or last attempt. For
+	// attempts before format level 2, it is empty once that process has exited.
 	Worker string `json:"worker,omitzero"`
 
 	Attempt    int    `json:"attempt,omitzero"`    // leases granted so far
@@ -237,6 +238,7 @@ func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
 // An Attempt records an unsuccessful attempt. A run retains its last ten.
 type Attempt struct {
 	Number   int       `json:"number"`
+	Worker   string    `json:"worker,omitzero"` // empty for attempts before format level 2
 	Fence    uint64    `json:"fence,omitzero"`
 	Started  time.Time `json:"started,omitzero"`
 	Finished time.Time `json:"finished,omitzero"`
@@ -251,7 +253,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		State: RunState(r.Phase(wall, elapsed)), Due: instantOn(r.Clock, r.Due, wall, elapsed), Created: instant(r.Created),
 		Started: instant(r.Started), Finished: instant(r.Finished),
 		Attempt: int(r.Attempt), Fence: r.Fence, Failures: int(r.Failures), Crashes: int(r.Crashes),
-		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key,
+		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Worker: r.Worker,
 	}
 
 	if r.Step != nil {
@@ -298,7 +300,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	for _, a := range m.Attempts {
 		v.Attempts = append(v.Attempts, Attempt{
 			Number: int(a.Number), Fence: a.Fence, Started: instant(a.Started), Finished: instant(a.Finished),
-			Outcome: a.Outcome.String(), Error: a.Error,
+			Outcome: a.Outcome.String(), Error: a.Error, Worker: a.Worker,
 		})
 	}
 	return v

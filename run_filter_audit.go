@@ -8,7 +8,7 @@ import (
 // auditParams describes f for the audit log, with the parameter names of the HTTP API.
 func (f *RunFilter) auditParams() map[string][]string {
 	params := map[string][]string{
-		"task": f.Tasks, "queue": f.Queues, "tenant": f.Tenants, "schedule": {f.Schedule}, "text": {f.Text}, "cause": {f.Cause},
+		"task": f.Tasks, "queue": f.Queues, "tenant": f.Tenants, "worker": f.Workers, "schedule": {f.Schedule}, "text": {f.Text}, "cause": {f.Cause},
 	}
 	add := func(name string, set bool, value any) {
 		if set {

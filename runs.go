@@ -252,15 +252,20 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 func (s *Scheduler) view(r *store.Run) Run {
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	run := view(r, wall, elapsed)
-	run.Worker = s.workers()(r.Session)
+	run.Worker = s.workers()(r)
 	run.FailedCleanup = s.unresolved(run.FailedCleanup)
 	return run
 }
 
-// workers returns a memoized lookup from session ID to worker name.
-func (s *Scheduler) workers() func(session uint64) string {
+// workers returns a memoized lookup of a run's worker name. Runs leased before
+// format level 2 store only the session ID.
+func (s *Scheduler) workers() func(*store.Run) string {
 	names := make(map[uint64]string)
-	return func(id uint64) string {
+	return func(r *store.Run) string {
+		if r.Worker != "" {
+			return r.Worker
+		}
+		id := r.Session
 		name, known := names[id]
 		if !known {
 			componentsOf(s).node.Replica.View(func(st *store.State) {
@@ -288,6 +293,10 @@ type RunFilter struct {
 	Took     time.Duration     // minimum duration of the last attempt
 	From, To time.Time         // [From, To) range of [RunID.Time]
 
+	// Workers selects runs whose [Run].Worker, or that of one of their Attempts, is
+	// in the list. Attempts before format level 2 never match.
+	Workers []string `json:",omitempty"`
+
 	// FinishedSince selects runs that finished at or after this time. It does not
 	// exclude runs selected by Retrying.
 	FinishedSince time.Time
@@ -306,7 +315,7 @@ func (f *RunFilter) check() error {
 
 // hasCondition reports whether f has any condition besides Limit.
 func (f *RunFilter) hasCondition() bool {
-	return len(f.Tasks)+len(f.Queues)+len(f.Tenants)+len(f.States)+len(f.Meta) > 0 ||
+	return len(f.Tasks)+len(f.Queues)+len(f.Tenants)+len(f.States)+len(f.Meta)+len(f.Workers) > 0 ||
 		f.Schedule != "" || !f.Parent.IsZero() || f.Text != "" || f.Cause != "" || f.Took > 0 || f.Retrying || !f.FinishedSince.IsZero() || !f.From.IsZero() || !f.To.IsZero() || !f.Before.IsZero()
 }
 
@@ -315,7 +324,7 @@ func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	q := &store.Query{
 		Wall: wall, Elapsed: elapsed,
 		Tasks: f.Tasks, Queues: f.Queues, Tenants: f.Tenants, Schedule: f.Schedule, Parent: store.RunID(f.Parent), Took: int64(f.Took), Retrying: f.Retrying,
-		Text: f.Text, From: millisUp(f.From), To: millisUp(f.To), Before: store.RunID(f.Before), FinishedSince: nanos(f.FinishedSince),
+		Workers: f.Workers, Text: f.Text, From: millisUp(f.From), To: millisUp(f.To), Before: store.RunID(f.Before), FinishedSince: nanos(f.FinishedSince),
 	}
 	q.Cause, _ = store.ParseCause(f.Cause) // validated by check
 	for _, state := range f.States {
@@ -342,7 +351,8 @@ func millisUp(t time.Time) int64 {
 // the iteration is yielded exactly once; one that starts or stops matching may be missed.
 //
 // State, task, queue, tenant, schedule, cause and metadata filters are indexed.
-// Text scans every run that matches the other fields. Results are read lazily.
+// Text and Workers scan every run that matches the other fields.
+// Results are read lazily.
 func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error] {
 	return func(yield func(Run, error) bool) {
 		if err := cmp.Or(s.checkAndSync(ctx), s.awaitReadable(ctx), f.check()); err != nil {
@@ -359,7 +369,7 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 				return
 			}
 			run := view(r, wall, elapsed)
-			run.Worker = worker(r.Session)
+			run.Worker = worker(r)
 			run.FailedCleanup = s.unresolved(run.FailedCleanup)
 			if run.State == Running {
 				h, _ := handler(r)

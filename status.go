@@ -474,6 +474,7 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 	for g, n := range tally {
 		c := Count{
 			Task: g.Task, Queue: g.Queue, Tenant: g.Tenant, Cause: g.Cause.String(), N: int(n.N), Took: Histogram{n.Took},
+			FailedAttempts: int(n.FailedAttempts), EverFailed: int(n.EverFailed),
 		}
 		if g.Time != 0 {
 			c.Time = time.UnixMilli(g.Time).UTC()

@@ -224,6 +224,12 @@ type Count struct {
 	//
 	// Deprecated: Use N.
 	Ticks int `json:"-"`
+
+	// FailedAttempts counts the runs' attempts that failed or lost their worker, and
+	// EverFailed the runs with at least one, even if a retry has since succeeded.
+	// Attempts before format level 2 are not counted.
+	FailedAttempts int `json:"failed_attempts,omitzero"`
+	EverFailed     int `json:"ever_failed,omitzero"`
 }
 
 // maxForecast bounds the window of a forecast.

@@ -74,6 +74,9 @@ func (s *attemptRules) grant(session uint64, id RunID) Code {
 	n.State = Running
 	n.Fence, n.Session = s.meta.Fence, session
 	n.Attempt++
+	if s.AtLevel(Level2) {
+		n.Worker = s.sessions.byID[session].Node // the run outlives the session
+	}
 	s.runs.replace(r, &n)
 	s.emit(Event{Kind: EventLeased, Run: &n, Session: session, Fence: n.Fence})
 	return OK
@@ -163,13 +166,16 @@ func (s *attemptRules) fail(r, n *Run, rep *Report, final bool) {
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
 		n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
 	}
+	if s.AtLevel(Level2) && rep.Outcome != OutcomeInterrupted && rep.Outcome != OutcomeMisfit {
+		n.More.FailedAttempts++
+	}
 
 	kept := n.More.Attempts
 	if len(kept) >= maxAttemptsKept {
 		kept = kept[len(kept)-maxAttemptsKept+1:]
 	}
 	n.More.Attempts = append(slices.Clip(kept), Attempt{
-		Number: r.Attempt, Fence: r.Fence, Session: r.Session, Started: rep.Started,
+		Number: r.Attempt, Fence: r.Fence, Session: r.Session, Worker: r.Worker, Started: rep.Started,
 		Finished: s.meta.Wall, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
 	})
 

@@ -23,6 +23,9 @@ func format2Records() map[string]record {
 	meta.Format, meta.Level = store.Level2, store.Level2
 	meta.Legacy = &store.Legacy{Revivals: []store.LegacyRevival{{ID: id(1), Index: 2}}, RevivedBefore: 1}
 
+	run := records["run"].(*store.Run)
+	run.Worker, run.More.Attempts[0].Worker, run.More.FailedAttempts = "a", "b", 3
+
 	change := records["change"].(*store.Change)
 	change.Author.Operation, change.Author.Filter = 5, "state=failed"
 	change.Value, change.ValueOmitted, change.Task, change.Queue, change.Tenant, change.Schedule = "v", true, "k", "q", "n", "s"

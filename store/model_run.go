@@ -86,9 +86,10 @@ type Run struct {
 	Started  int64 `msg:"b,omitempty"` // ns wall, of the last attempt that reported
 	Finished int64 `msg:"f,omitempty"` // ns wall, once final
 
-	Fence   uint64 `msg:"g,omitempty"` // of the current or last lease
-	Session uint64 `msg:"w,omitempty"` // holder of the current or last lease
-	Attempt uint32 `msg:"a,omitempty"` // leases granted so far, excluding those released unstarted
+	Fence   uint64 `msg:"g,omitempty"`  // of the current or last lease
+	Session uint64 `msg:"w,omitempty"`  // holder of the current or last lease
+	Worker  string `msg:"wk,omitempty"` // node or remote worker name of Session; level 2
+	Attempt uint32 `msg:"a,omitempty"`  // leases granted so far, excluding those released unstarted
 
 	Failures   uint32 `msg:"e,omitempty"` // handler errors
 	Crashes    uint32 `msg:"x,omitempty"` // lost leases
@@ -136,6 +137,10 @@ type RunMore struct {
 	Unread     uint32 `msg:"d,omitempty"`  // attempts that could not decode the input
 	Home       uint32 `msg:"o,omitempty"`  // 1 + segment part of its previous final row
 
+	// FailedAttempts counts the attempts that failed or crashed. Unlike
+	// Run.Failures, it is never reset. Level 2.
+	FailedAttempts uint32 `msg:"fa,omitempty"`
+
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
 }
@@ -148,8 +153,9 @@ type Attempt struct {
 	Number   uint32  `msg:"n"`
 	Fence    uint64  `msg:"g"`
 	Session  uint64  `msg:"w"`
-	Started  int64   `msg:"b,omitempty"` // ns wall; 0 if it never reported a start
-	Finished int64   `msg:"f"`           // ns wall
+	Worker   string  `msg:"wk,omitempty"` // see [Run]; level 2
+	Started  int64   `msg:"b,omitempty"`  // ns wall; 0 if it never reported a start
+	Finished int64   `msg:"f"`            // ns wall
 	Outcome  Outcome `msg:"o"`
 	Error    string  `msg:"e,omitempty"`
 	Panicked bool    `msg:"p,omitempty"`
@@ -226,6 +232,15 @@ func (r *Run) UnreadableTo() (session uint64) {
 	return 0
 }
 
+// FailedAttempts returns the number of attempts that failed or crashed over the
+// run's lifetime. Attempts before level 2 are not counted.
+func (r *Run) FailedAttempts() int64 {
+	if r.More == nil {
+		return 0
+	}
+	return int64(r.More.FailedAttempts)
+}
+
 // lastAttempt returns the last attempt that did not succeed, nil if there is none.
 func (r *Run) lastAttempt() *Attempt {
 	if r.More == nil || len(r.More.Attempts) == 0 {
@@ -237,11 +252,11 @@ func (r *Run) lastAttempt() *Attempt {
 // weight approximates the bytes the run's row takes on disk. It is part of the
 // replicated accounting, so it depends on nothing but the row.
 func (r *Run) weight() int64 {
-	n := 128 + len(r.Input) + len(r.Key)
+	n := 128 + len(r.Input) + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {
 		n += len(m.Result) + len(m.Error) + len(m.Checkpoint) + len(m.Unique) + len(m.Schedule)
 		for i := range m.Attempts {
-			n += 48 + len(m.Attempts[i].Error)
+			n += 48 + len(m.Attempts[i].Error) + len(m.Attempts[i].Worker)
 		}
 		for i := range m.Meta {
 			n += len(m.Meta[i].Key) + len(m.Meta[i].Value)

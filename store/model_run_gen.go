@@ -10,20 +10,24 @@ import (
 func (z *Attempt) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(8)
-	var zb0001Mask uint8 /* 8 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
-	if z.Started == 0 {
+	if z.Worker == "" {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
+	if z.Started == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
 	if z.Error == "" {
 		zb0001Len--
-		zb0001Mask |= 0x40
+		zb0001Mask |= 0x80
 	}
 	if z.Panicked == false {
 		zb0001Len--
-		zb0001Mask |= 0x80
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -40,6 +44,11 @@ func (z *Attempt) MarshalMsg(b []byte) (o []byte, err error) {
 		o = append(o, 0xa1, 0x77)
 		o = msgp.AppendUint64(o, z.Session)
 		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "wk"
+			o = append(o, 0xa2, 0x77, 0x6b)
+			o = msgp.AppendString(o, z.Worker)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
 			// string "b"
 			o = append(o, 0xa1, 0x62)
 			o = msgp.AppendInt64(o, z.Started)
@@ -50,12 +59,12 @@ func (z *Attempt) MarshalMsg(b []byte) (o []byte, err error) {
 		// string "o"
 		o = append(o, 0xa1, 0x6f)
 		o = msgp.AppendUint8(o, uint8(z.Outcome))
-		if (zb0001Mask & 0x40) == 0 { // if not omitted
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendString(o, z.Error)
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendBool(o, z.Panicked)
@@ -98,6 +107,12 @@ func (z *Attempt) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Session, bts, err = msgp.ReadUint64Bytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Session")
+				return
+			}
+		case "wk":
+			z.Worker, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Worker")
 				return
 			}
 		case "b":
@@ -148,7 +163,7 @@ func (z *Attempt) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Attempt) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize
+	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Worker) + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize
 	return
 }
 
@@ -212,8 +227,8 @@ func (z Outcome) Msgsize() (s int) {
 func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(22)
-	var zb0001Mask uint32 /* 22 bits */
+	zb0001Len := uint32(23)
+	var zb0001Mask uint32 /* 23 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -251,41 +266,45 @@ func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Attempt == 0 {
+	if z.Worker == "" {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Failures == 0 {
+	if z.Attempt == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Crashes == 0 {
+	if z.Failures == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Interrupts == 0 {
+	if z.Crashes == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Snoozes == 0 {
+	if z.Interrupts == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Index == 0 {
+	if z.Snoozes == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Key == "" {
+	if z.Index == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Step == nil {
+	if z.Key == "" {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.More == nil {
+	if z.Step == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
+	}
+	if z.More == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -362,41 +381,46 @@ func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint64(o, z.Session)
 		}
 		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "wk"
+			o = append(o, 0xa2, 0x77, 0x6b)
+			o = msgp.AppendString(o, z.Worker)
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendUint32(o, z.Attempt)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendUint32(o, z.Failures)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendUint32(o, z.Crashes)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "y"
 			o = append(o, 0xa1, 0x79)
 			o = msgp.AppendUint32(o, z.Interrupts)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendUint32(o, z.Snoozes)
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			o = msgp.AppendUint64(o, z.Index)
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "ky"
 			o = append(o, 0xa2, 0x6b, 0x79)
 			o = msgp.AppendString(o, z.Key)
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			if z.Step == nil {
@@ -409,7 +433,7 @@ func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			if z.More == nil {
@@ -545,6 +569,12 @@ func (z *Run) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Session")
 				return
 			}
+		case "wk":
+			z.Worker, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Worker")
+				return
+			}
 		case "a":
 			z.Attempt, bts, err = msgp.ReadUint32Bytes(bts)
 			if err != nil {
@@ -641,7 +671,7 @@ func (z *Run) Msgsize() (s int) {
 	} else {
 		s += z.Spec.Msgsize()
 	}
-	s += 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 2
+	s += 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Worker) + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 2
 	if z.Step == nil {
 		s += msgp.NilSize
 	} else {
@@ -660,8 +690,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(23)
-	var zb0001Mask uint32 /* 23 bits */
+	zb0001Len := uint32(24)
+	var zb0001Mask uint32 /* 24 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -747,13 +777,17 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Attempts == nil {
+	if z.FailedAttempts == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
+	}
+	if z.Steps == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -873,6 +907,11 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint32(o, z.Home)
 		}
 		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+			// string "fa"
+			o = append(o, 0xa2, 0x66, 0x61)
+			o = msgp.AppendUint32(o, z.FailedAttempts)
+		}
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -884,7 +923,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1058,6 +1097,12 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Home")
 				return
 			}
+		case "fa":
+			z.FailedAttempts, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "FailedAttempts")
+				return
+			}
 		case "a":
 			var zb0003 uint32
 			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1112,7 +1157,7 @@ func (z *RunMore) Msgsize() (s int) {
 	for za0001 := range z.Meta {
 		s += z.Meta[za0001].Msgsize()
 	}
-	s += 2 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
+	s += 2 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Attempts {
 		s += z.Attempts[za0002].Msgsize()
 	}

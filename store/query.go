@@ -30,6 +30,7 @@ type Query struct {
 	States   States
 	Retrying bool // also match [Brief.Retrying], in addition to States
 	Schedule string
+	Workers  []string // of the last lease or of a retained attempt
 	Parent   RunID
 	Meta     []Pair // all pairs must be present
 	Cause    Cause
@@ -95,7 +96,7 @@ func (q *Query) Chosen() (by Field) {
 // Records reports whether matching needs the full record rather than the ID, spec
 // and [Brief]. Cause is not considered; it only needs records with Brief.Failed.
 func (q *Query) Records() bool {
-	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || q.Text != "" || q.FinishedSince != 0
+	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
 }
 
 // Matches reports whether a run satisfies the query.
@@ -111,6 +112,7 @@ func (q *Query) matchesRecord(r *Run) bool {
 	}
 	if q.Schedule != "" && more.Schedule != q.Schedule ||
 		!q.Parent.IsZero() && (r.Step == nil || r.Step.Parent != q.Parent) ||
+		len(q.Workers) > 0 && !q.matchesWorker(r.Worker, more.Attempts) ||
 		q.Took > 0 && r.Took() < q.Took ||
 		q.FinishedSince != 0 && !q.finishedSince(r) ||
 		q.Cause != 0 && r.Cause() != q.Cause {
@@ -123,6 +125,12 @@ func (q *Query) matchesRecord(r *Run) bool {
 		}
 	}
 	return q.Text == "" || strings.Contains(more.Error, q.Text) || q.containsText(r.Input) || q.containsText(more.Result)
+}
+
+// matchesWorker applies the Workers filter to a run's last worker and attempts.
+func (q *Query) matchesWorker(last string, attempts []Attempt) bool {
+	return slices.Contains(q.Workers, last) ||
+		slices.ContainsFunc(attempts, func(a Attempt) bool { return slices.Contains(q.Workers, a.Worker) })
 }
 
 // finishedSince applies the FinishedSince filter.
@@ -141,10 +149,11 @@ func (q *Query) containsText(data []byte) bool {
 // A Brief is a compact run summary, enough to count the run and derive its state at
 // any time.
 type Brief struct {
-	State  RunState // Scheduled includes Ready; Running includes Assigned
-	Clock  Clock    // clock of When, for a live run
-	Failed bool     // it has a [Cause]
-	When   int64    // ns: due time if live, duration if finished
+	State      RunState // Scheduled includes Ready; Running includes Assigned
+	Clock      Clock    // clock of When, for a live run
+	Failed     bool     // it has a [Cause]
+	EverFailed bool     // [Run.FailedAttempts] is positive
+	When       int64    // ns: due time if live, duration if finished
 }
 
 // Brief returns the run's summary.
@@ -158,7 +167,7 @@ func (r *Run) Brief() Brief {
 	case r.State == Scheduled && r.Due == Never && r.Step != nil:
 		b.State = Blocked
 	}
-	b.Failed = r.hasCause()
+	b.Failed, b.EverFailed = r.hasCause(), r.FailedAttempts() > 0
 	return b
 }
 

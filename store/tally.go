@@ -84,6 +84,9 @@ type Tally map[Group]*Counted
 type Counted struct {
 	N    int64
 	Took Histogram
+
+	FailedAttempts int64 // sum of [Run.FailedAttempts]
+	EverFailed     int64 // runs with at least one failed attempt
 }
 
 // Of returns a group's counter, creating it if necessary.
@@ -97,11 +100,17 @@ func (t Tally) Of(g Group) *Counted {
 }
 
 // Clone returns a deep copy.
-func (c *Counted) Clone() *Counted { return &Counted{c.N, slices.Clone(c.Took)} }
+func (c *Counted) Clone() *Counted {
+	clone := *c
+	clone.Took = slices.Clone(c.Took)
+	return &clone
+}
 
 // Merge adds o to c.
 func (c *Counted) Merge(o *Counted) {
 	c.N += o.N
+	c.FailedAttempts += o.FailedAttempts
+	c.EverFailed += o.EverFailed
 	c.Took.Merge(o.Took)
 }
 
@@ -110,6 +119,16 @@ func (c *Counted) Add(n int64, took int64) {
 	c.N += n
 	if took > 0 {
 		c.Took.Add(BinOf(took), n)
+	}
+}
+
+// AddRun counts r, its duration and its failed attempts n times. A negative n
+// removes them.
+func (c *Counted) AddRun(n int64, r *Run) {
+	c.Add(n, r.Took())
+	if failed := r.FailedAttempts(); failed > 0 {
+		c.FailedAttempts += n * failed
+		c.EverFailed += n
 	}
 }
 

@@ -83,7 +83,7 @@ func (s *historicalStorage) Count(ctx context.Context, q *store.Query, by store.
 		}
 		_, recent := slices.BinarySearchFunc(exclude, r.ID, func(u store.Unflushed, id store.RunID) int { return id.Compare(u.ID) })
 		if !recent {
-			tally.Of(by.GroupOf(r, q.Wall, q.Elapsed)).Add(1, r.Took())
+			tally.Of(by.GroupOf(r, q.Wall, q.Elapsed)).AddRun(1, r)
 		}
 	}
 	return tally, nil

@@ -56,7 +56,7 @@ func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, 
 	}
 	for _, c := range recent {
 		if c.Run != nil && q.Matches(c.Run) {
-			tally.Of(by.GroupOf(c.Run, q.Wall, q.Elapsed)).Add(1, c.Run.Took())
+			tally.Of(by.GroupOf(c.Run, q.Wall, q.Elapsed)).AddRun(1, c.Run)
 		}
 	}
 	return tally, nil

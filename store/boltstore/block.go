@@ -50,9 +50,10 @@ func (r *packedRun) size() int { return len(r.body) + 10 }
 
 // Bit fields of a brief's first byte.
 const (
-	briefStates = 0x0f
-	briefWall   = 0x10
-	briefFailed = 0x20
+	briefStates     = 0x0f
+	briefWall       = 0x10
+	briefFailed     = 0x20
+	briefEverFailed = 0x40 // level 2
 )
 
 func appendBrief(b []byte, r store.Brief) []byte {
@@ -63,6 +64,9 @@ func appendBrief(b []byte, r store.Brief) []byte {
 	if r.Failed {
 		first |= briefFailed
 	}
+	if r.EverFailed {
+		first |= briefEverFailed
+	}
 	return binary.AppendUvarint(append(b, first), uint64(r.When))
 }
 
@@ -71,6 +75,7 @@ func cutBrief(b []byte) (r store.Brief, rest []byte, err error) {
 		return r, b, errBlock
 	}
 	r.State, r.Failed = store.RunState(b[0]&briefStates), b[0]&briefFailed != 0
+	r.EverFailed = b[0]&briefEverFailed != 0
 	if b[0]&briefWall != 0 {
 		r.Clock = store.Wall
 	}

@@ -26,7 +26,7 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 			if f.err != nil {
 				return nil, f.err
 			}
-			w.count.tally.Of(by.GroupOf(f.run, q.Wall, q.Elapsed)).Add(1, f.run.Took())
+			w.count.tally.Of(by.GroupOf(f.run, q.Wall, q.Elapsed)).AddRun(1, f.run)
 		}
 	}
 
@@ -68,7 +68,7 @@ func (c *runCounter) skips(id []byte) bool {
 // add counts a candidate run, or returns false if it must be decoded.
 func (c *runCounter) add(r *packedRun) bool {
 	spec := r.shared
-	if spec == nil || c.q.Records() || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {
+	if spec == nil || c.q.Records() || r.brief.EverFailed || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {
 		return false
 	}
 

@@ -61,14 +61,14 @@ func (all *runCountsBuilder) dropOversized() {
 
 // add counts a finished run. It calls read only if the brief is insufficient.
 func (all *runCountsBuilder) add(r *packedRun, read func() (*store.Run, error)) error {
-	if r.shared == nil || r.brief.Failed {
+	if r.shared == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := read()
 		if err != nil {
 			return err
 		}
 		for i, t := range all.tallies {
 			if t != nil {
-				t.Of(baseGroupings[i].GroupOf(run, 0, 0)).Add(1, run.Took())
+				t.Of(baseGroupings[i].GroupOf(run, 0, 0)).AddRun(1, run)
 			}
 		}
 		return nil

@@ -209,7 +209,7 @@ func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCur
 		}
 	}
 	for _, r := range older {
-		c.tally.Of(c.by.GroupOf(r, c.q.Wall, c.q.Elapsed)).Add(-1, r.Took())
+		c.tally.Of(c.by.GroupOf(r, c.q.Wall, c.q.Elapsed)).AddRun(-1, r)
 	}
 
 	w.before = begin[:]

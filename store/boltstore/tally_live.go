@@ -19,8 +19,9 @@ type liveRunCounts struct {
 }
 
 type liveRunGroupKey struct {
-	store.Group             // State is Brief.State
-	clock       store.Clock // clock of the due times
+	store.Group                // State is Brief.State
+	clock          store.Clock // clock of the due times
+	failedAttempts int64       // per run
 }
 
 type liveRunCounter struct {
@@ -36,7 +37,8 @@ func (t *liveRunCounts) at(base int, wall, elapsed int64) store.Tally {
 		if n > 0 {
 			brief := store.Brief{State: g.State, Clock: g.clock, When: when}
 			g.State = brief.Phase(wall, elapsed)
-			all.Of(g.Group).N += int64(n)
+			runs := int64(n)
+			all.Of(g.Group).Merge(&store.Counted{N: runs, FailedAttempts: runs * g.failedAttempts, EverFailed: runs * min(g.failedAttempts, 1)})
 		}
 	}
 	for g, n := range t.groups[base] {
@@ -139,12 +141,12 @@ type liveSpecCounters struct {
 }
 
 func (t *liveRunCounts) add(w *runScan, r *packedRun, specs map[*store.Spec]*liveSpecCounters) error {
-	if r.shared == nil || r.brief.Failed {
+	if r.shared == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := w.read.read(runsBucket, r)
 		if err != nil {
 			return err
 		}
-		for _, n := range t.counts(r, run.Spec, run.Cause()) {
+		for _, n := range t.counts(r, run.Spec, run.Cause(), run.FailedAttempts()) {
 			t.addTo(n, r)
 		}
 		return nil
@@ -157,7 +159,7 @@ func (t *liveRunCounts) add(w *runScan, r *packedRun, specs map[*store.Spec]*liv
 	}
 	counts := &of.counts[r.brief.Clock&1][r.brief.State]
 	if counts[0] == nil {
-		*counts = t.counts(r, r.shared, 0)
+		*counts = t.counts(r, r.shared, 0, 0)
 	}
 	for _, n := range counts {
 		t.addTo(n, r)
@@ -166,9 +168,9 @@ func (t *liveRunCounts) add(w *runScan, r *packedRun, specs map[*store.Spec]*liv
 }
 
 // counts returns a run's counter in each base grouping.
-func (t *liveRunCounts) counts(r *packedRun, spec *store.Spec, cause store.Cause) (counts [len(baseGroupings)]*liveRunCounter) {
+func (t *liveRunCounts) counts(r *packedRun, spec *store.Spec, cause store.Cause, failedAttempts int64) (counts [len(baseGroupings)]*liveRunCounter) {
 	for i, by := range baseGroupings {
-		g := liveRunGroupKey{clock: r.brief.Clock, Group: by.Of(store.Group{
+		g := liveRunGroupKey{clock: r.brief.Clock, failedAttempts: failedAttempts, Group: by.Of(store.Group{
 			Time: keyTime(r.id), Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: r.brief.State, Cause: cause,
 		})}
 		if t.groups[i][g] == nil {

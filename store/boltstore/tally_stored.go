@@ -103,6 +103,8 @@ func (t *runCountsCache) complete(path string, now bucketChecksum) *bucketRunCou
 //	  names               count, then length and bytes of each
 //	  groups              count, then for each: time; name indexes of task, queue and
 //	                      tenant; state; cause; runs; bin count; per bin, delta and runs
+//	  failures            to the end, for each group with failed attempts: group index;
+//	                      failed attempts; runs that ever failed (level 2)
 func (p *bucketRunCounts) append(b []byte) []byte {
 	b = p.sum.append(b)
 	for _, by := range storedGroupings {
@@ -139,7 +141,7 @@ func rollUp(all store.Tally, by store.Field) store.Tally {
 
 func appendTally(b []byte, t store.Tally) []byte {
 	numbers := make(map[string]uint64)
-	var names, groups []byte
+	var names, groups, failures []byte
 	number := func(name string) uint64 {
 		n, known := numbers[name]
 		if !known {
@@ -150,7 +152,15 @@ func appendTally(b []byte, t store.Tally) []byte {
 		return n
 	}
 
+	index := uint64(0)
 	for g, c := range t {
+		if c.FailedAttempts > 0 {
+			for _, n := range [...]uint64{index, uint64(c.FailedAttempts), uint64(c.EverFailed)} {
+				failures = binary.AppendUvarint(failures, n)
+			}
+		}
+		index++
+
 		for _, n := range [...]uint64{
 			uint64(g.Time), number(g.Task), number(g.Queue), number(g.Tenant), uint64(g.State), uint64(g.Cause), uint64(c.N), uint64(len(c.Took)),
 		} {
@@ -165,7 +175,8 @@ func appendTally(b []byte, t store.Tally) []byte {
 	}
 
 	b = append(binary.AppendUvarint(b, uint64(len(numbers))), names...)
-	return append(binary.AppendUvarint(b, uint64(len(t))), groups...)
+	b = append(binary.AppendUvarint(b, uint64(len(t))), groups...)
+	return append(b, failures...)
 }
 
 // storedSum returns the bucket sum that a cache row was built from, without
@@ -222,6 +233,7 @@ func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
 
 	t = make(store.Tally)
 	var took store.Histogram
+	var counters []*store.Counted // by group index
 	for left := r.next(); left > 0 && !r.bad; left-- {
 		g := store.Group{Time: int64(r.next()), Task: name(), Queue: name(), Tenant: name(), State: store.RunState(r.next()), Cause: store.Cause(r.next())}
 		n, bins, at := int64(r.next()), r.next(), uint16(0)
@@ -230,7 +242,17 @@ func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
 			at += uint16(r.next())
 			took = append(took, store.Bin{At: at, N: int64(r.next())})
 		}
-		t.Of(by.Of(g)).Merge(&store.Counted{N: n, Took: took})
+		c := t.Of(by.Of(g))
+		c.Merge(&store.Counted{N: n, Took: took})
+		counters = append(counters, c)
+	}
+
+	for len(r.b) > 0 && !r.bad {
+		index := r.next()
+		if index >= uint64(len(counters)) {
+			return nil, false
+		}
+		counters[index].Merge(&store.Counted{FailedAttempts: int64(r.next()), EverFailed: int64(r.next())})
 	}
 	return t, !r.bad
 }

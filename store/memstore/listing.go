@@ -80,7 +80,7 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 			return nil, err
 		}
 		if !newer[r.ID] {
-			tally.Of(by.GroupOf(r, q.Wall, q.Elapsed)).Add(1, r.Took())
+			tally.Of(by.GroupOf(r, q.Wall, q.Elapsed)).AddRun(1, r)
 		}
 	}
 	return tally, nil

@@ -63,6 +63,10 @@ func (c *runModel) more() *store.RunMore {
 	if c.rng.IntN(4) == 0 {
 		m.Error = fmt.Sprintf(pickOf(c.rng, "order %d: card declined", "dial tcp 10.0.0.%d: refused"), c.rng.IntN(99))
 	}
+	if c.rng.IntN(4) == 0 {
+		m.FailedAttempts = 1 + c.rng.Uint32N(3)
+		m.Attempts = []store.Attempt{{Worker: pickOf(c.rng, "a", "b")}}
+	}
 	return m
 }
 
@@ -86,6 +90,7 @@ func (c *runModel) query() *store.Query {
 	some(6, func() { q.Meta = []store.Pair{{Key: "order", Value: fmt.Sprint(c.rng.IntN(40))}} })
 	some(8, func() { q.Cause = store.CauseOf("mail.send", "order 5: card declined") })
 	some(8, func() { q.Took = c.rng.Int64N(3e9) })
+	some(10, func() { q.Workers = []string{"a"} })
 	some(8, func() { q.Retrying = true })
 	some(8, func() { q.Parent = c.ids[c.rng.IntN(10)] })
 	some(8, func() { q.Text = "declined"; q.Quoted = []byte(q.Text) })
@@ -231,7 +236,7 @@ func (c *runModel) checkCount(t *testing.T, b Backend, q *store.Query) {
 		}
 		for _, r := range []*store.Run{c.live[id], c.final[id]} {
 			if r != nil && q.Matches(r) {
-				want.Of(by.GroupOf(r, q.Wall, q.Elapsed)).Add(1, r.Took())
+				want.Of(by.GroupOf(r, q.Wall, q.Elapsed)).AddRun(1, r)
 			}
 		}
 	}

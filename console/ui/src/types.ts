@@ -7,6 +7,7 @@ export type Attempt = {
   number: number;
   outcome?: string;
   started?: string;
+  worker?: string;
 };
 
 export type Audit = {
