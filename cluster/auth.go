@@ -50,63 +50,77 @@ var (
 // rejectionPreamble responds to a failed proof. It reveals nothing about the secret.
 var rejectionPreamble = append(magic[:len(magic):len(magic)], make([]byte, sha256.Size)...)
 
-// authenticate exchanges proofs of the secret. The dialer goes first.
+// authenticate exchanges proofs of the secret. The dialer goes first and uses its
+// Secret. The acceptor responds with whichever of its secrets matched.
 func (l *connManager) authenticate(ctx context.Context, conn *tls.Conn, dials bool) error {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return err
 	}
 
-	dialer, err := l.preamble(conn, dialerLabel)
+	secrets := []string{l.cfg.Secret}
+	if !dials {
+		secrets = append(secrets, l.cfg.AcceptSecrets...)
+	}
+	dialer, err := preambles(conn, dialerLabel, secrets)
 	if err != nil {
 		return err
 	}
-	acceptor, err := l.preamble(conn, acceptorLabel)
+	acceptor, err := preambles(conn, acceptorLabel, secrets)
 	if err != nil {
 		return err
 	}
 
 	if dials {
-		if _, err := conn.Write(dialer[:]); err != nil {
+		if _, err := conn.Write(dialer[0][:]); err != nil {
 			return err
 		}
-		return expectPreamble(conn, &acceptor)
+		_, err = expectPreamble(conn, acceptor[0])
+		return err
 	}
-	if err := expectPreamble(conn, &dialer); err != nil {
+	matched, err := expectPreamble(conn, dialer...)
+	if err != nil {
 		_, _ = conn.Write(rejectionPreamble) // best effort
 		return err
 	}
-	_, err = conn.Write(acceptor[:])
+	_, err = conn.Write(acceptor[matched][:])
 	return err
 }
 
-// preamble computes the authentication message for the side with TLS exporter label
-// end. If the secret is empty, only certificates authenticate the peer.
-func (l *connManager) preamble(conn *tls.Conn, end string) (o authPreamble, err error) {
+// preambles computes one authentication message per secret for the side with the
+// given TLS exporter label. With an empty secret, only certificates authenticate
+// the peer.
+func preambles(conn *tls.Conn, label string, secrets []string) ([]authPreamble, error) {
 	state := conn.ConnectionState()
-	unique, err := state.ExportKeyingMaterial(end, nil, sha256.Size)
+	unique, err := state.ExportKeyingMaterial(label, nil, sha256.Size)
 	if err != nil {
-		return o, err
+		return nil, err
 	}
 
-	mac := hmac.New(sha256.New, []byte(l.cfg.Secret))
-	mac.Write(unique)
-	copy(o[:], magic[:])
-	mac.Sum(o[:len(magic)])
-	return o, nil
+	list := make([]authPreamble, len(secrets))
+	for i, secret := range secrets {
+		mac := hmac.New(sha256.New, []byte(secret))
+		mac.Write(unique)
+		copy(list[i][:], magic[:])
+		mac.Sum(list[i][:len(magic)])
+	}
+	return list, nil
 }
 
-func expectPreamble(r io.Reader, want *authPreamble) error {
+// expectPreamble reads a preamble and returns its index in accepted.
+func expectPreamble(r io.Reader, accepted ...authPreamble) (int, error) {
 	var got authPreamble
 	if _, err := io.ReadFull(r, got[:]); err != nil {
-		return err
+		return 0, err
 	}
 	if !bytes.Equal(got[:len(magic)], magic[:]) {
-		return fmt.Errorf("%w: protocol %q, expected %q", errFrame, got[:len(magic)], magic)
+		return 0, fmt.Errorf("%w: protocol %q, expected %q", errFrame, got[:len(magic)], magic)
 	}
-	if !hmac.Equal(got[:], want[:]) {
-		return errSecret
+	for i, want := range accepted {
+		if hmac.Equal(got[:], want[:]) {
+			return i, nil
+		}
 	}
-	return nil
+	return 0, errSecret
 }
 
 // verifyCertificate checks a dialer's certificate against its claimed identity,

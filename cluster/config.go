@@ -49,8 +49,7 @@ type Config struct {
 	// Secret is a shared key of at least 16 bytes, identical on all nodes. Generate
 	// it with "openssl rand -hex 32". Connections are encrypted and both ends prove
 	// knowledge of the secret without sending it. If TLS is also set, both are
-	// checked. Changing it requires restarting all nodes, since nodes with
-	// different secrets cannot communicate.
+	// checked. To change it without downtime, use AcceptSecrets.
 	//
 	// Secret or TLS is required unless Bind is a loopback address or Network is
 	// set. Such a node logs a warning and uses a secret generated for the operating
@@ -84,6 +83,19 @@ type Config struct {
 	//
 	// Deprecated: Set Secret or TLS instead.
 	Insecure bool
+
+	// AcceptSecrets lists additional secrets that connecting peers may use. It
+	// requires Secret and may differ between nodes. To rotate the secret without
+	// downtime, do three rolling restarts: add the new secret here, swap it with
+	// Secret, and remove the old one.
+	AcceptSecrets []string
+
+	// Handover makes a scheduler leave the cluster at the end of a graceful
+	// shutdown if it is one of exactly two voters, so that the other keeps a
+	// quorum. Its data directory cannot be used again. This replaces a single node
+	// without downtime: start the successor with Join, wait until it is ready, and
+	// stop the old node. It may differ between nodes.
+	Handover bool
 }
 
 // Peer is the ID and address of a node.
@@ -126,6 +138,10 @@ func (c *Config) Validate(id string) error {
 	rejectIf(c.lacksCredentials() && !c.Insecure && !c.allowsLocalSecret(),
 		"Secret or TLS is required unless Bind is a loopback address; give all nodes the same Secret")
 	rejectIf(c.Secret != "" && len(c.Secret) < minSecret, "Secret is %d bytes long, must be at least %d", len(c.Secret), minSecret)
+	rejectIf(c.Secret == "" && len(c.AcceptSecrets) > 0, "AcceptSecrets requires Secret")
+	for i, secret := range c.AcceptSecrets {
+		rejectIf(len(secret) < minSecret, "AcceptSecrets[%d] is %d bytes long, must be at least %d", i, len(secret), minSecret)
+	}
 
 	if c.TLS != nil {
 		rejectIf(c.TLS.InsecureSkipVerify && c.TLS.VerifyConnection == nil && c.TLS.VerifyPeerCertificate == nil,

@@ -135,7 +135,7 @@ func FuzzHello(f *testing.F) {
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		in := bytes.NewReader(data)
-		if err := expectPreamble(in, &want); (err == nil) != bytes.HasPrefix(data, want[:]) {
+		if _, err := expectPreamble(in, want); (err == nil) != bytes.HasPrefix(data, want[:]) {
 			t.Errorf("opening %q: %v", data[:min(len(data), len(want))], err)
 		} else if err != nil {
 			return

@@ -14,6 +14,7 @@ func (n *Node) shutdownSteps() []lifecycleStep {
 		{"draining handlers", n.drain},
 		{"delivering alerts", n.alerts.close},                 // while calls are still accepted
 		{"stopping background functions", n.background.close}, // likewise
+		{"handing over to the other node", n.handOver},
 		{"stopping loops", n.stopLoops},
 		{"flushing run logs", n.logs.close},
 		{"closing the log and data directory", n.closeLog},

@@ -47,6 +47,9 @@ type Config struct {
 	Dir string
 	// Codec must match the application's [scheduler.WithCodec]. Default: none.
 	Codec scheduler.Codec
+	// Token is sent with every call, for nodes that use [RequireToken]. It is
+	// encrypted only if Dial configures TLS. Default: none.
+	Token string
 }
 
 // The bounds of [Config].Patience.
@@ -90,6 +93,12 @@ func newFailoverConn(cfg Config) (*failoverConn, error) {
 		grpc.WithDefaultServiceConfig(serviceConfig),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseSize)),
 		grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(4*flowWindow))
+	if token := bearerToken(cfg.Token); token != "" {
+		if err := token.validate(); err != nil {
+			return nil, err
+		}
+		n.options = append(n.options, grpc.WithPerRPCCredentials(token))
+	}
 	n.options = append(n.options, cfg.Dial...)
 
 	// Validate every address now. This does not connect.

@@ -28,7 +28,7 @@ var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, sch
 // several nodes so that workers can fail over.
 //
 // By default every caller is authorized, and plaintext is accepted only from the
-// same machine. See [Authorize] and [Insecure].
+// same machine. See [RequireToken], [Authorize] and [Insecure].
 //
 // Shut down the scheduler before the server, so that workers move to other nodes.
 // Otherwise a graceful stop waits for their streams.
@@ -69,6 +69,7 @@ type service struct {
 	node      *node.Node
 	authorize func(ctx context.Context, a Access) error // nil allows all
 	insecure  bool
+	tokens    tokenVerifier
 	tails     chan struct{} // semaphore for followed logs
 }
 
@@ -76,7 +77,8 @@ type service struct {
 // that without a leader the caller gets a definite failure.
 const serverTimeout = 5 * time.Second
 
-// checkConn verifies that the node is running and the transport is allowed.
+// checkConn verifies that the node is running, the transport is allowed and the
+// caller has a valid token.
 func (s *service) checkConn(ctx context.Context) error {
 	if err := s.node.Check(); err != nil {
 		return err
@@ -85,7 +87,7 @@ func (s *service) checkConn(ctx context.Context) error {
 		return status.Error(codes.PermissionDenied, "node requires TLS for connections from other machines: "+
 			"configure credentials on both sides, or use remote.Insecure()")
 	}
-	return nil
+	return s.tokens.verify(ctx)
 }
 
 // admit checks the connection and authorizes the request.

@@ -1,0 +1,41 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// handoverTimeout limits how long shutdown waits for the node's removal.
+const handoverTimeout = 5 * time.Second
+
+// handOver implements [cluster.Config.Handover]. It must follow the drain,
+// because removing a node ends its leases.
+func (n *Node) handOver(ctx context.Context) error {
+	if n.cfg.Cluster == nil || !n.cfg.Cluster.Handover {
+		return nil
+	}
+	select {
+	case <-n.lifecycle.ready:
+	default:
+		return nil // startup failed, so the membership may be stale
+	}
+
+	raft, id := n.Replica.raft, n.Replica.id
+	voters := slices.DeleteFunc(raft.Members(), func(m cluster.Member) bool { return !m.Voter })
+	if len(voters) != 2 || voters[0].ID != id && voters[1].ID != id || raft.Status().Parked != nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), handoverTimeout)
+	defer cancel()
+	if err := raft.Remove(cluster.By(ctx, &store.Author{Name: n.Replica.app, Note: "handover"}), id); err != nil {
+		return fmt.Errorf("handover not confirmed; keep this data directory, and restart this node if the other is not ready: %w", err)
+	}
+	n.log.Info("handover complete; this node has left the cluster")
+	return nil
+}
