@@ -1,0 +1,121 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/console"
+)
+
+type config struct {
+	mode         string // "node" or "worker"
+	httpAddr     string
+	logLevel     slog.Level
+	generation   uint64
+	concurrency  int
+	drainTimeout time.Duration
+	grpc         grpcConfig
+
+	// The remaining fields apply only to nodes.
+	nodeID          string
+	dataDir         string
+	autoscalerToken string
+	console         console.Config
+	cluster         cluster.Config
+	backup          backupConfig
+}
+
+// grpcConfig configures both ends of the connection between workers and nodes.
+type grpcConfig struct {
+	addr                      string
+	nodes                     []string
+	token                     string
+	acceptTokens              []string
+	certFile, keyFile, caFile string
+	insecure                  bool
+}
+
+type backupConfig struct {
+	dir      string
+	interval time.Duration
+	keep     int
+}
+
+// loadConfig reads the environment and reports all invalid variables together.
+func loadConfig(getenv func(string) string) (*config, error) {
+	env := &envReader{getenv: getenv}
+	cfg := &config{
+		mode:            cmp.Or(env.get("MODE"), "node"),
+		httpAddr:        cmp.Or(env.get("HTTP_ADDR"), "localhost:8080"),
+		logLevel:        parseEnv(env, "LOG_LEVEL", slog.LevelInfo, parseLevel),
+		generation:      uint64(env.count("GENERATION", 1)),
+		concurrency:     env.count("CONCURRENCY", 32),
+		drainTimeout:    env.duration("DRAIN_TIMEOUT", 5*time.Second),
+		nodeID:          env.get("NODE_ID"),
+		dataDir:         cmp.Or(env.get("DATA_DIR"), "data"),
+		autoscalerToken: env.get("AUTOSCALER_TOKEN"),
+		console: console.Config{
+			Title:    "service",
+			Password: env.get("CONSOLE_PASSWORD"),
+			Token:    env.get("CONSOLE_TOKEN"),
+		},
+		cluster: cluster.Config{
+			Bind:          env.get("CLUSTER_ADDR"),
+			Advertise:     env.get("CLUSTER_ADVERTISE"),
+			Peers:         parseEnv(env, "CLUSTER_PEERS", nil, parsePeers),
+			Join:          splitList(env.get("CLUSTER_JOIN")),
+			Secret:        env.get("CLUSTER_SECRET"),
+			AcceptSecrets: splitList(env.get("CLUSTER_ACCEPT_SECRETS")),
+			Handover:      env.flag("CLUSTER_HANDOVER"),
+		},
+		grpc: grpcConfig{
+			addr:         env.get("GRPC_ADDR"),
+			nodes:        splitList(env.get("NODES")),
+			token:        env.get("WORKER_TOKEN"),
+			acceptTokens: splitList(env.get("WORKER_ACCEPT_TOKENS")),
+			certFile:     env.get("GRPC_TLS_CERT"),
+			keyFile:      env.get("GRPC_TLS_KEY"),
+			caFile:       env.get("GRPC_TLS_CA"),
+			insecure:     env.flag("GRPC_INSECURE"),
+		},
+		backup: backupConfig{
+			dir:      env.get("BACKUP_DIR"),
+			interval: env.duration("BACKUP_INTERVAL", time.Hour),
+			keep:     env.count("BACKUP_KEEP", 48),
+		},
+	}
+
+	switch {
+	case cfg.mode != "node" && cfg.mode != "worker":
+		env.errorf("MODE must be node or worker, got %q", cfg.mode)
+	case cfg.mode == "worker" && len(cfg.grpc.nodes) == 0:
+		env.errorf("MODE=worker requires NODES")
+	}
+	// Without CLUSTER_ADDR, each node would execute every schedule on its own.
+	env.requiredBy("CLUSTER_ADDR", "CLUSTER_PEERS", "CLUSTER_JOIN", "CLUSTER_ADVERTISE", "CLUSTER_HANDOVER")
+	env.requiredBy("WORKER_TOKEN", "GRPC_ADDR", "NODES")
+	env.requiredBy("GRPC_TLS_CERT", "GRPC_TLS_KEY")
+	return cfg, errors.Join(env.errs...)
+}
+
+func parseLevel(text string) (level slog.Level, err error) {
+	if level.UnmarshalText([]byte(text)) != nil {
+		return 0, errors.New("must be debug, info, warn or error")
+	}
+	return level, nil
+}
+
+func parsePeers(text string) (peers []cluster.Peer, err error) {
+	for _, item := range splitList(text) {
+		id, address, ok := strings.Cut(item, "=")
+		if !ok {
+			return nil, errors.New("must be a comma-separated list of id=host:port")
+		}
+		peers = append(peers, cluster.Peer{ID: strings.TrimSpace(id), Address: strings.TrimSpace(address)})
+	}
+	return peers, nil
+}

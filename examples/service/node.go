@@ -1,0 +1,92 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/worker/remote"
+)
+
+// runNode runs a scheduler node until ctx is done. The servers start first, so
+// that liveness probes pass while the node waits for its peers.
+func runNode(ctx context.Context, cfg *config, mux *http.ServeMux, opts []scheduler.Option) error {
+	web := newHTTPServer(mux)
+	defer web.Close()
+
+	opts = slices.Concat(opts, declarations(), nodeOptions(cfg))
+	s, err := scheduler.New(append(opts, stopAfterDrain(web))...)
+	if err != nil {
+		return err
+	}
+
+	mux.Handle("GET /readyz", s.ReadinessHandler())
+	mux.Handle("GET /livez", s.LivenessHandler())
+	mux.Handle("/", console.New(s, cfg.console))
+	if cfg.autoscalerToken != "" { // grants access to this route only
+		api := console.New(s, console.Config{Path: "/autoscaler", Token: cfg.autoscalerToken, ReadOnly: true})
+		mux.Handle("GET /autoscaler/api/v1/demand", api)
+	}
+
+	endpoints := []endpoint{{cfg.httpAddr, web.Serve}}
+	if cfg.grpc.addr != "" {
+		server, err := newGRPCServer(&cfg.grpc, s)
+		if err != nil {
+			return err
+		}
+		defer server.Stop()
+		endpoints = append(endpoints, endpoint{cfg.grpc.addr, server.Serve})
+	}
+	return serveDuring(ctx, s.Run, endpoints...)
+}
+
+func nodeOptions(cfg *config) []scheduler.Option {
+	opts := []scheduler.Option{scheduler.WithDataDir(cfg.dataDir)}
+	if cfg.nodeID != "" {
+		opts = append(opts, scheduler.WithNodeID(cfg.nodeID))
+	}
+	if cfg.cluster.Bind != "" {
+		opts = append(opts, scheduler.WithCluster(cfg.cluster))
+	}
+	if cfg.backup.dir != "" {
+		opts = append(opts, scheduler.WithBackups(cfg.backup.dir, cfg.backup.interval, cfg.backup.keep))
+	}
+	return opts
+}
+
+// stopAfterDrain shuts the server down after the task handlers have finished,
+// while the scheduler still accepts calls from in-flight requests.
+func stopAfterDrain(server *http.Server) scheduler.Option {
+	return scheduler.WithBackground(func(ctx context.Context, _ *scheduler.Scheduler) error {
+		<-ctx.Done()
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		return server.Shutdown(ctx)
+	})
+}
+
+func newGRPCServer(cfg *grpcConfig, s *scheduler.Scheduler) (*grpc.Server, error) {
+	var opts []grpc.ServerOption
+	if cfg.certFile != "" {
+		creds, err := credentials.NewServerTLSFromFile(cfg.certFile, cfg.keyFile)
+		if err != nil {
+			return nil, fmt.Errorf("GRPC_TLS_CERT and GRPC_TLS_KEY: %w", err)
+		}
+		opts = append(opts, grpc.Creds(creds))
+	}
+	access := []remote.ServerOption{remote.RequireToken(append([]string{cfg.token}, cfg.acceptTokens...)...)}
+	if cfg.insecure {
+		access = append(access, remote.Insecure())
+	}
+
+	server := grpc.NewServer(opts...)
+	remote.Register(server, s, access...)
+	return server, nil
+}

@@ -1,0 +1,37 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/worker/remote"
+)
+
+// runWorker runs a stateless remote worker until ctx is done.
+func runWorker(ctx context.Context, cfg *config, mux *http.ServeMux, opts []scheduler.Option) error {
+	conn := remote.Config{Addresses: cfg.grpc.nodes, Token: cfg.grpc.token}
+	if cfg.grpc.caFile != "" {
+		creds, err := credentials.NewClientTLSFromFile(cfg.grpc.caFile, "")
+		if err != nil {
+			return fmt.Errorf("GRPC_TLS_CA: %w", err)
+		}
+		conn.Dial = []grpc.DialOption{grpc.WithTransportCredentials(creds)}
+	}
+	w, err := remote.NewWorker(conn, opts...)
+	if err != nil {
+		return err
+	}
+
+	mux.Handle("GET /readyz", w.ReadinessHandler())
+	// A worker reconnects automatically, so it is live as long as it responds.
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+
+	web := newHTTPServer(mux)
+	defer web.Close()
+	return serveDuring(ctx, w.Run, endpoint{cfg.httpAddr, web.Serve})
+}
