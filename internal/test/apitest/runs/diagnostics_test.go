@@ -38,7 +38,7 @@ func TestSignal_ExplainReportsMisspelledName(t *testing.T) {
 
 		// A signal sent directly to the step must match its name.
 		err := aprove.Send(t.Context(), s, step, operator)
-		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), `it waits for signal "approve"`) {
+		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), `is waiting for signal "approve"`) {
 			t.Errorf("sent to the step: got %v, want ErrInvalid and the right name", err)
 		}
 		if err := approve.Send(t.Context(), s, step, operator); err != nil {
