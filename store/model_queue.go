@@ -246,4 +246,8 @@ func (s Shut) After(now int64) Shut {
 type Rated struct {
 	Key  string `msg:"k"` // see [KeyID.Name]
 	Next int64  `msg:"n"` // see [Rate.Opens]
+
+	// Excess is the ns after Next until all past starts are paid off. It is nonzero
+	// only after Burst was lowered, and counts only if Burst is raised again.
+	Excess int64 `msg:"x,omitempty"` // since [Level2]
 }

@@ -35,7 +35,7 @@ func TestRate_SpacesStarts(t *testing.T) {
 	}
 }
 
-func TestRate_SurvivesRestartAndResetsOnChange(t *testing.T) {
+func TestRate_SurvivesRestartAndResetsOnChangeAtLevel1(t *testing.T) {
 	s := newReplica(1)
 	var log [][]byte
 	now := int64(time.Hour)
@@ -191,4 +191,8 @@ func TestRate_RoomMatchesOpens(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestFormat2_RateStateMatchesGolden(t *testing.T) {
+	checkGoldens(t, store.Level2, map[string]record{"rated": &store.Rated{Key: "mail", Next: 77, Excess: 5}})
 }

@@ -2,7 +2,6 @@ package store
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 )
 
@@ -28,8 +27,14 @@ type usageMeter struct {
 	busy       uint32 // runs holding a permit for the key
 	changedPos uint32 // 1 + index in meterTable.changed, or 0
 	next       int64  // see [Rate.Opens]
+	excess     int64  // see [Rated].Excess
 	stored     bool   // may have a stored row
 }
+
+// paidOffAt returns when past starts stop counting under any Burst, in ns elapsed.
+func (m *usageMeter) paidOffAt() int64 { return saturatingAdd(m.next, m.excess) }
+
+func (m *usageMeter) row() *Rated { return &Rated{m.Name(), m.next, m.excess} }
 
 // minSweepSize is the size up to which the table is never swept.
 const minSweepSize = 4096
@@ -59,7 +64,11 @@ func (s *meterTable) release(r *Run) {
 
 // idle reports whether m holds no permits and no pending rate limit state. State
 // that expired only through an unconfirmed clock jump still counts as pending.
-func (s *meterTable) idle(m *usageMeter) bool { return m.busy == 0 && s.passed(m.next) }
+func (s *meterTable) idle(m *usageMeter) bool { return m.busy == 0 && s.rateExpired(m) }
+
+func (s *meterTable) rateExpired(m *usageMeter) bool {
+	return s.passed(m.next) && (m.excess == 0 || s.passed(m.paidOffAt()))
+}
 
 func (s *meterTable) evict(m *usageMeter) {
 	if m.stored {
@@ -83,7 +92,12 @@ func (s *meterTable) allows(r Rate, m *usageMeter) bool {
 }
 
 // charge counts one start against the rate limit r.
-func (s *meterTable) charge(r Rate, m *usageMeter) { s.set(m, r.After(m.next, s.meta.Elapsed)) }
+func (s *meterTable) charge(r Rate, m *usageMeter) {
+	if unused := s.meta.Elapsed - m.next; unused > 0 {
+		m.excess = max(m.excess-unused, 0)
+	}
+	s.set(m, r.After(m.next, s.meta.Elapsed))
+}
 
 // refund undoes one charge, unless m's rate state has expired, in which case other
 // nodes may already have evicted the meter.
@@ -102,7 +116,7 @@ func (s *meterTable) set(m *usageMeter, next int64) {
 
 func (s *meterTable) load(r *Rated) {
 	m := s.ensure(KeyNamed(r.Key))
-	m.next, m.stored = r.Next, true
+	m.next, m.excess, m.stored = r.Next, r.Excess, true
 }
 
 // addToFlush adds the changed rate limit states to f. Expired states are deleted
@@ -111,9 +125,9 @@ func (s *meterTable) addToFlush(f *Flush) {
 	for _, m := range s.changed {
 		m.changedPos = 0
 		switch {
-		case !s.passed(m.next):
-			name := m.Name()
-			m.stored, f.Paces[name] = true, &Rated{name, m.next}
+		case !s.rateExpired(m):
+			row := m.row()
+			m.stored, f.Paces[row.Key] = true, row
 		case m.stored:
 			m.stored = false
 			f.Paces[m.Name()] = nil
@@ -121,21 +135,6 @@ func (s *meterTable) addToFlush(f *Flush) {
 	}
 	clear(s.changed)
 	s.changed = s.changed[:0]
-}
-
-// reset clears the rate state of the selected meters.
-func (s *meterTable) reset(of iter.Seq[KeyID], which func(KeyID) bool) {
-	for id := range of { // order does not matter
-		m := s.byKey.Get(id)
-		if m == nil || !which(id) {
-			continue
-		}
-		if m.busy == 0 {
-			s.evict(m)
-		} else {
-			s.set(m, 0)
-		}
-	}
 }
 
 // sweep evicts idle meters once the table has doubled.
@@ -154,8 +153,8 @@ func (s *meterTable) sweep() {
 // ahead returns the unexpired rate limit states, sorted by key.
 func (s *meterTable) ahead() (list []*Rated) {
 	for m := range s.byKey.All() {
-		if m.next > s.meta.Elapsed {
-			list = append(list, &Rated{m.Name(), m.next})
+		if m.paidOffAt() > s.meta.Elapsed {
+			list = append(list, m.row())
 		}
 	}
 	slices.SortFunc(list, func(a, b *Rated) int { return cmp.Compare(a.Key, b.Key) })
@@ -182,5 +181,7 @@ func (s *queueTable) NextStart(of KeyID) int64 {
 // StartsAhead returns the rate states of all keys, queues and tenants whose
 // theoretical next start is in the future.
 func (s *queueTable) StartsAhead() []*Rated {
-	return slices.DeleteFunc(s.meters.ahead(), func(r *Rated) bool { return r.Key[0] == 1 }) // omit call quotas
+	return slices.DeleteFunc(s.meters.ahead(), func(r *Rated) bool {
+		return r.Next <= s.meta.Elapsed || r.Key[0] == 1 // omit call quotas
+	})
 }

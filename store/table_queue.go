@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -240,7 +239,9 @@ func (s *queueTable) set(have *queueState, rec Queue) {
 		}
 	}
 	s.setConfig(have, rec)
-	s.meters.reset(maps.Keys(was), func(key KeyID) bool { return s.rateOf(key) != was[key] }) // a changed rate starts afresh
+	for key, rate := range was { // order does not matter
+		s.meters.changeRate(key, rate, s.rateOf(key))
+	}
 	s.dirty.Queues[rec.Name] = &rec
 
 	kind := EventQueueSet

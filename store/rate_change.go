@@ -1,0 +1,58 @@
+package store
+
+import (
+	"math"
+	"math/bits"
+)
+
+// changeRate converts a meter's state from one rate limit to another. The state is
+// discarded if either is unlimited, and always at [Level1].
+func (s *meterTable) changeRate(id KeyID, from, to Rate) {
+	switch m := s.byKey.Get(id); {
+	case m == nil || from == to:
+	case s.AtLevel(Level2) && from.N > 0 && to.N > 0:
+		s.carryOver(m, from, to)
+	case m.busy == 0:
+		s.evict(m)
+	default:
+		m.excess = 0
+		s.set(m, 0)
+	}
+}
+
+// carryOver preserves, in token bucket terms, the tokens available in m, which then
+// refill at the new rate. A lower Burst caps them. A higher Burst adds tokens, except
+// those that were spent under an earlier high Burst and have not refilled yet, so
+// alternating between two settings gains nothing.
+func (s *meterTable) carryOver(m *usageMeter, from, to Rate) {
+	now := s.meta.Elapsed
+	if m.paidOffAt() <= now {
+		return // other nodes may have evicted it
+	}
+
+	// All amounts are refill times at the new rate, in ns.
+	oldGap, newGap := max(from.gap(), 1), max(to.gap(), 1)
+	spent := mulDivCeil(m.paidOffAt()-now, newGap, oldGap)
+	missing := mulDivCeil(max(m.next-now, 0), newGap, oldGap)
+	if growth := int64(max(to.Burst, 1)) - int64(max(from.Burst, 1)); growth >= 0 {
+		missing += min(mulDivCeil(growth, newGap, 1), spent-missing)
+	} else {
+		missing -= min(mulDivCeil(-growth, newGap, 1), missing)
+	}
+
+	m.excess = spent - missing
+	s.set(m, saturatingAdd(now, missing))
+}
+
+// mulDivCeil returns a*b/c for a, b >= 0 and c > 0, rounded up and capped at MaxInt64.
+func mulDivCeil(a, b, c int64) int64 {
+	hi, lo := bits.Mul64(uint64(a), uint64(b))
+	if hi >= uint64(c) {
+		return math.MaxInt64
+	}
+	quo, rem := bits.Div64(hi, lo, uint64(c))
+	return saturatingAdd(int64(min(quo, math.MaxInt64)), int64(min(rem, 1)))
+}
+
+// saturatingAdd returns a+b for b >= 0, capped at MaxInt64.
+func saturatingAdd(a, b int64) int64 { return min(a, math.MaxInt64-b) + b }
