@@ -202,6 +202,10 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 			return
 		}
 		if f.audits() && !f.Follow {
+			if err := s.awaitReadable(ctx); err != nil {
+				yield(Event{}, opError(err, "events"))
+				return
+			}
 			for _, c := range componentsOf(s).node.Replica.Changes(f.After) {
 				e := &store.EventRecord{Index: c.Index, Wall: c.At, Kind: store.EventChanged, Change: c}
 				if f.matches(e) && !yield(viewEvent(e), ctx.Err()) {
