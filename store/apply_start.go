@@ -177,8 +177,36 @@ func (s *startRules) startTick(n *Schedule, w *Wait, start RunNow) {
 
 // lapsed reports whether a queued tick has waited too long to run.
 func (s *startRules) lapsed(sc *Schedule, w *Wait, tick int64) bool {
-	late, limit := s.now(sc.TriggerOf(w).TickClock())-tick, sc.Spec.ExpireAfter
+	return sc.lapsed(w, s.now(sc.TriggerOf(w).TickClock())-tick)
+}
+
+// lapsed reports whether a tick of w that is late by the given ns may no longer run.
+func (sc *Schedule) lapsed(w *Wait, late int64) bool {
+	limit := sc.Spec.ExpireAfter
 	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
+}
+
+// BlockingQuota returns the name of the queue or [TenantQueue] whose MaxWaiting keeps
+// the first queued tick of sc from starting at now. blocked is false if there is
+// none, or if the tick is so late that it will be recorded as missed instead.
+func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked bool) {
+	if !s.queueTable.quotas || len(sc.Waiting) == 0 || sc.Waiting[0].Kind.OfRun() {
+		return "", false
+	}
+	w, at := &sc.Waiting[0], now.Elapsed
+	if sc.TriggerOf(w).TickClock() == Wall {
+		at = now.Wall
+	}
+	if sc.lapsed(w, at-w.From) {
+		return "", false
+	}
+
+	for _, name := range [...]string{sc.Spec.Queue, TenantQueue(sc.Spec.Tenant)} {
+		if s.queueTable.fullReason(s.queueTable.peek(name), 1) != "" {
+			return name, true
+		}
+	}
+	return "", false
 }
 
 // tooOld reports whether a catch-up tick's delay, late (ns), exceeds MaxAge. Under

@@ -93,12 +93,12 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now instant) {
 	case store.EventCalendarSet:
 		d.timers.calendarSet(st, e.Calendar.Name)
 	case store.EventQueueSet:
-		if d.ready.setQueue(e.Queue) {
+		if d.ready.setQueue(st, e.Queue) {
 			d.needsRebuild = true
 		}
 
 	case store.EventTenantSet:
-		d.ready.setTenant(e.Queue)
+		d.ready.setTenant(st, e.Queue)
 
 	case store.EventSessionOpened, store.EventClusterSet:
 		d.ready.strays = true
@@ -153,6 +153,7 @@ func (d *Dispatcher) Dropped(st *store.State) {
 func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now instant) {
 	before := d.timers.leap
 	d.timers.leap = st.Meta().Leap
+	d.setClockHold(st, now)
 	switch {
 	case untrue > 0:
 		d.lead(st, true) // all due times on that clock have changed

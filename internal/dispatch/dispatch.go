@@ -100,11 +100,11 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	d.ready.strays = true
 	d.pruner.lead(now.elapsed)
 	for _, q := range st.Queues() {
-		d.ready.setQueue(&q.Queue)
+		d.ready.setQueue(st, &q.Queue)
 	}
 	for _, t := range st.Tenants() {
 		if t.Queue != (store.Queue{Name: t.Name}) { // it has a configuration
-			d.ready.setTenant(&t.Queue)
+			d.ready.setTenant(st, &t.Queue)
 		}
 	}
 	for _, r := range st.StartsAhead() {

@@ -28,8 +28,9 @@ func (f *fairShare) reset() { f.tenants, f.level, f.floor = make(map[string]*ten
 // Deficit round robin was rejected: it needs a run's cost up front, and would
 // otherwise favor tenants with long runs.
 type tenant struct {
-	queue  // effective limits; see [store.TenantQueue]
-	shares []*tenantShare
+	queue    // effective limits; see [store.TenantQueue]
+	shares   []*tenantShare
+	laneList []*runLane // in no order
 
 	own       store.Queue // configuration before inheritance
 	inherited bool        // other tenants may inherit from it
@@ -252,15 +253,12 @@ func (f *fairShare) resolve(t *tenant) (rate bool) {
 	}
 	t.accrue(f.elapsed)
 	was := t.Rate
-	if t.Queue = t.own.As(others...); t.Rate == was {
-		return false
-	}
-	t.next = 0
-	return true
+	t.Queue = t.own.As(others...)
+	return t.Rate != was
 }
 
-// setTenant applies a tenant's configuration, and reports whether any rate changed.
-func (f *fairShare) setTenant(set *store.Queue) bool {
+// setTenant applies a tenant's configuration, and returns the tenants whose rate changed.
+func (f *fairShare) setTenant(set *store.Queue) (changed []*tenant) {
 	name, _ := set.OfTenant()
 	if set.Like != "" {
 		f.tenant(set.Like).inherited = true
@@ -270,10 +268,14 @@ func (f *fairShare) setTenant(set *store.Queue) bool {
 		f.join(t)
 	}
 	t.own = *set
-	changed := f.resolve(t)
+	if f.resolve(t) {
+		changed = append(changed, t)
+	}
 	if t.inherited || name == store.AnyTenant {
 		for _, other := range f.tenants {
-			changed = f.resolve(other) || changed
+			if f.resolve(other) {
+				changed = append(changed, other)
+			}
 			other.reorder(f.elapsed) // its weight may have changed
 			other.unblock()
 		}

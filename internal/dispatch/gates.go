@@ -24,6 +24,7 @@ type gateInput struct {
 	due          int64
 	avoidSession uint32 // low 32 bits of the session that could not decode the input, or 0
 	doubt        bool   // see [timerQueue.inDoubt]
+	awaitsSync   bool   // see [clockHold]
 
 	prefetch prefetchPolicy
 
@@ -208,7 +209,10 @@ var gates = [...]gate{
 	{
 		name:   "clock",
 		blocks: func(l *gateInput) bool { return l.doubt },
-		reason: func(*gateInput) string {
+		reason: func(l *gateInput) string {
+			if l.awaitsSync {
+				return message.AwaitingClockSync
+			}
 			return message.ExpiryUnverified
 		},
 	},
@@ -329,6 +333,7 @@ func (d *Dispatcher) Explain(r *store.Run) (all []Gate, ok bool) {
 	}
 	l := d.ready.inputFor(r.ID, r.Spec, r.KeyID(), r.Crashes, now)
 	l.clock, l.due, l.doubt, l.leases = r.Clock, r.Due, d.timers.inDoubt(r), d.tracker.leases
+	l.awaitsSync = d.timers.hold.covers(r)
 	for i := range gates {
 		all = append(all, gates[i].evaluate(&l))
 	}

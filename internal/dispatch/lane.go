@@ -17,6 +17,14 @@ type laneKey struct {
 	requires *requirements // nil if only a handler is required
 }
 
+// uses returns the worker resources that each run of the lane needs.
+func (k *laneKey) uses() []store.Use {
+	if k.requires == nil {
+		return nil
+	}
+	return k.requires.uses
+}
+
 // A runLane holds the pending runs that have the same queue, task, tenant and other
 // laneKey fields, with one heap per priority.
 type runLane struct {
@@ -25,6 +33,8 @@ type runLane struct {
 	tenant *tenant
 	group  *workerGroup
 	heaps  [store.NumPriorities]runHeap // by class
+
+	tenantPos int // index in tenant.laneList
 }
 
 // A runHeap holds a lane's runs of one priority, earliest first. Only its head is
@@ -55,6 +65,7 @@ type queuedRun struct {
 func (l *runLane) retain() {
 	l.queue.lanes++
 	l.tenant.lanes++
+	l.tenantPos, l.tenant.laneList = len(l.tenant.laneList), append(l.tenant.laneList, l)
 	if l.at.key != nil {
 		l.at.key.lanes++
 	}
@@ -65,6 +76,18 @@ func (l *runLane) release() {
 	l.tenant.lanes--
 	if l.at.key != nil {
 		l.at.key.lanes--
+	}
+
+	list := l.tenant.laneList
+	last := len(list) - 1
+	list[l.tenantPos], list[last].tenantPos = list[last], l.tenantPos
+	list[last], l.tenant.laneList = nil, list[:last]
+}
+
+// reposition moves the lane's heaps to their tiers after a configuration change.
+func (l *runLane) reposition() {
+	for c := range l.heaps {
+		l.heaps[c].headChanged()
 	}
 }
 

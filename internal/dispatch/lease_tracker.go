@@ -251,7 +251,7 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 // reserve counts a lease toward the limits and its worker's load as soon as it is proposed.
 func (r *leaseTracker) reserve(run store.RunID, input *gateInput) {
 	w := input.worker
-	l := lease{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.group.uses, urgent: input.class == store.Critical}
+	l := lease{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.at.uses(), urgent: input.class == store.Critical}
 	r.limits.start(&l, run)
 	r.leases[run] = l
 	w.count(&l, +1)

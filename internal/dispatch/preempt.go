@@ -112,7 +112,7 @@ func (r *leaseTracker) preemptFor(e *draftEntry, l *gateInput, wanted int) {
 
 // makesRoom reports whether the run would fit on w if the given resources were freed.
 func (w *worker) makesRoom(l *gateInput, has []store.Use) bool {
-	for _, u := range l.group.uses {
+	for _, u := range l.at.uses() {
 		left := w.capabilities.Has(u.Name) - w.used[u.Name]
 		for _, had := range has {
 			if had.Name == u.Name {

@@ -31,6 +31,9 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	if d.timers.followClock(e) {
 		d.armRuns(st, e.instant, func(r *store.Run) bool { return r.Clock == store.Wall })
 	}
+	if h := d.timers.hold; h != nil && e.elapsed >= h.until {
+		d.setClockHold(st, e.instant)
+	}
 	d.timers.recomputeAll(e)
 	d.timers.retryQueries(e)
 	d.tracker.endOrphans(e)

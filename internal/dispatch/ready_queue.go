@@ -71,20 +71,9 @@ func (b *readyQueue) rankAll() {
 	}
 }
 
-// repositionAll repositions the matching lanes after a rate change.
-func (b *readyQueue) repositionAll(of func(*runLane) bool) {
-	for _, l := range b.lanes {
-		if of(l) {
-			for c := range l.heaps {
-				l.heaps[c].headChanged()
-			}
-		}
-	}
-}
-
 // setQueue applies a queue's configuration. It reports whether the queue's runs
 // must be reinserted because its use of keys changed.
-func (b *readyQueue) setQueue(set *store.Queue) (again bool) {
+func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 	q := b.limits.queue(set.Name)
 	was, held := q.Queue, q.mayBlock()
 	if stopped(&was) && !stopped(set) {
@@ -92,19 +81,23 @@ func (b *readyQueue) setQueue(set *store.Queue) (again bool) {
 	}
 	q.Queue = *set
 	if was.Rate != set.Rate {
-		q.next = 0
+		q.next = st.NextStart(store.KeyID{Queue: q.Name})
 	}
 
 	for k := range b.limits.keys.All() {
 		if k.Queue == q.Name {
 			if was.KeyRate != set.KeyRate {
-				k.next = 0
+				k.next = st.NextStart(k.KeyID)
 			}
 			k.unblock()
 		}
 	}
 	if held != q.mayBlock() || was.Rate != set.Rate || was.KeyRate != set.KeyRate { // its lanes belong to different tiers or groups now
-		b.repositionAll(func(l *runLane) bool { return l.queue == q })
+		for _, l := range b.lanes {
+			if l.queue == q {
+				l.reposition()
+			}
+		}
 	}
 	q.unblock()
 	return was.Keyed() != set.Keyed() || lanePerKey(&was) != lanePerKey(set)
@@ -267,8 +260,12 @@ func (b *readyQueue) drainChanged() {
 	}
 }
 
-func (b *readyQueue) setTenant(set *store.Queue) {
-	if b.fair.setTenant(set) { // rate-limited runs belong to different tiers
-		b.repositionAll(func(*runLane) bool { return true })
+// setTenant applies a tenant's configuration.
+func (b *readyQueue) setTenant(st *store.State, set *store.Queue) {
+	for _, t := range b.fair.setTenant(set) {
+		t.next = st.NextStart(store.KeyID{Queue: t.Name})
+		for _, l := range t.laneList { // rate-limited runs belong to different tiers
+			l.reposition()
+		}
 	}
 }

@@ -93,17 +93,29 @@ func TestRequirements_LimitResourcesPerWorker(t *testing.T) {
 	}
 }
 
-func TestRequirements_RoundingNeverExceedsWorker(t *testing.T) {
+func TestRequirements_CountsResourcesExactly(t *testing.T) {
+	for _, amounts := range [][]uint32{{16384}, {8192, 8192}, {8191, 8193}, {4321, 4399, 7663, 1}} {
+		w := newFixture(t, 0)
+		w.machine("m", nil, store.Use{Name: "gpu", N: 16384})
+		for _, n := range amounts {
+			w.wantGranted(w.enqueue(spec(gpus(n)), 0))
+		}
+		if gate := w.blockingGate(w.enqueue(spec(gpus(1)), 0)); gate != "worker" {
+			t.Errorf("one unit more than %v: blocked by %q, want worker", amounts, gate)
+		}
+	}
+}
+
+func TestRequirements_SlightlySmallerRunsDoNotStarveLarger(t *testing.T) {
 	w := newFixture(t, 0)
-	w.machine("small", nil, store.Use{Name: "gpu", N: 4350})
-	first, small := w.enqueue(spec(gpus(4321)), 0), w.enqueue(spec(gpus(10)), 0)
-	g := w.wantGranted(first)
-	w.machine("large", nil, store.Use{Name: "gpu", N: 5000})
-	w.batch()
-	w.wantGranted(small)
-	w.wantGranted(w.enqueue(spec(gpus(4321)), 0))
-	w.end(g[0], store.OutcomeSucceeded)
-	w.wantGranted(w.enqueue(spec(gpus(4350)), 0))
+	w.machine("m", nil, store.Use{Name: "gpu", N: 16384})
+	running := w.wantGranted(w.enqueue(spec(gpus(8192)), 0))
+	larger := w.enqueue(spec(gpus(8193)), 0)
+	w.pass(1)
+	w.enqueue(spec(gpus(8192)), 0)
+	w.wantGranted()
+	w.end(running[0], store.OutcomeSucceeded)
+	w.wantGranted(larger)
 }
 
 // 1 of "gpu1" must not collide with 11 of "gpu".

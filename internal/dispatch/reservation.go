@@ -65,7 +65,7 @@ func (l *gateInput) nearest() (best *worker) {
 			continue
 		}
 		lacks := 0
-		for _, u := range l.group.uses {
+		for _, u := range l.at.uses() {
 			lacks += max(w.used[u.Name]+int(u.N)-w.capabilities.Has(u.Name), 0)
 		}
 		if best == nil || lacks < least {
@@ -77,7 +77,10 @@ func (l *gateInput) nearest() (best *worker) {
 
 // excludes reports whether the run would use resources reserved on w.
 func (s *resourceReservation) excludes(w *worker, l *gateInput) bool {
-	return s.worker == w && s.lane.group != l.group && slices.ContainsFunc(l.group.uses, func(u store.Use) bool {
-		return slices.ContainsFunc(s.lane.group.uses, func(kept store.Use) bool { return kept.Name == u.Name })
+	if s.worker != w || s.lane.group == l.group && slices.Equal(s.lane.at.uses(), l.at.uses()) {
+		return false
+	}
+	return slices.ContainsFunc(l.at.uses(), func(u store.Use) bool {
+		return slices.ContainsFunc(s.lane.at.uses(), func(kept store.Use) bool { return kept.Name == u.Name })
 	})
 }

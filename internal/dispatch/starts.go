@@ -36,6 +36,7 @@ func (a *timerQueue) disarmWait(number uint64) {
 		a.stale++
 	}
 	delete(a.waits, number)
+	delete(a.overQuota, number)
 }
 
 // freed lets r's schedule start its next queued run, now that r has finished.
@@ -55,6 +56,7 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 		return
 	}
 	delete(a.waits, number)
+	delete(a.overQuota, number)
 
 	sc := e.st.Schedule(a.schedules.id(number))
 	if sc == nil || sc.Number != number || sc.Room() == 0 {
@@ -66,6 +68,10 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 	}
 	if sc.Waiting[0].At > e.elapsed { // an earlier start has moved its time
 		a.armWait(sc, e.elapsed)
+		return
+	}
+
+	if a.deferOverQuota(e, sc) {
 		return
 	}
 

@@ -25,13 +25,15 @@ type timerQueue struct {
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
 	schedules   scheduleTable
-	waits       map[uint64]int64 // timer of the first pending start (elapsed ns), by schedule number
-	held        []deferredTick   // ticks that must not be decided early
-	toRecompute []uint64         // schedule numbers whose next tick must be recomputed
+	waits       map[uint64]int64       // timer of the first pending start (elapsed ns), by schedule number
+	overQuota   map[uint64]BlockedTick // by schedule number; a subset of waits
+	held        []deferredTick         // ticks that must not be decided early
+	toRecompute []uint64               // schedule numbers whose next tick must be recomputed
 	triggers    ruleCache
 	queries     queryTracker
 
 	leap   *store.Leap // unconfirmed jump of the elapsed clock, if any
+	hold   *clockHold  // nil unless runs are waiting for clock synchronization
 	offset int64       // wall - elapsed, as last seen
 }
 
@@ -72,6 +74,7 @@ func (a *timerQueue) reset() {
 		expiries:  make(map[store.RunID]engine.Handle),
 		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
+		overQuota: make(map[uint64]BlockedTick),
 		triggers:  ruleCache{cfg: a.cfg, rules: make(map[uint64]compiledRule)},
 		queries:   queryTracker{cfg: a.cfg, pending: make(map[queryKey]*pendingQuery), retryAt: math.MaxInt64},
 	}
@@ -79,7 +82,7 @@ func (a *timerQueue) reset() {
 
 // lead creates the timing wheels at the start of a leader term.
 func (a *timerQueue) lead(st *store.State, now instant) {
-	a.leap = st.Meta().Leap
+	a.leap, a.hold = st.Meta().Leap, newClockHold(st.Meta(), now)
 	// Start from the stored offset to detect clock steps between terms.
 	a.offset = st.Meta().Wall - st.Meta().Elapsed
 	a.wheels[store.Elapsed] = engine.New[timer](now.elapsed)
@@ -96,13 +99,17 @@ func (a *timerQueue) next(now instant, sleep int64) int64 {
 	for _, h := range a.held {
 		sleep = min(sleep, h.due-now.on(h.clock))
 	}
+	if a.hold != nil {
+		sleep = min(sleep, a.hold.until-now.elapsed)
+	}
 	return min(sleep, a.queries.retryAt-now.elapsed)
 }
 
-// inDoubt reports whether r's expiry depends on an unconfirmed clock jump. Such a
-// run is not leased, and is rearmed once the jump is resolved.
+// inDoubt reports whether r's expiry or, during a [clockHold], its due time
+// depends on an unconfirmed clock jump. Such a run is not leased, and is rearmed
+// once the jump is resolved or the hold ends.
 func (a *timerQueue) inDoubt(r *store.Run) bool {
-	return r.More != nil && a.leap.Passed(r.More.ExpireAt)
+	return r.More != nil && a.leap.Passed(r.More.ExpireAt) || a.hold.covers(r)
 }
 
 // arm sets the timers of a pending run, or adds it to the ready queue if it is due.
@@ -168,6 +175,7 @@ func (a *timerQueue) clear(now instant) {
 	clear(a.expiries)
 	a.schedules.disarm()
 	clear(a.waits)
+	clear(a.overQuota)
 }
 
 // A startTimer is a fired timer for a schedule's pending starts.

@@ -54,7 +54,7 @@ func (w *worker) accepts(l *gateInput) bool {
 		return !w.draining()
 	}
 	early := l.left() > 0
-	if w.retired || !w.hasFree(l.group.uses) {
+	if w.retired || !w.hasFree(l.at.uses()) {
 		return false
 	}
 	if early && len(w.early) >= maxEarly {

@@ -56,16 +56,16 @@ func (x *workerIndex) group(task string, n *requirements) *workerGroup {
 	}
 	var uses []store.Use
 	if n != nil && len(workers) > 0 { // unschedulable runs share one group
-		uses = rounded(n.uses, workers)
+		uses = sizeClass(n.uses)
 	}
 
 	locks := task == store.Locks
 	i := slices.IndexFunc(x.groups, func(c *workerGroup) bool {
-		return c.locks == locks && slices.Equal(c.workers, workers) && slices.Equal(c.uses, uses)
+		return c.locks == locks && slices.Equal(c.workers, workers) && slices.Equal(c.sizeClass, uses)
 	})
 	if i < 0 {
 		i = len(x.groups)
-		x.groups = append(x.groups, &workerGroup{workers: workers, uses: uses, locks: locks})
+		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks})
 	}
 	known[task] = x.groups[i]
 	return x.groups[i]
@@ -103,13 +103,13 @@ func (x *workerIndex) eligible(task string, n *requirements, byRelease bool) (wo
 }
 
 // A workerGroup is the set of workers eligible for a kind of run, along with the
-// runs waiting for them. Runs with the same eligible workers and resource needs
+// runs waiting for them. Runs with the same eligible workers and [sizeClass]
 // share a group. Groups are rebuilt when a worker attaches or detaches.
 type workerGroup struct {
-	workers []*worker   // by session
-	uses    []store.Use // resources charged per run (see rounded); nil for only a slot
-	locks   bool        // lock runs need no slot, so they must not queue behind runs that do
-	aging   []*agingGroup
+	workers   []*worker   // by session
+	sizeClass []store.Use // nil if the runs need only a slot
+	locks     bool        // lock runs need no slot, so they must not queue behind runs that do
+	aging     []*agingGroup
 }
 
 // An agingGroup holds runs whose priority ages at the same rate, so their order
@@ -131,8 +131,7 @@ func (c *workerGroup) tier(w *runHeap) *priorityTier {
 }
 
 // requirements are the labels and resources that runs need from a worker. Values
-// are interned, and nil means none. They determine the [workerGroup], so if the
-// first run of a tier does not fit a worker, none does.
+// are interned, and nil means none. They determine the [workerGroup].
 type requirements struct {
 	labels  []store.Pair
 	uses    []store.Use
@@ -167,25 +166,19 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *requirem
 // maxInterned is the number of requirements, or groups, below which none is dropped.
 const maxInterned = 256
 
-// rounded returns the resources charged for a run. Amounts are rounded up to two
-// significant digits to keep the number of groups small, but never beyond an
-// eligible worker's total.
-func rounded(uses []store.Use, workers []*worker) []store.Use {
-	all := slices.Clone(uses)
-	for i := range all {
-		u := &all[i]
+// sizeClass truncates resource amounts to two significant digits, which keeps the
+// number of worker groups small. Runs of one class do not overtake each other, but
+// each is charged its exact amounts.
+func sizeClass(uses []store.Use) []store.Use {
+	class := slices.Clone(uses)
+	for i, u := range class {
 		step := uint32(1)
 		for u.N/step >= 100 {
 			step *= 10
 		}
-		if u.N > 64 {
-			u.N = (u.N + step - 1) / step * step
-		}
-		for _, w := range workers {
-			u.N = min(u.N, uint32(w.capabilities.Has(u.Name)))
-		}
+		class[i].N -= u.N % step
 	}
-	return all
+	return class
 }
 
 // satisfies reports whether w, when idle, meets the requirements.
@@ -271,11 +264,11 @@ func lackingReason(l *gateInput) string {
 
 // needsResources reports whether the run is blocked only by resources in use, not by slots.
 func (l *gateInput) needsResources() bool {
-	if len(l.group.uses) == 0 {
+	if len(l.at.uses()) == 0 {
 		return false
 	}
 	bare := *l
-	bare.group, bare.reservation = &workerGroup{workers: l.group.workers}, new(resourceReservation)
+	bare.at.requires = nil
 	return bare.choose() != nil
 }
 

@@ -58,6 +58,9 @@ const (
 const (
 	ScheduleBlocked         = "schedule %q is blocked: %s"
 	TriggerUnresponsive     = "trigger %q has not responded for %v: %s"
+	TickAwaitsQueue         = "schedule %q cannot start an overdue tick: queue %q has reached MaxWaiting (%d)"
+	TickAwaitsTenant        = "schedule %q cannot start an overdue tick: tenant %q has reached MaxWaiting (%d)"
+	WorkerStalled           = "this node's worker is stalled: %s"
 	ScheduleSkipping        = "schedule %q %s"
 	ScheduleMissingUpstream = "schedule %q cannot fire: it depends on schedule %q, which does not exist"
 	StepsIncompatible       = "run %v is waiting for code compatible with its recorded steps: %s"
@@ -80,6 +83,7 @@ const (
 	MoreBreakers           = "queues with a tripped circuit breaker: %d more"
 	MoreCanaries           = "failed canaries: %d more"
 	MoreBlockedSchedules   = "schedules with an unresponsive trigger: %d more"
+	MoreBlockedTicks       = "schedules blocked by MaxWaiting: %d more"
 	MoreSkippingSchedules  = "schedules skipping ticks: %d more"
 	MoreMissingUpstream    = "schedules with a missing dependency: %d more"
 	MoreIncompatibleRuns   = "runs waiting for compatible code: %d more"

@@ -15,6 +15,7 @@ const (
 	QueueRateLimited   = "queue %q is rate limited to %s"
 	KeyRateLimited     = "key %q in queue %q is rate limited to %s"
 	RateAndNextStart   = "%d per %v (next start in %v)"
+	AwaitingClockSync  = "run appears due, but is waiting up to two minutes for the system clock to synchronize after the restart"
 	ExpiryUnverified   = "run appears expired, but will neither start nor expire until the system clock is verified after the restart"
 	NoHandler          = "no live worker has a handler for task %q"
 	LockRequesterLost  = "the process that requested the lock is unreachable"

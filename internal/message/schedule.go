@@ -26,6 +26,7 @@ const (
 	CatchUpAtLimit         = "%d runs are unfinished, and catch-up waits until there are at most %d"
 	RunUnfinished          = "run %v has not finished"
 	CatchUpPaced           = "starts are paced at one per %v (next in %v)"
+	CatchUpOverQuota       = "the queue or tenant is at its MaxWaiting limit"
 	CatchUpQueueFull       = "the queue or tenant is at its MaxWaiting limit (next check in %v)"
 	NoTickUntilUpstream    = "no tick is scheduled yet: waiting for schedule %s to succeed"
 	NoTickUntilRunEnds     = "no tick is scheduled yet: the delay is measured from the end of the previous run"

@@ -53,8 +53,22 @@ func (d *diagnostics) stalled() []string {
 	}
 
 	return slices.Concat(summarize(tripped, message.MoreBreakers), summarize(d.failedCanaries(), message.MoreCanaries), summarize(blocked, message.MoreBlockedSchedules),
-		d.unschedulable(), summarize(skipping, message.MoreSkippingSchedules), summarize(noUpstream, message.MoreMissingUpstream),
+		d.blockedTicks(), d.unschedulable(), summarize(skipping, message.MoreSkippingSchedules), summarize(noUpstream, message.MoreMissingUpstream),
 		summarize(incompatible, message.MoreIncompatibleRuns), summarize(unread, message.MoreUndecodableTasks))
+}
+
+// blockedTicks describes the schedules whose queued ticks wait for a quota. It
+// returns nil on a follower.
+func (d *diagnostics) blockedTicks() (reasons []string) {
+	for _, t := range d.dispatch.BlockedTicks() {
+		format := message.TickAwaitsQueue
+		name, isTenant := t.Queue.OfTenant()
+		if isTenant {
+			format = message.TickAwaitsTenant
+		}
+		reasons = append(reasons, fmt.Sprintf(format, t.Schedule, name, t.Queue.MaxWaiting))
+	}
+	return summarize(reasons, message.MoreBlockedTicks)
 }
 
 // unschedulable describes pending runs that no live worker can execute. It returns

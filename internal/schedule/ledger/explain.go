@@ -106,6 +106,8 @@ func (v *View) queueDelay() string {
 		return fmt.Sprintf(": "+message.CatchUpPaced, time.Duration(first.Pace), next)
 	case next > 0:
 		return fmt.Sprintf(": "+message.CatchUpQueueFull, next)
+	case v.OverQuota:
+		return ": " + message.CatchUpOverQuota
 	}
 	return ""
 }

@@ -18,6 +18,7 @@ type View struct {
 	Zone     *time.Location           // for formatting times
 
 	Wall, Elapsed int64 // clock readings when the view was opened
+	OverQuota     bool  // MaxWaiting blocks the first queued tick
 
 	// Stored yields a ledger's on-disk rows that overlap [from, to), in order.
 	Stored func(ledger uint64, from, to int64) iter.Seq2[*store.Tick, error]

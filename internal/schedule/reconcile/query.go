@@ -93,6 +93,7 @@ func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.View, error
 	read := func(st *store.State) {
 		if b.Schedule = findWithDeleted(st, id); b.Schedule != nil {
 			env = r.node.Triggers.Env(st.Calendar, b.Schedule, r.node.Triggers.Query(ctx))
+			_, b.OverQuota = st.BlockingQuota(b.Schedule, store.Moment{Wall: st.Meta().Wall, Elapsed: st.Meta().Elapsed})
 		}
 	}
 

@@ -77,7 +77,7 @@ var mutants = []struct {
 		{"internal/node/locks.go", `Exclusive: true,`, ``},
 	}},
 	{"worker resources are ignored", singleNode, []patch{
-		{"internal/dispatch/worker.go", `w.retired || !w.hasFree(l.group.uses)`, `w.retired`},
+		{"internal/dispatch/worker.go", `w.retired || !w.hasFree(l.at.uses())`, `w.retired`},
 		{"store/apply_attempt.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
 	}},
 	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLimit_HoldsForCriticalRuns", []patch{

@@ -1,0 +1,37 @@
+package dispatch
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// quotaPollInterval is how often (ns) a [BlockedTick] is reconsidered.
+const quotaPollInterval = int64(10 * time.Second)
+
+// A BlockedTick is a queued tick whose queue or tenant has reached MaxWaiting.
+type BlockedTick struct {
+	Schedule string
+	Queue    store.Queue // effective configuration of the full queue or tenant
+}
+
+// BlockedTicks returns the first blocked tick of each schedule, in no order. It is
+// empty on a follower.
+func (d *Dispatcher) BlockedTicks() []BlockedTick {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Values(d.timers.overQuota))
+}
+
+// deferOverQuota reports whether a quota blocks the first queued tick of sc, and if
+// so sets a timer to check again. Proposing the start would cost a log entry per check.
+func (a *timerQueue) deferOverQuota(e *draftEntry, sc *store.Schedule) bool {
+	queue, blocked := e.st.BlockingQuota(sc, store.Moment{Wall: e.wall, Elapsed: e.elapsed})
+	if blocked {
+		a.armWait(sc, e.elapsed+quotaPollInterval+releaseAhead-gather)
+		a.overQuota[sc.Number] = BlockedTick{sc.ID, e.st.Bounds(queue)}
+	}
+	return blocked
+}
