@@ -253,7 +253,7 @@ func (s *Scheduler) view(r *store.Run) Run {
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	run := view(r, wall, elapsed)
 	run.Worker = s.workers()(r)
-	run.FailedCleanup = s.unresolved(run.FailedCleanup)
+	run.FailedCleanup = s.unresolved(r.Steps())
 	return run
 }
 
@@ -370,7 +370,7 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 			}
 			run := view(r, wall, elapsed)
 			run.Worker = worker(r)
-			run.FailedCleanup = s.unresolved(run.FailedCleanup)
+			run.FailedCleanup = s.unresolved(r.Steps())
 			if run.State == Running {
 				h, _ := handler(r)
 				run.mergeProgress(h)

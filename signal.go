@@ -22,16 +22,20 @@ import (
 //
 // Each signal reaches exactly one wait. Until then it is buffered and listed in
 // [Run].UnreadSignals. A value that does not decode as T is rejected with
-// [ErrInvalid] or set aside in that list, and the wait continues.
+// [ErrInvalid] or set aside in that list, and the wait continues. It starts no step
+// that depends on the wait: if only the handler can decode a value, it is replayed
+// to do so, even if it has returned.
 type Signal[T any] struct {
 	name  string
 	shape string
+	exact bool // shape accepts only values that decode as T
 	key   string
 }
 
 // NewSignal declares a signal.
 func NewSignal[T any](name string) Signal[T] {
-	return Signal[T]{name: name, shape: workflow.ShapeOf(reflect.TypeFor[T]())}
+	shape, exact := workflow.ShapeOf(reflect.TypeFor[T]())
+	return Signal[T]{name: name, shape: shape, exact: exact}
 }
 
 // An Approval is a person's decision, for use as a Signal[Approval].
@@ -58,15 +62,26 @@ func (g Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption)
 	var id store.RunID
 	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(g.name).with(o.run)}, o)
 	if err == nil {
-		id, err = f.DeclareSignal(ctx, n, spec, func(value []byte) bool {
-			_, err := decodeResult[T](value)
-			return err == nil
-		})
+		id, err = f.DeclareSignal(ctx, n, spec, g.decoder(f.client.Codec()))
 	}
 	if err != nil {
 		return Future[T]{err: opError(err, "signal %q", g.name)}
 	}
 	return Future[T]{client: f.client, id: RunID(id)}
+}
+
+// decoder returns the validation for a wait whose handler uses the given codec.
+func (g Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
+	d := workflow.SignalDecoder{Guard: store.GuardShape, Decode: func(value []byte) error {
+		_, err := decodeResult[T](value)
+		return err
+	}}
+	if !g.exact {
+		d.Guard = store.GuardHandler
+	} else if codec != nil {
+		d.Guard = store.GuardCodec
+	}
+	return d
 }
 
 // Next is [Signal.Receive] with a name derived from the call's position: the

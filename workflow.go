@@ -31,6 +31,8 @@ type stepSettings struct {
 	run  []RunOption
 	step store.Step
 	err  error // first invalid option or need
+
+	repeatWithNeeds bool
 }
 
 func newStepSettings(opts []StepOption) *stepSettings {
@@ -79,7 +81,8 @@ func Undo() StepOption { return stepOption(func(s *stepSettings) { s.step.When =
 
 // Finally makes a step run at the end of its run, whatever the outcome, in
 // sequence with the [Undo] steps. The steps that it needs count as cleaned up
-// afterward, so [Scheduler.RetryNow] repeats them.
+// afterward, so [Scheduler.RetryNow] repeats them. It does not repeat their
+// successful dependents, except those with [RepeatWithNeeds].
 //
 // It waits for handlers to stop as Undo does, and is skipped if a need has not
 // succeeded. When the run fails or is canceled, a need that has started gets ten
@@ -136,15 +139,17 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // a stand-in with the same message:
 //
 //   - [errors.Is] matches the errors that the original wrapped, by type and
-//     message. A custom Is method is called on a copy with the original's
-//     booleans, numbers and strings, exported or not. Maps, fields tagged
-//     json:"-" and pointers to anything but errors are not recorded.
+//     message. It also matches the targets that a custom Is method accepted
+//     before the replay. To record those, Step wraps an error that has such a
+//     method. Test it before the next wait, after which the method may be gone.
 //   - [errors.As] matches concrete types. It restores exported fields that hold
 //     booleans, numbers, strings, lists of those, or the wrapped error.
 //   - Comparison with ==, type assertions and interfaces do not match.
 //
 // If f succeeds after the run was canceled, Step still records and returns the
-// result, so that the handler can declare its [Undo]. No further step starts.
+// result, so that the handler can declare its [Undo]. No further step starts. A
+// canceled run that has called Step therefore finishes only once its handler has
+// returned, or after ten minutes.
 //
 // If f fails after the handler's context is done, as in a shutdown, Step does
 // not return. The attempt ends as if the handler had returned the error, so the
@@ -254,7 +259,8 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 // Version lets a handler change its code while runs are in flight. The first
 // time a run reaches the call, it records and returns latest, or 0 if it had
 // already declared steps beyond this point before the call was added. Replays
-// and retries return the recorded version.
+// and retries return the recorded version. Steps that the handler no longer
+// reaches, such as an error branch before a retry, may count as beyond this point.
 //
 // Start with latest = 1 and increment it with each change at the same place.
 // Call Version on the handler's own goroutine. A run that recorded a version

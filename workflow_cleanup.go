@@ -21,6 +21,16 @@ func UndoWithParent() StepOption {
 	return stepOption(func(s *stepSettings) { s.step.UndoWithParent = true })
 }
 
+// RepeatWithNeeds marks a step whose effect is lost when a [Finally] step cleans
+// up one of its direct or indirect needs, such as an installation on a temporary
+// machine. [Scheduler.RetryNow] then starts it over with a new idempotency key,
+// even if it had succeeded. Never use it for a step such as a payment.
+//
+// Unlike other options, it also applies to steps that already exist.
+func RepeatWithNeeds() StepOption {
+	return stepOption(func(s *stepSettings) { s.repeatWithNeeds = true })
+}
+
 // A FailedCleanup is an [Undo] or [Finally] step that failed permanently or
 // expired. [Scheduler.Get] returns its error and [Scheduler.RetryNow] retries it.
 type FailedCleanup struct {
@@ -32,19 +42,23 @@ type FailedCleanup struct {
 
 func failedCleanupOf(steps *store.Steps) (failed []FailedCleanup) {
 	for _, c := range steps.FailedCleanup {
-		failed = append(failed, FailedCleanup{Run: RunID(c.Run), Step: c.Name, Undo: c.Undo})
+		if !c.Late {
+			failed = append(failed, FailedCleanup{Run: RunID(c.Run), Step: c.Name, Undo: c.Undo})
+		}
 	}
 	return failed
 }
 
 // unresolved returns the recorded cleanup failures that have not succeeded since.
 // It reads each step, because a retry does not update the finished parent.
-func (s *Scheduler) unresolved(recorded []FailedCleanup) (failed []FailedCleanup) {
-	for _, c := range recorded {
-		step, err := componentsOf(s).node.Runs.Find(store.RunID(c.Run))
-		if err != nil || step.State != store.Succeeded {
-			c.Retrying = err == nil && !step.State.Final()
-			failed = append(failed, c)
+func (s *Scheduler) unresolved(steps *store.Steps) (failed []FailedCleanup) {
+	if steps == nil {
+		return nil
+	}
+	for _, c := range steps.FailedCleanup {
+		step, err := componentsOf(s).node.Runs.Find(c.Run)
+		if err != nil && !c.Late || err == nil && c.Unresolved(step) {
+			failed = append(failed, FailedCleanup{Run: RunID(c.Run), Step: c.Name, Undo: c.Undo, Retrying: err == nil && !step.State.Final()})
 		}
 	}
 	return failed

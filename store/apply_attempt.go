@@ -47,7 +47,7 @@ func (s *attemptRules) lease(l *Lease) Result {
 
 // grant leases a run to a session under the next fence.
 func (s *attemptRules) grant(session uint64, id RunID) Code {
-	r := s.runs.live[id]
+	r := s.runs.LiveRun(id)
 	switch {
 	case r == nil:
 		return CodeNotFound
@@ -93,7 +93,7 @@ func (s *attemptRules) complete(c *Complete) Result {
 
 // report ends an attempt, then finishes or reschedules its run.
 func (s *attemptRules) report(session uint64, rep *Report) Code {
-	r := s.runs.live[rep.Run]
+	r := s.runs.LiveRun(rep.Run)
 	if r == nil || r.State != Running || r.Fence != rep.Fence || r.Session != session {
 		s.finisher.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
 		return CodeStale
@@ -235,7 +235,7 @@ const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.
 func (s *attemptRules) endLease(e *EndLease) Result {
-	r := s.runs.live[e.Run]
+	r := s.runs.LiveRun(e.Run)
 	if r == nil || r.State != Running || r.Fence != e.Fence {
 		s.finisher.handlerStopped(RevokedLease{e.Run, e.Fence, s.finisher.stepIndex.revoked[e.Fence].Session})
 		return Result{Code: CodeStale, Run: e.Run}
@@ -266,7 +266,7 @@ func (s *attemptRules) endLease(e *EndLease) Result {
 }
 
 func (s *attemptRules) checkpoint(c *Checkpoint) Result {
-	r := s.runs.live[c.Run]
+	r := s.runs.LiveRun(c.Run)
 	if r == nil || r.State != Running || r.Fence != c.Fence {
 		return Result{Code: CodeStale, Run: c.Run}
 	}
@@ -280,7 +280,7 @@ func (s *attemptRules) checkpoint(c *Checkpoint) Result {
 
 // yield releases or reacquires the concurrency permit of a waiting handler.
 func (s *attemptRules) yield(y *Yield) Result {
-	r := s.runs.live[y.Run]
+	r := s.runs.LiveRun(y.Run)
 	if r == nil || r.State != Running || r.Fence != y.Fence {
 		return Result{Code: CodeStale, Run: y.Run}
 	}
@@ -288,7 +288,7 @@ func (s *attemptRules) yield(y *Yield) Result {
 	switch {
 	case !y.Back && r.Place != PlaceYielded:
 		s.setPermit(r, PlaceYielded, EventYielded)
-		if s.finisher.stepIndex.waitsForUnrelated(s.runs.live[r.ID]) {
+		if s.finisher.stepIndex.waitsForUnrelated(s.runs.LiveRun(r.ID)) {
 			s.finisher.releaseKeys(r.ID)
 		}
 	case y.Back && r.Place == PlaceYielded && s.queues.fits(s.queues.of(r.Spec), r):
@@ -313,7 +313,7 @@ func (s *attemptRules) setPermit(r *Run, p RunPlace, kind EventKind) {
 func (s *attemptRules) resume() {
 	for _, q := range s.queues.freed {
 		for i := 0; i < len(q.resuming) && s.queues.hasCapacity(q, Low); {
-			if r := s.runs.live[q.resuming[i].run]; s.queues.fits(s.queues.of(r.Spec), r) {
+			if r := s.runs.LiveRun(q.resuming[i].run); s.queues.fits(s.queues.of(r.Spec), r) {
 				s.setPermit(r, PlaceHeld, EventResumed) // removes it from q.resuming
 			} else {
 				i++ // blocked by another limit

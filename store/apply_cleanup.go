@@ -38,14 +38,28 @@ func (r *Run) retryableCleanup() bool {
 	return r.cleanupFailed() || r.Step.When != StepNow && r.State == Canceled && r.begun()
 }
 
-// hasCleanup reports whether a run or a descendant has live cleanup steps.
+// hasCleanup reports whether a run or a descendant has live cleanup steps, or may
+// still declare some after a cancel.
 func (s *stepIndex) hasCleanup(id RunID) bool {
 	for r := range s.Tree(id) {
-		if s.LateSteps(r.ID) > 0 {
+		if s.LateSteps(r.ID) > 0 || s.mayDeclareCleanup(r) {
 			return true
 		}
 	}
 	return false
+}
+
+// mayDeclareCleanup reports whether r's handler uses inline steps and is still
+// executing, possibly under a revoked lease; see [Waits].Inline.
+func (s *stepIndex) mayDeclareCleanup(r *Run) bool {
+	return r.Waits().Inline && (r.State == Running || s.Revoked(RevokedLease{r.ID, r.Fence, r.Session}))
+}
+
+// Unresolved reports whether the cleanup step, given its current record, has
+// failed and not succeeded since.
+func (c *FailedCleanup) Unresolved(step *Run) bool {
+	retried := step.More != nil && step.More.Revived > 0
+	return step.State != Succeeded && (!c.Late || retried || step.cleanupFailed())
 }
 
 // insertCleanup adds a live cleanup step to the group of its owner, at the
@@ -54,7 +68,7 @@ func (s *stepIndex) insertCleanup(r *Run) {
 	f := s.ensure(r.Step.Owner())
 	f.join(r)
 	for i := len(f.cleanup) - 1; i > 0; i-- {
-		if prev := s.runs.live[f.cleanup[i-1]]; prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
+		if prev := s.runs.LiveRun(f.cleanup[i-1]); prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
 			break
 		}
 		f.cleanup[i-1], f.cleanup[i] = f.cleanup[i], f.cleanup[i-1]
@@ -79,7 +93,7 @@ func (s *finisher) neededByCleanup(step *Run) bool {
 // parent, where they take the child's position.
 func (s *finisher) handOverUndo(child *Run, f *stepGroup) {
 	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool {
-		r := s.runs.live[id]
+		r := s.runs.LiveRun(id)
 		if r == nil || r.Step.When != StepUndo {
 			return r == nil
 		}
@@ -100,7 +114,7 @@ func (s *finisher) handOverUndo(child *Run, f *stepGroup) {
 func (s *finisher) inherit(step *Run) {
 	leases := s.stepIndex.stillRevoked(s.stepIndex.leasesForOwner[step.ID])
 	delete(s.stepIndex.leasesForOwner, step.ID)
-	owner := s.runs.live[step.Step.Owner()]
+	owner := s.runs.LiveRun(step.Step.Owner())
 	if owner == nil {
 		s.stepIndex.forgetRevoked(leases...)
 		s.continueRetries(step.Step.Owner())
@@ -112,7 +126,7 @@ func (s *finisher) inherit(step *Run) {
 		failed = slices.Clip(st.FailedCleanup)
 	}
 	if step.cleanupFailed() {
-		failed = append(failed, FailedCleanup{step.ID, step.Step.Name, step.Step.When == StepUndo})
+		failed = append(failed, FailedCleanup{Run: step.ID, Name: step.Step.Name, Undo: step.Step.When == StepUndo})
 	}
 	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && step.Step.When == StepNow && !step.Step.Marker
 	if len(leases)+len(failed) == 0 && !progress {
@@ -143,7 +157,7 @@ func (s *finisher) mayRetryCleanup(row *Run) Result {
 		return Result{Code: CodeConflict, Run: row.ID, Text: "its cleanup is being retried"}
 	}
 	if row.Step != nil {
-		if owner := s.runs.live[row.Step.Owner()]; owner != nil && !owner.Becomes().Final() {
+		if owner := s.runs.LiveRun(row.Step.Owner()); owner != nil && !owner.Becomes().Final() {
 			return Result{Code: CodeConflict, Run: row.ID, Text: "its run was retried and will clean up again"}
 		}
 	}
@@ -166,7 +180,7 @@ func (s *finisher) retryCleanup(n *Run) {
 	f := s.stepIndex.ensure(step.Owner())
 	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool { return id == n.ID })
 	s.stepIndex.insertCleanup(n)
-	if s.runs.live[step.Owner()] == nil {
+	if s.runs.LiveRun(step.Owner()) == nil {
 		s.continueRetries(step.Owner())
 	}
 }
@@ -181,7 +195,7 @@ func (s *finisher) continueRetries(owner RunID) {
 
 	var next *Run
 	for _, id := range f.cleanup {
-		if r := s.runs.live[id]; r != nil {
+		if r := s.runs.LiveRun(id); r != nil {
 			if r.released() {
 				return
 			}
@@ -224,7 +238,7 @@ func (s *stepIndex) waitsForUnrelated(r *Run) bool {
 // releaseKeys releases the concurrency keys that a run and its ancestors hold
 // during cleanup, to avoid a deadlock; see [finisher.mayHoldKey].
 func (s *finisher) releaseKeys(id RunID) {
-	for r := s.runs.live[id]; r != nil; r = s.runs.live[r.Step.Owner()] {
+	for r := s.runs.LiveRun(id); r != nil; r = s.runs.LiveRun(r.Step.Owner()) {
 		if r.HoldsKey() {
 			s.updateSteps(r, func(st *Steps) { st.HoldsKey = false })
 		}
@@ -237,7 +251,7 @@ func (s *finisher) releaseKeys(id RunID) {
 // BlockingStep returns the innermost live step that a run is waiting for, or
 // nil if there is none.
 func (s *stepIndex) BlockingStep(id RunID) (step *Run) {
-	for r := s.runs.live[id]; r != nil; {
+	for r := s.runs.LiveRun(id); r != nil; {
 		if r, _ = s.OpenSteps(r); r == nil || r.Step.When != StepNow && !r.released() {
 			break
 		}

@@ -31,7 +31,7 @@ type finisher struct {
 // cancelRun cancels a run on request and records the author. A held lock stays
 // live, because it cannot safely be granted until its holder has stopped.
 func (s *finisher) cancelRun(c *RunCommand, by *Author) Result {
-	r := s.runs.live[c.ID]
+	r := s.runs.LiveRun(c.ID)
 	if r == nil {
 		return c.notLive()
 	}
@@ -70,7 +70,7 @@ func (s *finisher) cancelRun(c *RunCommand, by *Author) Result {
 // expire finishes the runs whose deadline has passed.
 func (s *finisher) expire(e *Expire) Result {
 	for _, id := range e.Runs {
-		r := s.runs.live[id]
+		r := s.runs.LiveRun(id)
 		if r == nil || r.More == nil {
 			continue
 		}
@@ -110,7 +110,7 @@ func (c *RunCommand) notLive() Result {
 }
 
 func (s *finisher) pauseRun(c *RunCommand, pause bool) Result {
-	r := s.runs.live[c.ID]
+	r := s.runs.LiveRun(c.ID)
 	if r == nil {
 		return c.notLive()
 	}
@@ -215,11 +215,12 @@ func (s *finisher) finalize(r, n *Run, outcome Outcome) {
 	}
 }
 
-// deferFinish reports whether r must wait for its steps before finishing. If so, it
-// records the outcome from the final record n and keeps the run live.
+// deferFinish reports whether r must wait for its steps or its canceled handler.
+// If so, it records the outcome from the final record n and keeps the run live.
 func (s *finisher) deferFinish(r, n *Run, outcome Outcome) bool {
 	f := s.stepIndex.byParent[r.ID]
-	if f == nil || f.live+f.liveCleanup == 0 && (n.Steps() == nil || n.Steps().Follow.IsZero()) {
+	awaitsHandler := r.Waits().Inline && len(s.revokedBy(r, outcome)) > 0
+	if f == nil || f.live+f.liveCleanup == 0 && !awaitsHandler && (n.Steps() == nil || n.Steps().Follow.IsZero()) {
 		return false
 	}
 
@@ -253,6 +254,7 @@ func (s *finisher) deferFinish(r, n *Run, outcome Outcome) bool {
 		s.cancelUnusedWaits(f.steps)
 	}
 	s.concluding = append(s.concluding, n.ID)
+	s.wakeForVerdict(n.ID)
 	return true
 }
 
@@ -260,7 +262,7 @@ func (s *finisher) deferFinish(r, n *Run, outcome Outcome) bool {
 // The handler has returned, so they could block the run forever.
 func (s *finisher) cancelUnusedWaits(steps []RunID) {
 	for _, id := range steps {
-		if r := s.runs.live[id]; r != nil && r.Step.Kind == StepSignal && !s.stepIndex.needed(r) {
+		if r := s.runs.LiveRun(id); r != nil && r.Step.Kind == StepSignal && !s.stepIndex.needed(r) {
 			s.cancel(r, "canceled: its run's handler has returned without it")
 		}
 	}
@@ -273,7 +275,7 @@ func (s *finisher) cancelUnusedWaits(steps []RunID) {
 func (s *finisher) cancelSteps(f *stepGroup, limit int) (left int) {
 	blanketUndo := s.stepIndex.hasBlanketUndo(f)
 	for _, id := range f.steps {
-		r := s.runs.live[id]
+		r := s.runs.LiveRun(id)
 		switch {
 		case r == nil, s.cleaningUp(r):
 			continue
@@ -298,14 +300,14 @@ func (s *finisher) orphaned(r *Run) bool {
 	if r.Step == nil || r.Step.When != StepNow {
 		return false
 	}
-	parent := s.runs.live[r.Step.Parent]
+	parent := s.runs.LiveRun(r.Step.Parent)
 	return parent == nil || parent.Steps().Ending > Succeeded
 }
 
 // blocksCleanup reports whether r is a regular step, at any depth, of a failed or
 // canceled run. Cleanup waits for such a step, so it is not retried.
 func (s *finisher) blocksCleanup(r *Run) bool {
-	for ; r != nil && r.Step != nil && r.Step.When == StepNow; r = s.runs.live[r.Step.Parent] {
+	for ; r != nil && r.Step != nil && r.Step.When == StepNow; r = s.runs.LiveRun(r.Step.Parent) {
 		if s.orphaned(r) {
 			return true
 		}
@@ -336,7 +338,7 @@ func (s *finisher) expedite(run *Run, all bool) (n int, more bool) {
 // cancelIfOrphaned cancels a pending step of a failed or canceled run, unless a
 // cleanup step needs its result.
 func (s *finisher) cancelIfOrphaned(id RunID) {
-	if r := s.runs.live[id]; r != nil && r.State != Running && s.orphaned(r) && !s.neededByCleanup(r) {
+	if r := s.runs.LiveRun(id); r != nil && r.State != Running && s.orphaned(r) && !s.neededByCleanup(r) {
 		s.cancel(r, canceledWithParent)
 	}
 }
@@ -352,7 +354,7 @@ func (s *finisher) cleaningUp(r *Run) bool {
 func (s *finisher) continueCanceling() {
 	for left := maxCancelBatch; left > 0 && len(s.stepIndex.canceling) > 0; {
 		id := s.stepIndex.canceling[0]
-		r := s.runs.live[id]
+		r := s.runs.LiveRun(id)
 		if r != nil && r.Steps().Cut {
 			if left = s.cancelSteps(s.stepIndex.byParent[r.ID], left); left == 0 {
 				break

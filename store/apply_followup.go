@@ -38,7 +38,7 @@ func (s *finisher) stepFinished(n *Run) {
 			}
 		}
 
-		switch r := s.runs.live[other.run]; {
+		switch r := s.runs.LiveRun(other.run); {
 		case r == nil: // already finished
 		case fails:
 			s.skip(r, n.Fault())
@@ -110,7 +110,7 @@ func (s *finisher) makeDue(r *Run) {
 
 // notifyParent applies the outcome of a finished step to its owner.
 func (s *finisher) notifyParent(n *Run) {
-	f, parent := n.Step.node.group, s.runs.live[n.Step.Owner()]
+	f, parent := n.Step.node.group, s.runs.LiveRun(n.Step.Owner())
 	if parent == nil {
 		return
 	}
@@ -159,7 +159,7 @@ func (s *finisher) notifyParent(n *Run) {
 // conclude advances a run whose handler and regular steps are done. It releases
 // cleanup steps one at a time in reverse order, then finalizes the run.
 func (s *finisher) conclude(id RunID) {
-	r, f := s.runs.live[id], s.stepIndex.byParent[id]
+	r, f := s.runs.LiveRun(id), s.stepIndex.byParent[id]
 	if r == nil || r.Steps().Ending == 0 || f.live > 0 {
 		return
 	}
@@ -182,7 +182,7 @@ func (s *finisher) conclude(id RunID) {
 		s.handOverUndo(r, f)
 	}
 	for _, last := range slices.Backward(f.cleanup) {
-		step := s.runs.live[last]
+		step := s.runs.LiveRun(last)
 		switch {
 		case step == nil:
 		case step.released():
@@ -198,6 +198,9 @@ func (s *finisher) conclude(id RunID) {
 			s.release(step)
 			return
 		}
+	}
+	if s.stepIndex.mayDeclareCleanup(r) {
+		return
 	}
 
 	n := *r

@@ -2,9 +2,10 @@ package store
 
 import "slices"
 
-// A run without pending cleanup finishes as soon as it is canceled, while its
-// handler may be completing an inline step and declaring the compensation. Such
-// late steps amend the finished run, and execute like retried cleanup steps.
+// A canceled run can finish before its handler returns: at once if it has neither
+// pending cleanup nor inline steps, and otherwise after [StopTimeout]. Steps that
+// the handler records later amend the finished run, and execute like retried
+// cleanup steps.
 //
 // Keeping every canceled run live until its handler returns would delay the
 // outcome, unique key and schedule of all the runs that never declare cleanup.
@@ -25,7 +26,7 @@ func (r *Run) AcceptsLateSteps(fence uint64) bool {
 
 // recipient returns the run that a command adds steps to, or else a rejection.
 func (s *stepRules) recipient(a *AddSteps) (*Run, Code) {
-	r, late := s.runs.live[a.Run], a.Late
+	r, late := s.runs.LiveRun(a.Run), a.Late
 	if r != nil && r.Fence == a.Fence && (r.State == Running || s.acceptsRevoked(r, a)) {
 		return r, OK
 	}
@@ -52,12 +53,16 @@ func (s *stepRules) recipient(a *AddSteps) (*Run, Code) {
 func (s *stepRules) amend(n *Run, a *AddSteps) {
 	st := n.More.Steps
 	for i := range a.Steps {
-		switch step := &a.Steps[i]; {
-		case step.Skipped != "":
-		case step.Step.When == StepUndo:
-			st.Undone = true
-		case step.Step.When == StepFinally:
+		step := &a.Steps[i]
+		if step.Skipped != "" || step.Step.When == StepNow {
+			continue
+		}
+		undo := step.Step.When == StepUndo
+		if st.Undone = st.Undone || undo; !undo {
 			st.Tidied = slices.Concat(st.Tidied, step.Step.Needs)
+		}
+		if len(st.FailedCleanup) < maxFailedCleanup {
+			st.FailedCleanup = append(slices.Clip(st.FailedCleanup), FailedCleanup{Run: step.Run.ID, Name: step.Step.Name, Undo: undo, Late: true})
 		}
 	}
 

@@ -143,7 +143,7 @@ func (s *finisher) handlerStopped(l RevokedLease) {
 func (s *finisher) settleStopped() {
 	slices.SortFunc(s.stopped, RunID.Compare)
 	for _, id := range slices.Compact(s.stopped) {
-		if r := s.runs.live[id]; r != nil {
+		if r := s.runs.LiveRun(id); r != nil {
 			s.updateSteps(r, func(st *Steps) { st.Revoked = s.stepIndex.stillRevoked(st.Revoked) })
 			s.concluding = append(s.concluding, id)
 		}

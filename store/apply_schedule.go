@@ -215,7 +215,7 @@ func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 // correct their input, declares its schedules.
 func (s *scheduleRules) refreshUnstarted(n *Schedule) {
 	for _, id := range n.Live {
-		r := s.runs.live[id]
+		r := s.runs.LiveRun(id)
 		if r == nil || r.begun() {
 			continue
 		}
@@ -319,7 +319,7 @@ func (s *scheduleRules) pause(p *PauseSchedule) Result {
 // created ahead of time becomes due, or 0 if there are none.
 func (s *scheduleRules) startingSoon(sc *Schedule) (ns uint64) {
 	for _, id := range sc.Live {
-		r := s.runs.live[id]
+		r := s.runs.LiveRun(id)
 		if r == nil {
 			continue
 		}

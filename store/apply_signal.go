@@ -18,7 +18,7 @@ const (
 
 // signal delivers a signal unless its idempotency key was seen before.
 func (s *stepRules) signal(c *SendSignal, by *Author) Result {
-	r := s.runs.live[c.Run]
+	r := s.runs.LiveRun(c.Run)
 	if r == nil {
 		return Result{Code: CodeNotFound, Run: c.Run}
 	}
@@ -35,12 +35,12 @@ func (s *stepRules) signal(c *SendSignal, by *Author) Result {
 	if r.IsSignalWait() {
 		owner = r.Step.Parent
 	}
-	if s.runs.live[owner].HasReceived(&c.Signal) {
+	if s.runs.LiveRun(owner).HasReceived(&c.Signal) {
 		return Result{}
 	}
 	res := s.deliver(r, message)
 	if res.Code == OK {
-		s.finisher.updateSteps(s.runs.live[owner], func(st *Steps) {
+		s.finisher.updateSteps(s.runs.LiveRun(owner), func(st *Steps) {
 			w := st.waits()
 			w.SignalKeys = appendLatest(w.SignalKeys, c.Signal.keyHash(), maxSignalKeys)
 		})
@@ -68,7 +68,7 @@ func (s *stepRules) deliver(r *Run, message Signal) Result {
 		case !r.Step.accepts(message.Value):
 			return wrongShape(r)
 		case r.Step.node.open == 0:
-			s.finisher.completeWait(r, message)
+			s.finisher.receive(r, message)
 			return Result{}
 		}
 		return s.buffer(r, message)
@@ -81,7 +81,7 @@ func (s *stepRules) deliver(r *Run, message Signal) Result {
 	case step != nil && s.bypassesHandler(r, step) && !step.Step.accepts(message.Value):
 		return wrongShape(step)
 	case step != nil && step.Step.node.open == 0:
-		s.finisher.completeWait(step, message)
+		s.finisher.receive(step, message)
 		return Result{}
 	}
 	return s.buffer(r, message)
@@ -91,20 +91,25 @@ func (s *stepRules) deliver(r *Run, message Signal) Result {
 // before run's handler reads it. If not, validation is left to the handler, whose
 // signal type may have changed since it declared the step.
 func (s *stepRules) bypassesHandler(run, wait *Run) bool {
-	return run.Steps().Ending != 0 || s.stepIndex.needed(wait)
+	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || s.stepIndex.needed(wait)
 }
 
 // CheckSignal validates the decoded value of a signal that a codec has encoded,
-// which [State.Apply] cannot read. It changes nothing.
+// which [State.Apply] cannot read. It changes nothing. If the result is OK, its
+// Run is the value for [Signal].CheckedFor.
 func (s *State) CheckSignal(id RunID, name string, value []byte) Result {
-	wait := s.runTable.live[id]
+	wait := s.runTable.LiveRun(id)
 	if run := wait; run != nil && !run.IsSignalWait() {
 		if wait = s.steps.findWait(id, name); wait != nil && !s.steps.bypassesHandler(run, wait) {
 			return Result{}
 		}
 	}
-	if wait != nil && wait.Spec.Task == name && !wait.Step.accepts(value) {
+	switch {
+	case wait == nil || wait.Spec.Task != name:
+	case !wait.Step.accepts(value):
 		return wrongShape(wait)
+	case wait.Step.Guard() != GuardNone && shapeDecides(value):
+		return Result{Run: wait.ID}
 	}
 	return Result{}
 }
@@ -142,7 +147,7 @@ func (s *stepRules) findWait(run RunID, name string) (blocked *Run) {
 		return nil
 	}
 	for _, id := range f.steps {
-		step := s.runs.live[id]
+		step := s.runs.LiveRun(id)
 		if step == nil || step.Step.Kind != StepSignal || step.Spec.Task != name || step.Answer() != nil {
 			continue
 		}
@@ -158,11 +163,11 @@ func (s *stepRules) findWait(run RunID, name string) (blocked *Run) {
 // possible. Buffered signals of the wrong shape are set aside.
 func (s *finisher) receiveBuffered(r *Run) {
 	if own := r.Answer(); own != nil {
-		s.completeWait(r, *own)
+		s.receive(r, *own)
 		return
 	}
 	for {
-		parent := s.runs.live[r.Step.Parent]
+		parent := s.runs.LiveRun(r.Step.Parent)
 		at := slices.IndexFunc(parent.Steps().Signals, func(o Signal) bool { return o.Name == r.Spec.Task })
 		if at < 0 {
 			return
@@ -175,7 +180,7 @@ func (s *finisher) receiveBuffered(r *Run) {
 			}
 		})
 		if accepted {
-			s.completeWait(r, message)
+			s.receive(r, message)
 			return
 		}
 	}

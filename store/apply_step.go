@@ -49,7 +49,7 @@ func (s *stepRules) add(a *AddSteps) Result {
 	if updatesWaits {
 		st.updateWaits(a.Waits)
 	} else if a.Waits != nil { // the failures that led to these steps stay handled
-		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes})
+		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, ErrorMatches: a.Waits.ErrorMatches, Causes: r.Waits().Causes})
 	}
 	first := st.Added
 	st.Added += uint32(len(a.Steps))
@@ -69,6 +69,9 @@ func (s *stepRules) add(a *AddSteps) Result {
 	}
 	for i := range a.Steps {
 		s.addOne(&a.Steps[i], specs[a.Steps[i].Run.Spec], f, &nodes[i], first+uint32(i)+1, more)
+	}
+	for i := 0; updatesWaits && i < len(a.Waits.ResumeAfter); i++ {
+		s.blockResumed(r.ID, &a.Waits.ResumeAfter[i])
 	}
 	if r.State.Final() {
 		s.finisher.continueRetries(r.ID)
@@ -101,7 +104,7 @@ func (s *stepRules) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
 		case n.Step.Kind == StepTask && known != specs[n.Run.Spec] && !s.sessions.KnownTask(specs[n.Run.Spec].Task):
 			return Result{Code: CodeUnknownTask, Text: specs[n.Run.Spec].Task}
-		case twice || s.runs.live[n.Run.ID] != nil:
+		case twice || s.runs.LiveRun(n.Run.ID) != nil:
 			return Result{Code: CodeConflict, Run: n.Run.ID, Text: n.Step.Name}
 		case len(n.Step.Needs) > MaxNeeds:
 			return Result{Code: CodeFull, Run: n.Run.ID, Text: "a step needs at most 10,000 others"}
@@ -115,7 +118,7 @@ func (s *stepRules) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 
 		// Load considers all needs, so those marked as met must have finished.
 		for _, need := range n.Step.Needs[:n.Met] {
-			if _, here := seen[need]; n.Skipped == "" && (here || s.runs.live[need] != nil) {
+			if _, here := seen[need]; n.Skipped == "" && (here || s.runs.LiveRun(need) != nil) {
 				return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "a need is said to be met, and has not ended"}
 			}
 		}
@@ -123,7 +126,7 @@ func (s *stepRules) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 		// Needs refer only to earlier steps, which rules out cycles.
 		for _, need := range n.Open() {
 			when, here := seen[need]
-			if other := s.runs.live[need]; other != nil && other.Step != nil && other.Step.Parent == r.ID {
+			if other := s.runs.LiveRun(need); other != nil && other.Step != nil && other.Step.Parent == r.ID {
 				when, here = other.Step.When, true
 			}
 			if !here {
@@ -136,6 +139,9 @@ func (s *stepRules) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 		if n.Step.Kind != StepValue { // inline steps are already finished
 			seen[n.Run.ID] = n.Step.When
 		}
+	}
+	if a.Waits != nil && r.State == Running {
+		return s.mayBlockResumed(r.ID, a.Waits, seen)
 	}
 	return Result{}
 }
@@ -158,7 +164,7 @@ func (s *stepRules) tooManyBlocked(r *Run, a *AddSteps) bool {
 	f.blocked = 0
 	for _, list := range [...][]RunID{f.steps, f.cleanup} {
 		for _, id := range list {
-			if step := s.runs.live[id]; step != nil && step.Step.node.open > 0 && !step.released() {
+			if step := s.runs.LiveRun(id); step != nil && step.Step.node.open > 0 && !step.released() {
 				f.blocked++
 			}
 		}
@@ -217,7 +223,7 @@ func (s *stepRules) suspend(r, n *Run, rep *Report) {
 	n.More = r.more()
 	st := n.steps()
 	st.Awaits = slices.DeleteFunc(slices.Clone(rep.Awaits), func(id RunID) bool {
-		step := s.runs.live[id]
+		step := s.runs.LiveRun(id)
 		return step == nil || step.Step == nil || step.Step.Parent != r.ID || step.Step.When != StepNow
 	})
 	n.More.ExpireAt = 0 // it met its start deadline
@@ -229,12 +235,13 @@ func (s *stepRules) suspend(r, n *Run, rep *Report) {
 	s.runs.requeue(r, n, OutcomeWaits)
 	s.stepIndex.awaitSteps(n)
 	s.finisher.cancelIfOrphaned(n.ID)
+	s.finisher.wakeForVerdict(n.ID)
 }
 
 // followStep records the step that supplies a run's result. It returns false if the
 // step finished before the handler saw its outcome.
 func (s *stepRules) followStep(n *Run, rep *Report) bool {
-	if !rep.Followed && s.runs.live[rep.Follow] == nil {
+	if !rep.Followed && s.runs.LiveRun(rep.Follow) == nil {
 		return false
 	}
 	n.More = n.more()
@@ -245,6 +252,6 @@ func (s *stepRules) followStep(n *Run, rep *Report) bool {
 // mayFollow reports whether r can take its result from the run id, which must be
 // finished or a non-cleanup step of r.
 func (s *stepRules) mayFollow(r *Run, id RunID) bool {
-	other := s.runs.live[id]
+	other := s.runs.LiveRun(id)
 	return other == nil || other.Step != nil && other.Step.Parent == r.ID && other.Step.When == StepNow
 }

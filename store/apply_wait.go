@@ -32,7 +32,8 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 }
 
 // mayUpdateWaits validates a.Waits and adds the child workflows that it resumes to
-// needable, the valid dependencies. Under a revoked lease, only Handled applies.
+// needable, the valid dependencies. Under a revoked lease, only Handled and
+// ErrorMatches apply.
 func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
@@ -42,15 +43,18 @@ func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepW
 	if len(u.Handled) > 0 && int(slices.Max(u.Handled)) > int(a.Before)+len(a.Steps) {
 		return invalid
 	}
+	if u.Verdict != nil && len(a.Steps) > 0 { // it would finish a step that they may list as open
+		return invalid
+	}
 	if r.State != Running {
 		return Result{}
 	}
-	if next := u.Next; next != nil && (!next.Run.Valid() || s.runs.live[next.Run] != nil || !r.CanContinue()) {
+	if next := u.Next; next != nil && (!next.Run.Valid() || s.runs.LiveRun(next.Run) != nil || !r.CanContinue()) {
 		return invalid
 	}
 
 	for _, w := range u.Withdraw {
-		switch step := s.runs.live[w.Step]; {
+		switch step := s.runs.LiveRun(w.Step); {
 		case r.Waits().Withdrawn.Has(w.Number):
 		case w.Number > a.Before, step != nil && (w.Signal != nil || !step.IsSignalWait() || step.Step.Parent != r.ID):
 			return invalid
@@ -60,7 +64,7 @@ func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepW
 	}
 
 	for _, c := range u.Resume {
-		if s.runs.live[c.ID] != nil {
+		if s.runs.LiveRun(c.ID) != nil {
 			continue
 		}
 		if c.Row == nil || c.Row.Step == nil || c.Row.Step.Parent != r.ID || c.Row.Step.When != StepNow || c.Row.Steps() == nil {
@@ -79,12 +83,18 @@ func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepW
 // updateWaits applies u, which must be valid, to the wait state and signal inbox.
 // It modifies st in place.
 func (st *Steps) updateWaits(u *WaitUpdate) {
-	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil { // most workflows
+	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw)+len(u.ErrorMatches) == 0 && u.Next == nil && !u.Inline { // most workflows
 		st.Waits = &noWaits
 		return
 	}
 	w := st.waits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
+	w.Inline = w.Inline || u.Inline
+	for _, match := range u.ErrorMatches {
+		if !slices.Contains(w.ErrorMatches, match) {
+			w.ErrorMatches = append(slices.Clip(w.ErrorMatches), match)
+		}
+	}
 	if u.Next != nil {
 		w.Next = &Continuation{Run: u.Next.Run, Fence: u.Next.Fence, Input: nilIfEmpty(u.Next.Input)}
 	}
@@ -106,10 +116,10 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 }
 
 // updateWaitSteps cancels the signal waits that u withdraws, redelivers their
-// signals, and resumes the child workflows that u lists.
+// signals, applies its guard and verdict, and resumes the child workflows it lists.
 func (s *stepRules) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
-		if r := s.runs.live[w.Step]; r != nil && r.IsSignalWait() && r.Step.Parent == run {
+		if r := s.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
 			n := *r
 			n.Step = new(*r.Step)
 			n.Step.Optional = true
@@ -123,8 +133,14 @@ func (s *stepRules) updateWaitSteps(run RunID, u *WaitUpdate) {
 			}
 		}
 	}
+	if u.Guard != nil {
+		s.finisher.guardWait(run, u.Guard)
+	}
+	if u.Verdict != nil {
+		s.finisher.applyVerdict(s.runs.LiveRun(run), u.Verdict)
+	}
 	for i := range u.Resume {
-		if c := &u.Resume[i]; c.Row != nil && s.runs.live[c.ID] == nil {
+		if c := &u.Resume[i]; c.Row != nil && s.runs.LiveRun(c.ID) == nil {
 			s.enqueuer.revive(c)
 		}
 	}
@@ -133,9 +149,9 @@ func (s *stepRules) updateWaitSteps(run RunID, u *WaitUpdate) {
 // resumeChild makes a retried child workflow live again, and marks its outcome as
 // not yet handled by the parent.
 func (s *finisher) resumeChild(n *Run) {
-	parent, step := s.runs.live[n.Step.Parent], *n.Step
-	step.More, step.node = &StepMore{Resumed: parent.More.Revived}, s.stepIndex.ensure(n.ID).parent
-	n.Step = &step
+	parent, step := s.runs.LiveRun(n.Step.Parent), *n.Step
+	step.More, step.node = step.More.Clone(), s.stepIndex.ensure(n.ID).parent
+	step.More.Resumed, n.Step = parent.More.Revived, &step
 	s.runs.publish(nil, n, EventRescheduled)
 	s.updateSteps(parent, func(st *Steps) {
 		w := st.waits()
@@ -147,7 +163,7 @@ func (s *finisher) resumeChild(n *Run) {
 	f := s.stepIndex.ensure(parent.ID)
 	f.join(n)
 	for i := len(f.steps) - 1; i > 0; i-- {
-		if prev := s.runs.live[f.steps[i-1]]; prev != nil && prev.Step.Number < step.Number {
+		if prev := s.runs.LiveRun(f.steps[i-1]); prev != nil && prev.Step.Number < step.Number {
 			break
 		}
 		f.steps[i-1], f.steps[i] = f.steps[i], f.steps[i-1]
@@ -166,7 +182,7 @@ func (s *stepIndex) awaitSteps(r *Run) {
 // that they cannot wake the handler during a later wait.
 func (s *stepIndex) stopAwaiting(r *Run) {
 	for _, id := range r.Steps().Awaits {
-		if step := s.runs.live[id]; step != nil {
+		if step := s.runs.LiveRun(id); step != nil {
 			t := step.Step.node
 			t.dependents = slices.DeleteFunc(t.dependents, func(other *stepNode) bool { return other.run == r.ID })
 		}
@@ -186,7 +202,7 @@ func (r *Run) continues() bool {
 // successor builds the continue-as-new run that replaces n, or returns nil. It
 // modifies n, moving the unread signals to the new run, and stores neither.
 func (s *finisher) successor(n *Run) *Run {
-	if !n.continues() || s.runs.live[n.Waits().Next.Run] != nil {
+	if !n.continues() || s.runs.LiveRun(n.Waits().Next.Run) != nil {
 		return nil
 	}
 	n.More = n.more()

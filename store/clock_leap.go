@@ -120,7 +120,7 @@ func (s *runTable) correctLeap(c *clockJumpAdjuster) {
 
 func (s *uniqueTable) correctLeap(c *clockJumpAdjuster) {
 	for key, u := range s.byKey { // order does not matter
-		r := s.runs.live[u.Holder]
+		r := s.runs.LiveRun(u.Holder)
 		n := &Unique{Key: key, Holder: u.Holder, Until: c.shift(u.Until, c.old(u.Holder.Time().UnixNano()))}
 		if r != nil {
 			n.Until = r.More.UniqueUntil

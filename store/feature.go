@@ -53,6 +53,7 @@ var features = []levelGatedFeature{
 	{"recording the outcome of a wait", Level2, usesWaits},
 	{"WaitAny", Level2, usesWaitAny},
 	{"an idempotency key for a signal", Level2, func(c *Command) bool { return c.Signal != nil && c.Signal.Signal.Key != "" }},
+	{"validating an encoded signal", Level2, func(c *Command) bool { return c.Signal != nil && !c.Signal.Signal.CheckedFor.IsZero() }},
 	{"SendOrStart", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.Signal != nil }},
 	{"adding steps to a canceled run", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Late != nil }},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},

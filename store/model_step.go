@@ -109,6 +109,10 @@ type FailedCleanup struct {
 	Run  RunID  `msg:"i"`
 	Name string `msg:"n"`
 	Undo bool   `msg:"u,omitempty"`
+
+	// Late marks a step that was added after its run had finished. It is listed
+	// in advance, since its failure cannot update that run; see [FailedCleanup.Unresolved].
+	Late bool `msg:"l,omitempty"`
 }
 
 // Published is the state that a handler exposes to queries.
@@ -129,6 +133,10 @@ type Signal struct {
 
 	Key    string `msg:"wk,omitempty"` // idempotency key; only set in commands
 	Direct bool   `msg:"wd,omitempty"` // addressed to a step rather than to its run; set by the state
+
+	// CheckedFor is the wait whose shape the value matched after a node had
+	// decoded it with the codec; see [State.CheckSignal].
+	CheckedFor RunID `msg:"wc,omitzero"`
 }
 
 // Limits of a run's steps.

@@ -401,12 +401,16 @@ func (z *Adoption) Msgsize() (s int) {
 func (z *FailedCleanup) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
 	if z.Undo == false {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Late == false {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -427,6 +431,11 @@ func (z *FailedCleanup) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendBool(o, z.Undo)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "l"
+			o = append(o, 0xa1, 0x6c)
+			o = msgp.AppendBool(o, z.Late)
 		}
 	}
 	return
@@ -468,6 +477,12 @@ func (z *FailedCleanup) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Undo")
 				return
 			}
+		case "l":
+			z.Late, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Late")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -482,7 +497,7 @@ func (z *FailedCleanup) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *FailedCleanup) Msgsize() (s int) {
-	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BoolSize
+	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BoolSize + 2 + msgp.BoolSize
 	return
 }
 
@@ -841,8 +856,8 @@ func (z *SendSignal) Msgsize() (s int) {
 func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.By == "" {
 		zb0001Len--
@@ -859,6 +874,10 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Direct == false {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.CheckedFor.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -890,6 +909,15 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "wd"
 			o = append(o, 0xa2, 0x77, 0x64)
 			o = msgp.AppendBool(o, z.Direct)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "wc"
+			o = append(o, 0xa2, 0x77, 0x63)
+			o, err = z.CheckedFor.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "CheckedFor")
+				return
+			}
 		}
 	}
 	return
@@ -949,6 +977,12 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Direct")
 				return
 			}
+		case "wc":
+			bts, err = z.CheckedFor.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "CheckedFor")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -963,7 +997,7 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Signal) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize()
 	return
 }
 
@@ -1611,34 +1645,10 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 			o = append(o, 0xa2, 0x63, 0x66)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.FailedCleanup)))
 			for za0005 := range z.FailedCleanup {
-				// check for omitted fields
-				zb0003Len := uint32(3)
-				var zb0003Mask uint8 /* 3 bits */
-				_ = zb0003Mask
-				if z.FailedCleanup[za0005].Undo == false {
-					zb0003Len--
-					zb0003Mask |= 0x4
-				}
-				// variable map header, size zb0003Len
-				o = append(o, 0x80|uint8(zb0003Len))
-
-				// skip if no fields are to be emitted
-				if zb0003Len != 0 {
-					// string "i"
-					o = append(o, 0xa1, 0x69)
-					o, err = z.FailedCleanup[za0005].Run.MarshalMsg(o)
-					if err != nil {
-						err = msgp.WrapError(err, "FailedCleanup", za0005, "Run")
-						return
-					}
-					// string "n"
-					o = append(o, 0xa1, 0x6e)
-					o = msgp.AppendString(o, z.FailedCleanup[za0005].Name)
-					if (zb0003Mask & 0x4) == 0 { // if not omitted
-						// string "u"
-						o = append(o, 0xa1, 0x75)
-						o = msgp.AppendBool(o, z.FailedCleanup[za0005].Undo)
-					}
+				o, err = z.FailedCleanup[za0005].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "FailedCleanup", za0005)
+					return
 				}
 			}
 		}
@@ -1879,45 +1889,10 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				z.FailedCleanup = make([]FailedCleanup, zb0007)
 			}
 			for za0005 := range z.FailedCleanup {
-				var zb0008 uint32
-				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.FailedCleanup[za0005].UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "FailedCleanup", za0005)
 					return
-				}
-				for zb0008 > 0 {
-					zb0008--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "FailedCleanup", za0005)
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "i":
-						bts, err = z.FailedCleanup[za0005].Run.UnmarshalMsg(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "FailedCleanup", za0005, "Run")
-							return
-						}
-					case "n":
-						z.FailedCleanup[za0005].Name, bts, err = msgp.ReadStringBytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "FailedCleanup", za0005, "Name")
-							return
-						}
-					case "u":
-						z.FailedCleanup[za0005].Undo, bts, err = msgp.ReadBoolBytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "FailedCleanup", za0005, "Undo")
-							return
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "FailedCleanup", za0005)
-							return
-						}
-					}
 				}
 			}
 		case "cp":
@@ -1931,14 +1906,14 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Published == nil {
 					z.Published = new(Published)
 				}
-				var zb0009 uint32
-				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0008 uint32
+				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Published")
 					return
 				}
-				for zb0009 > 0 {
-					zb0009--
+				for zb0008 > 0 {
+					zb0008--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Published")
@@ -2021,7 +1996,7 @@ func (z *Steps) Msgsize() (s int) {
 	}
 	s += 3 + msgp.Int64Size + 3 + msgp.ArrayHeaderSize
 	for za0005 := range z.FailedCleanup {
-		s += 1 + 2 + z.FailedCleanup[za0005].Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.FailedCleanup[za0005].Name) + 2 + msgp.BoolSize
+		s += z.FailedCleanup[za0005].Msgsize()
 	}
 	s += 3
 	if z.Published == nil {

@@ -26,6 +26,18 @@ type Waits struct {
 	Rejected   []Signal `msg:"x,omitempty"` // the latest undecodable signals
 	SignalKeys []uint64 `msg:"k,omitempty"` // hashes of the latest idempotency keys
 
+	Held        []HeldSignal `msg:"d,omitempty"` // signals that await a [SignalVerdict]
+	HeldTotal   uint64       `msg:"t,omitempty"` // signals ever held, which numbers them
+	WakeHandler bool         `msg:"u,omitempty"` // a signal was held since the handler was last woken
+
+	// ErrorMatches holds hashes of the errors.Is targets that the errors of
+	// inline steps matched through a custom Is method.
+	ErrorMatches []uint64 `msg:"m,omitempty"`
+	// Inline is set before the handler's first inline step. If such a run is
+	// canceled, it stays live until its handler returns, because the handler
+	// may still declare the compensation for that step.
+	Inline bool `msg:"i,omitempty"`
+
 	Origin      RunID         `msg:"o,omitzero"` // first run of the chain that this run continues
 	Next        *Continuation `msg:"n,omitempty"`
 	ContinuedAs RunID         `msg:"s,omitzero"` // replaces Next once the successor exists
@@ -42,6 +54,47 @@ type WaitUpdate struct {
 	// Resume lists unsuccessful child workflows that continue where they
 	// stopped, because their parent was retried.
 	Resume []RunCommand `msg:"r,omitempty"`
+	// ResumeAfter replaces the needs of resumed children, where the retry repeats
+	// some of them. Only Run.ID, Step.Needs, Met and Skipped apply.
+	ResumeAfter []NewStep `msg:"a,omitempty"`
+
+	Guard        *WaitGuard     `msg:"g,omitempty"`
+	Verdict      *SignalVerdict `msg:"v,omitempty"`
+	ErrorMatches []uint64       `msg:"m,omitempty"` // hashes to add
+	Inline       bool           `msg:"i,omitempty"` // sets [Waits].Inline
+}
+
+// A SignalGuard specifies what it takes to prove that a signal decodes, before it
+// releases the steps that depend on its wait. Without that proof, the signal is
+// held until the handler sends a [SignalVerdict].
+type SignalGuard uint8
+
+// The guards of a signal wait.
+const (
+	GuardNone    SignalGuard = iota // no dependents: the handler validates the signal when reading it
+	GuardShape                      // the value must match [StepMore].Shape
+	GuardCodec                      // a node must decode the value and check its shape; see [Signal].CheckedFor
+	GuardHandler                    // the shape is only an approximation, so every signal is held
+)
+
+// A WaitGuard sets the guard of an existing signal wait.
+type WaitGuard struct {
+	Step  RunID       `msg:"i"`
+	Guard SignalGuard `msg:"g"`
+}
+
+// A HeldSignal identifies a signal that the handler has yet to validate. The
+// signal itself is the [Run.Answer] of its wait.
+type HeldSignal struct {
+	Number   uint64 `msg:"#"` // unique within the run
+	Step     RunID  `msg:"i"`
+	ExpireAt int64  `msg:"x,omitempty"` // the wait's expiry in ns elapsed, restored if the signal is rejected
+}
+
+// A SignalVerdict reports whether the handler can decode a [HeldSignal].
+type SignalVerdict struct {
+	Number   uint64 `msg:"#"`
+	Rejected bool   `msg:"x,omitempty"`
 }
 
 // A Withdrawal abandons a step that waits for a signal. If Signal is nil, the step
@@ -80,6 +133,19 @@ type StepMore struct {
 	Positions []Position `msg:"p,omitempty"`
 	// Resumed is the parent's [RunMore].Revived when the step last resumed.
 	Resumed uint32 `msg:"r,omitempty"`
+	// Precedes is the number of an older step that the handler had not reached
+	// when it first declared this one, as happens when a release inserts a step.
+	Precedes uint32 `msg:"b,omitempty"`
+	// Guard is set on a [StepSignal] that other steps depend on.
+	Guard SignalGuard `msg:"g,omitempty"`
+}
+
+// Clone returns a shallow copy of m, or an empty StepMore if m is nil.
+func (m *StepMore) Clone() *StepMore {
+	if m == nil {
+		return new(StepMore)
+	}
+	return new(*m)
 }
 
 // A Position is the number of unnamed waits, such as for one signal, that a handler
@@ -157,5 +223,6 @@ func (w *Waits) retried() *Waits {
 	}
 	n := *w
 	n.Repeat, n.Causes, n.Next = slices.Concat(w.Repeat, w.Causes), nil, nil
+	n.Held, n.WakeHandler = nil, false
 	return &n
 }

@@ -111,6 +111,95 @@ func (z *Continuation) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *HeldSignal) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.ExpireAt == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "#"
+		o = append(o, 0xa1, 0x23)
+		o = msgp.AppendUint64(o, z.Number)
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o, err = z.Step.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Step")
+			return
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "x"
+			o = append(o, 0xa1, 0x78)
+			o = msgp.AppendInt64(o, z.ExpireAt)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *HeldSignal) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "#":
+			z.Number, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Number")
+				return
+			}
+		case "i":
+			bts, err = z.Step.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Step")
+				return
+			}
+		case "x":
+			z.ExpireAt, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ExpireAt")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *HeldSignal) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + z.Step.Msgsize() + 2 + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z Position) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 2
@@ -172,11 +261,115 @@ func (z Position) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z SignalGuard) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendUint8(o, uint8(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SignalGuard) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint8
+		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = SignalGuard(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z SignalGuard) Msgsize() (s int) {
+	s = msgp.Uint8Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z SignalVerdict) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Rejected == false {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "#"
+		o = append(o, 0xa1, 0x23)
+		o = msgp.AppendUint64(o, z.Number)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "x"
+			o = append(o, 0xa1, 0x78)
+			o = msgp.AppendBool(o, z.Rejected)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SignalVerdict) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "#":
+			z.Number, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Number")
+				return
+			}
+		case "x":
+			z.Rejected, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Rejected")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z SignalVerdict) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -197,6 +390,14 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Resumed == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Precedes == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	if z.Guard == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -240,6 +441,16 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendUint32(o, z.Resumed)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "b"
+			o = append(o, 0xa1, 0x62)
+			o = msgp.AppendUint32(o, z.Precedes)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			o = msgp.AppendUint8(o, uint8(z.Guard))
 		}
 	}
 	return
@@ -335,6 +546,22 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Resumed")
 				return
 			}
+		case "b":
+			z.Precedes, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Precedes")
+				return
+			}
+		case "g":
+			{
+				var zb0004 uint8
+				zb0004, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Guard")
+					return
+				}
+				z.Guard = SignalGuard(zb0004)
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -353,7 +580,7 @@ func (z *StepMore) Msgsize() (s int) {
 	for za0001 := range z.Positions {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Positions[za0001].Sequence) + 2 + msgp.Uint32Size
 	}
-	s += 2 + msgp.Uint32Size
+	s += 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint8Size
 	return
 }
 
@@ -398,11 +625,80 @@ func (z StepSet) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *WaitGuard) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "i"
+	o = append(o, 0x82, 0xa1, 0x69)
+	o, err = z.Step.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Step")
+		return
+	}
+	// string "g"
+	o = append(o, 0xa1, 0x67)
+	o = msgp.AppendUint8(o, uint8(z.Guard))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *WaitGuard) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "i":
+			bts, err = z.Step.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Step")
+				return
+			}
+		case "g":
+			{
+				var zb0002 uint8
+				zb0002, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Guard")
+					return
+				}
+				z.Guard = SignalGuard(zb0002)
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *WaitGuard) Msgsize() (s int) {
+	s = 1 + 2 + z.Step.Msgsize() + 2 + msgp.Uint8Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(10)
+	var zb0001Mask uint16 /* 10 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -423,6 +719,26 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Resume == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.ResumeAfter == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	if z.Guard == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40
+	}
+	if z.Verdict == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80
+	}
+	if z.ErrorMatches == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100
+	}
+	if z.Inline == false {
+		zb0001Len--
+		zb0001Mask |= 0x200
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -485,6 +801,80 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.ResumeAfter)))
+			for za0005 := range z.ResumeAfter {
+				o, err = z.ResumeAfter[za0005].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "ResumeAfter", za0005)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			if z.Guard == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 2
+				// string "i"
+				o = append(o, 0x82, 0xa1, 0x69)
+				o, err = z.Guard.Step.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Guard", "Step")
+					return
+				}
+				// string "g"
+				o = append(o, 0xa1, 0x67)
+				o = msgp.AppendUint8(o, uint8(z.Guard.Guard))
+			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "v"
+			o = append(o, 0xa1, 0x76)
+			if z.Verdict == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0003Len := uint32(2)
+				var zb0003Mask uint8 /* 2 bits */
+				_ = zb0003Mask
+				if z.Verdict.Rejected == false {
+					zb0003Len--
+					zb0003Mask |= 0x2
+				}
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
+
+				// skip if no fields are to be emitted
+				if zb0003Len != 0 {
+					// string "#"
+					o = append(o, 0xa1, 0x23)
+					o = msgp.AppendUint64(o, z.Verdict.Number)
+					if (zb0003Mask & 0x2) == 0 { // if not omitted
+						// string "x"
+						o = append(o, 0xa1, 0x78)
+						o = msgp.AppendBool(o, z.Verdict.Rejected)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.ErrorMatches)))
+			for za0006 := range z.ErrorMatches {
+				o = msgp.AppendUint64(o, z.ErrorMatches[za0006])
+			}
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "i"
+			o = append(o, 0xa1, 0x69)
+			o = msgp.AppendBool(o, z.Inline)
 		}
 	}
 	return
@@ -601,6 +991,146 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "a":
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ResumeAfter")
+				return
+			}
+			if cap(z.ResumeAfter) >= int(zb0006) {
+				z.ResumeAfter = (z.ResumeAfter)[:zb0006]
+			} else {
+				z.ResumeAfter = make([]NewStep, zb0006)
+			}
+			for za0005 := range z.ResumeAfter {
+				bts, err = z.ResumeAfter[za0005].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "ResumeAfter", za0005)
+					return
+				}
+			}
+		case "g":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Guard = nil
+			} else {
+				if z.Guard == nil {
+					z.Guard = new(WaitGuard)
+				}
+				var zb0007 uint32
+				zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Guard")
+					return
+				}
+				for zb0007 > 0 {
+					zb0007--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Guard")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "i":
+						bts, err = z.Guard.Step.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Guard", "Step")
+							return
+						}
+					case "g":
+						{
+							var zb0008 uint8
+							zb0008, bts, err = msgp.ReadUint8Bytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Guard", "Guard")
+								return
+							}
+							z.Guard.Guard = SignalGuard(zb0008)
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Guard")
+							return
+						}
+					}
+				}
+			}
+		case "v":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Verdict = nil
+			} else {
+				if z.Verdict == nil {
+					z.Verdict = new(SignalVerdict)
+				}
+				var zb0009 uint32
+				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Verdict")
+					return
+				}
+				for zb0009 > 0 {
+					zb0009--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Verdict")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "#":
+						z.Verdict.Number, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Verdict", "Number")
+							return
+						}
+					case "x":
+						z.Verdict.Rejected, bts, err = msgp.ReadBoolBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Verdict", "Rejected")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Verdict")
+							return
+						}
+					}
+				}
+			}
+		case "m":
+			var zb0010 uint32
+			zb0010, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ErrorMatches")
+				return
+			}
+			if cap(z.ErrorMatches) >= int(zb0010) {
+				z.ErrorMatches = (z.ErrorMatches)[:zb0010]
+			} else {
+				z.ErrorMatches = make([]uint64, zb0010)
+			}
+			for za0006 := range z.ErrorMatches {
+				z.ErrorMatches[za0006], bts, err = msgp.ReadUint64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "ErrorMatches", za0006)
+					return
+				}
+			}
+		case "i":
+			z.Inline, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Inline")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -633,6 +1163,23 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	for za0004 := range z.Resume {
 		s += z.Resume[za0004].Msgsize()
 	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0005 := range z.ResumeAfter {
+		s += z.ResumeAfter[za0005].Msgsize()
+	}
+	s += 2
+	if z.Guard == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + z.Guard.Step.Msgsize() + 2 + msgp.Uint8Size
+	}
+	s += 2
+	if z.Verdict == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize
+	}
+	s += 2 + msgp.ArrayHeaderSize + (len(z.ErrorMatches) * (msgp.Uint64Size)) + 2 + msgp.BoolSize
 	return
 }
 
@@ -640,8 +1187,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(11)
-	var zb0001Mask uint16 /* 11 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -675,20 +1222,40 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Origin.IsZero() {
+	if z.Held == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Next == nil {
+	if z.HeldTotal == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.WakeHandler == false {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
+	if z.ErrorMatches == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800
+	}
+	if z.Inline == false {
+		zb0001Len--
+		zb0001Mask |= 0x1000
+	}
+	if z.Origin.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x2000
+	}
+	if z.Next == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000
+	}
+	if z.ContinuedAs.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -770,6 +1337,65 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Held)))
+			for za0008 := range z.Held {
+				// check for omitted fields
+				zb0002Len := uint32(3)
+				var zb0002Mask uint8 /* 3 bits */
+				_ = zb0002Mask
+				if z.Held[za0008].ExpireAt == 0 {
+					zb0002Len--
+					zb0002Mask |= 0x4
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					// string "#"
+					o = append(o, 0xa1, 0x23)
+					o = msgp.AppendUint64(o, z.Held[za0008].Number)
+					// string "i"
+					o = append(o, 0xa1, 0x69)
+					o, err = z.Held[za0008].Step.MarshalMsg(o)
+					if err != nil {
+						err = msgp.WrapError(err, "Held", za0008, "Step")
+						return
+					}
+					if (zb0002Mask & 0x4) == 0 { // if not omitted
+						// string "x"
+						o = append(o, 0xa1, 0x78)
+						o = msgp.AppendInt64(o, z.Held[za0008].ExpireAt)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendUint64(o, z.HeldTotal)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendBool(o, z.WakeHandler)
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.ErrorMatches)))
+			for za0009 := range z.ErrorMatches {
+				o = msgp.AppendUint64(o, z.ErrorMatches[za0009])
+			}
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "i"
+			o = append(o, 0xa1, 0x69)
+			o = msgp.AppendBool(o, z.Inline)
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -778,7 +1404,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -791,7 +1417,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -961,6 +1587,97 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "d":
+			var zb0009 uint32
+			zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Held")
+				return
+			}
+			if cap(z.Held) >= int(zb0009) {
+				z.Held = (z.Held)[:zb0009]
+			} else {
+				z.Held = make([]HeldSignal, zb0009)
+			}
+			for za0008 := range z.Held {
+				var zb0010 uint32
+				zb0010, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Held", za0008)
+					return
+				}
+				for zb0010 > 0 {
+					zb0010--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Held", za0008)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "#":
+						z.Held[za0008].Number, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Held", za0008, "Number")
+							return
+						}
+					case "i":
+						bts, err = z.Held[za0008].Step.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Held", za0008, "Step")
+							return
+						}
+					case "x":
+						z.Held[za0008].ExpireAt, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Held", za0008, "ExpireAt")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Held", za0008)
+							return
+						}
+					}
+				}
+			}
+		case "t":
+			z.HeldTotal, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "HeldTotal")
+				return
+			}
+		case "u":
+			z.WakeHandler, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "WakeHandler")
+				return
+			}
+		case "m":
+			var zb0011 uint32
+			zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ErrorMatches")
+				return
+			}
+			if cap(z.ErrorMatches) >= int(zb0011) {
+				z.ErrorMatches = (z.ErrorMatches)[:zb0011]
+			} else {
+				z.ErrorMatches = make([]uint64, zb0011)
+			}
+			for za0009 := range z.ErrorMatches {
+				z.ErrorMatches[za0009], bts, err = msgp.ReadUint64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "ErrorMatches", za0009)
+					return
+				}
+			}
+		case "i":
+			z.Inline, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Inline")
+				return
+			}
 		case "o":
 			bts, err = z.Origin.UnmarshalMsg(bts)
 			if err != nil {
@@ -1004,7 +1721,7 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Waits) Msgsize() (s int) {
-	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Causes {
 		s += z.Causes[za0002].Msgsize()
 	}
@@ -1020,7 +1737,11 @@ func (z *Waits) Msgsize() (s int) {
 	for za0006 := range z.Rejected {
 		s += z.Rejected[za0006].Msgsize()
 	}
-	s += 2 + msgp.ArrayHeaderSize + (len(z.SignalKeys) * (msgp.Uint64Size)) + 2 + z.Origin.Msgsize() + 2
+	s += 2 + msgp.ArrayHeaderSize + (len(z.SignalKeys) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
+	for za0008 := range z.Held {
+		s += 1 + 2 + msgp.Uint64Size + 2 + z.Held[za0008].Step.Msgsize() + 2 + msgp.Int64Size
+	}
+	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize + (len(z.ErrorMatches) * (msgp.Uint64Size)) + 2 + msgp.BoolSize + 2 + z.Origin.Msgsize() + 2
 	if z.Next == nil {
 		s += msgp.NilSize
 	} else {

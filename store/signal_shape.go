@@ -18,6 +18,40 @@ func (s *Step) accepts(value []byte) bool {
 	return matchesShape(parseJSON(value), parseJSON([]byte(s.More.Shape)))
 }
 
+// shapeDecides reports whether matching an exact shape proves that a value
+// decodes. It does not if the value is encoded, has numbers beyond 64 bits, or has
+// duplicate keys, of which parseJSON retains only the last.
+func shapeDecides(value []byte) bool {
+	if bytes.HasPrefix(value, []byte(encodedPrefix)) {
+		return false
+	}
+	deduplicated, _ := json.Marshal(parseJSON(value)) // parsed values always encode
+	before, inRange := scanTokens(value)
+	after, _ := scanTokens(deduplicated)
+	return inRange && before <= after
+}
+
+// scanTokens counts JSON tokens, and reports whether all integers fit in an int64
+// and all other numbers in a float64.
+func scanTokens(data []byte) (count int, inRange bool) {
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.UseNumber()
+	for ; ; count++ {
+		token, err := d.Token()
+		if err != nil {
+			return count, true
+		}
+		if n, ok := token.(json.Number); ok && strings.ContainsAny(string(n), ".eE") {
+			_, err = n.Float64()
+		} else if ok {
+			_, err = n.Int64()
+		}
+		if err != nil {
+			return count, false
+		}
+	}
+}
+
 // parseJSON returns nil for empty or invalid input.
 func parseJSON(data []byte) (v any) {
 	d := json.NewDecoder(bytes.NewReader(data))

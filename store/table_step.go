@@ -107,7 +107,7 @@ func (s *stepIndex) ensure(parent RunID) *stepGroup {
 	f := s.byParent[parent]
 	if f == nil {
 		f = &stepGroup{parent: &stepNode{run: parent}}
-		if r := s.runs.live[parent]; r != nil && r.Step != nil { // a child workflow
+		if r := s.runs.LiveRun(parent); r != nil && r.Step != nil { // a child workflow
 			f.parent = r.Step.node
 		}
 		s.byParent[parent] = f
@@ -118,7 +118,7 @@ func (s *stepIndex) ensure(parent RunID) *stepGroup {
 // waitFor registers t as a dependent of the live steps and returns their number.
 func (s *stepIndex) waitFor(t *stepNode, steps []RunID) (n int) {
 	for _, id := range steps {
-		if step := s.runs.live[id]; step != nil && step.Step != nil {
+		if step := s.runs.LiveRun(id); step != nil && step.Step != nil {
 			step.Step.node.dependents = append(step.Step.node.dependents, t)
 			n++
 		}
@@ -169,13 +169,13 @@ func (s *stepIndex) compact(list []RunID, live int) []RunID {
 	if len(list) < 2*live+16 {
 		return list
 	}
-	return slices.DeleteFunc(list, func(id RunID) bool { return s.runs.live[id] == nil })
+	return slices.DeleteFunc(list, func(id RunID) bool { return s.runs.LiveRun(id) == nil })
 }
 
 // neededBy reports whether a live cleanup step of the given kind depends on step.
 func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
-		r := s.runs.live[other.run]
+		r := s.runs.LiveRun(other.run)
 		return r != nil && r.Step != nil && r.Step.When == when && (r.ID != step.Step.Parent || !s.runs.AtLevel(Level2))
 	})
 }
@@ -183,7 +183,7 @@ func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 // needed reports whether a live step other than an undo step depends on step.
 func (s *stepIndex) needed(step *Run) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
-		r := s.runs.live[other.run]
+		r := s.runs.LiveRun(other.run)
 		return r != nil && r.ID != step.Step.Parent && r.Step.When != StepUndo
 	})
 }
@@ -193,11 +193,11 @@ func (s *stepIndex) needed(step *Run) bool {
 // must stop before it starts.
 func (s *stepIndex) hasBlanketUndo(f *stepGroup) bool {
 	for ; f != nil; f = f.parent.group {
-		if r := s.runs.live[f.parent.run]; r == nil || r.Steps().Ending <= Succeeded {
+		if r := s.runs.LiveRun(f.parent.run); r == nil || r.Steps().Ending <= Succeeded {
 			return false
 		}
 		if f.liveCleanup > 0 && slices.ContainsFunc(f.cleanup, func(id RunID) bool {
-			r := s.runs.live[id]
+			r := s.runs.LiveRun(id)
 			return r != nil && r.Step.When == StepUndo && len(r.Step.Needs) == 0 && r.Step.Adoption == nil
 		}) {
 			return true
@@ -227,9 +227,9 @@ func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps in
 
 		// Adopted and retried cleanup steps outlive their parents, and still
 		// read the results of their siblings.
-		r, own := s.runs.live[id], f.live+f.liveCleanup
+		r, own := s.runs.LiveRun(id), f.live+f.liveCleanup
 		for _, late := range f.cleanup {
-			if step := s.runs.live[late]; step != nil && (r == nil || step.Step.Adoption != nil) {
+			if step := s.runs.LiveRun(late); step != nil && (r == nil || step.Step.Adoption != nil) {
 				retain(step.Step.Parent, len(step.Step.Needs))
 				own--
 			}
@@ -259,7 +259,7 @@ func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 			return
 		}
 		for _, step := range f.steps {
-			if r := s.runs.live[step]; r != nil && !yield(r) {
+			if r := s.runs.LiveRun(step); r != nil && !yield(r) {
 				return
 			}
 		}
@@ -282,7 +282,7 @@ func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	}
 
 	for _, id := range ids {
-		if other := s.runs.live[id]; other != nil && other.Step != nil {
+		if other := s.runs.LiveRun(id); other != nil && other.Step != nil {
 			return other, max(more, 0)
 		}
 	}
@@ -303,7 +303,7 @@ func (s *stepIndex) Tree(id RunID) iter.Seq[*Run] {
 		for left := []RunID{id}; len(left) > 0; {
 			last := left[len(left)-1]
 			left = left[:len(left)-1]
-			r := s.runs.live[last]
+			r := s.runs.LiveRun(last)
 			if r == nil {
 				continue
 			}

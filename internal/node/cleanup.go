@@ -26,7 +26,7 @@ func (r *Runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, 
 		case errors.Is(err, store.ErrNotFound):
 		case err != nil:
 			return true, err
-		case step.State != store.Succeeded:
+		case c.Unresolved(step):
 			failed = append(failed, c)
 		}
 	}

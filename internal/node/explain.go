@@ -180,7 +180,7 @@ func (r *Runs) dependencyReason(run *store.Run) string {
 
 	steps := run.Steps()
 	switch {
-	case steps != nil && steps.Ending != 0 && len(steps.Revoked) > 0 && first != nil && first.Step.When != store.StepNow:
+	case steps != nil && steps.Ending != 0 && len(steps.Revoked) > 0 && (first == nil || first.Step.When != store.StepNow):
 		return fmt.Sprintf(message.CleanupWaitsForHandler, steps.Revoked[0].Run)
 	case steps != nil && steps.Ending == store.Succeeded:
 		return fmt.Sprintf(message.HandlerReturned, which)

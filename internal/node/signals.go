@@ -73,6 +73,7 @@ func (r *Runs) checkEncodedSignal(ctx context.Context, id store.RunID, signal *s
 	if res.Code != store.OK {
 		return ResultError(res)
 	}
+	signal.CheckedFor = res.Run
 	return nil
 }
 

@@ -22,6 +22,8 @@ type stepBuffer struct {
 	resume  []store.RunID
 	next    *store.Continuation
 
+	resumeAfter []store.NewStep // see [store.WaitUpdate]
+
 	failedOn        set[string] // goroutines whose failed inline steps are buffered
 	failedOnHandler bool        // one of them is the handler's own
 
@@ -52,11 +54,16 @@ func (b *stepBuffer) add(n store.NewStep, spec, parent *store.Spec) {
 	b.size += variableSize(&n)
 }
 
-// addResume buffers a request to resume a child workflow. The child's record counts
-// toward the batch size.
-func (b *stepBuffer) addResume(child *store.Run) {
+// addResume buffers a request to resume a child workflow once needs have succeeded.
+// The child's record counts toward the batch size.
+func (b *stepBuffer) addResume(child *store.Run, needs []store.RunID) {
 	b.resume = append(b.resume, child.ID)
 	b.size += child.Msgsize()
+	if len(needs) > 0 {
+		n := store.NewStep{Run: store.NewRun{ID: child.ID}, Step: store.Step{Name: child.Step.Name, Needs: needs}}
+		b.resumeAfter = append(b.resumeAfter, n)
+		b.size += variableSize(&n)
+	}
 }
 
 func (b *stepBuffer) full() bool {
@@ -65,12 +72,17 @@ func (b *stepBuffer) full() bool {
 
 // has reports whether a step is buffered.
 func (b *stepBuffer) has(id store.RunID) bool {
+	return b.find(id) != nil || slices.Contains(b.resume, id)
+}
+
+// find returns a buffered new step, or nil.
+func (b *stepBuffer) find(id store.RunID) *store.NewStep {
 	for i := range slices.Backward(b.steps) { // usually the last one
 		if b.steps[i].Run.ID == id {
-			return true
+			return &b.steps[i]
 		}
 	}
-	return slices.Contains(b.resume, id)
+	return nil
 }
 
 // hasDeclared reports whether any buffered step has yet to execute, unlike an
@@ -109,7 +121,7 @@ func (b *stepBuffer) discard() (dropped set[store.RunID]) {
 	})
 	b.steps, b.next = b.steps[:b.sent+len(kept)], nil
 	if b.sent == 0 { // otherwise the sent steps may need them
-		b.resume = nil
+		b.resume, b.resumeAfter = nil, nil
 	}
 	return dropped
 }

@@ -10,7 +10,8 @@ import (
 //
 // A pending cleanup step keeps a canceled run live until its handler has returned,
 // and survives a crash. The first cleanup step is therefore written immediately,
-// unless other changes are buffered.
+// unless other changes are buffered. So are all those of a canceled handler, which
+// would not be replayed after a crash.
 func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if f.x.Ended() {
 		var cancel context.CancelFunc
@@ -18,9 +19,10 @@ func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *
 		defer cancel()
 	}
 
-	alone := !f.bufferedLocked() && !f.outcomes.dirty
+	alone := !f.bufferedLocked() && !f.unsavedOutcomesLocked()
 	found, err := f.declareLocked(ctx, n, spec, sequential)
-	if err != nil || found.record != nil || !alone || f.wroteCleanup {
+	stopping := (f.x.Ended() || f.interruption != nil) && store.SurvivesCancel(f.batch.steps)
+	if err != nil || found.record != nil || !stopping && (!alone || f.wroteCleanup) {
 		return found.id, err
 	}
 	f.wroteCleanup = true
@@ -28,6 +30,20 @@ func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *
 		return found.id, err
 	}
 	return found.id, nil // the next flush reports or salvages the step
+}
+
+// announceInlineLocked sets [store.Waits].Inline before a run's first inline
+// function is called.
+func (f *Flow) announceInlineLocked(ctx context.Context) error {
+	if f.usesInline || f.x.Ended() {
+		return nil
+	}
+	if ok, err := f.upgradedLocked(ctx); !ok {
+		return err
+	}
+	err := f.updateWaitsLocked(ctx, store.WaitUpdate{Inline: true})
+	f.usesInline = err == nil
+	return err
 }
 
 // inlineDone ends an inline step, which [Flow.Exit] may be waiting for.
@@ -42,10 +58,14 @@ func (f *Flow) inlineDone() {
 // or is suspended. If the attempt was interrupted, Exit waits for inline steps on
 // other goroutines, so that cleanup steps cannot overlap them.
 func (f *Flow) Exit(ctx context.Context, succeeded bool) {
+	defer f.verifier.Wait()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for f.executing > 0 && f.x.Ended() {
 		f.inlineReturned.Wait()
+	}
+	if f.stopVerifier != nil && !f.exited {
+		close(f.stopVerifier)
 	}
 	if f.replay != nil {
 		f.replay.exit(f.declared, succeeded, f.x.Left() && !f.x.Ended() && len(f.batch.steps) == 0)

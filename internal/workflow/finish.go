@@ -36,6 +36,9 @@ func (e *FinalError) Unwrap() error { return e.err }
 // finished, Follow returns its record and its error, if any.
 func (f *Flow) Follow(ctx context.Context, id store.RunID) (r *store.Run, err error) {
 	err = f.locked(ctx, func(op context.Context) (err error) {
+		if err := f.guardLocked(op, id); err != nil {
+			return err
+		}
 		result := store.NewStep{Step: store.Step{Needs: []store.RunID{id}}}
 		if err := f.bindNeedsLocked(op, &result); err != nil {
 			return err
@@ -147,7 +150,9 @@ func (f *Flow) discardLocked() set[store.RunID] {
 		f.signals.withdrawing, f.signals.rejecting = nil, nil
 	}
 	f.publisher.pending = nil
-	return f.batch.discard()
+	dropped := f.batch.discard()
+	f.matches.discard(dropped)
+	return dropped
 }
 
 func (f *Flow) succeedLocked(ctx context.Context, next *store.Continuation) error {

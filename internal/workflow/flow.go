@@ -24,6 +24,9 @@ type Flow struct {
 	x    *worker.Execution
 	run  *store.Run // as leased
 
+	matches  matchLog
+	verifier sync.WaitGroup // see startVerifierLocked
+
 	mu       sync.Mutex             // guards all below
 	declared map[store.RunID]string // step names used by this attempt
 	history  stepHistory
@@ -42,6 +45,10 @@ type Flow struct {
 	publisher  statePublisher
 	versions   map[string]int
 
+	repeatedNeeds map[store.RunID][]store.RunID // see noteRepeatedNeedsLocked
+	stopVerifier  chan struct{}                 // nil until the verifier starts
+
+	usesInline     bool  // as stored in [store.Waits].Inline
 	wroteCleanup   bool  // see declareCleanupLocked
 	interruption   error // see interruptedLocked
 	exited         bool  // see Exit
@@ -63,6 +70,8 @@ func newFlow(x *worker.Execution, run *store.Run, log StepLog, host Host) *Flow 
 	f.batch.written = f.history.total
 	f.outcomes.handled, f.outcomes.savedCauses = waits.Handled, waits.Causes
 	f.signals.withdrawn = waits.Withdrawn
+	f.usesInline = waits.Inline
+	f.matches.commit(waits.ErrorMatches)
 	return f
 }
 
@@ -97,6 +106,7 @@ func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.S
 	}
 	if n.Step.When == store.StepNow {
 		f.outcomes.act()
+		n.Step.Needs = f.withRepeatedNeedsLocked(n.Step.Needs)
 	}
 	if n.Step.Kind == store.StepSleep {
 		f.idleTimers.add(found.id)
@@ -106,6 +116,7 @@ func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.S
 		if r.Spec.Task != spec.Task {
 			return found, misfitf("step %q was a run of task %q, but this release declares task %q", n.Step.Name, r.Spec.Task, spec.Task)
 		}
+		f.noteRepeatedNeedsLocked(r, n.Step.Needs)
 		return found, nil
 	}
 
@@ -118,15 +129,24 @@ func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.S
 	if resume {
 		found.id = found.previous.ID
 		f.declared[found.id] = n.Step.Name
-		f.batch.addResume(found.previous)
+		f.batch.addResume(found.previous, n.Step.Needs)
 	} else {
 		n.Run.ID, n.Step.First = found.id, found.first
-		f.batch.add(n, spec, f.run.Spec)
+		f.addLocked(n, spec)
 	}
 	if f.batch.full() {
 		return found, f.flushLocked(ctx)
 	}
 	return found, nil
+}
+
+// addLocked buffers a new step.
+func (f *Flow) addLocked(n store.NewStep, spec *store.Spec) {
+	if later := f.history.laterStep(); later != 0 {
+		n.Step.More = n.Step.More.Clone()
+		n.Step.More.Precedes = later
+	}
+	f.batch.add(n, spec, f.run.Spec)
 }
 
 // claimLocked reserves a step name for this attempt and looks up its record.

@@ -27,12 +27,12 @@ func (f *Flow) flushLocked(ctx context.Context) error {
 	if err := f.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
-	for f.bufferedLocked() || f.outcomes.dirty {
+	for f.bufferedLocked() || f.unsavedOutcomesLocked() {
 		if err := ctx.Err(); err != nil {
 			return err // unsent steps can still be discarded
 		}
-		resend := f.batch.sent > 0
-		add, err := f.commandLocked(ctx)
+		resend, matches := f.batch.sent > 0, f.matches.pending()
+		add, err := f.commandLocked(ctx, matches)
 		if err != nil {
 			return err
 		}
@@ -50,13 +50,37 @@ func (f *Flow) flushLocked(ctx context.Context) error {
 
 		f.batch.commit(len(add.Steps))
 		if !resend { // the update of a duplicate is ignored
-			f.batch.resume, f.batch.next = nil, nil
+			f.batch.resume, f.batch.resumeAfter, f.batch.next = nil, nil, nil
 			f.outcomes.commit(add.Waits)
 			f.signals.commit(add.Waits)
+			f.matches.commit(matches)
 		}
 	}
 	return nil
 }
+
+// resendLocked flushes if the outcome of the last command is unknown.
+func (f *Flow) resendLocked(ctx context.Context) error {
+	if f.batch.sent == 0 {
+		return nil
+	}
+	return f.flushLocked(ctx)
+}
+
+// updateWaitsLocked writes u in a command of its own, so that buffered steps do
+// not start early.
+func (f *Flow) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
+	if err := f.resendLocked(ctx); err != nil {
+		return err
+	}
+	u.Causes = f.outcomes.savedCauses
+	_, err := f.sendLocked(ctx, &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: f.batch.written, Waits: &u})
+	return err
+}
+
+// unsavedOutcomesLocked reports whether the handler has observed something that
+// must be written before it blocks or acts.
+func (f *Flow) unsavedOutcomesLocked() bool { return f.outcomes.dirty || len(f.matches.pending()) > 0 }
 
 // bufferedLocked reports whether there are unwritten changes to the run's steps.
 func (f *Flow) bufferedLocked() bool {
@@ -65,13 +89,18 @@ func (f *Flow) bufferedLocked() bool {
 
 // commandLocked builds an AddSteps command from the buffered changes. The data it
 // references must not be modified while its log entry is in flight.
-func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
+func (f *Flow) commandLocked(ctx context.Context, matches []uint64) (*store.AddSteps, error) {
 	b := &f.batch
 	add := &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: b.written, Specs: b.specs, Steps: slices.Clip(b.steps)}
 	if b.sent > 0 {
 		add.Steps = slices.Clone(b.steps[:b.sent])
 	}
-	if err := f.resolveNeedsLocked(ctx, add.Steps); err != nil {
+	all, count := add.Steps, len(add.Steps)
+	if len(b.resumeAfter) > 0 { // resumed children may need the new steps
+		all = slices.Concat(all, b.resumeAfter)
+		add.Steps = all[:count]
+	}
+	if err := f.resolveNeedsLocked(ctx, all); err != nil {
 		return nil, err
 	}
 
@@ -90,13 +119,14 @@ func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
 	if f.late {
 		add.Late = &store.RunCommand{ID: f.run.ID}
 	}
-	update := store.WaitUpdate{Handled: f.outcomes.newlyHandled(add), Causes: f.outcomes.causes, Next: b.next}
+	update := store.WaitUpdate{Handled: f.outcomes.newlyHandled(add), Causes: f.outcomes.causes, Next: b.next, ErrorMatches: matches, ResumeAfter: all[count:]}
 	for _, id := range b.resume {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
 	}
 	update.Withdraw, err = f.withdrawalsLocked(ctx)
 	first := b.written == 0 && len(add.Steps) > 0 // marks the run as tracked, see store.Waits
-	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil || !slices.Equal(update.Causes, f.outcomes.savedCauses) {
+	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume)+len(matches) > 0 || update.Next != nil ||
+		!slices.Equal(update.Causes, f.outcomes.savedCauses) {
 		add.Waits = new(update)
 	}
 	return add, err

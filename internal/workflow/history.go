@@ -20,11 +20,11 @@ type stepHistory struct {
 	total      uint32 // steps that the run had when it was leased
 	caughtUp   bool
 
-	causes set[store.RunID] // see [store.Waits].Repeat
-	stale  set[store.RunID] // steps whose dependents must be repeated
+	causes    set[store.RunID] // see [store.Waits].Repeat
+	stale     set[store.RunID] // steps that were cleaned up or repeated, and their dependents
+	withNeeds set[string]      // see [Flow.RepeatWithNeeds]
 
-	position uint32      // highest number of a replayed sequential step
-	beyond   set[uint32] // numbers of the other replayed steps
+	replayProgress
 }
 
 // A stepOrdering specifies whether replaying a step implies that all lower-numbered
@@ -50,7 +50,7 @@ func newHistory(run *store.Run, log StepLog) stepHistory {
 		h.generation = run.More.Revived
 	}
 	if st := run.Steps(); st != nil {
-		h.total = st.Added
+		h.total, h.replayProgress = st.Added, newReplayProgress(st.Added)
 	}
 	for _, id := range run.Waits().Repeat {
 		h.causes.add(id)
@@ -74,6 +74,9 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 
 	if more := latest.Step.More; more != nil {
 		generation = max(generation, more.Resumed)
+	}
+	if generation != h.generation && (h.cleanedUp(latest) || h.hasStaleNeed(latest)) {
+		h.stale.add(latest.ID) // dependents are always declared later
 	}
 	if generation == h.generation || !h.repeats(latest) {
 		return stepLookup{id: latest.ID, record: latest}, nil
@@ -103,12 +106,9 @@ func (h *stepHistory) latest(ctx context.Context, name string, order stepOrderin
 
 		if latest != nil {
 			h.stale.add(latest.ID)
+			order = inserted
 		}
-		if latest == nil && order == sequential {
-			h.position = max(h.position, r.Step.Number)
-		} else {
-			h.beyond.add(r.Step.Number)
-		}
+		h.advance(r.Step, order)
 		latest, generation = r, g
 	}
 	return latest, generation, nil
@@ -128,25 +128,14 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 	}
 }
 
-// cleanedUp reports whether r is a Finally step, or a Finally step has cleaned
-// up after r or after a step that r needs.
+// cleanedUp reports whether a retry has to start r over: it is a Finally step, a
+// Finally step has reverted it, or its effect ended with that of a step it needs.
 func (h *stepHistory) cleanedUp(r *store.Run) bool {
-	stale := r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) ||
-		slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.stale[need] })
-	if stale {
-		h.stale.add(r.ID) // dependents are always declared later
-	}
-	return stale
+	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.withNeeds[r.Step.Name] && h.hasStaleNeed(r)
 }
 
-// replaying reports whether an earlier attempt got further than this one has.
-func (h *stepHistory) replaying() bool {
-	for n := h.position + 1; n <= h.total; n++ {
-		if !h.beyond[n] {
-			return true
-		}
-	}
-	return false
+func (h *stepHistory) hasStaleNeed(r *store.Run) bool {
+	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.stale[need] })
 }
 
 func (h *stepHistory) catchUp(ctx context.Context) error {

@@ -40,6 +40,9 @@ func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out Inli
 		if err := f.prepareInlineLocked(op); err != nil {
 			return err
 		}
+		if err := f.announceInlineLocked(op); err != nil {
+			return err
+		}
 		n.Run.ID, in = found.id, f.scopes.enter(ctx)
 		f.executing++
 		return nil
@@ -90,7 +93,7 @@ func (f *Flow) prepareInlineLocked(ctx context.Context) error {
 		return err
 	}
 	b := &f.batch
-	required := f.outcomes.dirty || b.hasCleanup() ||
+	required := f.unsavedOutcomesLocked() || b.hasCleanup() ||
 		slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Marker }) ||
 		len(b.failedOn) > 0 && (b.failedOn[goroutineName()] || b.failedOnHandler || f.x.OnOwnGoroutine())
 	if !required && !b.hasDeclared() {
@@ -108,7 +111,7 @@ func (f *Flow) addInlineLocked(in *inlineScope, n store.NewStep) {
 		n.Step.More = &store.StepMore{Positions: slices.Clone(in.positions)}
 	}
 	f.signals.withdrawAbandoned(func(w *signalWait) bool { return w.scope == in }) // a replay would not find them
-	f.batch.add(n, f.host.ValueSpec(), f.run.Spec)
+	f.addLocked(n, f.host.ValueSpec())
 }
 
 // failInline buffers the error of an inline function.
@@ -140,7 +143,7 @@ func (f *Flow) failInline(ctx context.Context, in *inlineScope, n store.NewStep,
 		f.outcomes.observe(observedFailure{err: failed, steps: steps, original: true, scope: in.parent})
 		return nil
 	})
-	return InlineOutcome{Err: failed}, err
+	return InlineOutcome{Err: f.matches.track(failed, n.Run.ID, rec.Error)}, err
 }
 
 func (f *Flow) replayInlineLocked(ctx context.Context, in *inlineScope, r *store.Run) (InlineOutcome, error) {
@@ -172,5 +175,5 @@ func (f *Flow) replayInlineLocked(ctx context.Context, in *inlineScope, r *store
 		failed = f.host.FailureWithCause(r, rec.Error)
 	}
 	f.outcomes.observe(observedFailure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
-	return InlineOutcome{Replayed: true, Value: rec.Value, Err: failed}, nil
+	return InlineOutcome{Replayed: true, Value: rec.Value, Err: f.matches.track(failed, r.ID, rec.Error)}, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/schedulertest"
 )
 
 // chargeSlowly is an inline step that takes five seconds and ignores cancellation.
@@ -142,4 +143,94 @@ func TestUndo_RunsWheneverCancelArrives(t *testing.T) {
 			f.wantEffects(want...)
 		}
 	})
+}
+
+// chargeThenUndo declares its first cleanup step after a slow inline step.
+func (f *fixture) chargeThenUndo(ctx context.Context, _ string) (string, error) {
+	if _, err := f.chargeSlowly(ctx); err != nil {
+		return "", err
+	}
+	effect.Step(ctx, "refund", "refund", scheduler.Undo(), scheduler.In(10*time.Second))
+	return step(ctx, "ship")
+}
+
+func TestUndo_DeclaredAfterCancelBlocksOverlappingRuns(t *testing.T) {
+	for _, by := range []string{"Unique", "KeyLimit", "OverlapReplace"} {
+		t.Run(by, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.node = append(f.node, scheduler.WithQueue("default", scheduler.Queue{KeyLimit: 1}))
+				f.serve(f.chargeThenUndo)
+				switch by {
+				case "OverlapReplace":
+					f.must(f.s.Schedule(t.Context(), "orders", scheduler.Cron("0 9 * * *"), parent.With(""), scheduler.Overlap(scheduler.OverlapReplace)))
+					for range 2 {
+						_, err := f.s.RunNow(t.Context(), "orders")
+						f.must(err)
+						time.Sleep(time.Second)
+					}
+				default:
+					exclusive := map[string]scheduler.RunOption{"Unique": scheduler.Unique("k"), "KeyLimit": scheduler.Key("k")}[by]
+					id := apitest.Enqueue(t, f.s, parent, "", exclusive).ID()
+					time.Sleep(time.Second)
+					f.must(f.s.Cancel(t.Context(), id))
+					for range 30 {
+						if next, err := f.s.Enqueue(t.Context(), parent.With("", exclusive)); err == nil && next != id {
+							break
+						}
+						time.Sleep(time.Second)
+					}
+				}
+				time.Sleep(30 * time.Second)
+				f.wantEffects("charge", "refund", "charge", "ship")
+			})
+		})
+	}
+}
+
+func TestUndo_DeclaredAfterCancelIsReportedIfItFails(t *testing.T) {
+	for _, work := range []string{"inline step", "no step"} {
+		t.Run(work, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.breaks("refund")
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					if work == "inline step" {
+						return f.chargeThenUndo(ctx, "")
+					}
+					<-ctx.Done()
+					effect.Step(ctx, "refund", "refund", scheduler.Undo(), scheduler.In(10*time.Second))
+					return f.do(ctx, "charge")
+				})
+				f.must(f.s.Cancel(t.Context(), f.id))
+				for _, want := range []int{0, 1} {
+					time.Sleep(8 * time.Second)
+					if got := f.explain().Run.FailedCleanup; len(got) != want {
+						t.Errorf("FailedCleanup = %+v, want %d", got, want)
+					}
+				}
+				f.retry(scheduler.Canceled)
+				time.Sleep(15 * time.Second)
+				f.wantEffects("charge", "refund")
+			})
+		})
+	}
+}
+
+func TestUndo_DeclaredAfterCancelSurvivesCrash(t *testing.T) {
+	f := &fixture{t: t}
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		f.t, f.s = t, s.Scheduler
+		f.enqueue()
+		f.must(s.Cancel(t.Context(), f.id))
+		time.Sleep(10 * time.Second)
+		s.CrashWorker()
+		time.Sleep(2 * time.Minute)
+		f.wantEffects("charge", "refund", "unlock")
+		time.Sleep(time.Minute)
+	}, apitest.Quiet, scheduler.WithHandler(effect, f.do), scheduler.WithHandler(parent, func(ctx context.Context, _ string) (string, error) {
+		_, err := f.chargeSlowly(ctx)
+		effect.Step(ctx, "unlock", "unlock", scheduler.Finally())
+		effect.Step(ctx, "refund", "refund", scheduler.Undo())
+		time.Sleep(3 * time.Minute) // outlasts the check, like a process that died here
+		return "", err
+	}))
 }

@@ -33,7 +33,7 @@ func (f *Flow) addMarkerLocked(name string, result []byte) store.RunID {
 		Step:   store.Step{Name: name, Kind: store.StepValue, Marker: true},
 		Result: result,
 	}
-	f.batch.add(n, f.host.ValueSpec(), f.run.Spec)
+	f.addLocked(n, f.host.ValueSpec())
 	return n.Run.ID
 }
 
@@ -53,7 +53,7 @@ type failureRecord struct {
 // sealFailure encodes a record, with less detail if it is too large. It returns
 // nil if even the message does not fit.
 func (f *Flow) sealFailure(ctx context.Context, rec failureRecord) ([]byte, error) {
-	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorKey: errorKey{Text: rec.Error.Text}}}} {
+	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorKey: errorKey{Text: rec.Error.Text}, CustomIs: rec.Error.hasCustomIs()}}} {
 		data, err := json.Marshal(r)
 		if err == nil {
 			data, err = f.x.Seal(ctx, data)
@@ -132,7 +132,7 @@ func (f *Flow) Version(ctx context.Context, change string, latest int) (version 
 		}
 
 		if r := found.record; r == nil {
-			if !f.history.replaying() {
+			if f.history.laterStep() == 0 {
 				version = latest
 			}
 			f.addMarkerLocked(name, strconv.AppendInt(nil, int64(version), 10))

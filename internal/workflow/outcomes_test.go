@@ -378,6 +378,32 @@ func TestVersion_DependsOnProgressOfRun(t *testing.T) {
 	})
 }
 
+func TestVersion_IgnoresStepsInsertedBeforeIt(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		var released atomic.Bool
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			var passed int
+			if released.Load() {
+				_, _ = scheduler.Step(ctx, "check", func(ctx context.Context) (string, error) { return step(ctx, "nested") })
+				_ = scheduler.Sleep(ctx, "first", long)
+				_ = scheduler.Sleep(ctx, "second", long)
+				passed, _ = scheduler.Version(ctx, "passed", 1)
+			}
+			_, _ = step(ctx, "ship")
+			_, _ = reply.Next(ctx).Wait(ctx)
+			ahead, err := scheduler.Version(ctx, "ahead", 1)
+			return fmt.Sprint(passed, ahead), err
+		})
+		released.Store(true)
+		f.send("go")
+		f.returns("0 1")
+
+		f.enqueue()
+		f.send("go")
+		f.returns("1 1")
+	})
+}
+
 func TestLevel1_RejectsNewFeaturesAndUpgradesInFlight(t *testing.T) {
 	everywhere(t, func(t *testing.T, f *fixture) {
 		f.onDisk(apitest.WithMaxLevel(1))
@@ -449,7 +475,7 @@ func TestRetry_RepeatsUnobservedFailures(t *testing.T) {
 func TestStep_ReturnsOriginalError(t *testing.T) {
 	everywhere(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
-			var want error = &statusError{500}
+			var want error = &fs.PathError{Err: syscall.ENOENT}
 			_, got := scheduler.Step(ctx, "card", func(context.Context) (int, error) { return 0, want })
 			return fmt.Sprint(got == want), nil //nolint:errorlint // identity is the point
 		})
@@ -461,8 +487,12 @@ func TestStep_ReplaysIsMethodTestedAfterLaterSteps(t *testing.T) {
 	everywhere(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			_, declined := scheduler.Step(ctx, "card", func(context.Context) (int, error) { return 0, &statusError{500} })
-			err := scheduler.Sleep(ctx, "pause", long)
-			return fmt.Sprint(errors.Is(declined, errBroken)), err
+			_, _ = f.inline(ctx, "audit") // writes the error before it is tested
+			matches := errors.Is(declined, errBroken)
+			if scheduler.Current(ctx).Attempt() == 1 {
+				return "", io.EOF
+			}
+			return fmt.Sprint(matches), scheduler.Sleep(ctx, "pause", long)
 		})
 		f.returns("true")
 	})

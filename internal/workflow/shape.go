@@ -16,19 +16,29 @@ const (
 )
 
 // ShapeOf describes the JSON values that decode as t, in the notation of
-// store.StepMore. Where it is unsure, the shape accepts more than t does.
-func ShapeOf(t reflect.Type) string {
+// store.StepMore. Unless exact is true, the shape accepts more than t does.
+func ShapeOf(t reflect.Type) (shape string, exact bool) {
 	for depth := maxShapeDepth; ; depth-- {
-		if data, _ := json.Marshal(prototype(t, depth)); len(data) <= maxShapeBytes { // plain values always encode
-			return string(data)
+		var b shapeBuilder
+		if data, _ := json.Marshal(b.prototype(t, depth)); len(data) <= maxShapeBytes { // plain values always encode
+			return string(data), !b.approximate
 		}
 	}
 }
 
-func prototype(t reflect.Type, depth int) any {
+// A shapeBuilder builds the JSON prototype of a type.
+type shapeBuilder struct {
+	approximate bool // some values match the prototype but do not decode
+}
+
+func (b *shapeBuilder) prototype(t reflect.Type, depth int) any {
+	if t == reflect.TypeFor[any]() || t == reflect.TypeFor[json.RawMessage]() {
+		return nil
+	}
 	p := reflect.PointerTo(t)
 	if depth == 0 || t == reflect.TypeFor[json.Number]() ||
 		p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
+		b.approximate = true
 		return nil
 	}
 	switch kind := t.Kind(); {
@@ -37,37 +47,43 @@ func prototype(t reflect.Type, depth int) any {
 	case kind == reflect.String:
 		return ""
 	case kind <= reflect.Uintptr:
+		b.approximate = b.approximate || kind > reflect.Int64 || t.Bits() < 64
 		return 0
 	case kind <= reflect.Float64:
+		b.approximate = b.approximate || t.Bits() < 64
 		return 0.5
 	case kind == reflect.Pointer:
-		return prototype(t.Elem(), depth-1)
+		return b.prototype(t.Elem(), depth-1)
 	case kind == reflect.Slice && t.Elem().Kind() != reflect.Uint8:
-		return []any{prototype(t.Elem(), depth-1)}
+		return []any{b.prototype(t.Elem(), depth-1)}
 	case kind == reflect.Map:
-		return map[string]any{"*": prototype(t.Elem(), depth-1)}
+		b.approximate = b.approximate || t.Key() != reflect.TypeFor[string]()
+		return map[string]any{"*": b.prototype(t.Elem(), depth-1)}
 	case kind == reflect.Struct:
-		return structPrototype(t, depth)
+		return b.structPrototype(t, depth)
 	}
+	b.approximate = true
 	return nil
 }
 
-func structPrototype(t reflect.Type, depth int) map[string]any {
+func (b *shapeBuilder) structPrototype(t reflect.Type, depth int) map[string]any {
 	members := make(map[string]any)
 	for field := range t.Fields() {
 		if field.Anonymous { // promoted names follow intricate rules
+			b.approximate = true
 			return map[string]any{}
 		}
 		tag, options, _ := strings.Cut(field.Tag.Get("json"), ",")
 		name := strings.ToLower(cmp.Or(tag, field.Name))
 		unusual := strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '_' })
 		if !field.IsExported() || unusual {
+			b.approximate = b.approximate || field.IsExported() && field.Tag.Get("json") != "-"
 			continue
 		}
 		if _, clash := members[name]; clash || strings.Contains(options, "string") {
-			members[name] = nil
+			members[name], b.approximate = nil, true
 		} else {
-			members[name] = prototype(field.Type, depth-1)
+			members[name] = b.prototype(field.Type, depth-1)
 		}
 	}
 	return members

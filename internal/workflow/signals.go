@@ -17,7 +17,7 @@ type signalWait struct {
 	id       store.RunID // of the current step
 	template store.NewStep
 	spec     *store.Spec
-	decodes  func(value []byte) bool
+	decoder  SignalDecoder
 	scope    *inlineScope
 
 	replacements int
@@ -35,7 +35,6 @@ type signalWaits struct {
 	withdrawing []*signalWait // with the next flush
 	rejecting   []store.Withdrawal
 	withdrawn   store.StepSet // as stored
-	decodable   set[string]   // names for which inboxDecodes was true
 }
 
 // Kinds of replacement steps.
@@ -91,10 +90,10 @@ func (f *Flow) NextWaitName(ctx context.Context, signal string) string {
 }
 
 // DeclareSignal is [Flow.Declare] for a signal wait, whose Step.More must be
-// set. Signals for which decodes returns false are set aside.
-func (f *Flow) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decodes func([]byte) bool) (id store.RunID, err error) {
+// set. Signals that the decoder rejects are set aside.
+func (f *Flow) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
 	err = f.locked(ctx, func(op context.Context) error {
-		w := &signalWait{template: n, spec: spec, decodes: decodes, scope: f.scopes.of(ctx), index: len(f.signals.all)}
+		w := &signalWait{template: n, spec: spec, decoder: decoder, scope: f.scopes.of(ctx), index: len(f.signals.all)}
 		w.template.Step.Nested = w.scope != nil
 		if id, err = f.backWaitLocked(op, w, w.template, sequential); err == nil {
 			f.signals.all = append(f.signals.all, w)
@@ -120,6 +119,10 @@ func (f *Flow) backWaitLocked(ctx context.Context, w *signalWait, n store.NewSte
 		var next *store.Run
 		if next, _, err = f.history.latest(ctx, w.replacementName(afterRejection), inserted); next != nil {
 			err = f.replaceLocked(ctx, w, r, afterRejection)
+		}
+	} else if r != nil && !r.State.Final() && r.Step.Guard() != store.GuardNone {
+		if f.startVerifierLocked(ctx); r.Answer() != nil {
+			err = f.verifyHeldLocked(ctx)
 		}
 	}
 	return found.id, err
@@ -205,7 +208,7 @@ func (f *Flow) BindInput(ctx context.Context, input []byte, needs []store.RunID)
 			return err
 		}
 		for _, id := range needs {
-			if err := f.screenNeedLocked(op, id); err != nil {
+			if err := f.guardLocked(op, id); err != nil {
 				return err
 			}
 			if current := f.signals.current(id); current != id {
@@ -215,51 +218,6 @@ func (f *Flow) BindInput(ctx context.Context, input []byte, needs []store.RunID)
 		return nil
 	})
 	return input, err
-}
-
-// screenNeedLocked rejects the undecodable signals that wait step id has already
-// received, so that they do not start a dependent step.
-func (f *Flow) screenNeedLocked(ctx context.Context, id store.RunID) error {
-	w := f.signals.byStep[id]
-	if w == nil || w.used || f.x.Ended() || f.history.replaying() || f.batch.has(w.id) && f.inboxDecodes(ctx, w) {
-		return nil
-	}
-	for {
-		if f.batch.has(w.id) {
-			if err := f.flushLocked(ctx); err != nil {
-				return err
-			}
-		}
-		r, err := f.log.Step(ctx, w.id)
-		if err != nil {
-			return err
-		}
-		if replaced, err := f.screenLocked(ctx, r); !replaced || err != nil {
-			return err
-		}
-	}
-}
-
-// inboxDecodes reports whether w can decode all matching signals that were pending
-// when the attempt started.
-func (f *Flow) inboxDecodes(ctx context.Context, w *signalWait) bool {
-	st := f.run.Steps()
-	if st == nil || f.signals.decodable[w.spec.Task] {
-		return true
-	}
-	ok := !slices.ContainsFunc(st.Signals, func(s store.Signal) bool {
-		if s.Name != w.spec.Task {
-			return false
-		}
-		holder := *f.run
-		holder.More = &store.RunMore{Meta: f.run.More.Meta, Result: s.Value}
-		value, err := f.host.Result(ctx, &holder)
-		return err != nil || !w.decodes(value)
-	})
-	if ok {
-		f.signals.decodable.add(w.spec.Task)
-	}
-	return ok
 }
 
 // screenLocked replaces a finished signal wait step if it was withdrawn or its
@@ -282,7 +240,7 @@ func (f *Flow) screenLocked(ctx context.Context, r *store.Run) (replaced bool, e
 	}
 
 	value, err := f.host.Result(ctx, r)
-	if err != nil || w.decodes(value) {
+	if err != nil || w.decoder.accepts(value) {
 		return false, err
 	}
 	if ok, err := f.upgradedLocked(ctx); !ok {

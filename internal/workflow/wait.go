@@ -26,6 +26,9 @@ const maxRacersInMemory = 32
 // the step has finished. If ctx has its own deadline, it stays in memory.
 func (f *Flow) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
 	runs, _, err := f.waitFirst(ctx, id, []store.RunID{id})
+	if err == nil {
+		err = f.awaitRepeatedNeeds(ctx, runs[0].ID)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -46,6 +49,9 @@ func (f *Flow) WaitAny(ctx context.Context, name string, ids []store.RunID) (win
 		}
 		return err
 	})
+	if err == nil && race.record != nil {
+		err = f.awaitRepeatedNeeds(ctx, ids[winner])
+	}
 	if err != nil || race.record != nil {
 		return winner, err
 	}

@@ -27,12 +27,14 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 		}
 	}
 	if s.AtLevel(store.Level2) && g.oneIn(3) {
-		a.Waits = g.waitUpdate(s, a)
+		if a.Waits = g.waitUpdate(s, a); a.Waits.Verdict != nil {
+			return store.Command{Kind: store.KindAddSteps, Steps: a}
+		}
 	}
 	known := stepsOf(s, id)
 	for range 1 + g.rng.IntN(5) {
 		n := g.newStep(id, known)
-		a.Steps = append(a.Steps, n)
+		a.Steps, g.steps = append(a.Steps, n), append(g.steps, n.Run.ID)
 		if n.Step.When == store.StepNow && n.Step.Kind != store.StepValue {
 			known = append(known, n.Run.ID)
 		}

@@ -5,7 +5,10 @@ import "github.com/escapement-go/scheduler/store"
 // waitUpdate generates an update of the wait state of a running workflow.
 func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpdate {
 	number := func() uint32 { return g.rng.Uint32N(a.Before + 1) }
-	u := new(store.WaitUpdate)
+	u := &store.WaitUpdate{Inline: g.oneIn(3)}
+	if r := s.LiveRun(a.Run); r != nil && len(r.Waits().Held) > 0 {
+		u.Verdict = &store.SignalVerdict{Number: r.Waits().Held[0].Number, Rejected: g.oneIn(2)}
+	}
 	if g.oneIn(2) {
 		u.Handled, u.Causes = []uint32{number()}, stepsOf(s, a.Run)
 	}
@@ -19,6 +22,8 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 	for r := range s.LiveSteps(a.Run) {
 		if r.IsSignalWait() && g.oneIn(2) {
 			u.Withdraw = append(u.Withdraw, store.Withdrawal{Step: r.ID, Number: r.Step.Number})
+		} else if r.IsSignalWait() {
+			u.Guard = &store.WaitGuard{Step: r.ID, Guard: store.GuardHandler}
 		}
 	}
 	return u

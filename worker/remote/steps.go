@@ -75,7 +75,7 @@ func (l stepLog) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
 // stepOf decodes the step in a response.
 func stepOf(res *pb.StepsResponse) (*store.Run, error) {
 	r := new(store.Run)
-	if _, err := r.UnmarshalMsg(res.Record); err != nil || r.Spec == nil || r.Step == nil {
+	if _, err := r.UnmarshalMsg(res.Record); err != nil || r.Spec == nil {
 		return nil, errors.Join(errors.New("remote: cannot decode step"), err)
 	}
 	return r, nil
@@ -182,6 +182,8 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 	switch {
 	case err != nil:
 		return nil, err
+	case step.ID == run && q.GetGet() != nil: // the handler polls for held signals
+		step = &store.Run{ID: run, Spec: step.Spec, More: &store.RunMore{Steps: &store.Steps{Waits: &store.Waits{Held: step.Waits().Held}}}}
 	case step.Step == nil || step.Step.Parent != run: // not a step of this run
 		return nil, scheduler.ErrNotFound
 	}

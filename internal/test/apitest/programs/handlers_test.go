@@ -56,9 +56,20 @@ func (b *batch) handlers() []scheduler.Option {
 
 func lateSignal(o *op) scheduler.Signal[int] { return scheduler.NewSignal[int]("late " + o.name()) }
 
+// declaredTasks holds the task steps of a block, for later steps to depend on.
+type declaredTasks map[*op]scheduler.Future[int]
+
+func (d declaredTasks) options(o *op) []scheduler.StepOption {
+	if o.needs == nil {
+		return level2Options(o)
+	}
+	return append(level2Options(o), scheduler.Needs(d[o.needs]))
+}
+
 func (x *execution) block(ctx context.Context, ops []*op) error {
+	tasks := make(declaredTasks)
 	for _, o := range ops {
-		err := x.statement(ctx, o)
+		err := x.statement(ctx, o, tasks)
 		if err != nil && o.handled && (o.kind != opInline || errors.Is(err, errBroken)) {
 			err = x.block(ctx, o.fallback)
 		}
@@ -69,10 +80,10 @@ func (x *execution) block(ctx context.Context, ops []*op) error {
 	return nil
 }
 
-func (x *execution) statement(ctx context.Context, o *op) (err error) {
+func (x *execution) statement(ctx context.Context, o *op, tasks declaredTasks) (err error) {
 	switch o.kind {
 	case opTask:
-		return x.task(ctx, o)
+		return x.task(ctx, o, tasks)
 	case opInline:
 		x.declareCleanup(ctx, o)
 		_, err = scheduler.Step(ctx, o.name(), func(ctx context.Context) (int, error) { return 0, x.perform(ctx, o, o.name()) })
@@ -85,7 +96,7 @@ func (x *execution) statement(ctx context.Context, o *op) (err error) {
 	case opRace:
 		return x.race(ctx, o)
 	case opChild:
-		_, err = workflowTask.Step(ctx, o.name(), ref{Seed: x.seed, Op: o.id}, childOptions(o)...).Wait(ctx)
+		_, err = workflowTask.Step(ctx, o.name(), ref{Seed: x.seed, Op: o.id}, tasks.options(o)...).Wait(ctx)
 	}
 	return err
 }
@@ -105,8 +116,9 @@ func (x *execution) declareCleanup(ctx context.Context, o *op, opts ...scheduler
 	}
 }
 
-func (x *execution) task(ctx context.Context, o *op) error {
-	step := x.declare(ctx, o, o.name())
+func (x *execution) task(ctx context.Context, o *op, tasks declaredTasks) error {
+	step := x.declare(ctx, o, o.name(), tasks.options(o)...)
+	tasks[o] = step
 	x.declareCleanup(ctx, o, scheduler.Needs(step))
 	if x.has(probes) && o.variant == 0 {
 		if _, err := scheduler.Current(ctx).Client().Get(ctx, step.ID()); errors.Is(err, scheduler.ErrNotFound) {

@@ -2,6 +2,7 @@ package programs_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -89,6 +90,9 @@ func (in *interpreter) workflow(f *frame, body []*op) outcome {
 			f.undone = true
 		case o.kind == opTask:
 			delete(f.outcomes, o) // a retry repeats what Finally has cleaned up
+			maps.DeleteFunc(f.outcomes, func(other *op, end outcome) bool {
+				return other.needs == o && other.repeatWithNeeds && end == succeeded
+			})
 		}
 		if o.cleanupBroken && !in.repaired {
 			in.failedCleanup = append(in.failedCleanup, o)

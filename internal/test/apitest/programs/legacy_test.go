@@ -12,7 +12,7 @@ import (
 
 // This file replaces level2_test.go for a release that lacks those features.
 
-func childOptions(*op) []scheduler.StepOption { return nil }
+func level2Options(*op) []scheduler.StepOption { return nil }
 
 func receiveNamed(context.Context, *op) (int, error) { return 0, errors.ErrUnsupported }
 

@@ -55,7 +55,10 @@ func TestPrograms_DetectLevel1Violations(t *testing.T) {
 	}
 }
 
-func childOptions(o *op) []scheduler.StepOption {
+func level2Options(o *op) []scheduler.StepOption {
+	if o.repeatWithNeeds {
+		return []scheduler.StepOption{scheduler.RepeatWithNeeds()}
+	}
 	if o.undoWithParent {
 		return []scheduler.StepOption{scheduler.UndoWithParent()}
 	}

@@ -70,6 +70,10 @@ type op struct {
 	cleanup       cleanupKind
 	cleanupBroken bool
 
+	// A task or child may need an earlier task that a Finally step cleans up.
+	needs           *op
+	repeatWithNeeds bool
+
 	body           []*op // of a child
 	undoWithParent bool
 
@@ -133,6 +137,10 @@ func (g generator) block(n, depth int) (ops []*op) {
 				o.flaky, o.takes = true, 0
 				ops = append(ops, o)
 			}
+		case g.has(failures) && g.chance(cleanups, 8): // a charge under a lock
+			lock := g.newOp(opTask)
+			lock.cleanup = finally
+			ops = append(ops, lock, g.newOp(opTask))
 		case depth == 0 && g.chance(signals, 5):
 			ops = append(ops, g.newOp(opReceive))
 			g.signalGaps = append(g.signalGaps, randomInstant(g.rng)/4)
@@ -149,8 +157,18 @@ func (g generator) block(n, depth int) (ops []*op) {
 		default:
 			ops = append(ops, g.work(depth))
 		}
+		g.maybeDepend(ops[len(ops)-1], ops[:len(ops)-1])
 	}
 	return ops
+}
+
+// maybeDepend makes o need the latest task that a Finally step cleans up, if any.
+func (g generator) maybeDepend(o *op, earlier []*op) {
+	for _, need := range earlier {
+		if (o.kind == opTask || o.kind == opChild) && need.kind == opTask && need.cleanup == finally && !need.handled {
+			o.needs, o.repeatWithNeeds = need, o.kind == opTask && g.chance(level2, 3)
+		}
+	}
 }
 
 func (g generator) work(depth int) *op {
@@ -185,11 +203,14 @@ func (p *program) String() string {
 func printOps(b *strings.Builder, ops []*op, indent string) {
 	for _, o := range ops {
 		fmt.Fprintf(b, "%s%s/%d %v %s", indent, o.name(), o.variant, o.takes, o.cleanup)
-		names := [...]string{"(broken)", "stubborn", "flaky", "broken", "UndoWithParent", "handled"}
-		for i, set := range [...]bool{o.cleanupBroken, o.stubborn, o.flaky, o.broken, o.undoWithParent, o.handled} {
+		names := [...]string{"(broken)", "stubborn", "flaky", "broken", "UndoWithParent", "handled", "RepeatWithNeeds"}
+		for i, set := range [...]bool{o.cleanupBroken, o.stubborn, o.flaky, o.broken, o.undoWithParent, o.handled, o.repeatWithNeeds} {
 			if set {
 				b.WriteString(" " + names[i])
 			}
+		}
+		if o.needs != nil {
+			b.WriteString(" needs " + o.needs.name())
 		}
 		b.WriteString("\n")
 		printOps(b, o.body, indent+"  ")

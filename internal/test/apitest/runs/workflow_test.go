@@ -428,7 +428,7 @@ func TestIdempotencyKey_SurvivesWorkflowRetry(t *testing.T) {
 				}),
 				scheduler.WithFunc(shop, func(ctx context.Context, _ string) error {
 					locked := lock.Step(ctx, "lock", "")
-					if cleanup { // dependents of a cleaned-up step get new keys
+					if cleanup { // the payment may have gone through, so it still keeps its key
 						lock.Step(ctx, "unlock", "", scheduler.Needs(locked), scheduler.Finally())
 					}
 					_, err := pay.Step(ctx, "pay", "", scheduler.Needs(locked)).Wait(ctx)
@@ -447,9 +447,6 @@ func TestIdempotencyKey_SurvivesWorkflowRetry(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := []scheduler.RunID{ids[0], ids[0], ids[0]}
-			if cleanup {
-				want = ids
-			}
 			if ids[0] == ids[1] || ids[1] == ids[2] || !slices.Equal(keys, want) {
 				t.Errorf("cleanup %v: runs %v had keys %v, want %v", cleanup, ids, keys, want)
 			}
@@ -457,7 +454,7 @@ func TestIdempotencyKey_SurvivesWorkflowRetry(t *testing.T) {
 	}
 }
 
-// A retry repeats a cleaned-up step, its dependents and its Finally step.
+// A retry repeats a cleaned-up step and its Finally step.
 func TestWorkflow_RetryRepeatsCleanedUpSteps(t *testing.T) {
 	for _, waits := range []bool{false, true} { // declare Finally before or after its dependency succeeds
 		synctest.Test(t, func(t *testing.T) {
@@ -512,7 +509,7 @@ func TestWorkflow_RetryRepeatsDependentsAfterSuspension(t *testing.T) {
 			if _, err := locked.Wait(ctx); err != nil {
 				return "", err
 			}
-			paid := charge.Step(ctx, "charge", "visa", scheduler.Needs(locked))
+			paid := charge.Step(ctx, "charge", "visa", scheduler.Needs(locked), scheduler.RepeatWithNeeds())
 			return ship.Step(ctx, "ship", parcel{paid}).Wait(ctx)
 		}))...)
 		run := apitest.Enqueue(t, s, site, "")

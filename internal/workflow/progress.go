@@ -1,0 +1,59 @@
+package workflow
+
+import "github.com/escapement-go/scheduler/store"
+
+// A replayProgress tracks how far the handler has advanced through the steps of
+// earlier attempts.
+//
+// Step numbers normally follow the order of the code. A step that a new release
+// inserts ahead of existing ones gets a higher number than they have, so it
+// records one of them in [store.StepMore].Precedes.
+type replayProgress struct {
+	replayed []bool   // by step number
+	position uint32   // highest number of a replayed sequential step
+	last     uint32   // highest number that has not been replayed
+	ahead    []uint32 // steps that replayed steps precede
+}
+
+func newReplayProgress(total uint32) replayProgress {
+	return replayProgress{replayed: make([]bool, total+1), last: total}
+}
+
+// advance records that the handler has reached a step.
+func (p *replayProgress) advance(step *store.Step, order stepOrdering) {
+	if int(step.Number) >= len(p.replayed) { // written by this attempt
+		return
+	}
+	p.replayed[step.Number] = true
+	for p.last > 0 && p.replayed[p.last] {
+		p.last--
+	}
+
+	if order == sequential {
+		if m := step.More; m != nil && m.Precedes != 0 && m.Precedes < step.Number {
+			p.ahead = append(p.ahead, m.Precedes)
+		} else if step.Number > p.position {
+			p.ahead = nil
+		}
+		p.position = max(p.position, step.Number)
+	}
+	for len(p.ahead) > 0 && p.replayed[p.ahead[len(p.ahead)-1]] {
+		p.ahead = p.ahead[:len(p.ahead)-1]
+	}
+}
+
+// replaying reports whether an earlier attempt wrote steps after those that this
+// one has reached.
+func (p *replayProgress) replaying() bool { return p.last > p.position }
+
+// laterStep returns the number of a recorded step that comes later in the
+// handler's code, or 0 if the run has never been past this point.
+func (p *replayProgress) laterStep() uint32 {
+	switch {
+	case p.replaying():
+		return p.last
+	case len(p.ahead) > 0:
+		return p.ahead[len(p.ahead)-1]
+	}
+	return 0
+}

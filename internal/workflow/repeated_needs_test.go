@@ -1,0 +1,69 @@
+package workflow_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// lock declares a slow step that a Finally step cleans up.
+func lock(ctx context.Context) scheduler.StepOption {
+	locked := scheduler.Needs(effect.Step(ctx, "lock", "lock", scheduler.In(long)))
+	effect.Step(ctx, "unlock", "unlock", locked, scheduler.Finally())
+	return locked
+}
+
+func TestRetry_KeepsChargeThatNeededCleanedUpStep(t *testing.T) {
+	for name, handler := range map[string]handlerFunc{
+		"needs": func(ctx context.Context, _ string) (string, error) {
+			paid := effect.Step(ctx, "card", "card", lock(ctx))
+			settled := scheduler.Needs(effect.Step(ctx, "pause", "book", scheduler.Needs(paid)))
+			return effect.Step(ctx, "ship", "ship", settled).Wait(ctx)
+		},
+		"waits": func(ctx context.Context, _ string) (string, error) {
+			if _, err := effect.Step(ctx, "card", "card", lock(ctx)).Wait(ctx); err != nil {
+				return step(ctx, "wallet")
+			}
+			_, _ = step(ctx, "book")
+			return step(ctx, "ship")
+		},
+		"child": func(ctx context.Context, _ string) (string, error) {
+			return child.Step(ctx, "order", "", lock(ctx)).Wait(ctx)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.onDisk()
+				f.breaks("ship")
+				f.run(handler, scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+					_, _ = step(ctx, "card")
+					_, _ = step(ctx, "book")
+					return step(ctx, "ship")
+				}))
+				f.retry(scheduler.Failed, "lock") // nothing may run without it
+				f.retry(scheduler.Failed)
+				time.Sleep(time.Second)
+				f.restart()
+				f.returns("ship")
+				f.wantEffects("lock", "card", "book", "unlock", "lock", "ship", "unlock")
+			})
+		})
+	}
+}
+
+func TestRepeatWithNeeds_RepeatsOnlyMarkedSteps(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.breaks("ship")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			_, _ = effect.Step(ctx, "plan", "plan", scheduler.RepeatWithNeeds()).Wait(ctx)
+			paid := effect.Step(ctx, "card", "card", lock(ctx))
+			installed := effect.Step(ctx, "install", "install", scheduler.Needs(paid), scheduler.RepeatWithNeeds())
+			return effect.Step(ctx, "ship", "ship", scheduler.Needs(installed)).Wait(ctx)
+		})
+		f.retry(scheduler.Failed)
+		f.returns("ship")
+		f.wantEffects("plan", "lock", "card", "install", "unlock", "lock", "install", "ship", "unlock")
+	})
+}

@@ -1,0 +1,120 @@
+package workflow_test
+
+import (
+	"context"
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// rawReply sends arbitrary JSON through the client's codec.
+func (f *fixture) rawReply(value string) {
+	f.t.Helper()
+	f.must(scheduler.NewSignal[json.RawMessage](reply.Name()).Send(f.t.Context(), f.client, f.id, json.RawMessage(value)))
+}
+
+// payAfter declares a step that needs a signal of type T.
+func payAfter[T any](ctx context.Context, opts ...scheduler.StepOption) scheduler.Future[string] {
+	return effect.Step(ctx, "pay", "pay", scheduler.Needs(scheduler.NewSignal[T](reply.Name()).Receive(ctx, "approval", opts...)))
+}
+
+// paysOnlyFor sends two bad values and a good one.
+func (f *fixture) paysOnlyFor(good, bad string) {
+	f.t.Helper()
+	f.rawReply(bad)
+	f.rawReply(bad)
+	time.Sleep(10 * time.Second)
+	f.wantEffects()
+	f.rawReply(good)
+	time.Sleep(3 * time.Second)
+	f.wantEffects("pay")
+	f.returns("pay")
+	f.wantUnread("undecodable", "undecodable")
+}
+
+func TestSignal_UndecodableTypeReleasesNoStep(t *testing.T) {
+	for name, c := range map[string]struct {
+		declare   func(context.Context, ...scheduler.StepOption) scheduler.Future[string]
+		good, bad string
+	}{
+		"negative":      {payAfter[uint64], `18446744073709551615`, `-1`},
+		"overflow":      {payAfter[int64], `1`, `9223372036854775808`},
+		"float":         {payAfter[[]float64], `[1e9]`, `[1e999]`},
+		"custom":        {payAfter[struct{ At time.Time }], `{"At":"2000-01-01T00:00:00Z"}`, `{"At":"soon"}`},
+		"map key":       {payAfter[map[int]bool], `{"1":true}`, `{"a":true}`},
+		"duplicate key": {payAfter[scheduler.Approval], `{"approved":true}`, `{"approved":1,"approved":true}`},
+		"codec":         {payAfter[string], `"yes"`, `1`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				if name == "codec" {
+					if f.codec = (flakyCodec{}); !f.remote {
+						t.Skip("a node with the codec rejects the value when it is sent")
+					}
+				}
+				f.run(func(ctx context.Context, _ string) (string, error) { return c.declare(ctx).Wait(ctx) })
+				f.paysOnlyFor(c.good, c.bad)
+			})
+		})
+	}
+}
+
+func TestSignal_ValidatedInEveryHandlerState(t *testing.T) {
+	for _, state := range []string{"not declared", "no dependents yet", "existing wait", "suspended", "returned", "static graph"} {
+		t.Run(state, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.serve(func(ctx context.Context, _ string) (string, error) {
+					switch state {
+					case "not declared":
+						_ = scheduler.Sleep(ctx, "pause", 5*time.Second)
+					case "no dependents yet", "existing wait":
+						approval := scheduler.NewSignal[uint8](reply.Name()).Next(ctx)
+						_ = scheduler.Sleep(ctx, "pause", 5*time.Second)
+						return effect.Step(ctx, "pay", "pay", scheduler.Needs(approval)).Wait(ctx)
+					case "returned":
+						payAfter[uint8](ctx)
+						return "pay", nil
+					}
+					return payAfter[uint8](ctx).Wait(ctx)
+				}, scheduler.WithWorkflow(child, func(ctx context.Context, _ string) (scheduler.Future[string], error) {
+					return payAfter[uint8](ctx), nil
+				}))
+
+				switch state {
+				case "static graph":
+					f.id = apitest.Enqueue(t, f.s, child, "").ID()
+					time.Sleep(time.Second)
+				case "existing wait", "suspended":
+					f.enqueue()
+					time.Sleep(2 * long)
+				default:
+					f.enqueue()
+				}
+				f.paysOnlyFor("255", "256")
+			})
+		})
+	}
+}
+
+func TestSignal_HeldPastExpiryCountsOnlyIfValid(t *testing.T) {
+	for value, want := range map[string]scheduler.RunState{"255": scheduler.Succeeded, "256": scheduler.Failed} {
+		t.Run(value, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.onDisk()
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					return payAfter[uint8](ctx, scheduler.ExpireAfter(long+5*time.Second)).Wait(ctx)
+				})
+				time.Sleep(long)
+				f.must(f.s.PauseRun(t.Context(), f.id))
+				f.rawReply(value)
+				time.Sleep(10 * time.Second)
+				f.restart()
+				f.must(f.s.ResumeRun(t.Context(), f.id))
+				f.finishes(want)
+			})
+		})
+	}
+}

@@ -1,0 +1,124 @@
+package store
+
+import "slices"
+
+// A signal releases the steps that depend on its wait without involving the
+// handler, but only the handler has the Go type and codec to decode it. If the
+// state cannot prove that a value decodes, the wait therefore holds the signal
+// until the handler sends a [SignalVerdict]. A handler that is suspended or has
+// returned is replayed for that purpose.
+
+// Guard returns how the signals for a wait are validated before it completes.
+func (s *Step) Guard() SignalGuard {
+	if s.More == nil {
+		return GuardNone
+	}
+	return s.More.Guard
+}
+
+// needsVerdict reports whether the handler must decode a signal before the wait
+// r can complete.
+func (r *Run) needsVerdict(message *Signal) bool {
+	switch guard := r.Step.Guard(); {
+	case guard == GuardNone, r.Step.Nested: // a replay may skip a nested wait
+		return false
+	case guard == GuardHandler:
+		return true
+	case message.CheckedFor == r.ID:
+		return false
+	default:
+		return guard == GuardCodec || !shapeDecides(message.Value)
+	}
+}
+
+// receive completes a ready wait with a signal, or holds the signal for a verdict.
+func (s *finisher) receive(wait *Run, message Signal) {
+	if !wait.needsVerdict(&message) {
+		s.completeWait(wait, message)
+		return
+	}
+
+	// The signal came in time, so the wait must not expire before the verdict.
+	n := *wait
+	n.More = wait.more()
+	held := HeldSignal{Step: wait.ID, ExpireAt: n.More.ExpireAt}
+	n.More.ExpireAt, n.steps().Signals = 0, []Signal{message}
+	s.stepIndex.ensure(wait.ID)
+	s.runs.publish(wait, &n, EventSteps)
+
+	s.updateSteps(s.runs.LiveRun(wait.Step.Parent), func(st *Steps) {
+		w := st.waits()
+		w.HeldTotal++
+		held.Number = w.HeldTotal
+		w.Held, w.WakeHandler = append(slices.Clip(w.Held), held), true
+	})
+	s.wakeForVerdict(wait.Step.Parent)
+}
+
+// wakeForVerdict reschedules a handler that is suspended or has returned, if a
+// signal was held since it was last woken. Waking it once per signal avoids a
+// busy loop with code that no longer declares the wait.
+func (s *finisher) wakeForVerdict(id RunID) {
+	r := s.runs.LiveRun(id)
+	if r == nil || !r.Waits().WakeHandler || !r.suspended() || s.cleaningUp(r) {
+		return
+	}
+	s.stepIndex.stopAwaiting(r)
+	s.stepIndex.ensure(id).parent.open = 0
+
+	n := *r
+	n.Due, n.More = s.meta.Elapsed, r.more()
+	st := n.steps()
+	if st.Ending != 0 { // like a suspension, this does not use up an attempt
+		n.Attempt--
+		n.More.Result, st.Ending, st.Follow = nil, 0, RunID{}
+	}
+	st.Awaits, st.AwaitsAny, st.waits().WakeHandler = nil, false, false
+	s.runs.publish(r, &n, EventRescheduled)
+}
+
+// applyVerdict completes the wait that holds a signal, or sets the signal aside
+// and reopens the wait. A repeated verdict has no effect.
+func (s *finisher) applyVerdict(run *Run, v *SignalVerdict) {
+	at := slices.IndexFunc(run.Waits().Held, func(h HeldSignal) bool { return h.Number == v.Number })
+	if at < 0 {
+		return
+	}
+	held := run.Waits().Held[at]
+	wait := s.runs.LiveRun(held.Step)
+	s.updateSteps(run, func(st *Steps) {
+		w := st.waits()
+		w.Held = slices.Concat(w.Held[:at], w.Held[at+1:])
+		w.WakeHandler = w.WakeHandler && len(w.Held) > 0
+		if wait != nil && v.Rejected {
+			w.reject(*wait.Answer())
+		} else if wait != nil {
+			w.Handled = w.Handled.With(wait.Step.Number)
+		}
+	})
+
+	switch {
+	case wait == nil: // canceled in the meantime
+	case v.Rejected:
+		n := *wait
+		n.More = wait.more()
+		n.More.ExpireAt, n.steps().Signals = held.ExpireAt, nil
+		s.runs.publish(wait, &n, EventSteps)
+		s.receiveBuffered(&n)
+	default:
+		s.completeWait(wait, *wait.Answer())
+	}
+}
+
+// guardWait sets the guard of one of a run's signal waits, unless it has finished.
+func (s *finisher) guardWait(run RunID, g *WaitGuard) {
+	wait := s.runs.LiveRun(g.Step)
+	if wait == nil || !wait.IsSignalWait() || wait.Step.Parent != run {
+		return
+	}
+	n := *wait
+	n.Step = new(*wait.Step)
+	n.Step.More = wait.Step.More.Clone()
+	n.Step.More.Guard = g.Guard
+	s.runs.publish(wait, &n, EventSteps)
+}

@@ -1,0 +1,58 @@
+package store
+
+import "slices"
+
+// mayBlockResumed validates [WaitUpdate].ResumeAfter. added holds the steps that
+// the same command adds or resumes.
+func (s *stepRules) mayBlockResumed(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
+	for i := range u.ResumeAfter {
+		for _, need := range u.ResumeAfter[i].Open() {
+			when, ok := added[need]
+			if other := s.runs.LiveRun(need); other != nil && other.Step != nil && other.Step.Parent == run {
+				when, ok = other.Step.When, true
+			}
+			if !ok {
+				return Result{Code: CodeOutdated, Run: need}
+			}
+			if when != StepNow || need == u.ResumeAfter[i].Run.ID {
+				return Result{Code: CodeInvalid, Run: run, Text: "invalid wait update"}
+			}
+		}
+	}
+	return Result{}
+}
+
+// blockResumed makes a child workflow that has just resumed wait for its new
+// needs, or skips it if one of them has failed.
+func (s *stepRules) blockResumed(run RunID, after *NewStep) {
+	r := s.runs.LiveRun(after.Run.ID)
+	if r == nil || r.Step == nil || r.Step.Parent != run || r.State != Scheduled || r.Due == Never {
+		return // the command is a duplicate
+	}
+	if after.Skipped != "" {
+		s.finisher.skip(r, after.Skipped)
+		return
+	}
+
+	n := *r
+	n.Step, n.More = new(*r.Step), r.more()
+	n.Step.Needs = slices.Concat(after.Step.Needs)
+	if s.stepIndex.waitFor(n.Step.node, n.Step.Needs) > 0 {
+		n.Clock, n.Due, n.More.ExpireAt, n.More.EndBy = Elapsed, Never, 0, 0
+		n.Step.node.group.blocked++
+	}
+	s.runs.publish(r, &n, EventRescheduled)
+
+	// Dependents stay ordered by number, as in a state loaded from disk.
+	number := func(t *stepNode) int {
+		if step := s.runs.LiveRun(t.run); step != nil && step.Step != nil {
+			return int(step.Step.Number)
+		}
+		return 0
+	}
+	for _, id := range n.Step.Needs {
+		if need := s.runs.LiveRun(id); need != nil && need.Step != nil {
+			slices.SortStableFunc(need.Step.node.dependents, func(a, b *stepNode) int { return number(a) - number(b) })
+		}
+	}
+}
