@@ -48,6 +48,8 @@ type levelGatedFeature struct {
 // diverge.
 var features = []levelGatedFeature{
 	{"auditing a bulk operation", Level2, func(c *Command) bool { return c.By != nil && (c.By.Operation != 0 || c.By.Filter != "") }},
+	{"WorkingDays", Level2, storesExclusion(func(x Exclusion) bool { return x.WorkingDays })},
+	{"a recurring iCalendar event in a VTIMEZONE", Level2, storesExclusion(func(x Exclusion) bool { return x.DefinesZones })},
 	{"At for a step", Level2, addsStep(func(s *Step) bool { return s.At != 0 })},
 	{"UndoWithParent", Level2, addsStep(func(s *Step) bool { return s.UndoWithParent || s.Adoption != nil })},
 	{"recording the outcome of a wait", Level2, usesWaits},

@@ -26,6 +26,9 @@ func format2Records() map[string]record {
 	run := records["run"].(*store.Run)
 	run.Worker, run.More.Attempts[0].Worker, run.More.FailedAttempts = "a", "b", 3
 
+	except := &records["schedule"].(*store.Schedule).Trigger.Except[0]
+	except.WorkingDays, except.DefinesZones = true, true
+
 	change := records["change"].(*store.Change)
 	change.Author.Operation, change.Author.Filter = 5, "state=failed"
 	change.Value, change.ValueOmitted, change.Task, change.Queue, change.Tenant, change.Schedule = "v", true, "k", "q", "n", "s"

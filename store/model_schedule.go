@@ -63,8 +63,8 @@ func (t *Trigger) Uses(calendar string) bool {
 	return false
 }
 
-// An Exclusion is a set of times in which a trigger has no ticks. One of its
-// fields is set, or Expr and Length.
+// An Exclusion is a set of times in which a trigger has no ticks. The times are given
+// by one of Days, Spans, ICS and Calendar, or by Expr and Length.
 type Exclusion struct {
 	Days     []int32 `msg:"d,omitempty"` // whole days in the trigger's zone, counted from 1970-01-01, sorted
 	Spans    []Span  `msg:"s,omitempty"` // ns wall, To not included, sorted
@@ -72,6 +72,21 @@ type Exclusion struct {
 	Length   int64   `msg:"l,omitempty"` // window length, ns
 	ICS      []byte  `msg:"i,omitempty"` // the events of an iCalendar file
 	Calendar string  `msg:"c,omitempty"` // the times of the named calendar
+
+	// WorkingDays makes the entry add ticks instead of removing them: on each day
+	// that it overlaps, a cron trigger ignores its day-of-week field. It requires [Level2].
+	WorkingDays bool `msg:"w,omitempty" json:",omitempty"`
+
+	// DefinesZones means that ICS depends on a VTIMEZONE. It requires [Level2].
+	DefinesZones bool `msg:"z,omitempty" json:",omitempty"`
+}
+
+// storesExclusion returns a predicate for commands that store a matching exclusion.
+func storesExclusion(matches func(Exclusion) bool) func(*Command) bool {
+	return func(c *Command) bool {
+		return c.Schedule != nil && slices.ContainsFunc(c.Schedule.Schedule.Trigger.Except, matches) ||
+			c.Calendar != nil && slices.ContainsFunc(c.Calendar.Calendar.Except, matches)
+	}
 }
 
 // A Calendar is a named set of times, kept in the cluster for triggers to exclude.

@@ -664,8 +664,8 @@ func (z *EarlierTrigger) Msgsize() (s int) {
 func (z *Exclusion) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Days == nil {
 		zb0001Len--
@@ -690,6 +690,14 @@ func (z *Exclusion) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Calendar == "" {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.WorkingDays == false {
+		zb0001Len--
+		zb0001Mask |= 0x40
+	}
+	if z.DefinesZones == false {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -737,6 +745,16 @@ func (z *Exclusion) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "c"
 			o = append(o, 0xa1, 0x63)
 			o = msgp.AppendString(o, z.Calendar)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendBool(o, z.WorkingDays)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "z"
+			o = append(o, 0xa1, 0x7a)
+			o = msgp.AppendBool(o, z.DefinesZones)
 		}
 	}
 	return
@@ -851,6 +869,18 @@ func (z *Exclusion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Calendar")
 				return
 			}
+		case "w":
+			z.WorkingDays, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "WorkingDays")
+				return
+			}
+		case "z":
+			z.DefinesZones, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "DefinesZones")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -865,7 +895,7 @@ func (z *Exclusion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Exclusion) Msgsize() (s int) {
-	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Days) * (msgp.Int32Size)) + 2 + msgp.ArrayHeaderSize + (len(z.Spans) * (5 + msgp.Int64Size + msgp.Int64Size)) + 2 + msgp.StringPrefixSize + len(z.Expr) + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.ICS) + 2 + msgp.StringPrefixSize + len(z.Calendar)
+	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Days) * (msgp.Int32Size)) + 2 + msgp.ArrayHeaderSize + (len(z.Spans) * (5 + msgp.Int64Size + msgp.Int64Size)) + 2 + msgp.StringPrefixSize + len(z.Expr) + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.ICS) + 2 + msgp.StringPrefixSize + len(z.Calendar) + 2 + msgp.BoolSize + 2 + msgp.BoolSize
 	return
 }
 
