@@ -135,6 +135,10 @@ type Run struct {
 	Interrupts int    `json:"interrupts,omitzero"` // attempts stopped by shutdown, or lost while waiting, since the last checkpoint
 	Snoozes    int    `json:"snoozes,omitzero"`
 
+	// FailedAttempts counts the attempts that failed or lost their worker. Unlike
+	// Failures, it is never reset. Attempts before format level 2 are not counted.
+	FailedAttempts int `json:"failed_attempts,omitzero"`
+
 	// Progress and Note are the running handler's last [Execution.Progress] report.
 	Progress float64 `json:"progress,omitzero"`
 	Note     string  `json:"note,omitzero"`
@@ -284,7 +288,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	if v.Schedule = m.Schedule; m.Nominal != 0 {
 		v.Nominal = instant(m.Nominal).In(zoneNamed(r.Spec.Zone))
 	}
-	v.TimedOut, v.FailedInARow = m.TimedOut, int(m.Failing)
+	v.TimedOut, v.FailedInARow, v.FailedAttempts = m.TimedOut, int(m.Failing), int(m.FailedAttempts)
 	v.Undone = m.Steps != nil && m.Steps.Undone
 	v.Paused = m.Steps != nil && m.Steps.Paused && !r.State.Final()
 	v.Canceled = r.State == store.Canceled || m.Steps != nil && m.Steps.Ending == store.Canceled

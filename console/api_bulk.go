@@ -59,4 +59,13 @@ type Operation struct {
 	Reason   string          `json:"reason,omitempty"` // why it stopped
 	Began    time.Time       `json:"began"`
 	Ended    time.Time       `json:"ended,omitzero"`
+
+	Outcomes RetryOutcomes `json:"outcomes,omitzero"` // of a retry; updated for up to an hour after it ends
+}
+
+// RetryOutcomes counts the runs of a bulk retry by their latest known result.
+type RetryOutcomes struct {
+	Succeeded int `json:"succeeded"`
+	Failed    int `json:"failed"`  // failed again, expired or was canceled
+	Pending   int `json:"pending"` // not yet finished
 }

@@ -16,4 +16,6 @@ type Meta struct {
 	ReadOnly bool      `json:"read_only"`
 	Allowed  []Action  `json:"allowed"`
 	Features []string  `json:"features"` // available features, mostly named by their first path segment
+
+	Retention string `json:"retention,omitempty"` // maximum age of finished runs; omitted if unlimited
 }

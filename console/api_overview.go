@@ -89,6 +89,9 @@ type Pulse struct {
 type Minute struct {
 	N      int `json:"n"`
 	Failed int `json:"failed,omitempty"` // runs that have failed or are retrying
+
+	FailedEarlier  int `json:"failed_earlier,omitempty"`  // other runs with a failed attempt
+	FailedAttempts int `json:"failed_attempts,omitempty"` // of all the runs
 }
 
 // Coming counts the ticks in one upcoming minute.

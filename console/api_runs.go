@@ -24,6 +24,7 @@ type runsFilter struct {
 	Task     []string          `query:"task"`
 	Queue    []string          `query:"queue"`
 	Tenant   []string          `query:"tenant"`
+	Worker   []string          `query:"worker"` // node or remote worker that executed one of the attempts
 	Schedule string            `query:"schedule"`
 	Parent   scheduler.RunID   `query:"parent"` // only steps of this run
 	Cause    string            `query:"cause"`
@@ -133,6 +134,9 @@ type Count struct {
 	N      int       `json:"n"`
 	Took50 string    `json:"took_p50,omitempty"` // median duration
 	Took99 string    `json:"took_p99,omitempty"`
+
+	FailedAttempts int `json:"failed_attempts,omitempty"` // including those of runs that later succeeded
+	EverFailed     int `json:"ever_failed,omitempty"`     // runs with at least one failed attempt
 }
 
 type failureCausesQuery struct {

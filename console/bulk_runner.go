@@ -24,8 +24,9 @@ type bulkOperation struct {
 	first  int      // runs that must succeed before the rest proceed
 	rate   int      // runs per second; 0 is unlimited
 
-	mu    sync.Mutex // guards state
-	state Operation
+	mu      sync.Mutex // guards the fields below
+	state   Operation
+	retried []scheduler.RunID // until trackOutcomes takes them
 
 	// Version and time of the last published record, owned by the operation's goroutine.
 	version   uint64
@@ -58,6 +59,7 @@ func (b *bulkRunner) run(o *bulkOperation, f runMatcher) {
 	o.finish(err)
 	b.publish(context.WithoutCancel(o.ctx), o)
 	o.cancel(nil)
+	b.trackOutcomes(context.WithoutCancel(o.ctx), o)
 }
 
 // publish stores an operation's progress so that any node can report it. A version
@@ -93,6 +95,7 @@ func (o *bulkOperation) finish(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.state.Ended = time.Now().UTC()
+	o.state.Outcomes.Pending = len(o.retried)
 	switch {
 	case err == nil:
 		o.state.State = "done"
@@ -149,7 +152,13 @@ func (b *bulkRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID) error {
 			}
 		}
 	}, func(ctx context.Context, id scheduler.RunID) error {
-		return bulkActions[o.state.Action].do(b.sched, ctx, id)
+		err := bulkActions[o.state.Action].do(b.sched, ctx, id)
+		if err == nil && o.state.Action == "retry" {
+			o.mu.Lock()
+			defer o.mu.Unlock()
+			o.retried = append(o.retried, id)
+		}
+		return err
 	})
 
 	o.mu.Lock()

@@ -27,7 +27,7 @@ func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by
 	}
 
 	// Split "retrying" from "scheduled": retrying runs have a failure cause.
-	again := make(map[Count]int)
+	again := make(map[Count]Count)
 	if slices.Contains(by, "state") && (len(f.States) == 0 || slices.Contains(f.States, scheduler.Scheduled)) {
 		f.States = []scheduler.RunState{scheduler.Scheduled}
 		failed, err := sched.Count(ctx, f.RunFilter, append(slices.Clone(by), "cause")...)
@@ -41,7 +41,8 @@ func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by
 			if !slices.Contains(by, "cause") {
 				c.Cause = ""
 			}
-			again[groupOfCount(&c, by)] += c.N
+			key := groupOfCount(&c, by)
+			again[key] = again[key].plus(c.N, c.FailedAttempts, c.EverFailed)
 		}
 	}
 
@@ -49,12 +50,15 @@ func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by
 	for _, c := range counts {
 		row := groupOfCount(&c, by)
 		retry := again[row]
-		if retry > 0 {
-			other := row
-			other.State, other.N = "retrying", retry
+		if retry.N > 0 {
+			other := row.plus(retry.N, retry.FailedAttempts, retry.EverFailed)
+			other.State = "retrying"
 			all = append(all, other)
 		}
-		if row.N = c.N - retry; row.N > 0 {
+
+		// Runs may have failed between the two queries.
+		row = row.plus(c.N-retry.N, max(c.FailedAttempts-retry.FailedAttempts, 0), max(c.EverFailed-retry.EverFailed, 0))
+		if row.N > 0 {
 			if f.withDurations && !c.Took.IsZero() {
 				row.Took50, row.Took99 = c.Took.Quantile(0.5).String(), c.Took.Quantile(0.99).String()
 			}
@@ -62,6 +66,14 @@ func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by
 		}
 	}
 	return all, nil
+}
+
+// plus returns c with its counters increased.
+func (c Count) plus(runs, failedAttempts, everFailed int) Count {
+	c.N += runs
+	c.FailedAttempts += failedAttempts
+	c.EverFailed += everFailed
+	return c
 }
 
 // groupOfCount returns the grouping fields of c.
@@ -75,7 +87,7 @@ func groupOfCount(c *scheduler.Count, by []string) Count {
 
 // scanCounts implements countRuns for filters that require a scan.
 func scanCounts(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by ...string) ([]Count, error) {
-	n, times := make(map[Count]int), make(map[Count][]time.Duration)
+	sums, times := make(map[Count]Count), make(map[Count][]time.Duration)
 	for r, err := range sched.Runs(ctx, f.RunFilter) {
 		if err != nil {
 			return nil, err
@@ -84,15 +96,16 @@ func scanCounts(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, b
 			continue
 		}
 		key := groupOfRun(&r, by)
-		if n[key]++; r.State == scheduler.Succeeded || r.State == scheduler.Failed {
+		sums[key] = sums[key].plus(1, r.FailedAttempts, min(r.FailedAttempts, 1))
+		if r.State == scheduler.Succeeded || r.State == scheduler.Failed {
 			times[key] = append(times[key], attemptDuration(&r))
 		}
 	}
 
-	all := make([]Count, 0, len(n))
-	for key, n := range n {
-		c := key
-		c.N, c.Took50, c.Took99 = n, median(times[key]), p99(times[key])
+	all := make([]Count, 0, len(sums))
+	for key, sum := range sums {
+		c := key.plus(sum.N, sum.FailedAttempts, sum.EverFailed)
+		c.Took50, c.Took99 = median(times[key]), p99(times[key])
 		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b Count) int {

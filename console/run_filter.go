@@ -32,7 +32,7 @@ type runMatcher struct {
 // matcher parses the filter and restricts it to the caller's scope.
 func (f runsFilter) matcher(q *request) (runMatcher, error) {
 	c := runMatcher{RunFilter: scheduler.RunFilter{
-		Tasks: f.Task, Schedule: f.Schedule, Parent: f.Parent, Meta: f.Meta, Cause: f.Cause, From: f.From, To: f.To,
+		Tasks: f.Task, Workers: f.Worker, Schedule: f.Schedule, Parent: f.Parent, Meta: f.Meta, Cause: f.Cause, From: f.From, To: f.To,
 	}, text: []byte(f.Text)}
 	var some, others bool
 	c.Queues, some = intersectScope(f.Queue, q.scope.Queues)
@@ -113,7 +113,7 @@ func (c *runMatcher) native() bool { return c.retrying == nil && c.took == 0 && 
 
 // aggregated reports whether the scheduler can count matches without a scan.
 func (c *runMatcher) aggregated() bool {
-	return c.native() && c.Schedule == "" && c.Parent.IsZero() && len(c.Meta) == 0
+	return c.native() && c.Schedule == "" && c.Parent.IsZero() && len(c.Meta) == 0 && len(c.Workers) == 0
 }
 
 // empty reports whether no parameter is set.

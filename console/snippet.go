@@ -50,6 +50,7 @@ func goFilterFields(f *runMatcher) string {
 		{"Tasks", len(f.Tasks) > 0, fmt.Sprintf("%#v", f.Tasks)},
 		{"Queues", len(f.Queues) > 0, fmt.Sprintf("%#v", f.Queues)},
 		{"Tenants", len(f.Tenants) > 0, fmt.Sprintf("%#v", f.Tenants)},
+		{"Workers", len(f.Workers) > 0, fmt.Sprintf("%#v", f.Workers)},
 		{"Schedule", f.Schedule != "", strconv.Quote(f.Schedule)},
 		{"Parent", !f.Parent.IsZero(), "parent"},
 		{"Meta", len(f.Meta) > 0, fmt.Sprintf("%#v", f.Meta)},

@@ -62,8 +62,11 @@ func (h *statsHandler) pulse(q *request, in activityQuery) (Pulse, error) {
 			continue // outside the requested window
 		}
 		out.Minutes[i].N += c.N
+		out.Minutes[i].FailedAttempts += c.FailedAttempts
 		if c.State == "failed" || c.State == "retrying" {
 			out.Minutes[i].Failed += c.N
+		} else {
+			out.Minutes[i].FailedEarlier += c.EverFailed
 		}
 	}
 

@@ -65,7 +65,13 @@ func retryAll(t *testing.T, keys bool) {
 	p.press("Close")
 	p.press("Retry all …")
 	p.press("Retry 300 runs")
-	p.waitForText("300 runs retried")
+	p.waitForText("300 runs retried · 300 succeeded")
+	p.waitForText("No runs are failing with this cause")
+	p.waitFor(`document.querySelector('.page-head p').innerText === '0 runs'`, "the new total")
+	p.waitFor(`document.querySelector('.filter-box .chip').innerText.includes('certificate has expired')`, "the cause's text")
+
+	p.press("View runs")
+	p.waitFor(`document.querySelector('.match svg[aria-label*="310 failed attempts"] .earlier')`, "the outage in the chart")
 }
 
 // A hung run makes its schedule skip ticks. After it is canceled, the next tick
@@ -133,6 +139,7 @@ func TestRun_LinksToPendingApproval(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.press(why.Question.String()[28:])
+	p.press("Approve …")
 	p.press("Approve")
 	if got, err := run.Wait(t.Context()); got != "v2true" || err != nil {
 		t.Errorf("got %q, %v", got, err)

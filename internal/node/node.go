@@ -115,6 +115,9 @@ func (n *Node) Check() error { return n.lifecycle.Check() }
 // Zone returns the default time zone of cron expressions.
 func (n *Node) Zone() string { return n.cfg.Zone }
 
+// RetentionPeriod returns the maximum age of finished runs, or 0 if unlimited.
+func (n *Node) RetentionPeriod() time.Duration { return n.cfg.Retention.MaxAge }
+
 // DrainTimeout returns how long a graceful shutdown waits for handlers.
 func (n *Node) DrainTimeout() time.Duration { return n.cfg.DrainTimeout }
 

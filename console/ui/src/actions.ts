@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { call, newID, Problem } from './api';
 import { ask, toast } from './floats';
-import { button, failed } from './parts';
+import { failed } from './parts';
 import { asOf, go, seenAt, to } from './router';
 import type { Operation, Queue, Run, Schedule } from './types';
 import { t } from './words';
@@ -33,16 +33,22 @@ export const runAgain = (id: string) =>
     run => go(to('runs', run.id)),
   );
 
-// answers are the buttons for what waits for a person.
-export function answers(id: string, signal: string, then: () => unknown) {
-  const send = (approved: boolean) => act(() => call<Run>('POST', path('runs', id, 'signals', signal), { approved }), () => toast(t(approved ? 'Approved' : 'Rejected'))).then(then);
-  return [
-    button(t('Approve'), () => send(true), { kind: 'primary', icon: 'check' }),
-    button(t('Reject …'), () => ask(t('Reject this request?'), t('The workflow receives the rejection and continues.'), t('Reject'), () => send(false), true)),
-  ];
+// sendApproval answers a step that is waiting for approval. It throws if the request fails.
+export async function sendApproval(id: string, signal: string, approved: boolean, note: string) {
+  await call<Run>('POST', path('runs', id, 'signals', signal), { approved, note: note || undefined });
+  toast(t(approved ? 'Approved' : 'Rejected'));
 }
 
-export const runSchedule = (id: string) =>
+// confirmRunSchedule starts a manual run after confirmation.
+export const confirmRunSchedule = (s: Schedule, then?: () => unknown) =>
+  ask(
+    t('Run {id} now?', { id: s.id }),
+    t(s.paused ? 'This starts one run immediately. The schedule stays paused.' : 'This starts one run immediately, in addition to the scheduled runs.'),
+    t('Run now'),
+    () => runSchedule(s.id).then(then),
+  );
+
+const runSchedule = (id: string) =>
   act(
     () => call<Run>('POST', path('schedules', id, 'run'), {}, once()),
     run => toast(t('{id} triggered', { id }), { text: t('View run'), run: () => go(to('runs', run.id)) }),
@@ -103,7 +109,7 @@ async function follow(id: string) {
     try {
       const now = await call<Operation>('GET', path('operations', id));
       put(now);
-      if (isOver(now)) return;
+      if (isOver(now) && !now.outcomes?.pending) return;
     } catch (err) {
       if (err instanceof Problem && err.status === 404) dismiss(id);
     }

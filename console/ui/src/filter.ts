@@ -11,6 +11,7 @@ export const filterKeys: Record<string, Key> = {
   task: 'Task',
   queue: 'Queue',
   tenant: 'Tenant',
+  worker: 'Worker',
   schedule: 'Schedule',
   cause: 'Cause',
   parent: 'Parent run',
@@ -66,7 +67,7 @@ function valueText(key: string, list: string[], causes: Cause[]): string {
     case 'state':
       return list.map(s => word(states[s] ?? s)).join(', ');
     case 'cause':
-      return list.map(c => causeText(causes.find(x => x.cause === c)?.error ?? c)).join(', ');
+      return list.map(c => causeLabel(c, causes)).join(', ');
     case 'from':
     case 'to':
       return time(list[0] ?? '');
@@ -74,6 +75,16 @@ function valueText(key: string, list: string[], causes: Cause[]): string {
       return (list[0] ?? '').slice(-8);
   }
   return list.join(', ');
+}
+
+// The server reports only current causes, so remember their errors for when the last run has been retried.
+const causeErrors = new Map<string, string>();
+
+function causeLabel(id: string, causes: Cause[]): string {
+  const error = causes.find(c => c.cause === id)?.error ?? causeErrors.get(id);
+  if (!error) return t('error group {id}', { id: id.slice(0, 6) });
+  causeErrors.set(id, error);
+  return causeText(error);
 }
 
 // Parts of an error that hold numbers, addresses or quoted text say where it happened, not why.

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
-import { pauseQueue, runSchedule } from './actions';
+import { confirmRunSchedule, pauseQueue } from './actions';
 import { get } from './api';
 import { dialog, dialogOpen } from './floats';
 import { h } from './h';
@@ -42,7 +42,7 @@ function Palette({ close }: { close: () => void }) {
     ...(can('bulk') && can('retry') ? tasks : [])
       .filter(x => x.failed)
       .map((x): Found => ({ group: 'Actions', icon: 'retry', text: t('Retry failed runs of {task} …', { task: x.task }), run: () => openBulk('retry', new URLSearchParams({ state: 'failed', task: x.task })) })),
-    ...(can('enqueue') ? schedules : []).map((s): Found => ({ group: 'Actions', icon: 'play', text: t('Run {id} now', { id: s.id }), run: () => void runSchedule(s.id) })),
+    ...(can('enqueue') ? schedules : []).map((s): Found => ({ group: 'Actions', icon: 'play', text: t('Run {id} now …', { id: s.id }), run: () => confirmRunSchedule(s) })),
     ...(can('change_queue') ? queues : []).map((x): Found => {
       const stands = !!(x.paused || x.closed);
       return { group: 'Actions', icon: stands ? 'play' : 'pause', text: t(stands ? 'Resume queue {q}' : 'Pause queue {q}', { q: x.name }), run: () => void pauseQueue(x.name, !stands) };
@@ -56,6 +56,9 @@ function Palette({ close }: { close: () => void }) {
   if (time) found.unshift({ group: 'Time', icon: 'ticks', text: t('View runs at {at}', { at: `${date(time)} ${q}` }), go: to('runs', minuteOf(time)) });
 
   if (time && has('past')) found.splice(1, 0, { group: 'Time', icon: 'ticks', text: t('View state as of {at}', { at: `${date(time)} ${q}` }), go: seenAt(time) });
+
+  const text = query.value.trim(); // text search is case-sensitive
+  if (text) found.push({ group: 'Text search', icon: 'search', text: t('Search runs for “{text}”', { text }), hint: t('inputs, errors and results'), go: to('runs', { text }) });
 
   const choose = (x: Found | undefined) => {
     if (!x) return;
@@ -101,7 +104,7 @@ function Palette({ close }: { close: () => void }) {
         'aria-expanded': 'true',
         'aria-controls': 'found',
         'aria-activedescendant': found.length ? `found-${at.value}` : undefined,
-        placeholder: t('Page, schedule, run ID or time (02:15)'),
+        placeholder: t('Page, schedule, run ID, time (02:15) or text'),
         value: query.value,
         oninput: (ev: Event) => type((ev.target as HTMLInputElement).value),
       }),
@@ -128,7 +131,6 @@ function Palette({ close }: { close: () => void }) {
           x.hint && h('span.hint.clip', x.hint),
         ),
       ]),
-      !found.length && h('li.group', { role: 'presentation' }, t('No results. You can search by the last six characters of a run ID.')),
     ),
     h(
       'footer',

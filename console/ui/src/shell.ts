@@ -74,7 +74,7 @@ const Header = () =>
     h(Connection),
     h(
       'div.bar',
-      h('a.brand', { href: mount }, h(Wheel), h('b', 'Escapement'), h('span.clip', meta.value?.title)),
+      h('a.brand', { href: mount }, h(Wheel), h('b', 'Escapement'), meta.value?.title && h('span.clip', meta.value.title)),
       h(
         'nav.nav',
         { 'aria-label': t('Pages') },
@@ -109,7 +109,7 @@ const minute = 6e4;
 
 // bars puts the minutes of a pulse under their beginnings.
 export const bars = (pulse: Pulse | undefined) =>
-  new Map((pulse?.minutes ?? []).map((m, i) => [Math.floor(ms(pulse!.from) / minute + i) * minute, { n: m.n, bad: m.failed ?? 0 }]));
+  new Map((pulse?.minutes ?? []).map((m, i) => [Math.floor(ms(pulse!.from) / minute + i) * minute, { n: m.n, bad: m.failed ?? 0, failedEarlier: m.failed_earlier ?? 0, failedAttempts: m.failed_attempts ?? 0 }]));
 const coming = (pulse: Pulse | undefined) => new Map((pulse?.soon ?? []).map(x => [Math.floor(ms(x.at) / minute) * minute, x.n]));
 
 // usePulse asks what the last hour was like, minute by minute.
@@ -124,7 +124,7 @@ export function Pulsing({ size, pulse }: { size: number; pulse: Pulse | undefine
     minutes: bars(pulse),
     soon: coming(pulse),
     label: t('Runs per minute in the last hour, and upcoming ticks'),
-    say: (n: number) => tn('{n} run was due', '{n} runs were due', n),
+    say: (n: number) => tn('{n} run', '{n} runs', n),
     open: (at: number) => to('runs', minuteOf(at)),
   });
 }

@@ -1,10 +1,11 @@
 import { signal, useSignal } from '@preact/signals';
 import { useCallback, useRef } from 'preact/hooks';
+import { type Bar, chartSummary, emptyBar, failureLines, stackedBar } from './bars';
 import { h } from './h';
 import { go, seenAt } from './router';
 import { has } from './session';
 import { hm, local, now } from './time';
-import { t, tn } from './words';
+import { t } from './words';
 
 // The width of the window. Who turns a phone sees all that depends on it drawn again.
 export const screenWidth = signal(innerWidth);
@@ -28,8 +29,6 @@ export function useWidth() {
   }, []);
   return { ref, width: width.value };
 }
-
-export type Bar = { n: number; bad: number };
 
 type Props = {
   minutes: Map<number, Bar>; // by the minute's beginning
@@ -63,12 +62,12 @@ export function Track({ minutes, soon, size = 22, back = 60, ahead = 20, chosen,
     const head = size > 60 ? 14 : 3;
     const handX = pulled.value ?? nowX;
     const start = present - (before - 1) * minute;
-    const list = Array.from({ length: before }, (_, i) => minutes.get(start + i * minute) ?? { n: 0, bad: 0 });
+    const list = Array.from({ length: before }, (_, i) => minutes.get(start + i * minute) ?? emptyBar());
     const top = Math.max(1, ...list.map(m => m.n));
 
     return h(
       'svg',
-      { width, height: size + 21, viewBox: `0 0 ${width} ${size + 21}`, role: 'img', 'aria-label': `${label}. ${summary(list)}` },
+      { width, height: size + 21, viewBox: `0 0 ${width} ${size + 21}`, role: 'img', 'aria-label': `${label}. ${chartSummary(list)}` },
       list.map((m, i) => bar(m, i)),
       Array.from({ length: after }, (_, i) => {
         const n = soon!.get(present + (i + 1) * minute) ?? 0;
@@ -80,14 +79,13 @@ export function Track({ minutes, soon, size = 22, back = 60, ahead = 20, chosen,
       h('path.now-head', { d: `M${handX - 4.5} ${size + 13.5}h9l-4.5 -6z` }),
       list.map((m, i) => {
         const at = start + i * minute;
-        const bad = m.bad ? `\n${tn('{n} failed', '{n} failed', m.bad)}` : '';
         return h('rect.hit', {
           key: i,
           x: i * w,
           y: 0,
           width: w,
           height: size + 20,
-          'data-tip': `${hm(at)}  ${say(m.n)}${bad}`,
+          'data-tip': `${hm(at)}  ${say(m.n)}${failureLines(m)}`,
           onclick: () => go(open(at)),
         });
       }),
@@ -127,14 +125,8 @@ export function Track({ minutes, soon, size = 22, back = 60, ahead = 20, chosen,
       if (!m.n) return null;
       const x = i * w + w * 0.14;
       const tall = Math.max(1.5, (m.n / top) * (size - head));
-      const bad = m.bad ? Math.min(tall, Math.max(1.5, (tall * m.bad) / m.n)) : 0;
       const soft = i === before - 1 ? 0.55 : undefined; // the present minute is not over
-      return h(
-        'g',
-        { key: i, opacity: soft },
-        tall - bad > 1.3 && h('rect.ok', { x, y: size - tall, width: w * 0.72, height: tall - bad - (bad ? 1 : 0), rx: 1 }),
-        bad > 0 && h('rect.bad', { x, y: size - bad, width: w * 0.72, height: bad, rx: 1 }),
-      );
+      return h('g', { key: i, opacity: soft }, stackedBar(m, x, size, w * 0.72, tall));
     }
 
     function rail() {
@@ -153,11 +145,4 @@ export function Track({ minutes, soon, size = 22, back = 60, ahead = 20, chosen,
       return [h('path.rail', { d: lines }), marks];
     }
   }
-}
-
-// summary says the chart to those who hear it.
-function summary(list: Bar[]): string {
-  const n = list.reduce((a, m) => a + m.n, 0);
-  const bad = list.reduce((a, m) => a + m.bad, 0);
-  return t('{n} total, {m} failed', { n, m: bad });
 }

@@ -116,6 +116,8 @@ export type Coming = {
 
 export type Count = {
   cause?: string;
+  ever_failed?: number;
+  failed_attempts?: number;
   n: number;
   queue?: string;
   state?: string;
@@ -329,6 +331,7 @@ export type Meta = {
   node: string;
   now: string;
   read_only: boolean;
+  retention?: string;
   title?: string;
   user?: string;
   version: string;
@@ -337,6 +340,8 @@ export type Meta = {
 
 export type Minute = {
   failed?: number;
+  failed_attempts?: number;
+  failed_earlier?: number;
   n: number;
 };
 
@@ -396,6 +401,7 @@ export type Operation = {
   filter: string;
   id: string;
   note?: string;
+  outcomes?: RetryOutcomes;
   reason?: string;
   state: string;
   user?: string;
@@ -512,6 +518,12 @@ export type Rate = {
   per?: string;
 };
 
+export type RetryOutcomes = {
+  failed: number;
+  pending: number;
+  succeeded: number;
+};
+
 export type Rollback = {
   version: number;
 };
@@ -526,6 +538,7 @@ export type Run = {
   created?: string;
   due?: string;
   error?: string;
+  failed_attempts?: number;
   failed_cleanup?: Array<FailedCleanup>;
   failed_in_a_row?: number;
   failures?: number;
@@ -641,6 +654,7 @@ export type Step = {
   created?: string;
   due?: string;
   error?: string;
+  failed_attempts?: number;
   failed_cleanup?: Array<FailedCleanup>;
   failed_in_a_row?: number;
   failures?: number;

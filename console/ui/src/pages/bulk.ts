@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { begin, dismiss, isOver, operations, stop } from '../actions';
-import { chips, filterOf } from '../filter';
+import { chips, filterOf, without, withValue } from '../filter';
 import { dialog, dialogBody, dialogFoot } from '../floats';
 import { h } from '../h';
 import { icon } from '../icons';
@@ -9,7 +9,7 @@ import { mark } from '../marks';
 import { button, facts, input, link, note, snippet, waiting } from '../parts';
 import { sentence } from '../reasons';
 import { mount } from '../router';
-import type { Cause, Preview } from '../types';
+import type { Cause, Operation, Preview } from '../types';
 import { type Key, num, t, tn, word } from '../words';
 
 type Action = 'retry' | 'cancel';
@@ -105,6 +105,17 @@ const leftWords: Record<string, Key> = {
 };
 const leftWord = (reason: string) => word(leftWords[reason] ?? reason);
 
+const outcomes = ({ outcomes: x }: Operation) =>
+  x && [t('{n} succeeded', { n: x.succeeded }), x.failed && t('{n} failed', { n: x.failed }), x.pending && t('{n} pending', { n: x.pending })].filter(Boolean).map(text => ` · ${text}`);
+
+// resultFilter returns an operation's filter without the conditions that its runs no longer meet.
+function resultFilter(o: Operation): URLSearchParams {
+  const filter = new URLSearchParams(o.filter);
+  if (o.state !== 'done') return filter; // the remaining runs
+  const rest = without(filter, 'state', 'cause');
+  return o.action === 'cancel' ? withValue(rest, 'state', 'canceled') : o.outcomes?.failed ? withValue(rest, 'state', 'failed,expired,canceled') : rest;
+}
+
 // Operations stand above all pages until they are put away: what was begun goes on when its page is left.
 export function Operations() {
   return h(
@@ -123,9 +134,9 @@ export function Operations() {
       return h(
         'section.operation',
         { key: o.id, role: 'status' },
-        over && mark(o.state === 'done' ? 'succeeded' : 'warn'),
-        h('div.stack.tight.grow', h('span', say, o.reason && h('span.muted', ` · ${sentence(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
-        over && link(`${mount}runs?${o.filter}`, t('View runs')),
+        over && mark(o.state !== 'done' || o.outcomes?.failed ? 'warn' : o.outcomes?.pending ? 'running' : 'succeeded'),
+        h('div.stack.tight.grow', h('span', say, outcomes(o), o.reason && h('span.muted', ` · ${sentence(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
+        over && link(`${mount}runs?${resultFilter(o)}`, t('View runs')),
         over
           ? h('button.btn.quiet.icon.tiny', { type: 'button', 'aria-label': t('Close'), onclick: () => dismiss(o.id) }, icon('x', 13))
           : button(t('Stop'), () => stop(o.id), { kind: 'tiny' }),

@@ -122,6 +122,8 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
           if (ready) void save();
         },
       },
+      s?.declared &&
+        note('amber', 'note', h('b', t('This schedule is declared in code or in a schedule file.')), ' ', t('Edits made here survive restarts, but the next deploy that changes the declaration overwrites them. To keep an edit, make it in the declaration too.')),
       !s && field('ID', 'id', f, set, faults, { class: 'mono', placeholder: 'digest', autofocus: true, spellcheck: false }),
       kind.value ? whenField(kind, f, set, preview) : note('', 'note', t('This trigger is defined in code and cannot be edited here.')),
       h('div.pair', kind.value === 'cron' && choice('Time zone', 'zone', f, zones(f.zone!), set), field('Maximum jitter', 'jitter', f, set, faults, { placeholder: '0s' })),

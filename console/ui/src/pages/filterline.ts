@@ -1,9 +1,12 @@
 import { useSignal } from '@preact/signals';
 import { chips, filterKeys, isKey, setFilter, withValue, without } from '../filter';
+import { toast } from '../floats';
 import { h } from '../h';
 import { icon } from '../icons';
 import { useData } from '../live';
 import { states } from '../marks';
+import { ms } from '../time';
+import { parseBound } from '../timerange';
 import type { Cause, Tally } from '../types';
 import { num, t } from '../words';
 
@@ -26,7 +29,7 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
     if (!isKey(key)) {
       const typed = text.value.trim().toLowerCase();
       return Object.entries(filterKeys)
-        .filter(([k, name]) => !['text', 'from', 'to', 'parent'].includes(k) && (k.startsWith(typed) || t(name).toLowerCase().startsWith(typed)))
+        .filter(([k, name]) => !['text', 'parent'].includes(k) && (k.startsWith(typed) || t(name).toLowerCase().startsWith(typed)))
         .map(([k, name]) => ({ text: `${k}:`, more: t(name), done: false }))
         .concat(typed ? [] : [{ text: 'meta.', more: t('metadata, such as meta.order:4711'), done: false }]);
     }
@@ -45,10 +48,19 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
     if (!value) return;
     const i = value.indexOf(':');
     const k = value.slice(0, i);
+    if (i > 0 && (k === 'from' || k === 'to')) return enterTime(k, value.slice(i + 1).trim());
     const known = i > 0 && isKey(k);
     text.value = '';
     at.value = -1;
     setFilter(known ? withValue(query, k, value.slice(i + 1).trim()) : withValue(query, 'text', value));
+  };
+  const enterTime = (key: 'from' | 'to', typed: string) => {
+    const time = parseBound(typed, key === 'to' ? ms(query.get('from') ?? '') : 0);
+    if (!time) return toast(t('Enter a time such as 01:00, 2026-10-19 01:00 or 6h.'));
+    const next = withValue(query, key, new Date(time).toISOString());
+    if (next.has('to') && ms(next.get('to')!) <= ms(next.get('from') ?? '')) return toast(t('Enter a start time that is before the end time.'));
+    text.value = '';
+    setFilter(next);
   };
   const take = (hint: Hint) => {
     at.value = -1;

@@ -1,14 +1,17 @@
 import { pauseQueue } from '../actions';
-import { causeText } from '../filter';
+import { barLegend } from '../bars';
+import { causeText, filterOf } from '../filter';
 import { type Kids, h } from '../h';
 import { useData } from '../live';
 import { mark, spark } from '../marks';
 import { button, copy, link, Since, waiting, when } from '../parts';
+import { RangeChart } from '../rangechart';
 import { sentence } from '../reasons';
-import { asOf, to } from '../router';
+import { asOf, route, to } from '../router';
 import { can } from '../session';
 import { Pulsing, usePulse } from '../shell';
 import { goDuration, hm, ms, now, span } from '../time';
+import { rangePicker } from '../timerange';
 import type { Need, Node, Overview as Answer, Pulse, Run } from '../types';
 import { type Key, percent, t, tn, tx } from '../words';
 import { place, safety, silent } from './cluster';
@@ -18,6 +21,8 @@ export function Overview() {
   const data = useData<Answer>('overview', 'health', 3000);
   const pulse = usePulse();
   const o = data.value;
+  const query = filterOf(route.value.query);
+  const ranged = query.has('from') || query.has('to');
   if (!o) return waiting(data);
   if (!o.counting && !o.needs.length && !o.next.length && !Object.keys(o.states).length) return first();
 
@@ -26,14 +31,9 @@ export function Overview() {
     h(
       'div.page-head',
       h('div.stack.tight', h('h1', headline(o)), h('p.lead', o.needs[0] ? startWith(o.needs[0]) : calm(o))),
-      h(
-        'div.legend',
-        h('span', h('i.sw.bg-ok'), t('successful runs')),
-        h('span', h('i.sw.bg-bad'), t('failed runs')),
-        h('span', h('i.sw.bg-line'), t('upcoming ticks')),
-      ),
+      h('div.row.wrap.loose', h('div.legend', barLegend(), !ranged && h('span', h('i.sw.bg-line'), t('upcoming ticks'))), rangePicker()),
     ),
-    h('section.track.wide', { 'aria-label': t('Last hour') }, h(Pulsing, { size: 118, pulse })),
+    h('section.track.wide', { 'aria-label': t('Runs by creation time') }, ranged ? h(RangeChart, { query, size: 118 }) : h(Pulsing, { size: 118, pulse })),
     o.needs.length > 0 && h('ol.needs', { 'aria-label': t('Issues that need attention') }, o.needs.map(need)),
     figures(o, pulse),
     h('div.trio', next(o), longest(o), o.nodes && nodes(o.nodes)),
@@ -50,7 +50,7 @@ function headline({ needs, counting, nodes }: Answer): string {
 
 const about = (x: Need) => x.values.task ?? x.values.schedule ?? x.values.queue;
 const startWith = (x: Need): Kids => (about(x) ? tx('Start with {x}.', { x: h('span.id', about(x)) }) : sayNeed(x)[0]);
-const calm = (o: Answer) => (o.counting ? t('Reading run history. Metrics will appear shortly.') : o.states.failed ? t('No unusual failures in the last hour.') : t('No failures in the last hour.'));
+const calm = (o: Answer) => (o.counting ? t('Reading run history. Metrics will appear shortly.') : o.states.failed ? t('No unusual failures in the last hour.') : t('No permanent failures in the last hour.'));
 
 const id = (text: string | undefined) => h('span.id', text);
 
@@ -155,7 +155,7 @@ function figures(o: Answer, pulse: Pulse | undefined) {
       percent(f.failed_share),
       '',
       spark(
-        minutes.map(m => m.failed ?? 0),
+        minutes.map(m => (m.failed ?? 0) + (m.failed_earlier ?? 0)),
         { color: f.failed_share > 0.02 ? 'ruby' : 'slate' },
       ),
       usual(f.usual && percent(f.usual.failed_share)),

@@ -1,4 +1,4 @@
-import { answers, cancelRun, retryRun, runAgain } from '../actions';
+import { cancelRun, retryRun, runAgain } from '../actions';
 import { ask } from '../floats';
 import { type Kids, h } from '../h';
 import { icon } from '../icons';
@@ -9,9 +9,9 @@ import { gateWord, reason, sentence, telling } from '../reasons';
 import { mount, to } from '../router';
 import { can } from '../session';
 import { clock, goDuration, hm, hms, ms, now, span } from '../time';
-import type { Explanation, Gate, Run as Answer, RunPage, Schedule, Tally } from '../types';
-import type { Try as Attempt } from '../viewtypes';
+import type { Attempt, Explanation, Gate, Run as Answer, RunPage, Schedule, Tally } from '../types';
 import { type Key, num, t, tn, tx, word } from '../words';
+import { approvalButtons } from './approval';
 import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
 import { Log } from './log';
@@ -113,7 +113,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
   const kind = kindOf(r);
   const signal = !isFinal(r) && r.signal;
   return [
-    signal && can('approve') && answers(r.id, signal, data.reload),
+    signal && approvalButtons({ workflowID: r.parent!, stepID: r.id, signal, reload: data.reload }),
     ['failed', 'retrying', 'scheduled', 'expired', 'canceled'].includes(kind) &&
       !(r.undone && isFinal(r)) &&
       !(r.parent && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
@@ -177,7 +177,7 @@ function failure(r: Answer, failures: Attempt[]) {
     r.cause && h(Alike, { run: r }),
     failures.length > 1 &&
       failures.some(a => a.error !== text) &&
-      h('details.gap-above', h('summary.small', t('Errors by attempt')), failures.map(a => h('div', { key: a.number }, h('p.small.faint', `${t('Attempt')} ${a.number}`), errorText(a.error!)))),
+      h('details.gap-above', h('summary.small', t('Errors by attempt')), failures.map(a => h('div', { key: a.number }, h('p.small.faint', `${t('Attempt')} ${a.number}`, a.worker && ` · ${a.worker}`), errorText(a.error!)))),
   );
 }
 
@@ -263,10 +263,10 @@ const details = (r: Answer) =>
       !!r.started && ['Started', when(ms(r.started), true)],
       !!r.finished && ['Finished', when(ms(r.finished), true)],
       !!r.attempt && ['Attempts', num(r.attempt)],
-      !!r.failures && ['Failures', num(r.failures)],
+      !!(r.failed_attempts ?? r.failures) && ['Failed attempts', num(r.failed_attempts ?? r.failures!)],
       !!r.crashes && ['Lost workers', num(r.crashes)],
       !!r.snoozes && ['Snoozes', num(r.snoozes)],
-      !!r.worker && !isFinal(r) && ['Worker', h('span.id', r.worker)],
+      !!r.worker && ['Worker', link(to('runs', { worker: r.worker }), r.worker, 'id break')],
       !!r.fence && ['Fencing token', h('span.id', num(r.fence))],
       !!r.unique_key && ['Unique key', h('span.id', r.unique_key)],
     ),

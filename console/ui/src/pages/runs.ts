@@ -1,7 +1,8 @@
 import { type Signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { cancelRun, retryRun } from '../actions';
+import { cancelRun, isOver, operations, retryRun } from '../actions';
 import { get, Problem } from '../api';
+import { barLegend } from '../bars';
 import { causeText, filterOf, isKey, values, withValue, without } from '../filter';
 import { ask, dialog, dialogBody, dialogFoot } from '../floats';
 import { type Kids, h } from '../h';
@@ -10,10 +11,12 @@ import { type Data, useData, useLive } from '../live';
 import { mark, stateWord } from '../marks';
 import { button, empty, input, note, pageHead, runCall, skeleton, trouble, when } from '../parts';
 import { keep, prefs } from '../prefs';
+import { RangeChart } from '../rangechart';
 import { route, to } from '../router';
 import { can } from '../session';
 import { bars, usePulse } from '../shell';
-import { clock, minuteOf, ms } from '../time';
+import { clock, minuteOf, ms, now } from '../time';
+import { minute, rangePicker } from '../timerange';
 import { Track } from '../track';
 import type { Cause, Causes, Count, Run, RunPage, Tally } from '../types';
 import { type Key, num, t, tn, tx } from '../words';
@@ -27,15 +30,22 @@ export function Runs() {
   const query = filterOf(route.value.query);
   const text = query.toString();
   const list = useRuns(text);
-  const causes = useData<Causes>(`causes?${without(query, 'cause')}`, '', 10000).value?.causes ?? [];
+  const causeData = useData<Causes>(`causes?${without(query, 'cause')}`, '', 10000);
+  const causes = causeData.value?.causes ?? [];
   const chosen = useSignal(new Set<string>());
   useEffect(() => {
     chosen.value = new Set();
   }, [text]);
 
   // A page counts what matches only where that is quick; the tallies are a little behind, and count everything.
-  const counted = useData<Tally>(list.total === undefined ? `runs/tally?${new URLSearchParams([...query, ['by', 'state']])}` : null, '', 10000).value?.total;
-  const total = list.total ?? counted;
+  const tally = useData<Tally>(list.total === undefined ? `runs/tally?${new URLSearchParams([...query, ['by', 'state']])}` : null, '', 10000);
+  const total = list.total ?? tally.value?.total;
+
+  // A bulk operation changes which runs match, so reload when it ends and when its runs have finished.
+  const progress = operations.value.filter(isOver).map(o => `${o.id} ${!o.outcomes?.pending}`).join();
+  useEffect(() => {
+    if (progress && list.rows) for (const reload of [list.again, causeData.reload, tally.reload]) void reload();
+  }, [progress]);
 
   const cause = causes.find(c => c.cause === query.get('cause'));
   if (total === 0 && !text && !list.rows?.length && !list.problem) return none();
@@ -43,15 +53,15 @@ export function Runs() {
   return h(
     'div',
     head(query, { ...list, total }, causes),
-    h('div.row.saved', saved(text)),
+    h('div.row.saved', saved(text), h('span.grow'), rangePicker()),
     h(FilterLine, { query, causes }),
-    h('section.track.wide.match', { 'aria-label': t('Runs by creation time') }, h(Matching, { query })),
+    h('section.track.wide.match', { 'aria-label': t('Runs by creation time') }, needsRangeChart(query) ? h(RangeChart, { query, size: 44 }) : h(Matching, { query }), h('div.legend', barLegend())),
     h(
       'div.search',
-      h('aside', { 'aria-label': t('Filters') }, h(Facets, { query, causes })),
+      h('aside', { 'aria-label': t('Filters') }, h(Facets, { key: progress, query, causes })),
       h(
         'div.stack',
-        cause && causeNote(cause),
+        cause && total !== 0 && causeNote(cause),
         list.problem ? trouble(list.problem, list.again) : list.rows ? table(query, list, chosen) : list.slow && skeleton(),
         h(Selection, { query, list: { ...list, total }, chosen, causes }),
       ),
@@ -151,8 +161,8 @@ function head(query: URLSearchParams, list: List, causes: Cause[]) {
         h('button.link', { type: 'button', onclick: () => list.again() }, t('Show {n} newer', { n: list.newer < 50 ? list.newer : '50+' })),
       ],
     ),
-    bad && can('bulk') && can('retry') && button(t('Retry all …'), () => openBulk('retry', query, causes), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
-    live && can('bulk') && can('cancel') && button(t('Cancel all …'), () => openBulk('cancel', query, causes), { icon: 'x' }),
+    bad && list.total !== 0 && can('bulk') && can('retry') && button(t('Retry all …'), () => openBulk('retry', query, causes), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+    live && list.total !== 0 && can('bulk') && can('cancel') && button(t('Cancel all …'), () => openBulk('cancel', query, causes), { icon: 'x' }),
     can('enqueue') && button(t('New run'), () => openEnqueue(task ?? ''), { icon: 'plus', kind: bad ? '' : 'primary' }),
   );
 }
@@ -193,6 +203,13 @@ function SaveFilter({ query, close }: { query: string; close: () => void }) {
     dialogBody(h('label.block', t('Name'), h('small', t('Saved in this browser. To share the filter, copy the URL.')), h('span.field', input(name, { autofocus: true, required: true })))),
     dialogFoot(button(t('Go back'), close, { kind: 'quiet' }), h('button.btn.primary', t('Save'))),
   );
+}
+
+// needsRangeChart reports whether query has a time range, other than one minute that the default chart can highlight.
+function needsRangeChart(query: URLSearchParams): boolean {
+  const from = ms(query.get('from') ?? '');
+  const until = ms(query.get('to') ?? '');
+  return !!(from || until) && !(until - from === minute && now.peek() - from < 59 * minute);
 }
 
 // Matching is the minute track of what matches.
@@ -330,7 +347,7 @@ function table(query: URLSearchParams, list: List, chosen: Signal<Set<string>>) 
 const nothing = (query: URLSearchParams, list: List) =>
   h(
     'div.empty',
-    h('h2', t('No matches')),
+    h('h2', t(query.has('cause') && query.size === 1 && !list.searched ? 'No runs are failing with this cause' : 'No matches')),
     h(
       'p',
       list.searched

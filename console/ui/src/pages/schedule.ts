@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import { bringBack, pauseSchedule, runSchedule } from '../actions';
+import { bringBack, confirmRunSchedule, pauseSchedule } from '../actions';
 import { dialog } from '../floats';
 import { h } from '../h';
 import { useData } from '../live';
@@ -50,7 +50,7 @@ export function Schedule({ id }: { id: string }) {
       h(
         'div.row.wrap',
         has('bring-back') && button(t('Restore'), () => bringBack(s.id), { icon: 'retry', kind: 'primary', tip: t('Existing runs are not affected') }),
-        can('enqueue') && button(t('Run now'), () => then(runSchedule(s.id)), { icon: 'play' }),
+        can('enqueue') && button(t('Run now …'), () => confirmRunSchedule(s, data.reload)),
         can('change_schedule') && [
           button(t(s.paused ? 'Resume' : 'Pause'), () => then(pauseSchedule(s.id, !s.paused)), { icon: s.paused ? undefined : 'pause', kind: s.paused ? 'primary' : '' }),
           button(t('Backfill …'), () => dialog(t('Backfill ticks that have not run'), close => h(Backfill, { schedule: s, close }))),

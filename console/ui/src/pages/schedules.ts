@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import { pauseSchedule, runSchedule } from '../actions';
+import { confirmRunSchedule, pauseSchedule } from '../actions';
 import { type Kids, h } from '../h';
 import { icon } from '../icons';
 import { useData } from '../live';
@@ -128,12 +128,10 @@ function Row({ schedule: s, reload }: { schedule: Schedule; reload: () => void }
       'td.end.hide-s',
       h(
         'span.row.over.acts',
-        can('enqueue') && button('', () => runSchedule(s.id), { kind: 'tiny icon quiet', icon: 'play', tip: t('Run now'), 'aria-label': t('Run {id} now', { id: s.id }) }),
+        can('enqueue') && button(t('Run now …'), () => confirmRunSchedule(s, reload), { kind: 'tiny quiet', 'aria-label': t('Run now: {id}', { id: s.id }) }),
         can('change_schedule') &&
-          button(s.paused && t('Resume'), () => pauseSchedule(s.id, !s.paused).then(reload), {
-            kind: s.paused ? 'tiny' : 'tiny icon quiet',
-            icon: s.paused ? undefined : 'pause',
-            tip: s.paused ? undefined : t('Pause'),
+          button(t(s.paused ? 'Resume' : 'Pause'), () => pauseSchedule(s.id, !s.paused).then(reload), {
+            kind: s.paused ? 'tiny' : 'tiny quiet',
             'aria-label': t(s.paused ? 'Resume {id}' : 'Pause {id}', { id: s.id }),
           }),
       ),

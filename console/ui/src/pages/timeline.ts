@@ -1,8 +1,7 @@
 import { h } from '../h';
 import { hm, hms, ms, now, span } from '../time';
 import { useWidth } from '../track';
-import type { Run } from '../types';
-import type { Try as Attempt } from '../viewtypes';
+import type { Attempt, Run } from '../types';
 import { t } from '../words';
 import { isFinal } from './runrow';
 
@@ -41,7 +40,7 @@ export function Timeline({ run, attempts, end: expected }: { run: Run; attempts:
     const live = !isFinal(run);
     const present = live ? now.value : 0;
     const narrow = width < 700;
-    const left = narrow ? 78 : 176;
+    const left = narrow ? 96 : 176;
     const right = narrow ? 8 : 210;
     const created = ms(run.created);
     const next = run.state === 'scheduled' ? ms(run.due) : 0;
@@ -52,7 +51,7 @@ export function Timeline({ run, attempts, end: expected }: { run: Run; attempts:
 
     return h(
       'svg.timeline',
-      { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': attempts.map(a => `${t('Attempt')} ${a.number}: ${fate(a, end(a))}`).join('. ') },
+      { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': attempts.map(a => `${t('Attempt')} ${a.number}${a.worker ? ` (${a.worker})` : ''}: ${fate(a, end(a))}`).join('. ') },
       labels(),
       attempts.map((a, i) => {
         const y = top + i * rowHeight;
@@ -75,8 +74,9 @@ export function Timeline({ run, attempts, end: expected }: { run: Run; attempts:
           }),
           !outcome(a) && expected > present && h('rect.rest', { x: x2, y: y + 6.5, width: Math.max(x(expected) - x2, 3), height: 15, rx: 3 }),
           outcome(a) === 'crashed' && h('path', { d: `M${x2 - 5} ${y + 3}l4 6-5 4 5 4-4 6`, stroke: 'var(--bg)', fill: 'none', 'stroke-width': 2 }),
-          h('text.who', { x: 0, y: y + 18 }, `${t('Attempt')} ${a.number}`),
-          !narrow && [h('text', { x: 78, y: y + 18 }, (a.worker ?? '').slice(0, 12)), h('text.said', { x: width - right + 14, y: y + 18 }, fate(a, end(a)))],
+          h('text.who', { x: 0, y: y + (a.worker ? 12 : 18) }, `${t('Attempt')} ${a.number}`),
+          a.worker && h('text', { x: 0, y: y + 26, 'data-tip': `${t('Worker')} ${a.worker}` }, t('on {worker}', { worker: tail(a.worker, narrow ? 11 : 24) })),
+          !narrow && h('text.said', { x: width - right + 14, y: y + 18 }, fate(a, end(a))),
         );
       }),
       ax.cuts.map(c => {
@@ -109,6 +109,9 @@ export function Timeline({ run, attempts, end: expected }: { run: Run; attempts:
     }
   }
 }
+
+// tail shortens a name from the left, because replicas usually differ only in their suffix.
+const tail = (name: string, length: number) => (name.length > length ? `…${name.slice(1 - length)}` : name);
 
 // An attempt without an outcome runs, or has succeeded.
 const outcome = (a: Attempt) => a.outcome ?? (a.finished ? 'succeeded' : '');

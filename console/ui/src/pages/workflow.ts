@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import { answers, cancelRun, retryRun } from '../actions';
+import { cancelRun, retryRun } from '../actions';
 import { causeText } from '../filter';
 import { ask } from '../floats';
 import { h } from '../h';
@@ -13,6 +13,7 @@ import { markOf, nameOf, titleOf } from '../steps';
 import { clock, ms, span } from '../time';
 import type { Step, Workflow as Answer } from '../types';
 import { t, tn } from '../words';
+import { approvalBanner, approvalButtons } from './approval';
 import { FailedCleanups } from './cleanup';
 import { Gantt } from './gantt';
 import { Graph } from './graph';
@@ -61,7 +62,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
         h('a.btn', { href: to('runs', r.id) }, t('View run details')),
       ),
     ),
-    h('p.say', asks ? t('Waiting for approval: {x}.', { x: asks.signal! }) : sentence(w.reason)),
+    asks ? approvalBanner(r, { workflowID: r.id, stepID: asks.id, signal: asks.signal!, reload: data.reload }) : h('p.say', sentence(w.reason)),
     continuation(r),
     h('div.graph-box', { tabIndex: 0, role: 'region', 'aria-label': t('Steps and dependencies') }, h(Graph, { workflow: w, chosen, pick })),
     h(FailedCleanups, { run: r, reload: data.reload }),
@@ -69,7 +70,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
     h(
       'div.cols.ledger-cols.section',
       h('div.stack', h('h2', t('Timeline')), h(Gantt, { workflow: w, chosen, pick })),
-      h('aside.stack.loose', chosen && h(About, { key: nameOf(chosen), step: chosen, reload: data.reload }), publishedState(r)),
+      h('aside.stack.loose', chosen && h(About, { key: nameOf(chosen), workflowID: r.id, step: chosen, reload: data.reload }), publishedState(r)),
     ),
   );
 }
@@ -77,7 +78,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
 // What has failed comes first, and what was never tried last.
 const first = ['failed', 'live', 'skipped'];
 
-function About({ step: s, reload }: { step: Step; reload: () => Promise<void> }) {
+function About({ workflowID, step: s, reload }: { workflowID: string; step: Step; reload: () => Promise<void> }) {
   const more = useSignal(false);
   const kind = kindOf(s);
   const asks = !!s.signal && !isFinal(s);
@@ -90,9 +91,7 @@ function About({ step: s, reload }: { step: Step; reload: () => Promise<void> })
     h(
       'div.panel-body.stack',
       h('p.answer', about(s)),
-      asks &&
-        can('approve') &&
-        h('div.row', answers(s.id, s.signal!, reload)),
+      asks && h('div.row', approvalButtons({ workflowID, stepID: s.id, signal: s.signal!, reload })),
       open.length > 0 &&
         h(
           'ul.list.two',
