@@ -122,7 +122,7 @@ func TestRuns_FilterByTimeRange(t *testing.T) {
 	p.press("Last 6 hours")
 	p.waitForRuns(2)
 	p.press("Time range")
-	p.press("Retention period (3 d)")
+	p.press("Last 7 days")
 	p.waitForRuns(3)
 
 	p.addFilter("from:yesterdy")

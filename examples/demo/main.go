@@ -1,105 +1,11 @@
-// Command demo simulates a shop on a three-node cluster, with orders, schedules, a
-// workflow that needs approval and an unreliable payment provider. It prints the
-// address of its web console.
+// Command demo simulates a shop on a three-node cluster and prints the address of
+// its web console. "make demo" runs the same shop with the advisor.
 //
 //	go run ./examples/demo
 //
 // Ctrl-C stops it and deletes its data. With -once, it processes one order and exits.
 package main
 
-import (
-	"context"
-	"crypto/rand"
-	"errors"
-	"flag"
-	"fmt"
-	"log"
-	"net"
-	"net/http"
-	"os"
-	"os/signal"
-	"syscall"
-	"time"
-)
+import "github.com/escapement-go/scheduler/examples/demo/shop"
 
-func main() {
-	listen := flag.String("listen", "127.0.0.1:8080", "console address; port 0 picks a free port")
-	once := flag.Bool("once", false, "process one order and exit")
-	password := flag.String("password", rand.Text(), "console password, random by default; empty disables authentication")
-	flag.Parse()
-	if *once {
-		*listen = "127.0.0.1:0"
-	}
-
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
-	if err := run(ctx, *listen, *password, *once); err != nil && ctx.Err() == nil {
-		log.Fatal(err)
-	}
-}
-
-func run(ctx context.Context, listen, password string, once bool) (err error) {
-	dir, err := os.MkdirTemp("", "escapement-demo-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-
-	shop, err := open(ctx, dir, password)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, shop.close()) }()
-
-	ln, err := net.Listen("tcp", listen)
-	if err != nil {
-		return err
-	}
-	server := &http.Server{Handler: shop.handler(), ReadHeaderTimeout: 10 * time.Second}
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(ln) }() // exits when the server shuts down
-	defer func() {
-		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
-		defer cancel()
-		err = errors.Join(err, server.Shutdown(end))
-	}()
-
-	address := "http://" + ln.Addr().String() + "/"
-	if once {
-		return check(ctx, shop, address)
-	}
-	fmt.Print(welcome(address, password))
-	live, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go shop.commands(live) // blocks on standard input until the process exits
-	go func() {
-		if err := <-served; !errors.Is(err, http.ErrServerClosed) {
-			log.Print(err)
-			cancel()
-		}
-	}()
-	shop.customers(live)
-	fmt.Println("\nclosing the shop …")
-	return nil
-}
-
-func welcome(address, password string) string {
-	if password != "" {
-		address += "\nSign in with any user name and the password " + password
-	}
-	return `
-The shop is open. Its console:  ` + address + `
-
-Commands:
-  stop a     stop node a; "stop leader" forces a failover
-  start a    restart node a
-  break      expire the payment provider's certificate, so that payments fail
-  fix        renew the certificate; then retry the failed runs in the console
-  flood      enqueue 2,000 images for one tenant, to see fair sharing
-  deploy     delete two schedules; move the console's timeline back to restore them
-
-Open the schedule invoice.sync to see why some of its ticks are skipped.
-For remote workers, see examples/remote. Ctrl-C stops the demo and deletes its data.
-
-`
-}
+func main() { shop.Main(nil) }

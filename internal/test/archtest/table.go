@@ -114,7 +114,7 @@ var Escapement = ImportPolicy{
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai"}},
 		{Path: "ai/mcp", May: []string{".", "ai"}},
-		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai"}},
+		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai", "examples/demo/shop"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "store", "internal/node", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node", "internal/workflow"}},
@@ -123,7 +123,7 @@ var Escapement = ImportPolicy{
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
 		{Path: "examples/...", May: []string{
 			".", "cluster", "worker", "worker/remote", "worker/exec", "console", "schedulertest",
-			"engine/cron", "dag",
+			"engine/cron", "dag", "store", "examples/demo/shop",
 		}},
 
 		// Test support.

@@ -1,14 +1,15 @@
-package main
+package shop
 
 import (
 	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -25,32 +26,34 @@ type shop struct {
 	dir      string
 	password string // for the console
 	peers    []cluster.Peer
-	simulatedServices
+	advisor  AdvisorFunc // may be nil
+	logger   *slog.Logger
+	provider paymentProvider
 
 	mu    sync.Mutex // guards nodes
 	nodes map[string]*node
 }
 
 type node struct {
-	s       *scheduler.Scheduler
-	console http.Handler
+	s           *scheduler.Scheduler
+	console     http.Handler
+	stopAdvisor context.CancelFunc
 }
 
 // open starts the three nodes.
-func open(ctx context.Context, dir, password string) (*shop, error) {
-	h := &shop{dir: dir, password: password, nodes: make(map[string]*node)}
+func (h *shop) open(ctx context.Context) error {
 	var held []net.Listener
 	for _, id := range []string{"a", "b", "c"} {
 		ln, err := hold()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		held = append(held, ln)
 		h.peers = append(h.peers, cluster.Peer{ID: id, Address: ln.Addr().String()})
 	}
 	for _, ln := range held { // release the ports together so that they are distinct
 		if err := ln.Close(); err != nil {
-			return nil, err
+			return err
 		}
 	}
 
@@ -69,9 +72,9 @@ func open(ctx context.Context, dir, password string) (*shop, error) {
 	}
 	starting.Wait()
 	if err := errors.Join(faults...); err != nil {
-		return nil, errors.Join(err, h.close())
+		return errors.Join(err, h.close())
 	}
-	return h, nil
+	return nil
 }
 
 // hold listens on a random port below the ephemeral range, where outgoing
@@ -106,7 +109,7 @@ func (h *shop) start(ctx context.Context, id string) error {
 
 	n := new(node)
 	var err error
-	n.s, err = scheduler.New(append(h.options(), scheduler.WithDataDir(filepath.Join(h.dir, id)), scheduler.WithCluster(conf),
+	n.s, err = scheduler.New(append(h.options(), scheduler.WithDataDir(filepath.Join(h.dir, id)), scheduler.WithCluster(conf), scheduler.WithLogger(h.logger),
 		scheduler.WithBackups(filepath.Join(h.dir, "backups"), time.Hour, 24))...) // enables historical views
 	if err != nil {
 		return err
@@ -114,7 +117,17 @@ func (h *shop) start(ctx context.Context, id string) error {
 	if err := n.s.Start(ctx); err != nil {
 		return err
 	}
-	n.console = console.New(n.s, console.Config{Title: "shop", Password: h.password, User: func(*http.Request) string { return "you" }})
+
+	config := console.Config{Title: "shop", Password: h.password, User: func(*http.Request) string { return "you" }}
+	advisorCtx, stopAdvisor := context.WithCancel(context.WithoutCancel(ctx))
+	if h.advisor != nil {
+		if config.Advisor, err = h.advisor(advisorCtx, n.s, h.logger); err != nil {
+			stopAdvisor()
+			return errors.Join(err, n.s.Shutdown(ctx))
+		}
+	}
+	n.console, n.stopAdvisor = console.New(n.s, config), stopAdvisor
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.nodes[id] = n
@@ -140,6 +153,7 @@ func (h *shop) stop(id string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
+	n.stopAdvisor()
 	return n.s.Shutdown(ctx)
 }
 
@@ -192,9 +206,9 @@ func (h *shop) deployBadRelease(ctx context.Context) error {
 	return errors.Join(n.s.DeleteSchedule(ctx, "digest"), n.s.DeleteSchedule(ctx, "ledger.close"))
 }
 
-// commands executes commands from standard input.
-func (h *shop) commands(ctx context.Context) {
-	for in := bufio.NewScanner(os.Stdin); in.Scan(); {
+// commands executes one command per line of input.
+func (h *shop) commands(ctx context.Context, input io.Reader) {
+	for in := bufio.NewScanner(input); in.Scan(); {
 		do, what, _ := strings.Cut(strings.TrimSpace(in.Text()), " ")
 		var err error
 		switch do {
@@ -204,8 +218,10 @@ func (h *shop) commands(ctx context.Context) {
 			err = h.stop(what)
 		case "start":
 			err = h.start(ctx, what)
-		case "break", "fix":
-			h.expired.Store(do == "break")
+		case "break":
+			h.provider.setExpiry(time.Now())
+		case "fix":
+			h.provider.setExpiry(time.Time{})
 		case "flood":
 			err = h.flood(ctx)
 		case "deploy":
