@@ -75,7 +75,7 @@ func (s *stepIndex) insertCleanup(r *Run) {
 	}
 }
 
-// updateSteps publishes a change to the Steps of a live run.
+// updateSteps applies change to a copy of a run's workflow state and stores the copy.
 func (s *finisher) updateSteps(r *Run, change func(*Steps)) {
 	n := *r
 	n.More = r.more()
@@ -213,9 +213,8 @@ func (s *finisher) continueRetries(owner RunID) {
 // its queue, so that the next run of its key waits for its cleanup.
 func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Steps().HoldsKey }
 
-// mayHoldKey reports whether a run keeps its key during its cleanup. It does
-// not if that could deadlock: a descendant has a key of its own, or waits for
-// an unrelated run, which may have one.
+// mayHoldKey reports whether a run may keep its concurrency key during cleanup.
+// That could deadlock if one of its steps has a key too, or waits for an unrelated run.
 func (s *finisher) mayHoldKey(r *Run) bool {
 	if r.Key == "" || s.runs.queues.peek(r.Spec.Queue).KeyLimit == 0 || !s.stepIndex.hasCleanup(r.ID) {
 		return false

@@ -92,8 +92,8 @@ func (s *finisher) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	return []RevokedLease{{r.ID, r.Fence, r.Session}}
 }
 
-// awaitStop makes a run's cleanup wait for the handlers of the revoked leases, and
-// restarts its [StopTimeout]. It modifies st in place.
+// awaitStop delays a run's cleanup until the canceled handlers with the given
+// leases return, or [StopTimeout] passes. It modifies st in place.
 func (s *finisher) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	if s.passed(st.StopBy) {
 		s.stepIndex.forgetRevoked(st.Revoked...)
@@ -107,8 +107,8 @@ func (s *finisher) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	s.stepIndex.indexRevoked(id, leases...)
 }
 
-// passOnRevoked clears the revoked leases from n, the final record of r. If r is a
-// step, they are saved for [finisher.inherit] to transfer to its owner.
+// passOnRevoked removes the list of still-running canceled handlers from r's final
+// record, n. If r is a step, the list is saved for its parent to wait on.
 func (s *finisher) passOnRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {

@@ -327,8 +327,9 @@ func (s *startRules) newRun(sc *Schedule, of RunNow) *Run {
 	return r
 }
 
-// clampPeriod empties the time range that the new run r covers (Since to Nominal)
-// if a later manual run has covered it. A future n.Done, from a wrong clock, is ignored.
+// clampPeriod gives a new run an empty data interval (Since to Nominal) if a later
+// manual run has already covered it. A success dated in the future, by a wrong
+// clock, is ignored.
 func (s *startRules) clampPeriod(n *Schedule, r *Run) {
 	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxAhead {
 		m.Since = m.Nominal
@@ -374,7 +375,7 @@ func (s *startRules) replaceLive(n *Schedule) (free bool) {
 	return len(cleaning) == 0
 }
 
-// ordered reports whether the ticks are ascending and within c.Wait.
+// ordered reports whether the command's ticks are ascending and within the queued range.
 func (c *StartCommand) ordered() bool {
 	if c.Wait.Kind.OfRun() {
 		return len(c.Ticks) == 1 && c.Ticks[0].Run == c.Wait.Run && c.Ticks[0].Nominal == 0 && c.Left == 0

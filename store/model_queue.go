@@ -192,7 +192,7 @@ func (r Rate) RoomUntil(next, now, end int64) int {
 	return int(max(int64(max(r.Burst, 1))-ceil(first-end, gap), 0))
 }
 
-// After returns the state that follows a start at now, in ns elapsed.
+// After returns the rate limiter's new state after a run starts at now, in ns elapsed.
 func (r Rate) After(next, now int64) int64 {
 	if r.N == 0 {
 		return 0
@@ -236,7 +236,7 @@ type Shut struct {
 // IsZero reports whether the breaker has not tripped.
 func (s Shut) IsZero() bool { return s == Shut{} }
 
-// After returns the state that follows a start at now, in ns elapsed.
+// After returns the rate limiter's new state after a run starts at now, in ns elapsed.
 func (s Shut) After(now int64) Shut {
 	s.Until = now + s.Pause
 	return s

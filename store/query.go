@@ -67,8 +67,8 @@ func (q *Query) OfSpec(s *Spec) bool {
 		(len(q.Tenants) == 0 || slices.Contains(q.Tenants, s.Tenant))
 }
 
-// OfGroup reports whether a group matches on the fields of [Query.Chosen], which it
-// must include. Other filters are ignored.
+// OfGroup reports whether a group of runs matches the query's state, cause, task,
+// queue and tenant. The runs must be grouped by at least [Query.Chosen].
 func (q *Query) OfGroup(g *Group) bool {
 	return (q.States == 0 || q.States&(1<<g.State) != 0) && (q.Cause == 0 || q.Cause == g.Cause) && q.OfSpec(&Spec{Task: g.Task, Queue: g.Queue, Tenant: g.Tenant})
 }
@@ -93,8 +93,9 @@ func (q *Query) Chosen() (by Field) {
 	return by
 }
 
-// Records reports whether matching needs the full record rather than the ID, spec
-// and [Brief]. Cause is not considered; it only needs records with Brief.Failed.
+// Records reports whether the query must decode each run's full record, rather than
+// only its ID, options and summary. A Cause filter does so only for failed runs and
+// is not considered.
 func (q *Query) Records() bool {
 	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
 }

@@ -43,7 +43,7 @@ func newMeterTable(b *base) meterTable { return meterTable{base: b} }
 
 func (s *meterTable) ensure(id KeyID) *usageMeter { return s.byKey.At(s.byKey.Hash(id), id) }
 
-// ofRun returns the meter of a run's key.
+// ofRun returns the usage counters of a run's concurrency key.
 func (s *meterTable) ofRun(r *Run) *usageMeter {
 	if s.last.byKey == nil || s.last.key != r.Key || s.last.spec != r.Spec {
 		s.last.spec, s.last.key, s.last.byKey = r.Spec, r.Key, s.byKey.At(r.hash, r.KeyID())
@@ -86,7 +86,7 @@ func (s *meterTable) evict(m *usageMeter) {
 	s.byKey.Delete(m)
 }
 
-// allows reports whether a rate permits a start now. The first test is a fast path.
+// allows reports whether the rate limit permits another run to start now.
 func (s *meterTable) allows(r Rate, m *usageMeter) bool {
 	return m.next <= s.meta.Elapsed || r.Opens(m.next) <= s.meta.Elapsed
 }
@@ -137,7 +137,7 @@ func (s *meterTable) addToFlush(f *Flush) {
 	s.changed = s.changed[:0]
 }
 
-// sweep evicts idle meters once the table has doubled.
+// sweep deletes the counters of idle keys each time the table has doubled in size.
 func (s *meterTable) sweep() {
 	if s.byKey.Len() <= max(s.sweepAt, minSweepSize) {
 		return

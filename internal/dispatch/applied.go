@@ -148,8 +148,8 @@ func (d *Dispatcher) Dropped(st *store.State) {
 	}
 }
 
-// clockLeapChanged handles a jump of the elapsed clock that was detected or
-// resolved. untrue is the part of the jump that proved false, in ns.
+// clockLeapChanged updates the timers when the cluster's downtime is estimated or
+// confirmed after a restart. untrue is the overestimate in ns.
 func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now instant) {
 	before := d.timers.leap
 	d.timers.leap = st.Meta().Leap

@@ -67,9 +67,8 @@ func (t *tenant) accrue(elapsed int64) {
 	t.since = elapsed
 }
 
-// reorder recomputes the sort key and repositions the tenant's shares. Between
-// lease changes the key only grows, so it suffices to refresh a tenant when it
-// reaches the front.
+// reorder recomputes the tenant's fair-share sort key and restores the heap order.
+// Between lease changes the key only grows, so only the first tenant needs refreshing.
 func (t *tenant) reorder(elapsed int64) {
 	t.asOf = elapsed
 	order := t.orderAt(elapsed)
@@ -93,7 +92,7 @@ func (t *tenant) reorder(elapsed int64) {
 	t.moving = ranked
 }
 
-// block excludes the tenant's runs in w's queue group from dispatch until unblock.
+// block suspends dispatch of the tenant's runs that share w's queue and priority.
 func (t *tenant) block(w *runHeap) {
 	t.holding, w.share.held = true, true
 	w.share.reposition()
@@ -119,8 +118,8 @@ const usageWindow = 60
 // maxLead returns the largest usage difference tracked between tenants, in slot seconds.
 func (f *fairShare) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
-// served updates the usage after t was granted a run. It raises f.floor in large
-// steps, so that tenants with low usage do not all tie at the floor.
+// served updates a tenant's usage after one of its runs was leased. The lower bound
+// on usage, f.floor, rises in large steps so that light users do not all tie at it.
 func (f *fairShare) served(t *tenant) {
 	f.accrue(t)
 	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
@@ -128,7 +127,8 @@ func (f *fairShare) served(t *tenant) {
 	}
 }
 
-// accrue brings t's usage up to date and raises it to at least f.floor.
+// accrue adds the slot time that a tenant has used since its last update, and
+// applies the lower bound f.floor.
 func (f *fairShare) accrue(t *tenant) {
 	t.accrue(f.elapsed)
 	t.used = max(t.used, f.floor)
@@ -158,9 +158,9 @@ func (f *fairShare) minUsage() float64 {
 	return least
 }
 
-// firstServed returns the lowest-usage tenant among best and the subtree at index
-// at, or nil. It skips tenants whose runs cannot start at all, since their usage is
-// frozen, and prunes subtrees that cannot beat best.
+// firstServed searches the heap from index at for a tenant with lower usage than
+// best, and otherwise returns best. It skips tenants whose runs cannot start at
+// all, since their usage does not change.
 func (f *fairShare) firstServed(groups fairShareHeap[*queueGroup], at int, best *tenant) *tenant {
 	if at >= len(groups) {
 		return best

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// gateInput describes a candidate run to the gates. It caches pointers into the
-// dispatcher, so it is valid only while the lock is held.
+// gateInput holds what the dispatch conditions ([gate]) need to evaluate a run. It
+// points into the dispatcher's data, so it is valid only while the lock is held.
 type gateInput struct {
 	instant
 	slots        uint64 // [store.State.Slots]
@@ -71,7 +71,7 @@ func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID,
 	return l
 }
 
-// setKey reuses the input for a run that differs only in its key.
+// setKey changes the concurrency key, so that l can be reused for a similar run.
 func (l *gateInput) setKey(lim *limiter, key store.KeyID) {
 	l.key, l.at.key = nil, nil
 	if l.queue.Keyed() {
@@ -80,7 +80,7 @@ func (l *gateInput) setKey(lim *limiter, key store.KeyID) {
 	}
 }
 
-// headInput returns the gate input for the first run of w.
+// headInput returns the data needed to decide whether the first run in w may start.
 func (b *readyQueue) headInput(w *runHeap, now instant) gateInput {
 	e := w.head()
 	return gateInput{
@@ -89,7 +89,7 @@ func (b *readyQueue) headInput(w *runHeap, now instant) gateInput {
 	}
 }
 
-// ahead returns how many ns before its due time the run may be leased.
+// ahead returns how early, in ns, the run may be sent to a worker.
 func (l *gateInput) ahead() int64 {
 	if l.prefetch != prefetchFull || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // rate limits are charged at grant time
 		return 0
@@ -97,7 +97,7 @@ func (l *gateInput) ahead() int64 {
 	return releaseAhead
 }
 
-// left returns the ns until the run is due.
+// left returns the time until the run is due, in ns.
 func (l *gateInput) left() int64 { return l.due - l.on(l.clock) }
 
 // A gate is one condition that a run must meet before it is leased.

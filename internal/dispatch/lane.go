@@ -37,8 +37,8 @@ type runLane struct {
 	tenantPos int // index in tenant.laneList
 }
 
-// A runHeap holds a lane's runs of one priority, earliest first. Only its head is
-// offered to the gates. It avoids container/heap, which would allocate to box each entry.
+// A runHeap is a min-heap, by due time, of pending runs with the same priority and
+// dispatch conditions. It avoids container/heap, which would allocate for each entry.
 type runHeap struct {
 	heapPosition
 	entries   []queuedRun
@@ -205,8 +205,7 @@ func (w *runHeap) pop() queuedRun {
 	return top
 }
 
-// headChanged reorders w after its first run changed, and unblocks w if it was
-// waiting for that run's due time.
+// headChanged updates the dispatch order after the heap's first run has changed.
 func (w *runHeap) headChanged() {
 	if w.blockedBy == blocker(w) {
 		w.blockedBy = nil
@@ -214,7 +213,7 @@ func (w *runHeap) headChanged() {
 	w.reposition()
 }
 
-// block excludes w from dispatch until its first run is due.
+// block suspends dispatch from the heap until its first run is due.
 func (w *runHeap) block(*runHeap) {
 	w.blockedBy = w
 	w.reposition()

@@ -366,8 +366,8 @@ func (r *leaseTracker) rejected(st *store.State, l *store.Lease, res *store.Resu
 	return runs
 }
 
-// keep tracks a running run's lease again after its completion report was rejected,
-// reverting [leaseTracker.settle].
+// keep restores the tracking of a lease that was released in advance, after the
+// worker's completion report was rejected.
 func (r *leaseTracker) keep(st *store.State, id store.RunID) {
 	run := st.LiveRun(id)
 	if _, known := r.leases[id]; !known && run != nil && run.State == store.Running {

@@ -25,8 +25,8 @@ type preemptionVictim struct {
 	requested int64 // time of the preemption request, or 0
 }
 
-// critical calls yield for the next due Critical run of each tier, if that run is
-// waiting only for a free worker.
+// critical calls yield for each Critical run that is next in line and waits only
+// for a free worker.
 func (b *readyQueue) critical(now instant, yield func(w *runHeap, l *gateInput)) {
 	for _, c := range b.index.groups {
 		for _, aging := range c.aging {

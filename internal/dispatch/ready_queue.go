@@ -53,7 +53,7 @@ func (b *readyQueue) setWorkers(workers map[uint64]*worker) {
 	b.rankAll()
 }
 
-// rankAll rebuilds the worker groups and reinserts every lane.
+// rankAll recomputes the eligible workers and dispatch order of all ready runs.
 func (b *readyQueue) rankAll() {
 	b.index.resetGroups()
 	for _, q := range b.limits.queues {
@@ -166,7 +166,7 @@ func entryOf(r *store.Run, now instant) queuedRun {
 	}
 }
 
-// pop removes the first entry of w, and drops the lane if it is now empty.
+// pop removes and returns the first run in w, and frees its [runLane] if that is now empty.
 func (b *readyQueue) pop(w *runHeap) queuedRun {
 	e := w.pop()
 	if e.loose != nil {
@@ -195,8 +195,8 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	}
 }
 
-// front returns the heap with t's next run, or nil, skipping runs blocked by their
-// queue, tenant or key. It also returns any other gate that blocks that run.
+// front returns the heap that holds the tier's next run, or nil. It skips runs
+// blocked by a queue, tenant or key limit, and also returns any other unmet condition.
 func (b *readyQueue) front(t *priorityTier, now instant) (*runHeap, gateInput, *gate) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
@@ -214,8 +214,7 @@ func (b *readyQueue) front(t *priorityTier, now instant) (*runHeap, gateInput, *
 	return nil, gateInput{}, nil
 }
 
-// next returns the ns until the passage of time alone could make a run grantable.
-// Checking the head of each tier suffices.
+// next returns the time, in ns, until a blocked run may become eligible to start.
 func (b *readyQueue) next(now instant) int64 {
 	b.limits.advance(now.elapsed)
 	wait := int64(time.Hour)

@@ -7,8 +7,8 @@ import (
 // maxStarts limits the number of runs that one start command creates.
 const maxStarts = 16
 
-// armWait sets the timer for the first item in sc.Waiting, if the schedule can
-// start another run.
+// armWait sets the timer for a schedule's first queued start, if its overlap policy
+// allows one.
 func (a *timerQueue) armWait(sc *store.Schedule, elapsed int64) {
 	at, armed := a.waits[sc.Number]
 	if sc.Room() == 0 {
@@ -88,8 +88,9 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 	e.add(store.Command{Kind: store.KindStart, Start: a.startCommand(e, rule, sc)})
 }
 
-// startRule returns the trigger that enumerates the ticks of sc.Waiting[0]. If rule
-// is nil, queried reports whether a custom trigger's result is outstanding.
+// startRule returns the trigger that generates a schedule's first range of queued
+// ticks. If there is none, queried reports whether a custom trigger is still being
+// evaluated.
 func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick

@@ -32,8 +32,7 @@ type worker struct {
 	used         map[string]int // resources in use
 }
 
-// expireEarly removes the due times that have passed from w.early, so that those
-// prefetched runs count toward the worker's capacity.
+// expireEarly makes prefetched runs count toward the worker's capacity once they are due.
 func (w *worker) expireEarly(elapsed int64) {
 	n := 0
 	for _, due := range w.early {

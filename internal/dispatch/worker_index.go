@@ -71,7 +71,7 @@ func (x *workerIndex) group(task string, n *requirements) *workerGroup {
 	return x.groups[i]
 }
 
-// tiers yields the non-empty tiers of all groups.
+// tiers yields every [priorityTier] that has pending runs.
 func (x *workerIndex) tiers() iter.Seq[*priorityTier] {
 	return func(yield func(*priorityTier) bool) {
 		for _, c := range x.groups {

@@ -21,7 +21,7 @@ func current(ctx context.Context) *Flow {
 	return nil
 }
 
-// self returns f, so that it can be extracted from a type that embeds it.
+// self gives access to the Flow embedded in another type.
 func (f *Flow) self() *Flow { return f }
 
 // Sync flushes the buffered steps of the handler that ctx belongs to. Call it

@@ -138,8 +138,8 @@ func variableSize(n *store.NewStep) int {
 	return size
 }
 
-// inherit fills in the parent's tenant and priority. The key is stored with the
-// step rather than in the shared spec.
+// inherit returns a step's options with the parent's tenant and priority as
+// defaults. It clears the concurrency key, which is stored with each step.
 func inherit(spec store.Spec, parent *store.Spec) *store.Spec {
 	spec.Key = ""
 	if spec.Tenant == "" {

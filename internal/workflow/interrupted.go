@@ -46,8 +46,8 @@ func (f *Flow) flushFinalLocked(ctx context.Context) error {
 	return err
 }
 
-// salvageLocked writes the buffered inline results and cleanup steps if a flush
-// has failed for a lost lease. Otherwise it returns the error of that flush.
+// salvageLocked saves the buffered inline results and cleanup steps if flushErr
+// means that the lease was lost. Otherwise it returns flushErr.
 func (f *Flow) salvageLocked(ctx context.Context, flushErr error) error {
 	if !errors.Is(flushErr, worker.ErrLeaseLost) || f.level < store.Level2 {
 		return flushErr
@@ -64,8 +64,8 @@ func (f *Flow) salvageLocked(ctx context.Context, flushErr error) error {
 	return f.flushLocked(ctx)
 }
 
-// settleSentLocked resolves a command with an unknown outcome, which cannot be
-// resent without the lease.
+// settleSentLocked determines whether the last batch of steps was committed.
+// Without the lease, the batch cannot simply be resent.
 func (f *Flow) settleSentLocked(ctx context.Context) error {
 	b := &f.batch
 	if b.sent == 0 || store.SurvivesCancel(b.steps[:b.sent]) {

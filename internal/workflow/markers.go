@@ -82,8 +82,8 @@ type waitError struct{ error }
 
 func (e *waitError) Unwrap() error { return e.error }
 
-// failedWaits returns the name of the counter that numbers the failed waits for
-// subject, a step or run. Successful waits need no number, since no later wait can fail.
+// failedWaits returns the name of the counter for failed waits on the given step or
+// run. Successful waits are not counted, since no later wait on it can fail.
 func failedWaits(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {

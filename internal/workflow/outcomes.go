@@ -64,11 +64,12 @@ func (o *failureTracker) keep(steps ...stepRef) {
 	}
 }
 
-// act marks all failures observed so far as acted on. It is called when the handler
-// declares or completes a step.
+// act records that the handler has continued past all step failures so far, by
+// declaring or completing another step.
 func (o *failureTracker) act() { o.acted = len(o.failures) }
 
-// newlyHandled returns the numbers of the steps that add must mark as handled.
+// newlyHandled returns the numbers of the failed steps that the command must mark
+// as handled.
 func (o *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	if len(o.unsaved) > 0 {
 		numbers = slices.Sorted(maps.Keys(o.unsaved))
@@ -81,7 +82,7 @@ func (o *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	return numbers
 }
 
-// commit records that an update, which may be nil, was written.
+// commit records that the handled failures in u, which may be nil, are now stored.
 func (o *failureTracker) commit(u *store.WaitUpdate) {
 	o.unsaved, o.dirty = nil, false
 	if u != nil {

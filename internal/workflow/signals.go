@@ -71,7 +71,7 @@ func (s *signalWaits) commit(u *store.WaitUpdate) {
 	}
 }
 
-// current maps the ID of a future to the step that now backs it.
+// current returns the ID of the step that has replaced a signal wait, or else id.
 func (s *signalWaits) current(id store.RunID) store.RunID {
 	if w := s.byStep[id]; w != nil {
 		return w.id

@@ -285,8 +285,8 @@ func (f *Flow) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Dur
 	return context.Cause(racing)
 }
 
-// giveUpLocked records a failed wait and abandons the steps it was waiting for.
-// It does nothing if missed is nil.
+// giveUpLocked records a wait's failure, if any, and that the handler no longer
+// awaits the given steps.
 func (f *Flow) giveUpLocked(missed *observedFailure, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)

@@ -44,7 +44,8 @@ type runCounter struct {
 	groups map[groupKey]*store.Counted // caches lookups in tally, whose string keys are slow
 }
 
-// groupKey is a cheap key that determines the group of a run without a cause.
+// groupKey identifies runs that are counted in the same group, provided that they
+// have not failed.
 type groupKey struct {
 	spec  *store.Spec
 	state store.RunState

@@ -6,14 +6,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runCountsBuilder counts finished runs for each base grouping. Consecutive runs
-// usually share a spec and minute, so it caches their counters by spec pointer.
+// A runCountsBuilder counts finished runs, grouped in each of the ways in
+// baseGroupings. Consecutive runs usually share their options and minute, so it
+// caches their counters.
 type runCountsBuilder struct {
 	tallies [len(baseGroupings)]store.Tally // nil if there are too many groups
 	specs   map[*store.Spec]*runCountersByState
 }
 
-// runCountersByState caches, by state, the counters for a spec's runs without a cause.
+// runCountersByState caches the counters for runs that have the same options and
+// have not failed.
 type runCountersByState struct {
 	minute int64
 	counts [len(baseGroupings)][briefStates + 1]*store.Counted // per-minute groupings refer to minute
@@ -27,7 +29,7 @@ func newTallyBuilder() *runCountsBuilder {
 	return all
 }
 
-// builder returns a builder initialized with a copy of p.
+// builder returns a builder that starts from a copy of these counts.
 func (p *bucketRunCounts) builder() *runCountsBuilder {
 	all := newTallyBuilder()
 	for i, base := range p.base {
@@ -59,7 +61,7 @@ func (all *runCountsBuilder) dropOversized() {
 	}
 }
 
-// add counts a finished run. It calls read only if the brief is insufficient.
+// add counts a finished run. It calls read only if it needs the full record.
 func (all *runCountsBuilder) add(r *packedRun, read func() (*store.Run, error)) error {
 	if r.shared == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := read()

@@ -34,7 +34,8 @@ var baseGroupings = [...]store.Field{
 	store.ByMinute | store.ByState | store.ByQueue,
 }
 
-// baseOf returns the index of a base grouping that includes by, or -1.
+// baseOf returns the index of the first of baseGroupings that has all the given
+// fields, or -1.
 func baseOf(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
@@ -171,8 +172,9 @@ func (t *runCountsCache) applyCommit(w *flushWriter) {
 	}
 }
 
-// countHour counts an hour from its tallies, and reports whether that was possible.
-// It covers live and finished runs in one transaction, since runs move between the two.
+// countHour counts an hour's runs from cached totals, and reports whether that was
+// possible. It reads live and finished runs in one transaction, since runs move
+// between the two.
 func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor) (counted bool) {
 	c := w.count
 	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.Records() {
@@ -219,8 +221,8 @@ func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCur
 	return true
 }
 
-// hourTallies returns an hour's tallies and the stored versions of the runs in
-// newer, which must be subtracted. ok is false on errors or too many groups.
+// hourTallies returns an hour's run counts, and the stored versions of the
+// unflushed runs, which the caller must subtract. ok is false on errors or too many groups.
 func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := w.tally(tx, p, by)
@@ -252,7 +254,7 @@ func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketC
 	return all, older, true
 }
 
-// storedRun returns a run from a part, or nil.
+// storedRun returns the run with the given ID from a history bucket, or nil.
 func (w *runScan) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.Run, error) {
 	packed, err := findRun(p.b, p.path, id[:])
 	if err != nil || packed == nil {
@@ -261,7 +263,7 @@ func (w *runScan) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.Run
 	return w.read.read(p.path, packed)
 }
 
-// tally returns a part's counts, or nil if there are too many groups.
+// tally returns a history bucket's run counts, or nil if there are too many groups.
 func (w *runScan) tally(tx *bbolt.Tx, p *segmentBucketCursor, by store.Field) (store.Tally, error) {
 	body, err := lookup(tx.Bucket([]byte(sumsBucket)), sumsBucket, []byte(p.path))
 	if err != nil || len(body) != sumSize {

@@ -87,7 +87,7 @@ func (t *runCountsCache) putLive(hour uint32, tally *liveRunCounts) {
 	t.live[hour] = tally
 }
 
-// liveRunCounts returns an hour's live tally, building it if necessary.
+// liveTally returns the counts of an hour's unfinished runs, computing them if not cached.
 func (w *runScan) liveTally(tx *bbolt.Tx, hour uint32) (*liveRunCounts, error) {
 	if t := w.tallies.getLive(tx.ID(), hour, w.q); t != nil {
 		return t, nil
@@ -167,7 +167,7 @@ func (t *liveRunCounts) add(w *runScan, r *packedRun, specs map[*store.Spec]*liv
 	return nil
 }
 
-// counts returns a run's counter in each base grouping.
+// counts returns the counters that include the run, one for each of baseGroupings.
 func (t *liveRunCounts) counts(r *packedRun, spec *store.Spec, cause store.Cause, failedAttempts int64) (counts [len(baseGroupings)]*liveRunCounter) {
 	for i, by := range baseGroupings {
 		g := liveRunGroupKey{clock: r.brief.Clock, failedAttempts: failedAttempts, Group: by.Of(store.Group{

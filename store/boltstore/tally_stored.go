@@ -179,8 +179,7 @@ func appendTally(b []byte, t store.Tally) []byte {
 	return append(b, failures...)
 }
 
-// storedSum returns the bucket sum that a cache row was built from, without
-// verifying the row.
+// storedSum returns the checksum of the bucket from which a cached row was computed.
 func storedSum(row []byte) (s bucketChecksum) {
 	if len(row) < rowHeader+sumSize {
 		return s
