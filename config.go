@@ -88,6 +88,9 @@ func newConfig(opts []Option) (*config, error) {
 	if c.Backups.Dir != "" && c.Dir == "" && c.Storage == nil {
 		c.addError(fmt.Errorf("WithBackups requires WithDataDir: %w", ErrInvalid))
 	}
+	if c.AutoRestore && c.Backups.Dir == "" {
+		c.addError(fmt.Errorf("WithAutoRestore requires local or off-site backups: %w", ErrInvalid))
+	}
 
 	for i, fault := range c.errs {
 		c.errs[i] = fmt.Errorf("scheduler: %w", fault)

@@ -82,7 +82,7 @@ func annotate(err *error, op string, args ...any) {
 // opError returns err prefixed with "scheduler:" and the operation. Hot paths use
 // it instead of annotate, whose deferred arguments allocate.
 func opError(err error, op string, args ...any) error {
-	return fmt.Errorf("scheduler: %s: %w", fmt.Sprintf(op, args...), toPublicError(err))
+	return fmt.Errorf("scheduler: %s: %w", fmt.Sprintf(op, args...), toPublicError(node.WithRemedy(err, "")))
 }
 
 // toPublicError makes an internal error also match the corresponding exported type.

@@ -119,3 +119,18 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 		c.Backups = backup.Policy{Dir: dir, Every: every, Keep: keep}
 	})
 }
+
+// WithAutoRestore restores the latest backup when the data directory is empty,
+// instead of creating an empty scheduler. It uses [WithBackups] or the off-site
+// backups of package offsite, whichever is newer. Without this option, starting
+// empty next to existing backups logs an error and is reported by [Health].
+//
+// In a cluster, only the peer with the lowest ID restores, and only if every peer
+// is empty. Any other empty node joins the cluster as usual.
+//
+// [Scheduler.Start] starts empty if there are no backups, and fails if they are
+// unreachable, corrupt or ambiguous. It waits while another instance keeps
+// writing them, but cannot detect an idle one: stop the old instance first.
+func WithAutoRestore() Option {
+	return option(func(c *config) { c.AutoRestore = true })
+}

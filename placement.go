@@ -171,7 +171,7 @@ func (x *Execution) Units(resource string) []int { return x.attempt.Units(resour
 // [ErrCanceled]; the context's cause; the common write errors.
 func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) {
 	defer annotate(&err, "lock %q", name)
-	if err := cmp.Or(s.checkAndSync(ctx), runspec.CheckName("lock", name)); err != nil {
+	if err := cmp.Or(s.check(), s.checkAndSync(ctx), runspec.CheckName("lock", name)); err != nil {
 		return nil, err
 	}
 	held, err := componentsOf(s).node.Locks.Lock(ctx, name)

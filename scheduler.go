@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -61,7 +62,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	}
 	parked := componentsOf(s).node.Wait(ctx)
 	if parked != nil {
-		parked = fmt.Errorf("scheduler: %w", parked)
+		parked = fmt.Errorf("scheduler: %w", node.WithRemedy(parked, componentsOf(s).cfg.Dir))
 	}
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), componentsOf(s).cfg.drainTimeout)
@@ -77,11 +78,14 @@ func (s *Scheduler) Run(ctx context.Context) error {
 // If the directory is locked, Start waits up to 5 seconds, since a killed process
 // may still be exiting.
 //
+// While Start waits for a lost quorum, queries and [Scheduler.Backup] work on the
+// node's stored state. After a crash, that state may lack the last few seconds.
+//
 // Errors: [ErrInUse], [ErrNewer], [ErrCorrupt]; [ErrClosed] if already started or
 // shut down; file system errors; the context's error.
 func (s *Scheduler) Start(ctx context.Context) (err error) {
 	defer annotate(&err, "start")
-	return componentsOf(s).node.Start(ctx)
+	return node.WithRemedy(componentsOf(s).node.Start(ctx), componentsOf(s).cfg.Dir)
 }
 
 // WithBackground runs f on its own goroutine once [Scheduler.Start] completes, for
@@ -140,7 +144,8 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 
 // Restore creates a data directory from the output of [Scheduler.Backup]. dir must
 // be empty or absent. If Restore fails or is interrupted, the directory cannot be
-// opened; run it again.
+// opened; run it again. Package recovery also restores off-site backups and
+// recovers a surviving node's data directory.
 //
 // The result is a new single-node cluster. Stop all old nodes first; they can join
 // it only with empty data directories. If nodeID is empty, a single node's backup
@@ -153,13 +158,9 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 // Errors: [ErrInvalid] for an invalid nodeID; [ErrConflict] if dir is not empty;
 // [ErrInUse] during another restore; [ErrCorrupt]; [ErrNewer].
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
-	defer annotate(&err, "restore %s", dir)
-	if nodeID != "" {
-		if err := runspec.CheckName("node ID", nodeID); err != nil {
-			return err
-		}
-	}
-	return node.Restore(dir, r, nodeID)
+	return restore(dir, "BACKUP_FILE", nodeID, func(context.Context) (*backup.RestorePlan, error) {
+		return &backup.RestorePlan{Snapshot: io.NopCloser(r)}, nil
+	})
 }
 
 // RestoreAt is like [Restore], but recovers the state at time t from a
@@ -174,13 +175,26 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 // Errors: those of Restore; [ErrNotFound], listing the available ranges, if t is
 // not archived.
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
+	return restore(dir, backups, nodeID, func(ctx context.Context) (*backup.RestorePlan, error) {
+		return backup.Dir(backups).Open(ctx, "", t)
+	})
+}
+
+// restore creates dir from the plan that open returns. source names it in errors.
+func restore(dir, source, nodeID string, open func(context.Context) (*backup.RestorePlan, error)) (err error) {
 	defer annotate(&err, "restore %s", dir)
 	if nodeID != "" {
 		if err := runspec.CheckName("node ID", nodeID); err != nil {
 			return err
 		}
 	}
-	return node.RestoreAt(dir, backups, t, nodeID)
+
+	ctx := context.Background() //nolint:forbidigo // Restore and RestoreAt take no context
+	plan, err := open(ctx)
+	if err == nil {
+		err = node.Restore(ctx, dir, plan, nodeID)
+	}
+	return node.WithRemedy(node.StorageError(err), source)
 }
 
 // At returns a read-only view of the scheduler at time t, built from the
@@ -232,6 +246,11 @@ func (s *Scheduler) Export(ctx context.Context, w io.Writer, from, to time.Time)
 // state and the decisions that differ from the recording.
 func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Scheduler, changed []node.Difference, err error) {
 	defer annotate(&err, "replay")
+	defer func() {
+		if node.IsCorruption(err) {
+			err = &node.RemedyError{Err: err, Remedy: "export the recording again"}
+		}
+	}()
 	cfg, err := newConfig(opts)
 	if err != nil {
 		return nil, nil, err
@@ -278,6 +297,15 @@ func (s *Scheduler) check() error {
 		return errNoClient
 	}
 	return componentsOf(s).node.Check()
+}
+
+// checkReadable is like check, but also succeeds while Start waits for a leader.
+// A write then fails when it is proposed.
+func (s *Scheduler) checkReadable() error {
+	if s == nil {
+		return errNoClient
+	}
+	return componentsOf(s).node.Replica.CheckReadable()
 }
 
 // awaitReadable waits until the state can be read at the consistency that ctx requires.

@@ -192,7 +192,7 @@ type EventFilter struct {
 // Errors: [ErrNotFound] if events after f.After have been dropped, so that readers
 // can detect gaps; [ErrInvalid] for an unknown kind; [ErrClosed]; the context's error.
 func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, error] {
-	wrong := cmp.Or(s.check(), f.check())
+	wrong := cmp.Or(s.checkReadable(), f.check())
 	if wrong == nil && f.Follow && f.After == 0 {
 		f.After = componentsOf(s).node.Replica.Raft().Applied()
 	}

@@ -227,19 +227,19 @@ func (f *workflowHost) finish(ctx context.Context, err error) (continued bool, _
 	return false, f.Finish(ctx, err, nil)
 }
 
-// checkFor verifies that the scheduler accepts calls. If id is a step that the
+// checkFor verifies that the state is readable. If id is a step that the
 // calling handler has declared but not committed, it commits the step.
 func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
-	if err := s.check(); err != nil {
+	if err := s.checkReadable(); err != nil {
 		return err
 	}
 	return workflow.SyncFor(ctx, store.RunID(id))
 }
 
-// checkAndSync verifies that the scheduler accepts calls, and commits the calling
+// checkAndSync verifies that the state is readable, and commits the calling
 // handler's declared steps, which the call may wait for or query.
 func (s *Scheduler) checkAndSync(ctx context.Context) error {
-	if err := s.check(); err != nil {
+	if err := s.checkReadable(); err != nil {
 		return err
 	}
 	return workflow.Sync(ctx)

@@ -29,26 +29,35 @@ func (n *Node) Entries(after uint64, bytes int) (list []store.Entry, err error) 
 	}
 
 	for index := after + 1; index <= applied && bytes > 0; index++ {
-		var l raft.Log
-		err := inst.guard.inner.GetLog(index, &l)
-		if errors.Is(err, raft.ErrLogNotFound) {
-			return list, ErrTruncated
-		}
+		e, err := readEntry(inst.guard.inner, index)
 		if err != nil {
-			return list, fmt.Errorf("read log entry %d: %w", index, err)
-		}
-
-		e := store.Entry{Index: l.Index, Term: l.Term}
-		if l.Type == raft.LogCommand {
-			if len(l.Extensions) != 8 || binary.BigEndian.Uint64(l.Extensions) != xxhash.Sum64(l.Data) {
-				return list, corruptf("entry %d: checksum mismatch", index)
-			}
-			e.Data = l.Data
+			return list, err
 		}
 		list = append(list, e)
 		bytes -= len(e.Data)
 	}
 	return list, nil
+}
+
+// readEntry reads an entry and verifies its checksum.
+func readEntry(log LogStore, index uint64) (store.Entry, error) {
+	var l raft.Log
+	err := log.GetLog(index, &l)
+	if errors.Is(err, raft.ErrLogNotFound) {
+		return store.Entry{}, ErrTruncated
+	}
+	if err != nil {
+		return store.Entry{}, fmt.Errorf("read log entry %d: %w", index, err)
+	}
+
+	e := store.Entry{Index: l.Index, Term: l.Term}
+	if l.Type == raft.LogCommand {
+		if len(l.Extensions) != 8 || binary.BigEndian.Uint64(l.Extensions) != xxhash.Sum64(l.Data) {
+			return e, corruptf("entry %d: checksum mismatch", index)
+		}
+		e.Data = l.Data
+	}
+	return e, nil
 }
 
 // Image calls fn with the contents of Storage. Flushing and log truncation are

@@ -93,6 +93,12 @@ func isNotFound(err error) bool { return err.Error() == "not found" }
 func (f *bootstrapper) begin() *raftInstance {
 	n := f.node
 	initial, err := f.discover(n.ctx)
+	if len(initial) > 0 {
+		var restored bool
+		if restored, err = n.beforeBootstrap(n.ctx); restored {
+			initial = nil // the peers join the restored cluster
+		}
+	}
 	if err == nil {
 		f.initialMembers = initial
 		f.joined.Store(true)

@@ -193,6 +193,9 @@ func (l *connManager) dialAddress(ctx context.Context, address, id string, kind 
 	if err == nil {
 		err = w.err(address)
 	}
+	if w.Rejection == rejectedReplaced {
+		l.node.fence(w.Text)
+	}
 
 	if !release() && err == nil {
 		err = ctx.Err()

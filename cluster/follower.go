@@ -170,12 +170,12 @@ func (f *leaderConnector) discoverLeader() (leader string, waits waitReason, err
 	queried.Wait()
 	close(responses)
 
-	missing := make(map[string]string) // failure by node ID
+	missing := make(map[string]error) // failure by node ID
 	for a := range responses {
 		if a.err == nil || errors.Is(a.err, ErrDuplicateID) || errors.Is(a.err, ErrNotMember) {
 			leader, err = cmp.Or(leader, a.leader), cmp.Or(err, a.err)
 		} else {
-			missing[a.id] = describeUnreachable(a.id, a.err)
+			missing[a.id] = a.err
 		}
 	}
 	if leader != "" || err != nil {
@@ -209,6 +209,9 @@ func (f *leaderConnector) knownPeers() map[string][]string {
 	return others
 }
 
+// errPeerLostData means that a member is running with an empty data directory.
+var errPeerLostData = errors.New("peer has lost its data")
+
 // queryPeer finds the leader through one peer and checks that this node is still a member.
 //
 // It uses a join stream so that peers learn this node's address. Otherwise the
@@ -226,6 +229,9 @@ func (f *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 		}
 		_ = conn.Close()
 
+		if rec, known := n.replica.meta().Node(w.From); known && !w.Bootstrapped && rec.Incarnation != w.Incarnation {
+			return "", errPeerLostData
+		}
 		if w.Leader != w.From && w.Leader != "" {
 			if conn, w, err = n.conns.dialAddress(ctx, w.LeaderAddress, w.Leader, streamJoin); err != nil {
 				continue
@@ -245,8 +251,16 @@ func (f *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 
 // electionBlocker explains why there is no leader, given the failures of
 // unreachable nodes by ID.
-func (f *leaderConnector) electionBlocker(missing map[string]string) waitReason {
+func (f *leaderConnector) electionBlocker(failures map[string]error) waitReason {
 	elect := f.latestVoters()
+	missing, lost := make(map[string]string), 0
+	for id, err := range failures {
+		missing[id] = describeUnreachable(id, err)
+		if elect[id] && errors.Is(err, errPeerLostData) {
+			missing[id] = fmt.Sprintf(message.PeerLostData, id)
+			lost++
+		}
+	}
 	if len(elect) == 0 { // just joined, or the log is closed
 		reason := strings.Join(append([]string{message.AwaitingLeaderContact}, slices.Sorted(maps.Values(missing))...), "; ")
 		return waitReason{reason, electionWarnDelay}
@@ -254,11 +268,16 @@ func (f *leaderConnector) electionBlocker(missing map[string]string) waitReason 
 
 	maps.DeleteFunc(missing, func(id, _ string) bool { return !elect[id] })
 	here := len(elect) - len(missing)
-	format, timeout := message.AwaitingQuorum, waitWarnDelay
+	reachable := describeReachable(here, len(elect), slices.Collect(maps.Values(missing)))
 	if 2*here > len(elect) {
-		format, timeout = message.AwaitingElection, electionWarnDelay
+		return waitReason{fmt.Sprintf(message.AwaitingElection, reachable), electionWarnDelay}
 	}
-	return waitReason{fmt.Sprintf(format, describeReachable(here, len(elect), slices.Collect(maps.Values(missing)))), timeout}
+
+	remedy := message.QuorumRemedy
+	if 2*lost >= len(elect) {
+		remedy = message.QuorumUnrecoverable
+	}
+	return waitReason{fmt.Sprintf(message.AwaitingQuorum, reachable) + "; " + remedy, waitWarnDelay}
 }
 
 // latestVoters returns the voters of the latest configuration, committed or not,

@@ -31,6 +31,8 @@ func (l *connManager) authorize(h *hello) welcome {
 	switch {
 	case h.To != "" && h.To != n.cfg.ID:
 		reject(rejectedNode, "this is node %q, not %q", n.cfg.ID, h.To)
+	case h.Cluster != "" && h.Cluster == n.replacedCluster:
+		reject(rejectedReplaced, "cluster %s was replaced by the recovery of node %q", h.Cluster, n.cfg.ID)
 	case kind == streamProbe:
 	case h.From == n.cfg.ID && h.Process != l.process:
 		reject(rejectedDuplicate, "node ID %q is in use by the process at %s", h.From, l.address)
@@ -115,7 +117,7 @@ func (w *welcome) err(address string) error {
 		return nil
 	case rejectedDuplicate:
 		return fmt.Errorf("%w: %s", ErrDuplicateID, w.Text)
-	case rejectedCluster:
+	case rejectedCluster, rejectedReplaced:
 		return fmt.Errorf("%w: %s", ErrOtherCluster, w.Text)
 	case rejectedNotLeader:
 		return ErrNotLeader

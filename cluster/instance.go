@@ -147,7 +147,7 @@ func checkMembership(members raft.Configuration, id string, clustered bool) erro
 	case !isMember(members, id):
 		return fmt.Errorf("%w: node %q was removed from the cluster of %s; rejoin with an empty data directory", ErrNotMember, id, memberIDs(members))
 	case !clustered && len(members.Servers) > 1:
-		return fmt.Errorf("%w: data directory belongs to the cluster of %s, but no cluster is configured; to run without the other nodes, restore a backup",
+		return fmt.Errorf("%w: data directory belongs to the cluster of %s, but no cluster is configured; to run without the other nodes, run `escapement recover`",
 			ErrConflict, memberIDs(members))
 	}
 	return nil

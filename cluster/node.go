@@ -76,6 +76,9 @@ type Node struct {
 	contacts     *contactTracker
 	membership   *membershipManager
 
+	replacedCluster string // see FenceCluster
+	fenceOnce       sync.Once
+
 	ctx      context.Context //nolint:containedctx // canceled by stop
 	cancel   context.CancelFunc
 	stop     chan struct{} // closed by Shutdown
@@ -122,6 +125,9 @@ func Open(ctx context.Context, cfg Setup) (*Node, error) {
 			return nil, err
 		}
 	}
+	if err := n.loadFences(); err != nil {
+		return nil, err
+	}
 	if err := n.flusher.load(); err != nil {
 		return nil, err
 	}
@@ -135,6 +141,11 @@ func Open(ctx context.Context, cfg Setup) (*Node, error) {
 		cfg.Opened(n)
 	}
 
+	if cfg.Cluster == nil { // a cluster node must poll its peers first
+		if _, err := n.beforeBootstrap(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if err := n.start(); err != nil { //nolint:contextcheck // background work uses the node's context
 		return nil, err
 	}

@@ -151,6 +151,11 @@ type Setup struct {
 	// replaced the state. A snapshot produces no events.
 	OnReplace func()
 
+	// BeforeBootstrap is called when the node is about to create a new cluster,
+	// because neither it nor any peer has data. It may instead restore a backup
+	// into Storage and the empty log; see [RestoredLog]. An error stops the node.
+	BeforeBootstrap func(ctx context.Context, log LogStore) error
+
 	// Opened is called once, before any other hook, with the node that Open will return.
 	Opened func(n *Node)
 

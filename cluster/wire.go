@@ -95,6 +95,7 @@ const (
 	rejectedNotLeader
 	rejectedNonMember
 	rejectedCertificate // sent without the acceptor's details
+	rejectedReplaced    // the dialer's cluster was replaced; see FenceCluster
 )
 
 // callsRequest carries forwarded calls, a read index request or a query.

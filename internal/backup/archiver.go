@@ -354,7 +354,7 @@ func (a *archiver) status() (since time.Time, reasons []string) {
 		reasons = append(reasons, fmt.Sprintf(message.ArchivingFailed, *failure))
 	}
 	if problem := a.verifyFailure.Load(); problem != nil {
-		reasons = append(reasons, *problem)
+		reasons = append(reasons, *problem+"; "+message.VerifyBackups)
 	}
 	all := a.files.Load()
 	if all == nil {
@@ -362,7 +362,7 @@ func (a *archiver) status() (since time.Time, reasons []string) {
 	}
 
 	for _, f := range all.BadSegments {
-		reasons = append(reasons, fmt.Sprintf(message.ArchiveCorrupt, f.Err.Error()))
+		reasons = append(reasons, fmt.Sprintf(message.ArchiveCorrupt, f.Err.Error())+"; "+message.VerifyBackups)
 	}
 	spans := all.Spans()
 	for i := 1; i < len(spans); i++ {

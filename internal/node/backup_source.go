@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
@@ -22,6 +23,8 @@ type backupSource struct {
 
 	runCtx  context.Context //nolint:containedctx // canceled at shutdown; set before the node is ready
 	writing sync.WaitGroup
+
+	startedEmpty atomic.Bool // this process created the cluster
 }
 
 func (s *backupSource) ID() string      { return s.replica.id }
@@ -45,7 +48,11 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) error {
 	if err := n.Replica.Read(ctx); err != nil {
 		return err
 	}
-	_, err := n.snapshots.WriteSnapshot(ctx, w)
+	write := n.snapshots.WriteSnapshot
+	if phase, _ := n.lifecycle.status(); phase == starting { // waiting for a quorum
+		write = n.Replica.WriteSnapshot
+	}
+	_, err := write(ctx, w)
 	return err
 }
 
@@ -60,7 +67,12 @@ func (s *backupSource) WriteSnapshot(ctx context.Context, w io.Writer) (at store
 	defer cancel(nil)
 	stop := context.AfterFunc(s.runCtx, func() { cancel(errShutDown) }) //nolint:contextcheck // merges two contexts
 	defer stop()
-	if err := s.replica.raft.Flush(ctx); err != nil {
+	return s.replica.WriteSnapshot(ctx, w)
+}
+
+// WriteSnapshot writes a snapshot of the applied state to w and returns its log position.
+func (r *Replica) WriteSnapshot(ctx context.Context, w io.Writer) (at store.Meta, err error) {
+	if err := r.raft.Flush(ctx); err != nil {
 		return at, callError(err)
 	}
 
@@ -70,7 +82,7 @@ func (s *backupSource) WriteSnapshot(ctx context.Context, w io.Writer) (at store
 		}
 		return w.Write(b)
 	})
-	at, _, err = s.replica.storage.Backup(until)
+	at, _, err = r.storage.Backup(until)
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}

@@ -17,11 +17,15 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// Files in the data directory, besides the log and the database.
+// Files in the data directory.
 const (
-	nodeIDFile  = "node-id"
-	journalFile = "starts"  // see AttemptJournal
-	logsFile    = "logs.db" // run logs; created lazily
+	StateFile     = "state.db"
+	SegmentLogDir = "log"
+	BoltLogFile   = "raft.db"          // replaces SegmentLogDir
+	ScratchDir    = "recovery-scratch" // exists during a recovery
+	IDFile        = "node-id"
+	journalFile   = "starts"  // see AttemptJournal
+	RunLogsFile   = "logs.db" // run logs; created lazily
 
 	// restoringFile exists during a restore. It keeps a partly restored directory
 	// from being opened as an empty scheduler.
@@ -62,7 +66,7 @@ func (c *Config) logsPath() string {
 	if c.Dir == "" {
 		return ""
 	}
-	return filepath.Join(c.Dir, logsFile)
+	return filepath.Join(c.Dir, RunLogsFile)
 }
 
 // openDataDir opens the data directory and resolves the node ID. Errors:
@@ -74,8 +78,8 @@ func openDataDir(ctx context.Context, cfg *Config) (*dataDir, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
-	if _, err := os.Lstat(filepath.Join(cfg.Dir, restoringFile)); err == nil {
-		return nil, fmt.Errorf("%w: a restore into %s failed or was interrupted: restore again", ErrCorrupt, cfg.Dir)
+	if err := checkUnfinishedRestore(ctx, cfg); err != nil {
+		return nil, err
 	}
 
 	db, err := openDatabase(ctx, cfg.Dir)
@@ -133,7 +137,7 @@ func newID() string { return "node-" + uuid.NewString()[:8] }
 // resolveID reads the directory's node ID, or writes one. used means that the
 // directory already holds data.
 func resolveID(cfg *Config, used bool) (string, error) {
-	path := filepath.Join(cfg.Dir, nodeIDFile)
+	path := filepath.Join(cfg.Dir, IDFile)
 	kept, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("data directory: %w", err)

@@ -89,6 +89,9 @@ func (e callTooLargeError) Unwrap() []error { return []error{store.ErrPayloadToo
 
 // callError converts a cluster error to the form that callers see.
 func callError(err error) error {
+	if errors.Is(err, cluster.ErrNoSession) { // a write while startup waits for a leader
+		return errNotStarted
+	}
 	if busy, ok := errors.AsType[*cluster.OverloadedError](err); ok {
 		return &OverloadedError{"", busy.What, busy.RetryAfter}
 	}
@@ -150,6 +153,9 @@ func StorageError(err error) error {
 		{cluster.ErrDamaged, ErrCorrupt},
 		{store.ErrFormat, ErrCorrupt},
 	} {
+		if errors.Is(err, known.becomes) {
+			break
+		}
 		if errors.Is(err, known.is) {
 			return fmt.Errorf("%w: %w", known.becomes, err)
 		}

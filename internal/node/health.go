@@ -92,7 +92,7 @@ func (n *Node) Health() Health {
 // blockingProblems returns the conditions that make a node unhealthy.
 func blockingProblems(st cluster.Status) (reasons []string) {
 	if st.Parked != nil {
-		reasons = append(reasons, fmt.Sprintf(message.ApplyStopped, st.Parked.Error()))
+		reasons = append(reasons, fmt.Sprintf(message.ApplyStopped, WithRemedy(st.Parked, "").Error()))
 	}
 	if st.Fault != nil {
 		reasons = append(reasons, fmt.Sprintf(message.DiskUnwritable, st.Fault.Error()))

@@ -45,7 +45,7 @@ func (n *Node) At(ctx context.Context, t time.Time) (*Node, error) {
 	from, common := all.Covering(t)
 	state, index, err := from.State(n.throttle.Context(ctx), t, common, checkViewSize)
 	if err != nil {
-		return nil, StorageError(err)
+		return nil, WithRemedy(StorageError(err), n.cfg.Backups.Dir)
 	}
 	return n.historicalView(ctx, state, index, t)
 }

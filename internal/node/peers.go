@@ -75,7 +75,7 @@ func (p *Peers) tryRequest(ctx context.Context, node string, q peerRequest) peer
 
 // running returns the progress of a session's handlers, or nil if unavailable.
 func (p *Peers) running(ctx context.Context, session uint64, id store.RunID) []worker.Running {
-	if p.replica.historical { // progress is not archived
+	if p.replica.historical || p.replica.lifecycle.Check() != nil { // progress is not stored
 		return nil
 	}
 	if session == p.worker.session {

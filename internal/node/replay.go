@@ -39,7 +39,7 @@ func (n *Node) Export(ctx context.Context, w io.Writer, from, to time.Time) erro
 	if err != nil {
 		return err
 	}
-	return StorageError(all.Record(n.throttle.Context(ctx), w, from, to, checkViewSize))
+	return WithRemedy(StorageError(all.Record(n.throttle.Context(ctx), w, from, to, checkViewSize)), n.cfg.Backups.Dir)
 }
 
 // Replay creates an offline node in a recording's initial state. play replays the

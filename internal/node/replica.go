@@ -94,7 +94,7 @@ func Linearizable(ctx context.Context) context.Context {
 // Read waits until the state includes every write acknowledged by this node or, if
 // ctx is [Linearizable], by any node.
 func (r *Replica) Read(ctx context.Context) error {
-	if err := r.lifecycle.Check(); err != nil {
+	if err := r.CheckReadable(); err != nil {
 		return err
 	}
 	if err := ctx.Err(); err != nil {
@@ -104,6 +104,26 @@ func (r *Replica) Read(ctx context.Context) error {
 		return r.AwaitAllWrites(ctx)
 	}
 	return r.AwaitOwnWrites(ctx)
+}
+
+// CheckReadable returns an error unless the node accepts calls or its startup is
+// waiting for a leader. In the second case, the state is as last flushed.
+func (r *Replica) CheckReadable() error {
+	if err := r.lifecycle.Check(); err != nil && !r.startingWithoutLeader() {
+		return err
+	}
+	return nil
+}
+
+// startingWithoutLeader reports whether startup has loaded existing data and
+// found, by querying the peers, that there is no leader.
+func (r *Replica) startingWithoutLeader() bool {
+	_, raft := r.identity()
+	if phase, _ := r.lifecycle.status(); phase != starting || raft == nil {
+		return false
+	}
+	st := raft.Status()
+	return st.Applied > 0 && st.LeaderID == "" && st.Waits != ""
 }
 
 // AwaitOwnWrites waits until the state includes every write acknowledged by this node.

@@ -2,9 +2,9 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,136 +13,73 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// Restore creates the data directory of a new single-node cluster from the output
-// of [Node.Backup]. dir must be empty or absent. If id is empty, a single node's
-// backup keeps its ID and a cluster's gets a new one. After an error or crash, dir
-// cannot be opened but can be restored again.
-func Restore(dir string, r io.Reader, id string) error {
-	return StorageError(restore(dir, r, id, new(recoveryPlan)))
-}
-
-// RestoreAt is like [Restore], but recovers the state at t from a backup directory.
-// A zero t means the latest state.
-//
-// Errors: [store.ErrNotFound] if t is not archived; [store.ErrInvalid] if the
-// directory holds unrelated clusters.
-func RestoreAt(dir, backups string, t time.Time, id string) error {
-	return restoreAt(backups, t, func(r io.Reader, after *recoveryPlan) error { return restore(dir, r, id, after) })
-}
-
-// RestoreInto is [RestoreAt] for simulated storage.
-func RestoreInto(db cluster.Storage, log cluster.LogStore, backups string, t time.Time, id string) error {
-	return restoreAt(backups, t, func(r io.Reader, after *recoveryPlan) error {
-		_, err := restoreStorage(db, r, id, after, func(at store.Meta, id string) ([]byte, error) { return cluster.RestoredLog(log, at, id) })
-		return err
+// Restore creates a data directory from a plan and closes its snapshot; see
+// [CreateDataDir].
+func Restore(ctx context.Context, dir string, plan *backup.RestorePlan, id string) error {
+	defer plan.Snapshot.Close() //nolint:errcheck // read-only
+	_, err := CreateDataDir(dir, id, func(db *boltstore.Store) (backup.IssuedIDs, error) {
+		_, err := plan.Apply(ctx, db, nil)
+		return plan.Issued, err
 	})
+	return err
 }
 
-// restoreAt calls restore with the backup that precedes t and the plan to roll it forward.
-func restoreAt(backups string, t time.Time, restore func(r io.Reader, after *recoveryPlan) error) error {
-	if t.IsZero() {
-		t = archive.Newest
-	}
-	last, all, err := archive.Find(backups)
-	if err != nil {
-		return StorageError(err)
-	}
-	at, _ := last.Covering(t)
-	from, index, err := at.BackupFor(t)
-	if err != nil {
-		return StorageError(err)
-	}
-
-	after := &recoveryPlan{archive: at, index: index}
-	for _, a := range all {
-		fence, session := a.Highest()
-		after.fence, after.session = max(after.fence, fence), max(after.session, session)
-	}
-	f, err := os.Open(from.Path)
-	if err != nil {
+// RestoreInto is like [Restore] for an open, empty storage and log.
+func RestoreInto(ctx context.Context, db cluster.Storage, log cluster.LogStore, plan *backup.RestorePlan, id string) error {
+	if _, err := plan.Apply(ctx, db, nil); err != nil {
 		return err
 	}
-	return errors.Join(StorageError(restore(f, after)), f.Close())
+	_, err := initCluster(db, id, plan.Issued, func(at store.Meta, id string) ([]byte, error) { return cluster.RestoredLog(log, at, id) })
+	return err
 }
 
-// A recoveryPlan specifies how far to roll a restored backup forward.
-type recoveryPlan struct {
-	archive        *archive.Archive // nil means no replay
-	index          uint64           // last entry to apply
-	fence, session uint64           // upper bounds of those ever issued
-}
+// A FillFunc writes the state of a new data directory to db.
+type FillFunc func(db *boltstore.Store) (backup.IssuedIDs, error)
 
-// catchUp applies the archived log to a restored backup.
-func (s *recoveryPlan) catchUp(db cluster.Storage) error {
-	if s.archive == nil {
-		return nil
-	}
-	img, err := db.Image()
-	if err != nil {
-		return err
-	}
-	state := store.NewState()
-	if err := state.Load(img); err != nil {
-		return err
-	}
-	flush := func() error {
-		f := state.TakeFlush()
-		if f == nil {
-			return nil
-		}
-		if err := db.Commit(f, nil); err != nil {
-			return err
-		}
-		f.Rest()
-		state.Flushed(f)
-		return nil
-	}
-
-	const rows = 100_000 // per transaction
-	for e, err := range s.archive.Entries(img.Meta.Index) {
-		if state.Meta().Index >= s.index { // ignore gaps and corruption past the target
-			break
-		}
-		if err != nil {
-			return err
-		}
-		if err := state.Replay(e); err != nil {
-			return fmt.Errorf("entry %d: %w", e.Index, err)
-		}
-		if state.Unflushed() >= rows {
-			if err := flush(); err != nil {
-				return err
-			}
-		}
-	}
-	return flush()
-}
-
-func restore(dir string, r io.Reader, id string, after *recoveryPlan) error {
+// CreateDataDir creates the data directory of a new single-node cluster and returns
+// its node ID. dir must be empty or absent. If id is empty, a single node's state
+// keeps its ID and a cluster's gets a new one. After an error or crash, dir cannot
+// be opened but can be created again.
+func CreateDataDir(dir, id string, fill FillFunc) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
+		return "", err
 	}
 	mark := filepath.Join(dir, restoringFile)
 	if err := removeLeftovers(dir, mark); err != nil {
-		return err
+		return "", err
 	}
 	if err := os.WriteFile(mark, nil, 0o600); err != nil {
-		return err
+		return "", err
 	}
-	if err := restoreFiles(dir, r, id, after); err != nil {
-		return err
+	id, err := createFiles(dir, id, fill)
+	if err != nil {
+		return "", err
 	}
-	return errors.Join(os.Remove(mark), disk.SyncDir(dir))
+	return id, errors.Join(os.Remove(mark), disk.SyncDir(dir))
+}
+
+// CheckRestoreFinished returns [ErrCorrupt] for a partly restored data directory.
+func CheckRestoreFinished(dir string) error {
+	if _, err := os.Lstat(filepath.Join(dir, restoringFile)); err == nil {
+		return &RemedyError{
+			Err:    fmt.Errorf("%w: a restore into %s failed or was interrupted", ErrCorrupt, dir),
+			Remedy: "run `escapement restore` or `escapement recover` again",
+		}
+	}
+	return nil
 }
 
 // leftovers matches the files that an interrupted restore may leave.
-var leftovers = []string{restoringFile, "state.db", "state.new-*", "in-use-by", "log", nodeIDFile, nodeIDFile + ".new"}
+var leftovers = []string{
+	restoringFile, StateFile, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
+	journalFile, RunLogsFile, ScratchDir, "recovered-from",
+}
 
 // removeLeftovers cleans up after an interrupted restore. It deletes nothing if
 // there is any other file, which could be someone's only backup.
@@ -183,43 +120,41 @@ func removeLeftovers(dir, mark string) error {
 	return err
 }
 
-// restoreFiles creates the database, log and node ID file.
-func restoreFiles(dir string, r io.Reader, id string, after *recoveryPlan) (err error) {
-	st, err := boltstore.Open(dir, boltstore.Options{})
+// createFiles creates the database, log and node ID file, and returns the node ID.
+func createFiles(dir, id string, fill FillFunc) (_ string, err error) {
+	db, err := boltstore.Open(dir, boltstore.Options{})
 	if err != nil {
-		return err
+		return "", err
 	}
-	defer func() { err = errors.Join(err, st.Close()) }()
+	defer func() { err = errors.Join(err, db.Close()) }()
 
-	id, err = restoreStorage(st, r, id, after, func(at store.Meta, id string) ([]byte, error) { return cluster.Restored(dir, at, id) })
+	issued, err := fill(db)
 	if err != nil {
-		return err
+		return "", err
 	}
-	return writeID(filepath.Join(dir, nodeIDFile), id)
+	id, err = initCluster(db, id, issued, func(at store.Meta, id string) ([]byte, error) { return cluster.Restored(dir, at, id) })
+	if err != nil {
+		return "", err
+	}
+	return id, writeID(filepath.Join(dir, IDFile), id)
 }
 
-// restoreStorage fills db and returns the node ID. begin initializes the log at a
-// position and returns the new cluster's configuration.
-func restoreStorage(db cluster.Storage, r io.Reader, id string, after *recoveryPlan, begin func(at store.Meta, id string) ([]byte, error)) (string, error) {
-	if err := db.Restore(r); err != nil {
-		return "", err
-	}
-	if err := after.catchUp(db); err != nil {
-		return "", err
-	}
-
+// initCluster turns the state in db into a new cluster and returns the ID of its
+// only node. begin initializes the log at a position and returns the configuration.
+func initCluster(db cluster.Storage, id string, issued backup.IssuedIDs, begin func(at store.Meta, id string) ([]byte, error)) (string, error) {
 	img, err := db.Image()
 	if err != nil {
 		return "", err
 	}
-	was, err := cluster.Alone(db.Configuration())
-	if err != nil {
-		return "", err
+	if members := db.Configuration(); id == "" && members != nil {
+		if id, err = cluster.Alone(members); err != nil {
+			return "", err
+		}
 	}
-	id = cmp.Or(id, was, newID())
+	id = cmp.Or(id, newID())
 
 	meta := restoredMeta(img.Meta, time.Now())
-	meta.Fence, meta.Session = max(meta.Fence, after.fence), max(meta.Session, after.session) // the clock may be behind
+	meta.Fence, meta.Session = max(meta.Fence, issued.Fence), max(meta.Session, issued.Session) // the clock may be behind
 	members, err := begin(meta, id)
 	if errors.Is(err, cluster.ErrConflict) {
 		return "", fmt.Errorf("%w: %w", store.ErrConflict, err)

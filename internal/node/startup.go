@@ -120,6 +120,9 @@ func (n *Node) setup() cluster.Setup {
 	if n.cfg.Backups.Dir != "" {
 		setup.Archived = n.backups.Archived
 	}
+	if n.cfg.Dir != "" && len(n.cfg.backupSources()) > 0 {
+		setup.BeforeBootstrap = n.beforeBootstrap
+	}
 	if n.Replica.singleNode {
 		setup.TrailingBytes = trailingBytes // there are no followers to catch up
 		return setup
@@ -162,6 +165,9 @@ func (n *Node) withWaitReason(err error) error {
 func (n *Node) startLoops(ctx context.Context) error {
 	n.runCtx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	n.snapshots.runCtx = n.runCtx
+	if n.cfg.Backups.Dir != "" && n.snapshots.startedEmpty.Load() {
+		n.snapshots.writing.Go(func() { n.warnOfIgnoredBackups(ctx) })
+	}
 	n.Go(n.dispatch.Run)
 	if err := n.worker.open(n.runCtx); err != nil { //nolint:contextcheck // the workers outlive the start
 		return err

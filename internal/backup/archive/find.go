@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
@@ -17,44 +18,102 @@ import (
 //
 // Errors: [store.ErrNotFound]; [store.ErrInvalid] if last is ambiguous.
 func Find(dir string) (last *Archive, all []*Archive, err error) {
-	dir = filepath.Clean(dir)
-	if a, err := openReadable(dir); err != nil || len(a.Segments) > 0 {
-		return a, []*Archive{a}, err
-	}
-	dirs, err := os.ReadDir(dir)
+	found, err := OpenAll(dir)
 	if err != nil {
 		return nil, nil, err
 	}
-	superseded := make(map[string]bool) // directories of clusters that have a successor
+	all = slices.DeleteFunc(slices.Clone(found), func(a *Archive) bool { return len(a.Segments) == 0 })
+	ends := slices.DeleteFunc(slices.Clone(all), func(a *Archive) bool { return a.SupersededBy(all) })
+
+	switch len(ends) {
+	case 0:
+		return nil, nil, noArchiveError(dir, found)
+	case 1:
+		return ends[0], all, nil
+	}
+	var choices []string
+	for _, a := range ends {
+		choices = append(choices, fmt.Sprintf("%s (%s)", a.Dir, describeExtent(a.Extent())))
+	}
+	return nil, nil, fmt.Errorf("%s has archives of several clusters, specify one of %s: %w", dir, strings.Join(choices, ", "), store.ErrInvalid)
+}
+
+func describeExtent(from, to time.Time) string {
+	if to.IsZero() {
+		return "no backup"
+	}
+	return describeTime(from) + " to " + describeTime(to)
+}
+
+// noArchiveError names the newest backup, if any, of archives without a readable segment.
+func noArchiveError(dir string, found []*Archive) error {
+	var backups []File
+	cause := store.ErrNotFound
+	for _, a := range found {
+		backups = append(backups, a.Backups...)
+		for _, bad := range a.BadSegments {
+			cause = fmt.Errorf("%w: %w", store.ErrNotFound, bad.Err)
+		}
+	}
+	if len(backups) == 0 {
+		return fmt.Errorf("%s has no archive: %w", dir, cause)
+	}
+	newest := slices.MaxFunc(backups, func(a, b File) int { return a.Started.Compare(b.Started) })
+	return fmt.Errorf("%s has no archive of the log, but Restore and `escapement restore` accept the backup %s: %w", dir, newest.Path, cause)
+}
+
+// OpenAll opens the nonempty archives in dir, which is a cluster's directory or
+// its parent.
+func OpenAll(dir string) (all []*Archive, err error) {
+	own, err := openReadable(filepath.Clean(dir))
+	if err != nil {
+		return nil, err
+	}
+	if all = append(all, own); len(own.Segments) > 0 {
+		return all, nil
+	}
+
+	dirs, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
 	for _, f := range dirs {
 		if !f.IsDir() || f.Name() == disk.LostAndFound {
 			continue
 		}
 		a, err := openReadable(filepath.Join(dir, f.Name()))
 		if err != nil {
-			return nil, nil, err
-		}
-		if len(a.Segments) == 0 {
-			continue
+			return nil, err
 		}
 		all = append(all, a)
-		if o := a.Segments[0].Meta.Origin; o != nil {
-			superseded[DirName(o.Cluster)] = true
+	}
+	return slices.DeleteFunc(all, func(a *Archive) bool { return len(a.Backups)+len(a.Segments)+len(a.BadSegments) == 0 }), nil
+}
+
+// SupersededBy reports whether one of others belongs to a cluster restored from a's.
+func (a *Archive) SupersededBy(others []*Archive) bool {
+	return slices.ContainsFunc(others, func(o *Archive) bool {
+		return len(o.Segments) > 0 && o.Segments[0].Meta.Origin != nil && DirName(o.Segments[0].Meta.Origin.Cluster) == filepath.Base(a.Dir)
+	})
+}
+
+// Extent returns the first and last restorable times, which are zero without a
+// backup. There may be gaps between them.
+func (a *Archive) Extent() (from, to time.Time) {
+	if len(a.Backups) == 0 {
+		return from, to
+	}
+	a.scanEnds()
+	to = a.Backups[len(a.Backups)-1].Started
+	for _, s := range a.Spans() {
+		if s.To.After(to) && a.backupBefore(s.last).Path != "" {
+			to = s.To
 		}
 	}
-
-	ends := slices.DeleteFunc(slices.Clone(all), func(a *Archive) bool { return superseded[filepath.Base(a.Dir)] })
-	switch len(ends) {
-	case 0:
-		return nil, nil, fmt.Errorf("%s has no archive: %w", dir, store.ErrNotFound)
-	case 1:
-		return ends[0], all, nil
+	if from = a.Backups[0].Started.Add(time.Second); from.After(to) { // names are truncated to seconds
+		from = to
 	}
-	var names []string
-	for _, a := range ends {
-		names = append(names, a.Dir)
-	}
-	return nil, nil, fmt.Errorf("%s has archives of several clusters, specify one of %s: %w", dir, strings.Join(names, ", "), store.ErrInvalid)
+	return from, to
 }
 
 // openReadable is [Open], but returns [store.ErrNewer] for an archive that would

@@ -71,6 +71,19 @@ func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 	return nil
 }
 
+// Check reads a segment's state and entries and verifies their checksums.
+func (p *Segment) Check(ctx context.Context) error {
+	if _, err := p.live(ctx); err != nil {
+		return err
+	}
+	for _, err := range p.entries(p.Index) {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // live loads the segment's initial state.
 func (p *Segment) live(ctx context.Context) (*store.State, error) {
 	r, file, err := p.open()

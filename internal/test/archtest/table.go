@@ -119,6 +119,9 @@ var Escapement = ImportPolicy{
 		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "store", "internal/node", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
+		{Path: "recovery", May: []string{
+			"cluster", "cluster/boltlog", "cluster/seglog", "store", "store/boltstore", "internal/backup", "internal/node", "internal/runspec",
+		}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
 		{Path: "examples/...", May: []string{

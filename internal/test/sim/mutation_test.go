@@ -319,7 +319,7 @@ var mutants = []struct {
 		{"internal/backup/archive/archive.go", `last > end || !yield(e, nil) {`, `!yield(e, nil) || last > end {`},
 	}},
 	{"restore skips an entry", clusterTests + "TestRestoreAt_AnyTime", []patch{
-		{"internal/node/restore.go", `s.archive.Entries(img.Meta.Index)`, `s.archive.Entries(img.Meta.Index + 1)`},
+		{"internal/backup/source_local.go", `a.Entries(after.Index)`, `a.Entries(after.Index + 1)`},
 	}},
 	{"restore uses a backup from before a gap", "./internal/backup/archive TestBackupFor_ListsRestorableRanges", []patch{
 		{"internal/backup/archive/spans.go", `first <= c.Index && c.Index <= index`, `first >= 0 && c.Index <= index`},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -44,12 +45,16 @@ func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 func simulate(t *testing.T, o sim.Options) sim.Report {
 	t.Helper()
 	o.New, o.ClusterNode = newSimScheduler, func(s *scheduler.Scheduler) *cluster.Node { return apitest.Root.Node(s).Replica.Raft() }
-	o.Restore = func(to sim.DiskHandle, backups string, t time.Time, id string) error {
+	o.Restore = func(to sim.DiskHandle, backups string, at time.Time, id string) error {
 		log, err := to.OpenLog()
 		if err != nil {
 			return err
 		}
-		return node.RestoreInto(to.OpenStorage(nil), log, backups, t, id)
+		plan, err := backup.Dir(backups).Open(t.Context(), "", at)
+		if err != nil {
+			return err
+		}
+		return node.RestoreInto(t.Context(), to.OpenStorage(nil), log, plan, id)
 	}
 	r := sim.Run(t, o)
 	faults := 0

@@ -1,0 +1,127 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// ReadLog yields the entries of a stopped node's log that follow a state at
+// position at, whether or not they were committed. It fails with [ErrDamaged]
+// if the log does not continue that state. Like [Open], it empties a log that
+// an installed snapshot has superseded.
+func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
+	return func(yield func(store.Entry, error) bool) {
+		g, err := newGuardedLog(log, DefaultTrailingBytes)
+		if err == nil {
+			err = g.check(storagePosition{index: at.Index, term: at.Term}, at.Index)
+		}
+		var last uint64
+		if err == nil {
+			last, err = log.LastIndex()
+		}
+		if err != nil {
+			yield(store.Entry{}, err)
+			return
+		}
+
+		for index := at.Index + 1; index <= last; index++ {
+			e, err := readEntry(log, index)
+			if !yield(e, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// LogContains reports whether log holds the last command entry applied to a state
+// at position at. It compares timestamps, because unrelated clusters use the same
+// indexes and terms.
+func LogContains(log LogStore, at store.Meta) bool {
+	for index := at.Index; index > 0; index-- {
+		if e, err := readEntry(log, index); err != nil || len(e.Data) > 0 {
+			return err == nil && e.Wall() == at.Wall
+		}
+	}
+	return false
+}
+
+// A recovered cluster has a new ID, so the old members cannot join it. They
+// could still form a quorum among themselves and execute every run a second
+// time. To prevent that, the recovered node tells each old member that dials it
+// to halt, and that member records the fact so that a restart does not undo it.
+const (
+	recoveredFile = "recovered-from" // holds the ID of the replaced cluster
+	fencedFile    = "fenced"         // holds the reason
+)
+
+// FenceCluster makes the node in dir, a restored data directory, permanently
+// halt every member of the given cluster that connects to it.
+func FenceCluster(dir, clusterID string) error {
+	return disk.WriteFile(filepath.Join(dir, recoveredFile), strings.NewReader(clusterID+"\n"))
+}
+
+// loadFences reads the ID of the cluster that this node replaces, if any. It
+// returns [ErrNotMember] if the node itself was fenced.
+func (n *Node) loadFences() error {
+	if n.cfg.Dir == "" {
+		return nil
+	}
+	if reason, err := os.ReadFile(filepath.Join(n.cfg.Dir, fencedFile)); err == nil {
+		return fencedError(string(reason))
+	}
+
+	id, err := os.ReadFile(filepath.Join(n.cfg.Dir, recoveredFile))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	n.replacedCluster = strings.TrimSpace(string(id))
+	return err
+}
+
+// fence halts this node because a recovered cluster has replaced its own.
+func (n *Node) fence(reason string) {
+	n.fenceOnce.Do(func() {
+		err := fencedError(reason)
+		if n.cfg.Dir != "" {
+			err = errors.Join(err, disk.WriteFile(filepath.Join(n.cfg.Dir, fencedFile), strings.NewReader(reason)))
+		}
+		_ = n.parking.park(err) // the supervisor steps down
+	})
+}
+
+func fencedError(reason string) error {
+	return fmt.Errorf("%w: %s; rejoin with an empty data directory", ErrNotMember, reason)
+}
+
+// beforeBootstrap calls the hook of that name if the node has no data, and
+// loads the state that it restored, if any.
+func (n *Node) beforeBootstrap(ctx context.Context) (restored bool, err error) {
+	if n.cfg.BeforeBootstrap == nil || n.Applied() > 0 {
+		return false, nil
+	}
+	log, err := n.supervisor.log.open()
+	if err != nil {
+		return false, err
+	}
+	defer func() { err = errors.Join(err, log.Close()) }()
+	if empty, err := isEmpty(log); !empty {
+		return false, err
+	}
+
+	n.waits.clear()
+	n.flusher.lock()
+	defer n.flusher.unlock()
+	if err := n.cfg.BeforeBootstrap(ctx, log); err != nil {
+		return false, err
+	}
+	err = n.flusher.load()
+	return n.Applied() > 0, err
+}

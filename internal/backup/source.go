@@ -1,0 +1,164 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A Source is a place to restore from: a backup file, a backup directory or an
+// object store. Its methods never modify it.
+type Source interface {
+	// String returns the path or URL, without credentials.
+	String() string
+
+	// Histories lists the contents, oldest first.
+	Histories(ctx context.Context) ([]History, error)
+
+	// Open prepares a restore to time t, or to the latest state if t is zero. An
+	// empty history ID selects the only current history.
+	//
+	// Errors: [store.ErrNotFound]; [store.ErrInvalid] if several are current.
+	Open(ctx context.Context, history string, t time.Time) (*RestorePlan, error)
+
+	// Verify reads every file or object, and returns an error for each corrupt one.
+	Verify(ctx context.Context, progress Progress) (corrupt []error, err error)
+}
+
+// A History is one sequence of snapshots and log entries in a [Source].
+type History struct {
+	ID        string
+	From, To  time.Time // restorable range; zero if nothing is restorable
+	Current   bool      // no other history continues or replaces it
+	Snapshots []Snapshot
+}
+
+// A Snapshot describes a full backup.
+type Snapshot struct {
+	Name  string
+	Time  time.Time
+	Index uint64
+	Bytes int64
+}
+
+// A RestorePlan is a snapshot and the log entries to apply to it.
+type RestorePlan struct {
+	Snapshot io.ReadCloser
+	Entries  EntryReader // may be nil
+	Issued   IssuedIDs
+	Warnings []string
+}
+
+// An EntryReader yields the log entries that follow a state. Each is valid only
+// until the next iteration.
+type EntryReader func(after store.Meta) iter.Seq2[store.Entry, error]
+
+// IssuedIDs holds upper bounds of the fences and session IDs issued so far, which
+// a restored cluster must exceed even if its clock is behind.
+type IssuedIDs struct{ Fence, Session uint64 }
+
+// Progress receives the progress of a step; total is 0 if unknown. It may be nil.
+type Progress func(step string, done, total int64)
+
+// Report calls p unless it is nil.
+func (p Progress) Report(step string, done, total int64) {
+	if p != nil {
+		p(step, done, total)
+	}
+}
+
+// Reader returns a reader that reports the bytes read from r, and fails once ctx
+// is done.
+func (p Progress) Reader(ctx context.Context, step string, r io.Reader, total int64) io.Reader {
+	var done int64
+	return readerFunc(func(b []byte) (int, error) {
+		if err := ctx.Err(); err != nil {
+			return 0, err
+		}
+		n, err := r.Read(b)
+		done += int64(n)
+		p.Report(step, done, total)
+		return n, err
+	})
+}
+
+type readerFunc func(b []byte) (int, error)
+
+func (r readerFunc) Read(b []byte) (int, error) { return r(b) }
+
+// Apply replaces the contents of db with the plan's result and closes the
+// snapshot. It returns the number of entries applied.
+func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Progress) (replayed uint64, err error) {
+	err = db.Restore(progress.Reader(ctx, "reading the snapshot", p.Snapshot, 0))
+	if err := errors.Join(err, p.Snapshot.Close()); err != nil || p.Entries == nil {
+		return 0, err
+	}
+	return Replay(ctx, db, p.Entries, progress)
+}
+
+// replayFlushRows limits the rows in one transaction of [Replay].
+const replayFlushRows = 100_000
+
+// Replay applies entries to the state in db, and returns how many it applied.
+func Replay(ctx context.Context, db cluster.Storage, entries EntryReader, progress Progress) (replayed uint64, err error) {
+	progress.Report("loading the state", 0, 0)
+	img, err := db.Image()
+	if err != nil {
+		return 0, err
+	}
+	state := store.NewState()
+	if err := state.Load(img); err != nil {
+		return 0, err
+	}
+
+	for e, err := range entries(img.Meta) {
+		if err := errors.Join(err, ctx.Err()); err != nil {
+			return 0, err
+		}
+		if next := state.Meta().Index + 1; e.Index != next {
+			return 0, &store.CorruptError{Reason: fmt.Sprintf("log entry %d is missing", next)}
+		}
+		if err := state.Replay(e); err != nil {
+			return 0, fmt.Errorf("entry %d: %w", e.Index, err)
+		}
+		if state.Unflushed() >= replayFlushRows {
+			if err := flushState(state, db); err != nil {
+				return 0, err
+			}
+		}
+		replayed++
+		progress.Report("replaying the log", int64(replayed), 0)
+	}
+	return replayed, flushState(state, db)
+}
+
+func flushState(state *store.State, db cluster.Storage) error {
+	f := state.TakeFlush()
+	if f == nil {
+		return nil
+	}
+	if err := db.Commit(f, nil); err != nil {
+		return err
+	}
+	f.Rest()
+	state.Flushed(f)
+	return nil
+}
+
+// LastChange returns the latest restorable time in a source, or the zero time if
+// there is none.
+func LastChange(ctx context.Context, s Source) (last time.Time, err error) {
+	histories, err := s.Histories(ctx)
+	for _, h := range histories {
+		if h.To.After(last) {
+			last = h.To
+		}
+	}
+	return last, err
+}

@@ -1,0 +1,166 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+// A Dir is a backup directory, or one cluster's subdirectory of it. Each cluster
+// is a [History].
+type Dir string
+
+func (d Dir) String() string { return string(d) }
+
+// Histories implements [Source]. A missing directory is empty.
+func (d Dir) Histories(context.Context) (list []History, err error) {
+	all, err := archive.OpenAll(string(d))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+
+	for _, a := range all {
+		h := History{ID: filepath.Base(a.Dir), Current: !a.SupersededBy(all)}
+		h.From, h.To = a.Extent()
+		for _, f := range a.Backups {
+			if info, err := os.Stat(f.Path); err == nil { // otherwise it was just pruned
+				h.Snapshots = append(h.Snapshots, Snapshot{Name: f.Path, Time: f.Started, Index: f.Index, Bytes: info.Size()})
+			}
+		}
+		list = append(list, h)
+	}
+	slices.SortStableFunc(list, func(a, b History) int { return a.From.Compare(b.From) })
+	return list, nil
+}
+
+// Open implements [Source].
+func (d Dir) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
+	if t.IsZero() || t.After(archive.Newest) {
+		t = archive.Newest
+	}
+	dir := string(d)
+	if history != "" && history != filepath.Base(dir) {
+		dir = filepath.Join(dir, history)
+		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+			return nil, fmt.Errorf("%s has no history %q: %w", d, history, store.ErrNotFound)
+		}
+	}
+	last, all, err := archive.Find(dir)
+	if err != nil {
+		return nil, err
+	}
+	covering, _ := last.Covering(t)
+	from, index, err := covering.BackupFor(t)
+	if err != nil {
+		return nil, err
+	}
+
+	plan := &RestorePlan{Entries: archivedEntries(covering, index)}
+	for _, a := range all {
+		fence, session := a.Highest()
+		plan.Issued = IssuedIDs{max(plan.Issued.Fence, fence), max(plan.Issued.Session, session)}
+	}
+	plan.Snapshot, err = os.Open(from.Path)
+	return plan, err
+}
+
+// archivedEntries reads an archive up to index last, ignoring later gaps and corruption.
+func archivedEntries(a *archive.Archive, last uint64) EntryReader {
+	return func(after store.Meta) iter.Seq2[store.Entry, error] {
+		return func(yield func(store.Entry, error) bool) {
+			if after.Index >= last {
+				return
+			}
+			for e, err := range a.Entries(after.Index) {
+				if !yield(e, err) || e.Index >= last {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Verify implements [Source].
+func (d Dir) Verify(ctx context.Context, progress Progress) (corrupt []error, err error) {
+	all, err := archive.OpenAll(string(d))
+	if err != nil {
+		return nil, err
+	}
+	var checks []func() error
+	for _, a := range all {
+		for _, f := range a.Backups {
+			checks = append(checks, File(f.Path).check)
+		}
+		for _, s := range a.Segments {
+			checks = append(checks, func() error { return s.Check(ctx) })
+		}
+		for _, s := range a.BadSegments {
+			corrupt = append(corrupt, s.Err)
+		}
+	}
+	more, err := RunChecks(ctx, checks, progress)
+	return append(corrupt, more...), err
+}
+
+// RunChecks calls each function and collects the corruption errors. It skips
+// files that were pruned meanwhile, and stops at any other error.
+func RunChecks(ctx context.Context, checks []func() error, progress Progress) (corrupt []error, err error) {
+	for i, check := range checks {
+		switch err := check(); {
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case errors.Is(err, store.ErrCorrupt):
+			corrupt = append(corrupt, err)
+		case err != nil && !errors.Is(err, os.ErrNotExist):
+			return nil, err
+		}
+		progress.Report("verifying files", int64(i+1), int64(len(checks)))
+	}
+	return corrupt, nil
+}
+
+// A File is the path of a single backup.
+type File string
+
+func (f File) String() string { return string(f) }
+
+// Histories implements [Source], using the file's modification time.
+func (f File) Histories(context.Context) ([]History, error) {
+	info, err := os.Stat(string(f))
+	if err != nil {
+		return nil, err
+	}
+	at := info.ModTime().UTC()
+	only := Snapshot{Name: string(f), Time: at, Bytes: info.Size()}
+	return []History{{From: at, To: at, Current: true, Snapshots: []Snapshot{only}}}, f.check()
+}
+
+// Open implements [Source].
+func (f File) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
+	if history != "" || !t.IsZero() {
+		return nil, fmt.Errorf("%s is a single backup, so a time or history cannot be selected: %w", f, store.ErrInvalid)
+	}
+	r, err := os.Open(string(f))
+	return &RestorePlan{Snapshot: r}, err
+}
+
+// Verify implements [Source].
+func (f File) Verify(ctx context.Context, progress Progress) ([]error, error) {
+	return RunChecks(ctx, []func() error{f.check}, progress)
+}
+
+func (f File) check() error {
+	if err := boltstore.CheckCopy(string(f)); err != nil {
+		return fmt.Errorf("%s: %w", f, err)
+	}
+	return nil
+}

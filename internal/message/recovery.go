@@ -1,0 +1,15 @@
+package message
+
+// Quorum loss, restores and off-site backups.
+const (
+	PeerLostData         = "node %q has lost its data"
+	QuorumUnrecoverable  = "too few nodes have their data to elect a leader: stop this node and run `escapement recover` on its data directory"
+	QuorumRemedy         = "if those nodes are permanently lost, stop this node and run `escapement recover` on its data directory"
+	VerifyBackups        = "run `escapement verify` on the backup directory"
+	RestoringBackup      = "restoring the latest backup"
+	AwaitingQuietBackups = "waiting until no other instance writes backups"
+	BackupsIgnored       = "this cluster started empty, but %s has backups of cluster %s up to %v: if a disk was lost, stop the nodes and run `escapement restore`"
+	OffsiteFailed        = "the off-site backup failed: %s"
+	OffsiteNeedsSnapshot = "recent changes cannot be restored from the off-site backup until a snapshot is uploaded"
+	OffsiteShared        = "another instance also wrote to %s (history %s): stop it or give it its own prefix, and check `escapement backups list`"
+)

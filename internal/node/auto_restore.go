@@ -1,0 +1,142 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/message"
+)
+
+// autoRestoreMarker is the content of restoringFile during an automatic restore.
+const autoRestoreMarker = "automatic\n"
+
+// backupQuietPeriod is how long backups must stay unchanged before an automatic
+// restore. It exceeds the default interval between their log writes.
+const backupQuietPeriod = 3 * time.Second
+
+// backupSources returns the places that the node writes backups to.
+func (c *Config) backupSources() (sources []backup.Source) {
+	if c.Backups.Dir != "" {
+		sources = append(sources, backup.Dir(c.Backups.Dir))
+	}
+	return sources
+}
+
+// beforeBootstrap runs when the node is about to create a new cluster. With
+// AutoRestore, it restores the latest backup instead, if there is one.
+func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error {
+	if !n.cfg.AutoRestore {
+		n.snapshots.startedEmpty.Store(true)
+		return nil
+	}
+	source, err := n.awaitQuietBackups(ctx)
+	if err != nil || source == nil {
+		return err
+	}
+
+	n.lifecycle.setStep(message.RestoringBackup)
+	if err := n.restoreInPlace(ctx, source, log); err != nil {
+		return WithRemedy(fmt.Errorf("automatic restore from %s: %w", source, err), source.String())
+	}
+	return nil
+}
+
+// awaitQuietBackups returns the source with the latest changes, or nil if all are
+// empty. It waits while they keep changing, as in a rolling deployment: restoring
+// then would execute runs twice and lose the old instance's last writes.
+func (n *Node) awaitQuietBackups(ctx context.Context) (backup.Source, error) {
+	for previous := (time.Time{}); ; {
+		var newest backup.Source
+		var latest time.Time
+		for _, source := range n.cfg.backupSources() {
+			last, err := backup.LastChange(ctx, source)
+			if err != nil {
+				return nil, WithRemedy(fmt.Errorf("automatic restore from %s: %w", source, err), source.String())
+			}
+			if last.After(latest) {
+				newest, latest = source, last
+			}
+		}
+		if latest.Equal(previous) || n.cfg.Clock.Now().Sub(latest) > time.Minute {
+			return newest, nil
+		}
+
+		if !previous.IsZero() {
+			n.log.Warn("another instance is still writing backups; waiting for it to stop", keyLocation, newest.String())
+		}
+		previous = latest
+		n.lifecycle.setStep(message.AwaitingQuietBackups)
+		if !clock.Sleep(ctx, backupQuietPeriod) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// restoreInPlace fills the node's open, empty storage and log.
+func (n *Node) restoreInPlace(ctx context.Context, source backup.Source, log cluster.LogStore) error {
+	plan, err := source.Open(ctx, "", time.Time{})
+	if err != nil {
+		return err
+	}
+	marker := filepath.Join(n.cfg.Dir, restoringFile)
+	if err := disk.WriteFile(marker, strings.NewReader(autoRestoreMarker)); err != nil {
+		return errors.Join(err, plan.Snapshot.Close())
+	}
+	if err := RestoreInto(ctx, n.Replica.storage, log, plan, n.Replica.id); err != nil {
+		return err
+	}
+
+	n.log.Warn("data directory was empty; restored the latest backup", keyLocation, source.String())
+	for _, warning := range plan.Warnings {
+		n.log.Error("restored backup is incomplete", keyReason, warning)
+	}
+	return errors.Join(os.Remove(marker), disk.SyncDir(n.cfg.Dir))
+}
+
+// checkUnfinishedRestore rejects a partly restored data directory. If the restore
+// was automatic, it empties the directory instead, so that the node tries again.
+func checkUnfinishedRestore(ctx context.Context, cfg *Config) error {
+	marker := filepath.Join(cfg.Dir, restoringFile)
+	if content, _ := os.ReadFile(marker); !cfg.AutoRestore || string(content) != autoRestoreMarker {
+		return CheckRestoreFinished(cfg.Dir)
+	}
+
+	// Another process may be restoring, or may finish while this one waits.
+	db, err := openDatabase(ctx, cfg.Dir)
+	if err != nil {
+		return StorageError(err)
+	}
+	if _, err := os.Lstat(marker); err != nil {
+		return db.Close()
+	}
+	err = errors.Join(os.RemoveAll(filepath.Join(cfg.Dir, SegmentLogDir)), os.RemoveAll(filepath.Join(cfg.Dir, BoltLogFile)))
+	if err := errors.Join(err, db.Close(), os.Remove(filepath.Join(cfg.Dir, StateFile)), disk.SyncDir(cfg.Dir)); err != nil {
+		return err
+	}
+	return os.Remove(marker)
+}
+
+// warnOfIgnoredBackups reports a node that created a new cluster although its
+// backup directory holds another one, which usually means that it lost its disk.
+func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
+	histories, _ := backup.Dir(n.cfg.Backups.Dir).Histories(ctx) // the backup service reports I/O errors
+	own := n.snapshots.ClusterID()
+	for _, h := range histories {
+		if h.Current && !h.To.IsZero() && !strings.HasPrefix(own, h.ID) {
+			reason := fmt.Sprintf(message.BackupsIgnored, n.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))
+			n.log.Error("started empty although backups exist", keyReason, reason)
+			n.AddHealthCheck(func() []string { return []string{reason} })
+		}
+	}
+}
+
+const keyLocation = "location"

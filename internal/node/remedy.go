@@ -1,0 +1,41 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A RemedyError is an error together with the command to run next.
+type RemedyError struct {
+	Err    error
+	Remedy string
+}
+
+func (e *RemedyError) Error() string { return e.Err.Error() + "; " + e.Remedy }
+func (e *RemedyError) Unwrap() error { return e.Err }
+
+// IsCorruption reports whether err was caused by corrupt stored data.
+func IsCorruption(err error) bool {
+	return errors.Is(StorageError(err), ErrCorrupt) && !errors.Is(err, store.ErrNewer)
+}
+
+// WithRemedy adds the command that diagnoses path to a corruption error that
+// names none yet, and returns other errors unchanged. path may be empty if unknown.
+func WithRemedy(err error, path string) error {
+	if _, named := errors.AsType[*RemedyError](err); named || !IsCorruption(err) {
+		return err
+	}
+	return &RemedyError{err, fmt.Sprintf("run `escapement verify %s` for recovery options", ShellQuote(cmp.Or(path, "DATA_DIR")))}
+}
+
+// ShellQuote quotes a path or URL for a POSIX shell, if necessary.
+func ShellQuote(s string) string {
+	if !strings.ContainsAny(s, " \t\n\"'`$&|;<>()[]{}*?!#~\\") {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}

@@ -1,0 +1,96 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+// A builder creates a new data directory from a source.
+type builder struct {
+	dir, source string
+	opts        Options
+
+	issued backup.IssuedIDs
+	report Report
+}
+
+func (b *builder) build(ctx context.Context) error {
+	if b.opts.NodeID != "" {
+		if err := runspec.CheckName("node ID", b.opts.NodeID); err != nil {
+			return err
+		}
+	}
+	if isWithin(b.dir, b.source) {
+		return fmt.Errorf("the new directory %s must be outside the source: %w", b.dir, store.ErrInvalid)
+	}
+
+	if isDataDir(b.source) {
+		return b.buildFromDataDir(ctx)
+	}
+	return b.buildFromBackup(ctx)
+}
+
+func (b *builder) buildFromBackup(ctx context.Context) error {
+	plan, err := b.openBackup(ctx, b.source)
+	if err != nil {
+		return err
+	}
+	defer plan.Snapshot.Close() //nolint:errcheck // read-only
+
+	b.report.Node, err = node.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ backup.IssuedIDs, err error) {
+		if b.report.Replayed, err = plan.Apply(ctx, db, b.opts.progress); err == nil {
+			err = b.report.describe(db)
+		}
+		return b.issued, err
+	})
+	if err != nil {
+		return err
+	}
+
+	b.report.warnOfLoss()
+	if b.opts.NodeID == "" && len(b.report.Members) > 1 {
+		b.report.warnf("a restored node gets a random ID unless one is specified; to use it with the old peer list, restore with --node %s", b.report.Members[0])
+	}
+	return nil
+}
+
+func (b *builder) openBackup(ctx context.Context, location string) (*backup.RestorePlan, error) {
+	source, err := b.opts.openLocation(location)
+	if err != nil {
+		return nil, err
+	}
+	b.opts.progress("listing backups", 0, 0)
+	plan, err := source.Open(ctx, b.opts.History, b.opts.At)
+	if err != nil {
+		return nil, err
+	}
+	b.issued, b.report.Warnings = plan.Issued, append(b.report.Warnings, plan.Warnings...)
+	return plan, nil
+}
+
+// isWithin reports whether path, which need not exist, is dir or lies below it.
+func isWithin(path, dir string) bool {
+	outer, err := os.Stat(dir)
+	if err != nil {
+		return false
+	}
+	for path, _ = filepath.Abs(path); ; path = filepath.Dir(path) {
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			path = resolved
+		}
+		if info, err := os.Stat(path); err == nil && os.SameFile(info, outer) {
+			return true
+		}
+		if path == filepath.Dir(path) {
+			return false
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/cluster/boltlog"
+	"github.com/escapement-go/scheduler/cluster/seglog"
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+// A sourceDir reads a stopped node's data directory. Opening a database or log
+// repairs and migrates it, so only copies are ever opened.
+type sourceDir struct {
+	path     string
+	progress backup.Progress
+}
+
+func isDataDir(path string) bool {
+	return path != "" && sourceDir{path: path}.hasAny(node.StateFile, node.IDFile, node.BoltLogFile, filepath.Join(node.SegmentLogDir, "meta"))
+}
+
+func (d sourceDir) hasAny(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		_, err := os.Stat(filepath.Join(d.path, name))
+		return err == nil
+	})
+}
+
+// lock keeps a node from opening the directory until unlock is called.
+func (d sourceDir) lock() (unlock func(), err error) {
+	var files []*os.File
+	unlock = func() {
+		for _, f := range files {
+			_ = f.Close() // read-only
+		}
+	}
+	for _, name := range []string{node.StateFile, node.BoltLogFile, filepath.Join(node.SegmentLogDir, "lock")} {
+		f, err := os.Open(filepath.Join(d.path, name))
+		if err != nil {
+			continue // reported when the file is read
+		}
+		files = append(files, f)
+		if errors.Is(disk.Lock(f), disk.ErrLocked) {
+			unlock()
+			return nil, fmt.Errorf("%w: stop %s first", node.ErrInUse, boltstore.Owner(d.path))
+		}
+	}
+	return unlock, nil
+}
+
+// nodeID returns the node's ID, or "" if it is unreadable.
+func (d sourceDir) nodeID() string {
+	id, _ := os.ReadFile(filepath.Join(d.path, node.IDFile))
+	return strings.TrimSpace(string(id))
+}
+
+// mayBeLegacy reports whether the directory lacks the files that every release
+// after a39920b writes. Only state.db records that a log follows that release's
+// rules, so such a log cannot be replayed without it.
+func (d sourceDir) mayBeLegacy() bool { return !d.hasAny("in-use-by", "starts") }
+
+// read passes the contents of a file to consume. A missing file is corruption.
+func (d sourceDir) read(ctx context.Context, name string, consume func(io.Reader) error) error {
+	f, err := os.Open(filepath.Join(d.path, name))
+	if errors.Is(err, os.ErrNotExist) {
+		return &store.CorruptError{Reason: "file is missing"}
+	} else if err != nil {
+		return err
+	}
+	defer f.Close() //nolint:errcheck // read-only
+
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	return consume(d.progress.Reader(ctx, "reading "+name, f, info.Size()))
+}
+
+func (d sourceDir) copyFile(ctx context.Context, name, toDir string) error {
+	to := filepath.Join(toDir, name)
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+	return d.read(ctx, name, func(r io.Reader) error { return disk.WriteFile(to, r) })
+}
+
+// openLog copies the Raft log to scratch and opens the copy.
+func (d sourceDir) openLog(ctx context.Context, scratch string) (cluster.LogStore, error) {
+	if d.hasAny(node.BoltLogFile) {
+		if err := d.copyFile(ctx, node.BoltLogFile, scratch); err != nil {
+			return nil, err
+		}
+		return boltlog.Open(scratch)
+	}
+
+	files, err := os.ReadDir(filepath.Join(d.path, node.SegmentLogDir))
+	if err != nil && !errors.Is(err, os.ErrNotExist) { // a missing log is an empty one
+		return nil, err
+	}
+	for _, f := range files {
+		if err := d.copyFile(ctx, filepath.Join(node.SegmentLogDir, f.Name()), scratch); err != nil {
+			return nil, err
+		}
+	}
+
+	log, err := seglog.Open(filepath.Join(scratch, node.SegmentLogDir))
+	switch {
+	case errors.Is(err, seglog.ErrVersion):
+		return nil, fmt.Errorf("%w: %w", store.ErrNewer, err)
+	case errors.Is(err, seglog.ErrCorrupt):
+		return nil, &store.CorruptError{Reason: err.Error()}
+	case err != nil:
+		return nil, err
+	}
+	return log, nil
+}

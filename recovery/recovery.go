@@ -1,0 +1,219 @@
+// Package recovery inspects, verifies and restores a scheduler's data while no
+// node is using it. It implements the offline commands of the escapement tool.
+//
+// A source is a stopped node's data directory or a backup location. A backup
+// location is one of:
+//
+//   - a file written by Scheduler.Backup
+//   - a directory written by scheduler.WithBackups
+//
+// Sources are never modified, and may come from any earlier release. Errors match
+// the sentinels of package scheduler: ErrCorrupt, ErrNewer, ErrNotFound, ErrInvalid,
+// ErrInUse if a node is running, and ErrConflict if the target is not empty.
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Options configures the functions of this package. All fields are optional.
+type Options struct {
+	// NodeID is the ID of the restored or recovered node. By default, Recover and
+	// a single node's backup keep the old ID, and a cluster's backup gets a random
+	// one, which will not be among the configured peers.
+	NodeID string
+
+	// At is the time to restore a backup location to. Default: the latest state.
+	At time.Time
+
+	// History selects a [History] of a backup location by ID. It is required if
+	// several are current.
+	History string
+
+	// Backups is a backup location from which Recover rebuilds a corrupt state.db.
+	Backups string
+
+	// TempDir is where Inspect and Verify put their working copy, which is as
+	// large as a data directory. Default: [os.TempDir].
+	TempDir string
+
+	// Progress is called often, but never concurrently, and must be fast.
+	Progress func(Progress)
+}
+
+// Progress describes the current step of an operation.
+type Progress struct {
+	Step        string
+	Done, Total int64 // bytes, files or log entries; Total is 0 if unknown
+}
+
+func (o *Options) progress(step string, done, total int64) {
+	if o.Progress != nil {
+		o.Progress(Progress{step, done, total})
+	}
+}
+
+// Recover creates dir, which must be empty or absent, from the data directory of a
+// stopped node. The result is a new single-node cluster, which other nodes join
+// with empty data directories. Use it when a majority of the nodes is permanently
+// lost, or when a single node's files are corrupt.
+//
+// Recover applies the node's whole log, including entries not known to be
+// committed. Writes that had not reached this node are lost; the report gives the
+// time. If several nodes survive, [Inspect] them and use the one with the highest
+// Term and then Index. A corrupt state.db is rebuilt from the log if that is still
+// complete, and otherwise from [Options.Backups] followed by the log.
+//
+// Old members halt permanently when they reach the recovered node, so keep its ID
+// and address. A majority of them that cannot reach it would keep running.
+func Recover(ctx context.Context, dir, source string, opts Options) (*Report, error) {
+	if !isDataDir(source) {
+		return nil, fmt.Errorf("recover: %s is not a data directory; for a backup, run `escapement restore`: %w", source, store.ErrInvalid)
+	}
+	return rebuild(ctx, "recover", dir, source, opts)
+}
+
+// Restore creates dir, which must be empty or absent, from a backup location. The
+// result is a new single-node cluster, which other nodes join with empty data
+// directories. Stop all old nodes first.
+func Restore(ctx context.Context, dir, location string, opts Options) (*Report, error) {
+	if isDataDir(location) {
+		return nil, fmt.Errorf("restore: %s is a data directory; run `escapement recover` instead: %w", location, store.ErrInvalid)
+	}
+	return rebuild(ctx, "restore", dir, location, opts)
+}
+
+func rebuild(ctx context.Context, op, dir, source string, opts Options) (*Report, error) {
+	b := &builder{dir: dir, source: source, opts: opts}
+	if err := b.build(ctx); err != nil {
+		return nil, opError(op, source, err)
+	}
+	return &b.report, nil
+}
+
+// Inspect describes a source by running [Recover] or [Restore] into a temporary
+// directory. It reports corruption in [Report.Problems] and not as an error.
+func Inspect(ctx context.Context, source string, opts Options) (*Report, error) {
+	report, err := dryRun(ctx, source, opts)
+	return report, opError("inspect", source, err)
+}
+
+// Verify is like [Inspect], but also reads the backups that a restore would not
+// use. If anything is corrupt, it returns the report together with ErrCorrupt.
+func Verify(ctx context.Context, source string, opts Options) (*Report, error) {
+	report, err := dryRun(ctx, source, opts)
+	if err == nil && !isDataDir(source) {
+		err = verifyBackups(ctx, source, opts, report)
+	}
+	if err != nil {
+		return nil, opError("verify", source, err)
+	}
+
+	if len(report.Problems) > 0 {
+		err = &node.RemedyError{Err: fmt.Errorf("%w: %s", node.ErrCorrupt, report.Problems[0]), Remedy: report.Remedy}
+	}
+	return report, opError("verify", source, err)
+}
+
+func dryRun(ctx context.Context, source string, opts Options) (*Report, error) {
+	dir, err := os.MkdirTemp(opts.TempDir, "escapement-inspect-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // temporary files
+
+	b := &builder{dir: dir, source: source, opts: opts}
+	err = b.build(ctx)
+	report := &b.report
+	if !isDataDir(source) && len(report.Members) > 1 {
+		report.Node = "" // generated for the working copy
+	}
+
+	switch failure, hasRemedy := errors.AsType[*node.RemedyError](err); {
+	case hasRemedy:
+		report.Remedy = failure.Remedy
+	case node.IsCorruption(err):
+		report.Problems, report.Remedy = append(report.Problems, err.Error()), backupRemedy(source)
+	case err != nil:
+		return nil, err
+	case len(report.Problems) > 0:
+		report.Remedy = b.recoverRemedy(opts.Backups)
+	}
+	return report, nil
+}
+
+// verifyBackups adds the corrupt files of a backup location to report.
+func verifyBackups(ctx context.Context, location string, opts Options, report *Report) error {
+	source, err := opts.openLocation(location)
+	if err != nil {
+		return err
+	}
+	corrupt, err := source.Verify(ctx, opts.progress)
+	for _, problem := range corrupt {
+		report.Problems = append(report.Problems, problem.Error())
+	}
+	if len(corrupt) > 0 && report.Remedy == "" {
+		report.Remedy = "`escapement restore` can restore the reported state, but may fail for other times"
+	}
+	return err
+}
+
+func backupRemedy(location string) string {
+	if info, err := os.Stat(location); err == nil && !info.IsDir() {
+		return "run `escapement restore` on another backup"
+	}
+	return strings.ReplaceAll("run `escapement backups list SOURCE`, then `escapement restore SOURCE NEW_DIR --at TIME` with a time before the corrupt file",
+		"SOURCE", node.ShellQuote(location))
+}
+
+// ListBackups returns the contents of a backup location, oldest first.
+func ListBackups(ctx context.Context, location string, opts Options) ([]History, error) {
+	source, err := opts.openLocation(location)
+	if err != nil {
+		return nil, opError("list backups in", location, err)
+	}
+	histories, err := source.Histories(ctx)
+	if err != nil {
+		return nil, opError("list backups in", location, err)
+	}
+
+	list := make([]History, len(histories))
+	for i, h := range histories {
+		list[i] = History{ID: h.ID, From: h.From, To: h.To, Current: h.Current}
+		for _, s := range h.Snapshots {
+			list[i].Snapshots = append(list[i].Snapshots, Snapshot(s))
+		}
+	}
+	return list, nil
+}
+
+func (o *Options) openLocation(location string) (backup.Source, error) {
+	switch info, err := os.Stat(location); {
+	case errors.Is(err, os.ErrNotExist):
+		return nil, fmt.Errorf("%w: %w", store.ErrNotFound, err)
+	case err != nil:
+		return nil, err
+	case info.Name() == node.StateFile || isDataDir(location):
+		return nil, fmt.Errorf("this is a node's data and not a backup; run `escapement recover` on the data directory: %w", store.ErrInvalid)
+	case info.IsDir():
+		return backup.Dir(location), nil
+	}
+	return backup.File(location), nil
+}
+
+// opError adds the operation, and the remedy for corruption, to a non-nil error.
+func opError(op, source string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s %s: %w", op, source, node.WithRemedy(node.StorageError(err), source))
+}

@@ -1,0 +1,238 @@
+package recovery
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+// A salvager rebuilds the latest state that a data directory allows: it loads the
+// best available base state and applies the log to it.
+type salvager struct {
+	*builder
+	from sourceDir
+	db   *boltstore.Store // of the new directory
+	log  cluster.LogStore // a copy; nil if corrupt
+
+	logApplied bool // the log was applied to its end
+}
+
+func (b *builder) buildFromDataDir(ctx context.Context) error {
+	if !b.opts.At.IsZero() {
+		return fmt.Errorf("a time can be selected only in a backup location: %w", store.ErrInvalid)
+	}
+	s := &salvager{builder: b, from: sourceDir{b.source, b.opts.progress}}
+	unlock, err := s.from.lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	if err := node.CheckRestoreFinished(b.source); err != nil {
+		s.addProblem("data directory", errors.Unwrap(err))
+		return err
+	}
+	id := s.from.nodeID()
+	if runspec.CheckName("node ID", id) != nil {
+		id = ""
+		s.addProblem(node.IDFile, errors.New("file is missing or invalid"))
+	}
+
+	b.report.Node, err = node.CreateDataDir(b.dir, cmp.Or(b.opts.NodeID, id), func(db *boltstore.Store) (backup.IssuedIDs, error) {
+		s.db = db
+		err := s.rebuildState(ctx)
+		if err == nil {
+			err = s.finish(ctx)
+		}
+		return b.issued, err
+	})
+	return err
+}
+
+func (s *salvager) rebuildState(ctx context.Context) (err error) {
+	scratch := filepath.Join(s.dir, node.ScratchDir)
+	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
+
+	switch s.log, err = s.from.openLog(ctx, scratch); {
+	case node.IsCorruption(err):
+		s.addProblem("Raft log", err)
+	case err != nil:
+		return err
+	default:
+		defer s.log.Close() //nolint:errcheck // a temporary copy
+	}
+
+	if err := s.loadBase(ctx); err != nil {
+		return err
+	}
+	replayed, err := backup.Replay(ctx, s.db, s.logEntries, s.opts.progress)
+	s.report.Replayed += replayed
+	if node.IsCorruption(err) {
+		s.addProblem("replay", err)
+		return s.unrecoverable()
+	}
+	return err
+}
+
+// loadBase fills the database from state.db or, if that is corrupt, a substitute.
+func (s *salvager) loadBase(ctx context.Context) error {
+	var empty bytes.Buffer
+	if _, _, err := s.db.Backup(&empty); err != nil {
+		return err
+	}
+
+	err := s.from.read(ctx, node.StateFile, s.db.Import)
+	imported := err == nil
+	if imported {
+		s.opts.progress("verifying "+node.StateFile, 0, 0)
+		err = s.db.Verify(ctx)
+	}
+	if err == nil && s.log != nil {
+		// A node recreates a deleted state.db, so it can be intact but too old.
+		if first, _ := s.log.FirstIndex(); first > s.db.Stats().Index+1 {
+			imported, err = false, &store.CorruptError{Reason: fmt.Sprintf("it ends at index %d, but the log begins at %d", s.db.Stats().Index, first)}
+		}
+	}
+	if !node.IsCorruption(err) {
+		return err
+	}
+	s.addProblem(node.StateFile, err)
+
+	switch {
+	case s.logIsComplete():
+		return s.db.Restore(&empty)
+	case s.opts.Backups != "":
+		return s.loadBackup(ctx)
+	case imported: // loading fails later unless only the history is affected
+		s.report.warnf("corrupt history is copied unchanged, and queries that read it fail; use --backups to replace it")
+		return nil
+	}
+	return s.unrecoverable()
+}
+
+func (s *salvager) logIsComplete() bool {
+	if s.log == nil || s.from.mayBeLegacy() {
+		return false
+	}
+	first, err := s.log.FirstIndex()
+	return err == nil && first == 1
+}
+
+// loadBackup restores the latest backup, and checks that the log belongs to it.
+func (s *salvager) loadBackup(ctx context.Context) error {
+	plan, err := s.openBackup(ctx, s.opts.Backups)
+	if err == nil {
+		s.report.Replayed, err = plan.Apply(ctx, s.db, s.opts.progress)
+	}
+	if err != nil || s.log == nil {
+		return node.WithRemedy(err, s.opts.Backups)
+	}
+
+	img, err := s.db.Image()
+	if err != nil {
+		return err
+	}
+	if !cluster.LogContains(s.log, img.Meta) {
+		return fmt.Errorf("the log does not contain the last entry (%d) of the backups, which are too old, newer, or from another cluster; to use them alone, run `escapement restore`: %w",
+			img.Meta.Index, store.ErrConflict)
+	}
+	return nil
+}
+
+// logEntries yields the log up to the first corrupt entry.
+func (s *salvager) logEntries(after store.Meta) iter.Seq2[store.Entry, error] {
+	return func(yield func(store.Entry, error) bool) {
+		if s.log == nil {
+			return
+		}
+		for e, err := range cluster.ReadLog(s.log, after) {
+			if node.IsCorruption(err) {
+				s.addProblem("Raft log", err)
+				return
+			}
+			if !yield(e, err) {
+				return
+			}
+		}
+		s.logApplied = true
+	}
+}
+
+// finish completes the report, fences the old cluster and copies the run logs.
+func (s *salvager) finish(ctx context.Context) error {
+	r := &s.report
+	if s.db.Stats().Index == 0 {
+		if len(r.Problems) > 0 {
+			return s.unrecoverable()
+		}
+		return fmt.Errorf("the directory holds no data; use a node that kept its disk: %w", store.ErrNotFound)
+	}
+	if err := r.describe(s.db); err != nil {
+		return err
+	}
+
+	if len(r.Members) > 1 || !s.logApplied {
+		r.warnOfLoss()
+		s.warnOfNewerBackups(ctx)
+	}
+	if len(r.Members) > 1 {
+		r.warnf("recovery replaces the cluster of %s: the other nodes halt when they reach this one, and must rejoin with empty data directories", strings.Join(r.Members, ", "))
+	}
+	if err := cluster.FenceCluster(s.dir, r.Cluster); err != nil || !s.from.hasAny(node.RunLogsFile) {
+		return err
+	}
+	return s.from.copyFile(ctx, node.RunLogsFile, s.dir)
+}
+
+func (s *salvager) warnOfNewerBackups(ctx context.Context) {
+	if s.opts.Backups == "" {
+		return
+	}
+	var last time.Time
+	source, err := s.opts.openLocation(s.opts.Backups)
+	if err == nil {
+		last, err = backup.LastChange(ctx, source)
+	}
+	if err != nil {
+		s.report.warnf("the backups could not be compared: %v", err)
+	} else if last.After(s.report.Time) {
+		s.report.warnf("the backups extend to %s, so `escapement restore` may lose less", last.Format(time.RFC3339Nano))
+	}
+}
+
+func (s *salvager) addProblem(file string, err error) {
+	s.report.Problems = append(s.report.Problems, file+": "+err.Error())
+}
+
+// unrecoverable returns the error for a directory that cannot be rebuilt.
+func (s *salvager) unrecoverable() error {
+	remedy := s.recoverRemedy("LOCATION")
+	if s.log == nil || s.opts.Backups != "" {
+		remedy = rejoinRemedy + "`escapement restore LOCATION NEW_DIR`"
+	}
+	return &node.RemedyError{Err: fmt.Errorf("%w: %s", node.ErrCorrupt, strings.Join(s.report.Problems, "; ")), Remedy: remedy}
+}
+
+const rejoinRemedy = "if other nodes still have a quorum, restart this one with an empty data directory; otherwise run "
+
+func (b *builder) recoverRemedy(backups string) string {
+	command := "escapement recover " + node.ShellQuote(b.source) + " NEW_DIR"
+	if backups != "" {
+		command += " --backups " + node.ShellQuote(backups)
+	}
+	return rejoinRemedy + "`" + command + "`"
+}
