@@ -14,6 +14,9 @@ func (c *Config) authorize(r *http.Request, action Action, on Target) error {
 	if c.ReadOnly && action.isWrite() {
 		return errReadOnly
 	}
+	if action == Backup && !c.AllowBackup {
+		return errBackupDisabled
+	}
 	if c.localOnly() {
 		if err := checkLocal(r); err != nil {
 			return fmt.Errorf("%w: %v; remote access requires Password, Token or Authorize in console.Config", errForbidden, err)

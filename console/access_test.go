@@ -37,7 +37,7 @@ func TestRoutes_AuthorizeTheirAction(t *testing.T) {
 		asked = append(asked, a)
 		return errors.New("on-call only")
 	}
-	withConsole(t, console.Config{Authorize: refuse}, func(w *fixture) {
+	withConsole(t, console.Config{Authorize: refuse, AllowBackup: true}, func(w *fixture) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {
 			time.Sleep(time.Second) // stay below the write rate limit
@@ -76,10 +76,11 @@ func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 		"POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished
 		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
 		"GET operations/{id}": http.StatusNotFound, "DELETE operations/{id}": http.StatusNotFound, "POST schedules/{id}/bring-back": http.StatusNotFound,
+		"GET backup": http.StatusConflict,                                                     // no data directory
 		"GET export": http.StatusNotFound, "DELETE nodes/{id}": http.StatusServiceUnavailable, // no backups; single node
 	}
 	all := func(*http.Request, console.Action, console.Target) error { return nil }
-	withConsole(t, console.Config{Authorize: all}, func(w *fixture) {
+	withConsole(t, console.Config{Authorize: all, AllowBackup: true}, func(w *fixture) {
 		routes := console.Routes()
 		slices.SortStableFunc(routes, func(a, b console.Route) int { // run deletes last
 			return strings.Compare(strings.TrimPrefix(a.Method, "DELETE"), strings.TrimPrefix(b.Method, "DELETE"))
@@ -149,7 +150,7 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 		if w.mustDo(&queues, "GET queues", ""); len(queues.Queues) > 0 && queues.Queues[0].Waiting+queues.Queues[0].Leased > 0 {
 			t.Errorf("queues: got %+v, want no out-of-scope counts", queues.Queues)
 		}
-		for _, call := range []string{"GET nodes", "GET audit", "GET journal", "GET settings"} {
+		for _, call := range []string{"GET nodes", "GET health", "GET audit", "GET journal", "GET settings"} {
 			if p := w.problem(call, ""); p.Status != http.StatusForbidden {
 				t.Errorf("%s: got %d, want 403", call, p.Status)
 			}

@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -13,6 +14,17 @@ type clusterHandler struct {
 }
 
 var errClusterScope = fmt.Errorf("%w: cluster status requires an unrestricted scope", errForbidden)
+
+func (h *clusterHandler) health(q *request, _ noContent) (scheduler.Health, error) {
+	if !q.scope.unrestricted() {
+		return scheduler.Health{}, errClusterScope
+	}
+	health := h.sched.Health(q.ctx())
+	if !health.OK {
+		q.status = http.StatusServiceUnavailable
+	}
+	return health, nil
+}
 
 func (h *clusterHandler) get(q *request, _ noContent) (out Cluster, err error) {
 	if !q.scope.unrestricted() {

@@ -55,6 +55,12 @@ type Config struct {
 	// Token, if not empty, requires the header "Authorization: Bearer <token>".
 	// If Password is also set, a request may present either.
 	Token string
+
+	// AllowBackup enables backup downloads, which contain all data without
+	// redaction. A user also needs an unrestricted scope and the actions [Backup],
+	// [ReadInput] and [ReadAudit]. It is off by default, because an Authorize
+	// function may allow actions that it does not recognize.
+	AllowBackup bool
 }
 
 // An Action is a permission checked by [Config.Authorize].
@@ -73,17 +79,18 @@ const (
 	ChangeSchedule Action = "change_schedule" // create, edit, pause or delete schedules and calendars
 	ChangeQueue    Action = "change_queue"    // configure or pause queues and tenants
 	ChangeCluster  Action = "change_cluster"  // remove nodes
+	Backup         Action = "backup"          // download a backup; requires [Config.AllowBackup]
 )
 
 // actions lists every action, in the order of [Meta.Allowed].
 var actions = []Action{
-	Read, ReadInput, ReadAudit, Enqueue, Retry, Cancel, Bulk, Approve, ChangeSchedule, ChangeQueue, ChangeCluster,
+	Read, ReadInput, ReadAudit, Enqueue, Retry, Cancel, Bulk, Approve, ChangeSchedule, ChangeQueue, ChangeCluster, Backup,
 }
 
 // isWrite reports whether [Config.ReadOnly] rejects the action.
 func (a Action) isWrite() bool {
 	switch a {
-	case Read, ReadInput, ReadAudit:
+	case Read, ReadInput, ReadAudit, Backup:
 		return false
 	default:
 		return true

@@ -20,7 +20,7 @@ type metaHandler struct {
 }
 
 // globalFeatures require an unrestricted scope.
-var globalFeatures = []string{"advisor", "audit", "export", "journal", "nodes", "settings"}
+var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "settings"}
 
 func (h *metaHandler) get(q *request, _ noContent) (Meta, error) {
 	health := h.sched.Health(q.ctx())
@@ -57,6 +57,12 @@ func buildVersion() string {
 		}
 	}
 	return ""
+}
+
+// OpenAPI returns the OpenAPI 3.1 document of the HTTP API, as JSON.
+func OpenAPI() []byte {
+	data, _ := dist.ReadFile("dist/openapi.json") // the file is embedded
+	return data
 }
 
 // openapi serves the document that openapi_test.go generates from the route table.
@@ -96,6 +102,7 @@ func (h *metaHandler) settings(q *request, _ noContent) (Settings, error) {
 		{"Scope", h.config.Scope != nil},
 		{"Mask", h.config.Mask != nil},
 		{"ReadOnly", h.config.ReadOnly},
+		{"AllowBackup", h.config.AllowBackup},
 		{"Path", h.config.Path != ""},
 	} {
 		s := bridge.Setting{Name: "console.Config." + own.name, Usual: !own.set}

@@ -208,6 +208,8 @@ func (d *document) operation(r *route) object {
 	case reflect.TypeFor[*streamResponse]():
 		response["content"] = object{"text/event-stream": object{"schema": d.schema(reflect.TypeFor[Message]())}}
 		switch r.path {
+		case "backup":
+			response["content"] = object{"application/octet-stream": object{}}
 		case "journal":
 			response["content"] = object{"application/jsonl": object{}}
 		case "runs/{id}/log":
@@ -220,6 +222,9 @@ func (d *document) operation(r *route) object {
 	op["responses"] = object{
 		"2XX":     response,
 		"default": object{"description": "Error", "content": object{"application/problem+json": object{"schema": d.schema(reflect.TypeFor[Problem]())}}},
+	}
+	if r.path == "health" {
+		op["responses"].(object)["503"] = object{"description": "Unhealthy", "content": response["content"]}
 	}
 	return op
 }

@@ -111,6 +111,9 @@ func routeTable(v *handlerSet) []route {
 
 		on("GET settings", ReadAudit, "List the scheduler's and the console's options.", v.meta.settings),
 
+		on("GET backup", Backup, "Download a backup of this node. Requires Config.AllowBackup.", v.backups.download),
+
+		on("GET health", Read, "Get this node's health. The status is 503 if it is unhealthy.", v.cluster.health),
 		on("GET nodes", Read, "List nodes and workers, with this node's health.", v.cluster.get),
 		on("DELETE nodes/{id}", ChangeCluster, "Remove a node from the cluster permanently.", v.cluster.removeNode),
 	}

@@ -35,6 +35,7 @@ type handlerSet struct {
 	tenants   *tenantHandler
 	calendars *calendarHandler
 	audit     *auditHandler
+	backups   *backupHandler
 	cluster   *clusterHandler
 }
 
@@ -75,6 +76,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSe
 		tenants:   &tenantHandler{sched: s},
 		calendars: &calendarHandler{sched: s},
 		audit:     &auditHandler{sched: s},
+		backups:   &backupHandler{sched: s, shutdown: shutdown},
 		cluster:   &clusterHandler{sched: s},
 	}
 	v.bulk = &bulkHandler{sched: s, config: c, redact: redact, runner: v.runner, keys: v.enqueues.keys}

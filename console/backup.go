@@ -1,0 +1,72 @@
+package console
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// backupHandler serves backup downloads.
+type backupHandler struct {
+	sched    *scheduler.Scheduler
+	shutdown *shutdownWatcher
+	active   sync.Mutex // allows one download at a time, since each is staged on disk
+}
+
+var errBackupDisabled = fmt.Errorf("%w: backup downloads require AllowBackup in console.Config", errForbidden)
+
+func (h *backupHandler) download(q *request, _ noContent) (*streamResponse, error) {
+	if !q.scope.unrestricted() {
+		return nil, fmt.Errorf("%w: a backup requires an unrestricted scope", errForbidden)
+	}
+	for _, action := range []Action{ReadInput, ReadAudit} { // a backup contains both
+		if err := q.authorize(action, Target{}); err != nil {
+			return nil, err
+		}
+	}
+	if h.sched.Health(q.ctx()).Volatile {
+		return nil, fmt.Errorf("%w: a backup requires WithDataDir", scheduler.ErrConflict)
+	}
+	if !h.active.TryLock() {
+		return nil, fmt.Errorf("%w: another backup download is in progress", errBusy)
+	}
+	q.cleanups = append(q.cleanups, h.active.Unlock)
+
+	// The audit log would need a leader, and backups must work without one.
+	internals.Node(h.sched).Logger().Info("backup download started", keyUser, q.user, keyFrom, q.from)
+
+	write := func(w io.Writer, flush func() error) error {
+		ctx, cancel := h.shutdown.watch(q.http)
+		defer cancel()
+
+		body := &trackingWriter{w: w}
+		err := h.sched.Backup(ctx, body)
+		switch {
+		case err == nil:
+			return flush()
+		case body.used:
+			panic(http.ErrAbortHandler) // so that a partial download does not look complete
+		}
+		q.w.Header().Del("Content-Disposition")
+		problemOf(err).write(q.w)
+		return err
+	}
+	name := "escapement-" + time.Now().UTC().Format("20060102T150405Z") + ".backup"
+	return &streamResponse{media: "application/octet-stream", file: name, write: write}, nil
+}
+
+// A trackingWriter records whether it has been written to.
+type trackingWriter struct {
+	w    io.Writer
+	used bool
+}
+
+// Write implements [io.Writer].
+func (t *trackingWriter) Write(data []byte) (int, error) {
+	t.used = true
+	return t.w.Write(data)
+}
