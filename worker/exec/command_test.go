@@ -287,3 +287,15 @@ func TestCommand_PropagatesTrace(t *testing.T) {
 		t.Errorf("the service got %q", got)
 	}
 }
+
+func TestCommand_LiteralArgsHaveNoPlaceholders(t *testing.T) {
+	task := exec.Command("literal")
+	p := sh(`name=x; echo "${name} {target} $ESCAPEMENT_PARAM_TARGET"`)
+	p.LiteralArgs, p.Params = true, exec.Params{"target": exec.Word}
+	s, _ := start(t, exec.WithCommand(task, p))
+
+	_, exit, err := runTask(t, s, task, args("target", "db"))
+	if want := "x {target} db\n"; err != nil || exit.Output != want {
+		t.Errorf("got %q, %v; want %q", exit.Output, err, want)
+	}
+}

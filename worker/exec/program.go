@@ -73,6 +73,10 @@ type Program struct {
 	// 78, 126 and 127 fail permanently; the rest are retried. It is not called for
 	// a program that the scheduler stopped.
 	Judge func(Exit) error
+
+	// LiteralArgs disables placeholders in Args, for scripts that contain text
+	// such as ${name} or awk's {print}. Parameters remain in the environment.
+	LiteralArgs bool
 }
 
 // Limits caps the resources of an attempt. Zero means unlimited. Containers are
@@ -120,10 +124,14 @@ func (p Program) compile() (Program, error) {
 	params, err := p.Params.compile()
 	errs := []error{err}
 
-	for _, arg := range p.Args {
+	templates := p.Args
+	if p.LiteralArgs {
+		templates = nil
+	}
+	for _, arg := range templates {
 		errs = append(errs, p.Params.checkPlaceholders(arg))
 	}
-	if code := codeWithParams(p.Path, p.Args); code != "" {
+	if code := codeWithParams(p.Path, templates); code != "" {
 		errs = append(errs, fmt.Errorf("parameter in %q would be executed as code; read $ESCAPEMENT_PARAM_NAME instead: %w", code, scheduler.ErrInvalid))
 	}
 
@@ -236,6 +244,9 @@ func (p *Program) check(in Args) error {
 
 // arguments expands the placeholders and appends the extra arguments.
 func (p *Program) arguments(in Args) ([]string, error) {
+	if p.LiteralArgs {
+		return slices.Concat(p.Args, in.Extra), nil
+	}
 	args := make([]string, 0, len(p.Args)+len(in.Extra))
 	for _, arg := range p.Args {
 		filled := fill(arg, func(name string) string { return in.Params[name] })
