@@ -4,7 +4,8 @@
 # Installs each module of the HEAD commit on its own, outside the checkout and
 # without a replace directive: first from a local Git URL, then from module
 # zips. It then runs the README program, built both ways, on data directories
-# written by each release. Uncommitted changes are not installed.
+# written by each release. The escapement command is installed both ways too.
+# Uncommitted changes are not installed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -59,6 +60,8 @@ install_module() {
     cp -R "$repo/docs/hello" "$repo/scripts/testdata/verify" .
     build
     quietly "$GO" build -o bin/ ./hello ./verify
+    GOBIN=$PWD/bin quietly "$GO" install "$root/cmd/escapement@$(version_query "$1" "$root")"
+    quietly bin/escapement lint @daily
     return
   fi
 

@@ -59,9 +59,10 @@ func loadConfig(getenv func(string) string) (*config, error) {
 		dataDir:         cmp.Or(env.get("DATA_DIR"), "data"),
 		autoscalerToken: env.get("AUTOSCALER_TOKEN"),
 		console: console.Config{
-			Title:    "service",
-			Password: env.get("CONSOLE_PASSWORD"),
-			Token:    env.get("CONSOLE_TOKEN"),
+			Title:       "service",
+			Password:    env.get("CONSOLE_PASSWORD"),
+			Token:       env.get("CONSOLE_TOKEN"),
+			AllowBackup: env.flag("CONSOLE_ALLOW_BACKUP"),
 		},
 		cluster: cluster.Config{
 			Bind:          env.get("CLUSTER_ADDR"),

@@ -3,6 +3,7 @@ package forecast
 import (
 	"context"
 	"iter"
+	"math"
 	"slices"
 	"time"
 
@@ -66,6 +67,20 @@ func countByMinute(ctx context.Context, all []Schedule, of func(sc *Schedule, fr
 		}
 	}
 	return slices.DeleteFunc(minutes, func(m MinuteLoad) bool { return m.Ticks == 0 }), nil
+}
+
+// Upcoming returns up to n ticks, starting at from, in the trigger's zone.
+func (sc *Schedule) Upcoming(from time.Time, n int) (times []time.Time) {
+	if sc.Rule == nil {
+		return nil
+	}
+	for at := range sc.ticks(from.UnixNano(), math.MaxInt64) {
+		if len(times) == n {
+			break
+		}
+		times = append(times, time.Unix(0, at).In(sc.Rule.Location()))
+	}
+	return times
 }
 
 // ticks yields the wall times of the upcoming ticks in [from, to).

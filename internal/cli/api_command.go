@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// An apiCommand describes a command that calls one HTTP route. Its arguments fill
+// the route's wildcards and then argFields. All other query parameters and body
+// fields become flags.
+type apiCommand struct {
+	use, route string
+	short      string // default: the route's summary
+	example    string
+	argFields  []string
+	hidden     []string // fields that get no flag
+	idempotent bool     // adds --idempotency-key
+	confirm    string   // confirmation prompt, with a verb for the first argument
+	view       view     // default: all fields
+
+	// run, if set, replaces sending the request and printing the response. It
+	// receives the arguments that remain.
+	run func(ctx context.Context, r *request, args []string) error
+}
+
+// build returns the cobra command for c.
+func (a *app) build(c apiCommand) *cobra.Command {
+	method, path, _ := strings.Cut(c.route, " ")
+	summary, flags := a.spec.operation(method, path)
+	r := &request{method: method, path: path, query: url.Values{}, header: http.Header{}}
+	if c.view == nil {
+		c.view = details()
+	}
+
+	cmd := newCommand(c.use, cmp.Or(c.short, summary), func(ctx context.Context, args []string) error {
+		rest, err := a.fillPath(ctx, r, args)
+		if err != nil {
+			return err
+		}
+		if err := a.fillFields(r, flags, c.argFields, rest); err != nil {
+			return err
+		}
+		if c.confirm != "" {
+			if err := a.confirm(ctx, fmt.Sprintf(c.confirm, args[0])); err != nil {
+				return err
+			}
+		}
+		if c.run != nil {
+			return c.run(ctx, r, rest)
+		}
+		return a.callAndPrint(ctx, r, c.view)
+	})
+	cmd.Example = c.example
+
+	for _, f := range flags {
+		if !slices.Contains(c.argFields, f.field) && !slices.Contains(c.hidden, f.field) {
+			f.register(cmd)
+		}
+	}
+	if c.idempotent {
+		cmd.Flags().Func("idempotency-key", "unique `string` that makes the command safe to repeat", func(key string) error {
+			if key == "" {
+				return errors.New("must not be empty")
+			}
+			r.header.Set("Idempotency-Key", key)
+			return nil
+		})
+	}
+	cmd.ValidArgsFunction = a.completeName
+	return cmd
+}
+
+// fillPath replaces the wildcards in r's path with the leading arguments, and
+// returns the others.
+func (a *app) fillPath(ctx context.Context, r *request, args []string) (rest []string, err error) {
+	segments := strings.Split(r.path, "/")
+	for i, segment := range segments {
+		if !strings.HasPrefix(segment, "{") {
+			continue
+		}
+		name := args[0]
+		if segments[i-1] == "runs" {
+			if name, err = a.resolveRunID(ctx, name); err != nil {
+				return nil, err
+			}
+		}
+		// Unescaped, the name ".." would address another route.
+		segments[i], args = strings.ReplaceAll(url.PathEscape(name), ".", "%2E"), args[1:]
+	}
+	r.path = strings.Join(segments, "/")
+	return args, nil
+}
+
+// fillFields sets r's query and body from the flags that were given, and from the
+// arguments that correspond to argFields.
+func (a *app) fillFields(r *request, flags []*apiFlag, argFields, args []string) error {
+	body := make(map[string]any)
+	for _, f := range flags {
+		if i := slices.Index(argFields, f.field); i >= 0 && i < len(args) {
+			f.texts = args[i : i+1]
+		}
+		if len(f.texts) == 0 {
+			continue
+		}
+		if err := f.apply(r, body, a.Stdin); err != nil {
+			return err
+		}
+	}
+	if r.method != http.MethodGet {
+		r.body = body
+	}
+	return nil
+}
+
+// fields returns the body that fillFields created for a write.
+func (r *request) fields() map[string]any { return r.body.(map[string]any) }
+
+func (a *app) callAndPrint(ctx context.Context, r *request, v view) error {
+	doc := json.RawMessage("{}")
+	if err := a.client.call(ctx, r, &doc); err != nil {
+		return err
+	}
+	if more := member(doc, "more"); more != nil {
+		defer a.notef("The list is truncated. Continue with --from %s", more)
+	}
+	return a.print(doc, v)
+}
+
+// completionSources maps an argument's name to the route that lists its values and
+// the field that holds them.
+var completionSources = map[string]struct{ route, field string }{
+	"RUN": {"runs", "id"}, "TASK": {"tasks", "task"}, "SCHEDULE": {"schedules", "id"}, "QUEUE": {"queues", "name"}, "NODE": {"nodes", "id"},
+}
+
+// completeName completes an argument with names from the server.
+func (a *app) completeName(cmd *cobra.Command, args []string, prefix string) (names []string, _ cobra.ShellCompDirective) {
+	params := append(strings.Fields(cmd.Use)[1:], "")
+	source, ok := completionSources[strings.Trim(params[min(len(args), len(params)-1)], "[].")]
+
+	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
+	defer cancel()
+	var doc json.RawMessage
+	if ok && a.client.call(ctx, get(source.route, nil), &doc) == nil {
+		for _, item := range elements(member(doc, source.route)) {
+			if name := cell(member(item, source.field)); strings.HasPrefix(name, prefix) && !strings.ContainsAny(name, "$`") {
+				names = append(names, escape(name))
+			}
+		}
+	}
+	return names, cobra.ShellCompDirectiveNoFileComp
+}

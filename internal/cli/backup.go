@@ -1,0 +1,80 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/internal/disk"
+)
+
+func (a *app) backupCommand() *cobra.Command {
+	cmd := newCommand("backup FILE", "Download a backup of a running node", func(ctx context.Context, args []string) error {
+		if args[0] != "-" {
+			return a.saveBackup(ctx, args[0])
+		}
+		if a.IsTerminal(a.Stdout) {
+			return exitErrorf(exitUsage, "a backup is binary; redirect the output or pass a file name")
+		}
+		_, err := a.downloadBackup(ctx, a.Stdout)
+		return err
+	})
+	cmd.Example = "  escapement backup jobs.backup\n  escapement backup - | gzip > jobs.backup.gz"
+	return cmd
+}
+
+// saveBackup downloads to a temporary file, so that path is never incomplete.
+func (a *app) saveBackup(ctx context.Context, path string) error {
+	if info, err := os.Stat(path); err == nil {
+		if !info.Mode().IsRegular() {
+			return exitErrorf(exitUsage, "%s is not a regular file", path)
+		}
+		if err := a.confirm(ctx, fmt.Sprintf("Replace %s?", path)); err != nil {
+			return err
+		}
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.partial")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name()) //nolint:errcheck // fails after the rename
+
+	size, err := a.downloadBackup(ctx, f)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(f.Name(), path); err != nil {
+		return err
+	}
+	if err := disk.SyncDir(filepath.Dir(path)); err != nil {
+		return err
+	}
+	return a.print(map[string]any{"file": path, "bytes": size}, table("", "file", "bytes"))
+}
+
+func (a *app) downloadBackup(ctx context.Context, w io.Writer) (size int64, err error) {
+	var received atomic.Int64
+	stop := a.showProgress(func() string { return fmt.Sprintf("Downloaded %d MiB", received.Load()>>20) })
+	defer stop()
+
+	body, err := a.client.open(ctx, get("backup", nil), "application/octet-stream")
+	if err != nil {
+		return 0, err
+	}
+	defer body.Close() //nolint:errcheck // read-only
+
+	for err == nil {
+		size, err = io.CopyN(w, body, 1<<20)
+		received.Add(size)
+	}
+	if !errors.Is(err, io.EOF) {
+		return 0, fmt.Errorf("download backup: %w", err)
+	}
+	return received.Load(), nil
+}

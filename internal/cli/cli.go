@@ -1,0 +1,138 @@
+// Package cli implements the escapement command.
+//
+// Most online commands are rows of [apiCommand] that name an HTTP route. Their
+// flags come from the route's OpenAPI description, so a new run option, queue
+// setting or filter needs no change here. Each command produces a JSON document,
+// which is printed as is or rendered by a [view].
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"runtime/debug"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// Env is the process environment of a command.
+type Env struct {
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+	Getenv         func(name string) string
+	IsTerminal     func(stream any) bool // called with Stdin, Stdout or Stderr
+	Transport      http.RoundTripper     // nil uses the network
+}
+
+// An app holds the state of one invocation.
+type app struct {
+	Env
+	client *client
+	spec   *apiSpec
+	json   bool // --json
+	yes    bool // --yes
+}
+
+// Run executes a command line, without the program name, and returns the exit code.
+func Run(ctx context.Context, args []string, env Env) int {
+	a := &app{Env: env, client: &client{env: env}, spec: loadSpec()}
+	root := a.rootCommand()                   //nolint:contextcheck // cobra passes ctx to the commands
+	root.SetArgs(append([]string{}, args...)) // for nil, cobra would read os.Args
+
+	parsed := false
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		err := cmd.ValidateRequiredFlags()
+		parsed = err == nil
+		return err
+	}
+
+	cmd, err := root.ExecuteContextC(ctx)
+	if err == nil {
+		return 0
+	}
+	for line := range strings.SplitSeq("Error: "+strings.TrimSpace(err.Error()), "\n") {
+		a.notef("%s", strings.ReplaceAll(line, "\t", "  "))
+	}
+	switch {
+	case !parsed:
+		a.notef("Run '%s --help' for usage.", cmd.CommandPath())
+		return exitUsage
+	case ctx.Err() != nil:
+		return exitInterrupted
+	}
+	return exitCode(err)
+}
+
+func (a *app) rootCommand() *cobra.Command {
+	root := &cobra.Command{
+		Use: "escapement",
+		Long: `Operate an Escapement job scheduler.
+
+Online commands connect to the console at --url or ESCAPEMENT_URL. They
+authenticate with ESCAPEMENT_TOKEN, or with ESCAPEMENT_USER and
+ESCAPEMENT_PASSWORD. Offline commands never modify their source.`,
+		SilenceErrors: true,
+		SilenceUsage:  true,
+	}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		root.Version = info.Main.Version
+	}
+	root.SetOut(a.Stdout)
+	root.SetErr(a.Stderr)
+
+	flags := root.PersistentFlags()
+	flags.BoolVar(&a.json, "json", false, "print JSON instead of tables")
+	flags.BoolVarP(&a.yes, "yes", "y", false, "skip confirmation prompts")
+
+	online := []*cobra.Command{a.runsCommand(), a.schedulesCommand(), a.queuesCommand(), a.nodesCommand(), a.healthCommand(), a.backupCommand()}
+	for _, cmd := range online {
+		a.client.addFlags(cmd.PersistentFlags())
+	}
+	addSection(root, "Online commands:", online...)
+	addSection(root, "Offline commands:", a.lintCommand(), a.importCommand())
+	return root
+}
+
+// addSection adds commands under a heading of the help text.
+func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+		root.AddCommand(cmd)
+	}
+}
+
+// parentCommand returns a command that only has subcommands. By default, cobra
+// would exit with 0 for a misspelled one.
+func parentCommand(name, short string, children ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{Use: name, Short: short, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	cmd.AddCommand(children...)
+	return cmd
+}
+
+// newCommand returns a command that accepts the arguments named in use, where
+// [NAME] is optional and NAME... may repeat. Empty arguments, which usually come
+// from unset shell variables, are rejected.
+func newCommand(use, short string, run func(ctx context.Context, args []string) error) *cobra.Command {
+	names := strings.Fields(use)[1:]
+	validate := func(_ *cobra.Command, args []string) error {
+		switch {
+		case len(args) < len(names)-strings.Count(use, "["):
+			return fmt.Errorf("missing argument %s", names[len(args)])
+		case len(args) > len(names) && !strings.Contains(use, "..."):
+			return fmt.Errorf("unexpected argument %q", args[len(names)])
+		}
+		for i, arg := range args {
+			if arg == "" {
+				return fmt.Errorf("argument %d is empty", i+1)
+			}
+		}
+		return nil
+	}
+	return &cobra.Command{
+		Use: use, Short: short, Args: validate,
+		RunE: func(cmd *cobra.Command, args []string) error { return run(cmd.Context(), args) },
+	}
+}

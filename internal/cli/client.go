@@ -1,0 +1,263 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/escapement-go/scheduler/console"
+)
+
+// A client calls the console's HTTP API. It is not safe for concurrent use.
+type client struct {
+	env Env
+
+	// Flag values.
+	url, caFile string
+	headers     []string
+	timeout     time.Duration
+
+	base      *url.URL // set by configure
+	transport http.RoundTripper
+	index     uint64 // highest log index seen, for monotonic reads behind a load balancer
+}
+
+// A request is one API call.
+type request struct {
+	method string
+	path   string // escaped, and relative to api/v1
+	query  url.Values
+	header http.Header
+	body   any // encoded as JSON unless nil
+}
+
+func get(path string, query url.Values) *request {
+	return &request{method: http.MethodGet, path: path, query: query}
+}
+
+func (c *client) addFlags(flags *pflag.FlagSet) {
+	flags.StringVar(&c.url, "url", "", "URL of the console (default $ESCAPEMENT_URL)")
+	flags.StringVar(&c.caFile, "ca-file", "", "PEM file of trusted certificate authorities (default $ESCAPEMENT_CA_FILE)")
+	flags.StringArrayVarP(&c.headers, "header", "H", nil, "additional request header, as `'Name: value'`")
+	flags.DurationVar(&c.timeout, "request-timeout", 40*time.Second, "time limit per request, except for logs and backups")
+}
+
+// configure validates the connection settings on first use.
+func (c *client) configure() error {
+	if c.base != nil {
+		return nil
+	}
+	base, err := url.Parse(strings.TrimSpace(cmp.Or(c.url, c.env.Getenv("ESCAPEMENT_URL"))))
+	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
+		return exitErrorf(exitUsage, "set --url or ESCAPEMENT_URL to the console's URL, such as https://example.com/admin/jobs")
+	}
+	if c.timeout <= 0 {
+		return exitErrorf(exitUsage, "--request-timeout must be positive, got %v", c.timeout)
+	}
+
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	if file := cmp.Or(c.caFile, c.env.Getenv("ESCAPEMENT_CA_FILE")); file != "" {
+		pem, err := os.ReadFile(file)
+		if err != nil {
+			return exitErrorf(exitUsage, "--ca-file: %w", err)
+		}
+		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(pem) {
+			return exitErrorf(exitUsage, "--ca-file: %s contains no PEM certificate", file)
+		}
+	}
+	if c.transport = c.env.Transport; c.transport == nil {
+		c.transport = transport
+	}
+	base.Path = strings.TrimSuffix(strings.TrimRight(base.Path, "/"), "/api/v1") + "/api/v1"
+	c.base = base
+	return nil
+}
+
+// call sends r and decodes the JSON response, if there is one, into out.
+func (c *client) call(ctx context.Context, r *request, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	body, err := c.open(ctx, r, "application/json")
+	if err != nil || body == nil {
+		return err
+	}
+	defer body.Close() //nolint:errcheck // read-only
+
+	if err := json.NewDecoder(body).Decode(out); err != nil {
+		return r.lostResponse(fmt.Errorf("read response: %w", err))
+	}
+	return nil
+}
+
+// maxRateLimitRetries bounds the retries after status 429, a second apart.
+const maxRateLimitRetries = 3
+
+// open sends r and returns the response body, which must have the given media type.
+// The body is nil if a write returns no content.
+func (c *client) open(ctx context.Context, r *request, media string) (io.ReadCloser, error) {
+	for retries := 0; ; retries++ {
+		res, err := c.send(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		got, _, _ := mime.ParseMediaType(res.Header.Get("Content-Type"))
+		unhealthy := r.path == "health" && res.StatusCode == http.StatusServiceUnavailable // has a regular body
+		if got == media && (res.StatusCode < 300 || unhealthy) {
+			return res.Body, nil
+		}
+
+		if res.StatusCode != http.StatusNoContent || r.method == http.MethodGet {
+			err = c.responseError(r, res, got)
+		}
+		_ = res.Body.Close()
+		if res.StatusCode != http.StatusTooManyRequests || retries == maxRateLimitRetries || !sleep(ctx, time.Second) {
+			return nil, err
+		}
+	}
+}
+
+// send performs one HTTP request. It does not follow redirects, which could turn a
+// write into a read that appears to succeed.
+func (c *client) send(ctx context.Context, r *request) (*http.Response, error) {
+	if err := c.configure(); err != nil {
+		return nil, err
+	}
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
+	req, err := c.newHTTPRequest(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+
+	res, err := c.transport.RoundTrip(req)
+	switch {
+	case err != nil && connected.Load():
+		return nil, r.lostResponse(fmt.Errorf("no response from %s: %w", c.base.Host, err))
+	case err != nil:
+		return nil, exitErrorf(exitUnavailable, "connect to %s: %w", c.base.Host, err)
+	}
+	index, _ := strconv.ParseUint(res.Header.Get("Escapement-Index"), 10, 64)
+	c.index = max(c.index, index)
+	return res, nil
+}
+
+func (c *client) newHTTPRequest(ctx context.Context, r *request) (*http.Request, error) {
+	var body bytes.Buffer
+	if r.body != nil {
+		enc := json.NewEncoder(&body)
+		enc.SetEscapeHTML(false)
+		if err := enc.Encode(r.body); err != nil {
+			return nil, err
+		}
+	}
+	target := c.base.JoinPath(r.path)
+	target.User, target.RawQuery = nil, r.query.Encode()
+	req, err := http.NewRequestWithContext(ctx, r.method, target.String(), &body)
+	if err != nil {
+		return nil, err
+	}
+
+	maps.Copy(req.Header, r.header)
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("Escapement-Index", strconv.FormatUint(c.index, 10))
+	getenv := c.env.Getenv
+	if password, ok := c.base.User.Password(); ok {
+		req.SetBasicAuth(c.base.User.Username(), password)
+	} else if token := strings.TrimSpace(getenv("ESCAPEMENT_TOKEN")); token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
+	} else if password := getenv("ESCAPEMENT_PASSWORD"); password != "" {
+		req.SetBasicAuth(cmp.Or(getenv("ESCAPEMENT_USER"), getenv("USER"), getenv("USERNAME")), password)
+	}
+	for _, header := range c.headers {
+		name, value, ok := strings.Cut(header, ":")
+		if !ok {
+			return nil, exitErrorf(exitUsage, "--header must have the form 'Name: value'")
+		}
+		req.Header.Set(name, strings.TrimSpace(value))
+	}
+	return req, nil
+}
+
+// responseError converts an error response, or one that is not from the API.
+func (c *client) responseError(r *request, res *http.Response, media string) error {
+	code := statusExitCodes[res.StatusCode]
+	problem := new(console.Problem)
+	err := error(problem)
+	if media != "application/problem+json" || json.NewDecoder(res.Body).Decode(problem) != nil {
+		err = fmt.Errorf("%s returned %s instead of an API response; check that --url is the console's URL, including its path", c.base.Redacted(), res.Status)
+		if code == exitNotFound { // must not be mistaken for a missing run
+			code = exitFailure
+		}
+	}
+
+	switch {
+	case problem.Run != nil:
+		return exitErrorf(exitOutcomeUnknown, "%w; check with: escapement runs show %v", err, problem.Run)
+	case res.StatusCode == http.StatusBadGateway, res.StatusCode == http.StatusGatewayTimeout, errors.Is(err, context.DeadlineExceeded):
+		return r.lostResponse(err)
+	case res.StatusCode == http.StatusUnauthorized:
+		err = fmt.Errorf("%w; set ESCAPEMENT_TOKEN or ESCAPEMENT_PASSWORD", err)
+	case code == exitNotFound: // the server does not always name the resource
+		path, _ := url.PathUnescape(r.path)
+		err = fmt.Errorf("%s: %w", path, err)
+	case exitCode(err) == exitCorrupt:
+		err = fmt.Errorf("%w; stop the node and run: escapement verify DATA_DIR", err)
+	}
+	return &exitError{err, cmp.Or(code, exitCode(err))}
+}
+
+// lostResponse classifies a failure that occurred after r may have been received.
+func (r *request) lostResponse(err error) error {
+	if r.method == http.MethodGet {
+		return &exitError{err, exitUnavailable}
+	}
+	return exitErrorf(exitOutcomeUnknown, "%w; the change may have been applied", err)
+}
+
+// poll calls check, with a delay that grows to a second, until it reports true or
+// fails. It tolerates an unavailable server for up to the request timeout.
+func (c *client) poll(ctx context.Context, check func() (done bool, err error)) error {
+	lastResponse := time.Now()
+	for delay := 50 * time.Millisecond; ; delay = min(2*delay, time.Second) {
+		switch done, err := check(); {
+		case err == nil && !done:
+			lastResponse = time.Now()
+		case exitCode(err) != exitUnavailable || time.Since(lastResponse) > c.timeout:
+			return err
+		}
+		if !sleep(ctx, delay) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// sleep waits for d, and reports false if ctx is done first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

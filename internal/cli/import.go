@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"go/token"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/importer"
+)
+
+type importOptions struct {
+	dir, pkg, format string
+	zone, user       string
+	dryRun           bool
+}
+
+func (a *app) importCommand() *cobra.Command {
+	var o importOptions
+	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules.yaml and commands.go", func(_ context.Context, paths []string) error {
+		return a.importFiles(paths, o)
+	})
+	cmd.Example = "  crontab -l | escapement import - --zone Europe/Berlin\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
+
+	flags := cmd.Flags()
+	flags.StringVarP(&o.dir, "output", "o", ".", "`directory` for the two files, which must not exist yet")
+	flags.StringVar(&o.pkg, "package", "main", "Go package name")
+	flags.StringVar(&o.format, "format", importer.Auto, "crontab, system-crontab (with user names) or kubernetes")
+	flags.StringVar(&o.zone, "zone", "", "time zone of jobs that do not specify one")
+	flags.StringVar(&o.user, "user", "", "user who runs the commands of a user crontab")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "report the result without writing files")
+	return cmd
+}
+
+func (a *app) importFiles(paths []string, o importOptions) error {
+	if !token.IsIdentifier(o.pkg) {
+		return exitErrorf(exitUsage, "--package must be a Go identifier, got %q", o.pkg)
+	}
+	if _, err := cron.Parse("@daily", cron.WithZone(o.zone)); err != nil {
+		return exitErrorf(exitUsage, "--zone: %w", err)
+	}
+
+	im := &importer.Importer{Zone: o.zone, User: o.user}
+	for _, path := range paths {
+		text, err := readText(path, a.Stdin)
+		if err != nil {
+			return err
+		}
+		if path == "-" {
+			path = "stdin"
+		}
+		if err := im.Add(path, string(text), o.format); err != nil {
+			return &exitError{err, exitUsage}
+		}
+	}
+	if len(im.Jobs) > 0 && !o.dryRun {
+		if err := a.writeImport(im, o); err != nil {
+			return err
+		}
+	}
+
+	result := struct {
+		Schedules []*importer.Job  `json:"schedules,omitempty"`
+		Issues    []importer.Issue `json:"issues,omitempty"`
+	}{im.Jobs, im.Issues}
+	if err := a.print(result, table("schedules", "source", "id", "cron", "zone", "paused"), table("issues", "source", "effect", "issue=text")); err != nil {
+		return err
+	}
+	switch {
+	case len(im.Jobs) == 0:
+		return errors.New("no jobs were imported")
+	case slices.ContainsFunc(im.Issues, func(i importer.Issue) bool { return i.Effect != importer.Note }):
+		return errors.New("some jobs were skipped or paused and need manual changes")
+	}
+	return nil
+}
+
+// writeImport creates both output files, or neither.
+func (a *app) writeImport(im *importer.Importer, o importOptions) error {
+	schedules, err := im.ScheduleFile()
+	if err != nil {
+		return err
+	}
+	commands, err := im.GoFile(o.pkg)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(o.dir, 0o777); err != nil {
+		return err
+	}
+
+	schedulesPath, commandsPath := filepath.Join(o.dir, "schedules.yaml"), filepath.Join(o.dir, "commands.go")
+	if err := createFile(schedulesPath, schedules, 0o666); err != nil {
+		return err
+	}
+	if err := createFile(commandsPath, commands, 0o600); err != nil { // as private as a crontab, which may hold secrets
+		return errors.Join(err, os.Remove(schedulesPath))
+	}
+	a.notef("Wrote %s and %s.", schedulesPath, commandsPath)
+	return nil
+}
+
+// createFile is like [os.WriteFile], but never replaces a file or leaves a partial one.
+func createFile(path string, data []byte, mode os.FileMode) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return fmt.Errorf("%w; choose another directory with --output", err)
+	}
+	_, err = f.Write(data)
+	if err = errors.Join(err, f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return nil
+}

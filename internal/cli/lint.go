@@ -1,0 +1,158 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+)
+
+// A linter checks schedule files and cron expressions. Its exported fields are the
+// command's result.
+type linter struct {
+	Schedules []lintedSchedule    `json:"schedules,omitempty"`
+	Findings  []scheduler.Finding `json:"findings,omitempty"`
+	Errors    []string            `json:"errors,omitempty"`
+
+	zone, dialect string
+	tasks         []string
+	from          time.Time
+	ticks         uint8
+	strict        bool
+}
+
+type lintedSchedule struct {
+	ID          string      `json:"id"` // or the cron expression
+	Description string      `json:"description,omitempty"`
+	Next        []time.Time `json:"next"`
+}
+
+func (a *app) lintCommand() *cobra.Command {
+	l := &linter{from: time.Now()}
+	cmd := newCommand("lint PATH|EXPRESSION...", "Check schedule files or cron expressions, and list their next ticks", func(ctx context.Context, args []string) error {
+		err := l.lint(ctx, args)
+		return errors.Join(a.print(l, l.rows), err)
+	})
+	cmd.Example = "  escapement lint schedules.yaml --strict\n  escapement lint '30 2 * * *' --zone Europe/Berlin"
+
+	flags := cmd.Flags()
+	flags.StringVar(&l.zone, "zone", "UTC", "default time zone, as set by WithZone")
+	flags.StringVar(&l.dialect, "dialect", "standard|seconds?", "syntax of expression arguments, such as quartz")
+	flags.StringSliceVar(&l.tasks, "tasks", nil, "valid task names (default any)")
+	flags.Uint8VarP(&l.ticks, "ticks", "n", 3, "`number` of ticks to list")
+	flags.BoolVar(&l.strict, "strict", false, "fail on warnings too")
+	timeFlag(cmd, &l.from, "from", "list the ticks after this `time` (default now)")
+	return cmd
+}
+
+// lint checks all arguments, and returns an error if the command should fail.
+func (l *linter) lint(ctx context.Context, args []string) error {
+	for _, arg := range args {
+		var err error
+		if isCronExpression(arg) {
+			err = l.lintExpression(arg)
+		} else {
+			err = l.lintFile(ctx, arg)
+		}
+		if err != nil {
+			l.Errors = append(l.Errors, strings.Split(strings.TrimPrefix(err.Error(), "scheduler: lint: "), "\n")...)
+		}
+	}
+
+	problems := len(l.Errors)
+	for _, f := range l.Findings {
+		if f.Severity == scheduler.Fault || l.strict && f.Severity == scheduler.Warning {
+			problems++
+		}
+	}
+	if problems > 0 {
+		return fmt.Errorf("problems found: %d", problems)
+	}
+	return nil
+}
+
+// isCronExpression distinguishes an expression from a possibly misspelled path.
+func isCronExpression(arg string) bool {
+	_, err := os.Stat(arg)
+	return err != nil && (strings.HasPrefix(arg, "@") || len(strings.Fields(arg)) > 1 && filepath.Ext(arg) == "")
+}
+
+func (l *linter) lintExpression(expr string) error {
+	dialect, err := cron.ParseDialect(l.dialect)
+	if err != nil {
+		return err
+	}
+	trigger := scheduler.Cron(expr)
+	if !strings.HasPrefix(expr, "@every") { // intervals have no zone or dialect
+		trigger = scheduler.Cron(expr, scheduler.Zone(l.zone), scheduler.Dialect(dialect), scheduler.HashKey(expr))
+	}
+	next, err := trigger.Next(l.from, int(l.ticks))
+	if err != nil {
+		return errors.New(strings.TrimPrefix(err.Error(), "scheduler: next ticks: "))
+	}
+
+	l.Schedules = append(l.Schedules, lintedSchedule{ID: expr, Description: trigger.Describe(), Next: next})
+	for _, f := range trigger.Lint(l.from) {
+		f.Schedule = expr
+		l.Findings = append(l.Findings, f)
+	}
+	return nil
+}
+
+func (l *linter) lintFile(ctx context.Context, path string) error {
+	s, err := scheduler.New(scheduler.WithZone(l.zone), scheduler.WithTasks(l.tasks...), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
+	if err != nil {
+		return err
+	}
+	findings, err := s.Lint(ctx, scheduler.WithScheduleFile(path))
+	if err != nil {
+		return err
+	}
+	l.Findings = append(l.Findings, findings...)
+
+	// The public API lists ticks only for stored schedules, so plan the file directly.
+	cfg := &reconcile.Config{
+		File: path, Zone: l.zone, MaxPayload: math.MaxInt32, NoTasks: true,
+		Task: func(string) *reconcile.TaskDefaults { return nil }, HasTask: func(string) bool { return true },
+	}
+	node := bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]().Node(s)
+	plan, err := reconcile.New(cfg, node).Plan(ctx, cfg, false, l.from.UnixNano())
+	if err != nil {
+		return err
+	}
+	for _, sc := range plan.Schedules {
+		l.Schedules = append(l.Schedules, lintedSchedule{ID: sc.ID, Description: sc.Where, Next: sc.Upcoming(l.from, int(l.ticks))})
+	}
+	return nil
+}
+
+// rows is the result's [view]. Problems have the format of compiler errors.
+func (l *linter) rows(json.RawMessage) [][]string {
+	var rows, problems [][]string
+	for _, sc := range l.Schedules {
+		rows = append(rows, []string{sc.ID + " (" + sc.Description + ")"})
+		for _, t := range sc.Next {
+			rows = append(rows, []string{t.Format("  Mon 2006-01-02 15:04:05 MST")})
+		}
+	}
+	for _, text := range l.Errors {
+		problems = append(problems, []string{text})
+	}
+	for _, f := range l.Findings {
+		problems = append(problems, []string{f.String()})
+	}
+	return appendSection(rows, problems)
+}

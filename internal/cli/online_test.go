@@ -1,0 +1,164 @@
+package cli_test
+
+import (
+	"encoding/json"
+	"encoding/pem"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler/console"
+)
+
+func TestSchedules_Lifecycle(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		const id = "'team/a b?'"
+		sh.run("schedules set "+id+` --task echo --input "x" --cron '* * * * *' --attempts unlimited --exclusive --except '{"days":["2000-12-25"]}'`, 0, `team/a b\? +echo +1 `)
+		sh.run("schedules show "+id, 0, `definition.attempts: +unlimited`, `definition.exclusive: +true`, `2000-12-25`)
+		sh.run("schedules set "+id+" --attempts 3 --unset exclusive --if-version 1 --note fewer", 0)
+		sh.run("schedules set "+id+" --attempts 4 --if-version 1", 4)
+		if strings.Contains(sh.run("schedules show "+id, 0, `attempts: +3`), "exclusive") {
+			sh.Error("--unset did not reset the field")
+		}
+		sh.run("schedules versions "+id, 0, `2 +true .* token .* fewer`)
+		sh.run("schedules rollback "+id+" 1", 0, `echo +3 `)
+		sh.run("schedules run --wait "+id, 0, `succeeded`)
+
+		time.Sleep(90 * time.Second)
+		sh.run("schedules ticks "+id, 0, `00:01:00Z +- +ran +\S{36} +succeeded`)
+		sh.run("schedules explain "+id+" --at '2000-01-01 01:01+01'", 0, `outcome: +ran`)
+		sh.run("schedules backfill -y "+id+" --from -10m --to -8m", 0, `ticks: +2`)
+		sh.run("schedules pause "+id, 0, `true`)
+		sh.run("schedules resume "+id, 0)
+		sh.run("schedules delete "+id, 2, `--yes`)
+		sh.run("schedules list", 0, `team/a b.*every minute`)
+		sh.run("__complete schedules show te", 0, `team/a b\?\n`)
+		sh.run("schedules delete -y "+id, 0)
+		sh.run("schedules show "+id, 3)
+	})
+}
+
+func TestQueues_SetChangesOnlyGivenSettings(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		sh.enqueuePending(2)
+		sh.run("queues set default --limit 5 --rate n=10,per=1m", 0)
+		sh.run(`queues set default --key-rate '{"n": 2, "per": "1s"}'`, 0, `limit: +5`, `\nrate.n: +10`, `key_rate.n: +2`)
+		if out := sh.run("queues set default --rate {} --key-rate {}", 0); strings.Contains(out, "rate") {
+			sh.Error("{} did not remove the rate limits")
+		}
+		sh.run("queues pause default", 0)
+		sh.run("queues list", 0, `default +true +5 +0 +2`)
+		sh.run("queues resume default", 0, `default +- `)
+		sh.run("queues show ..", 3, `queues/\.\.: not found`)
+	})
+}
+
+func TestFlags_CoverAPIFields(t *testing.T) {
+	var spec struct {
+		Components struct {
+			Schemas map[string]struct{ Properties map[string]any }
+		}
+	}
+	if err := json.Unmarshal(console.OpenAPI(), &spec); err != nil {
+		t.Fatal(err)
+	}
+	for command, name := range map[string]string{"runs enqueue": "Submission", "queues set": "QueueBounds", "schedules set": "Fields"} {
+		var patterns []string
+		for field := range spec.Components.Schemas[name].Properties {
+			if !strings.Contains(" id task name input payload ", " "+field+" ") {
+				patterns = append(patterns, "--"+strings.ReplaceAll(field, "_", "-")+" ")
+			}
+		}
+		if len(patterns) == 0 {
+			t.Errorf("schema %s has no fields", name)
+		}
+		// A field with the name of a global flag would hide that flag.
+		newShell(t).run(command+" --help", 0, append(patterns, `(?s)Global Flags:.*--ca-file.*--header.*--json.*--request-timeout.*--url.*--yes`)...)
+	}
+}
+
+func TestUsage_RejectsBadInput(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		for line, pattern := range map[string]string{
+			"run":                                     `unknown command`,
+			"runs lst":                                `unknown command`,
+			"runs show":                               `missing argument RUN`,
+			"runs show ''":                            `empty`,
+			"runs show xyz":                           `not a run ID`,
+			"runs list extra":                         `unexpected argument`,
+			"runs list --from '2000-01-01 10:00'":     `offset`,
+			"runs cancel -y":                          `at least one filter`,
+			"runs cancel -y --task '' --state ready":  `empty`,
+			"runs cancel -y abcdef --dry-run":         `cannot be combined`,
+			"runs enqueue echo hello":                 `must be JSON`,
+			"runs enqueue nope":                       `nope`,
+			"runs enqueue echo --in 1h --in 2h":       `only once`,
+			"runs enqueue echo --meta x":              `key=value`,
+			"queues set default --limit many":         `limit`,
+			"queues set default --rate 10/m":          `key=value`,
+			"schedules set a --zone UTC --unset zone": `both`,
+			"health --url example":                    `--url`,
+		} {
+			sh.run(line, 2, pattern)
+		}
+		sh.run("runs list --json", 0, `"runs": \[\]`)
+	})
+}
+
+func TestHealth_ExitCodes(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		sh.run("health", 0, `role: +leader`)
+		sh.run("nodes list --url http://localhost/jobs/api/v1", 0, `a +- +true +true`)
+		sh.run("nodes workers", 0, `await, echo`)
+		sh.run("health --url http://localhost/jobs/runs", 1, `check that --url`)
+		sh.run("health --url http://localhost/other", 1, `check that --url`)
+
+		delete(sh.env, "ESCAPEMENT_TOKEN")
+		sh.run("health --wait 1h", 5, `ESCAPEMENT_TOKEN`)
+		sh.run("health -H 'Authorization: Bearer token'", 0)
+		sh.env["ESCAPEMENT_PASSWORD"] = "password"
+		sh.sched.Shutdown(sh.ctx)
+		sh.run("health --wait 1s --json", 6, `"ok": false`)
+	})
+}
+
+func TestClient_ClassifiesNetworkFailures(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch filepath.Base(r.URL.Path) {
+		case "pause":
+			http.Redirect(w, r, "/login", http.StatusFound)
+			return
+		case "backup":
+			w.Header().Set("Content-Type", "application/octet-stream")
+			w.(http.Flusher).Flush()
+		}
+		panic(http.ErrAbortHandler)
+	}))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	defer server.Close()
+
+	sh := newShell(t)
+	sh.env["ESCAPEMENT_URL"] = server.URL
+	sh.run("runs enqueue echo", 6, `certificate`)
+
+	t.Chdir(t.TempDir())
+	sh.write("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	sh.env["ESCAPEMENT_CA_FILE"] = "ca.pem"
+	sh.run("runs enqueue echo", 7, `may have been applied`)
+	sh.run("runs list", 6)
+	sh.run("queues pause mail", 1, `302`)
+
+	sh.write("old.backup", "intact")
+	sh.run("backup -y old.backup", 1, `unexpected EOF`)
+	files, _ := filepath.Glob("old*")
+	if data, _ := os.ReadFile("old.backup"); string(data) != "intact" || len(files) != 1 {
+		t.Errorf("a failed download left %v and the contents %q", files, data)
+	}
+}

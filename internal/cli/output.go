@@ -1,0 +1,202 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+)
+
+// A view renders a JSON document as rows of cells, which are then escaped and
+// aligned. An empty row starts a new table.
+type view func(doc json.RawMessage) [][]string
+
+// print writes a result to standard output, as JSON if --json is set and otherwise
+// through each view in turn.
+func (a *app) print(result any, views ...view) error {
+	var doc bytes.Buffer
+	enc := json.NewEncoder(&doc)
+	enc.SetEscapeHTML(false)
+	if a.json {
+		enc.SetIndent("", "  ")
+	}
+	if err := enc.Encode(result); err != nil {
+		return err
+	}
+	if a.json {
+		return a.printJSON(doc.String())
+	}
+
+	var rows [][]string
+	for _, v := range views {
+		rows = appendSection(rows, v(doc.Bytes()))
+	}
+	var out bytes.Buffer
+	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	for _, row := range rows {
+		for i := range row {
+			row[i] = escape(row[i])
+		}
+		_, _ = fmt.Fprintln(w, strings.Join(row, "\t")) // buffer writes cannot fail
+	}
+	_ = w.Flush()
+	_, err := out.WriteTo(a.Stdout)
+	return err
+}
+
+// printJSON writes encoded JSON, escaping the control characters that JSON allows
+// in strings. The decoded value is unchanged.
+func (a *app) printJSON(doc string) error {
+	var b strings.Builder
+	for _, r := range doc {
+		if r != '\n' && isControl(r) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	_, err := io.WriteString(a.Stdout, b.String())
+	return err
+}
+
+// appendSection appends section to rows, separated by an empty row.
+func appendSection(rows, section [][]string) [][]string {
+	if len(rows) > 0 && len(section) > 0 {
+		rows = append(rows, nil)
+	}
+	return append(rows, section...)
+}
+
+// table shows the array at path with one row per element, or the object at path as
+// a single row. Each column is a field path, optionally preceded by "heading=".
+func table(path string, columns ...string) view {
+	return func(doc json.RawMessage) [][]string {
+		value := lookup(doc, path)
+		if value == nil {
+			return nil
+		}
+		items := elements(value)
+		rows := make([][]string, len(items)+1)
+		for _, column := range columns {
+			heading, field, _ := strings.Cut(column, "=")
+			rows[0] = append(rows[0], strings.ToUpper(heading))
+			for i, item := range items {
+				rows[i+1] = append(rows[i+1], tableCell(item, cmp.Or(field, heading)))
+			}
+		}
+		return rows
+	}
+}
+
+// maxErrorWidth limits errors in tables, since they may contain stack traces.
+const maxErrorWidth = 80
+
+func tableCell(item json.RawMessage, field string) string {
+	text := cell(lookup(item, field))
+	switch {
+	case field == "state" && string(lookup(item, "retrying")) == "true":
+		return "retrying" // the name that --state uses
+	case field == "error" && len([]rune(text)) > maxErrorWidth:
+		return string([]rune(text)[:maxErrorWidth]) + "..."
+	}
+	return text
+}
+
+// userFields hold application data, which details prints as unmodified JSON.
+var userFields = []string{"input", "result", "published", "meta"}
+
+// details shows all fields of an object except the omitted paths, one per line.
+// Arrays of objects follow as tables.
+func details(omit ...string) view {
+	return func(doc json.RawMessage) [][]string {
+		var rows, tables [][]string
+		var visit func(prefix string, object json.RawMessage)
+		visit = func(prefix string, object json.RawMessage) {
+			for _, name := range fieldNames(object) {
+				path, value := prefix+name, member(object, name)
+				switch {
+				case slices.Contains(omit, path):
+				case slices.Contains(userFields, name):
+					rows = append(rows, []string{path + ":", string(value)})
+				case bytes.HasPrefix(value, []byte("{")):
+					visit(path+".", value)
+				case bytes.HasPrefix(value, []byte("[{")):
+					tables = appendSection(tables, [][]string{{path + ":"}})
+					tables = append(tables, table("", fieldNames(elements(value)...)...)(value)...)
+				default:
+					label := path + ":"
+					for _, item := range elements(value) {
+						rows, label = append(rows, []string{label, cell(item)}), ""
+					}
+				}
+			}
+		}
+		visit("", doc)
+		return appendSection(rows, tables)
+	}
+}
+
+// cell formats a JSON value for display. Times lose their fractional seconds.
+func cell(value json.RawMessage) string {
+	var text string
+	if bytes.HasPrefix(value, []byte(`["`)) {
+		var items []string
+		for _, item := range elements(value) {
+			items = append(items, cell(item))
+		}
+		return strings.Join(items, ", ")
+	}
+	if json.Unmarshal(value, &text) != nil {
+		text = string(value)
+	}
+	if t, err := time.Parse(time.RFC3339, text); err == nil {
+		return t.Format(time.RFC3339)
+	}
+	return cmp.Or(text, "-")
+}
+
+// lookup returns the value at a dotted path, doc for "", or nil if there is none.
+func lookup(doc json.RawMessage, path string) json.RawMessage {
+	for name := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '.' }) {
+		doc = member(doc, name)
+	}
+	return doc
+}
+
+// member returns a field of a JSON object, or nil if there is none.
+func member(object json.RawMessage, name string) json.RawMessage {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(object, &fields) // other values have no fields
+	return fields[name]
+}
+
+// elements returns the elements of a JSON array. Any other non-null value is its
+// own single element.
+func elements(value json.RawMessage) (items []json.RawMessage) {
+	if value != nil && json.Unmarshal(value, &items) != nil {
+		return []json.RawMessage{value}
+	}
+	return items
+}
+
+// fieldNames returns the distinct field names of JSON objects, in document order.
+func fieldNames(objects ...json.RawMessage) (names []string) {
+	for _, object := range objects {
+		dec := json.NewDecoder(bytes.NewReader(object))
+		for start, _ := dec.Token(); start == json.Delim('{') && dec.More(); {
+			key, _ := dec.Token()
+			if dec.Decode(new(json.RawMessage)) != nil {
+				break
+			}
+			if name := fmt.Sprint(key); !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}

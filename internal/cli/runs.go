@@ -1,0 +1,179 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler"
+)
+
+var (
+	runColumns = []string{"id", "task", "state", "queue", "attempt", "created", "error"}
+	runDetails = details("gist")
+)
+
+// A runPage is a page of runs. They stay encoded to preserve fields that only a
+// newer server has.
+type runPage struct {
+	Runs  []json.RawMessage `json:"runs"`
+	Next  string            `json:"next,omitempty"`
+	Total *int              `json:"total,omitempty"`
+}
+
+func (a *app) runsCommand() *cobra.Command {
+	return parentCommand("runs", "List, inspect and control runs",
+		a.listRunsCommand(),
+		a.build(apiCommand{use: "show RUN", route: "GET runs/{id}", short: "Show a run with its input, result and attempts", view: runDetails}),
+		a.build(apiCommand{use: "explain RUN", route: "GET runs/{id}/explain", view: details("run")}),
+		a.logsCommand(),
+		a.buildEnqueue(apiCommand{
+			use: "enqueue TASK [INPUT]", route: "POST runs", argFields: []string{"task", "input"}, hidden: []string{"name", "payload"},
+			example: `  escapement runs enqueue email.send '{"to": "a@example.com"}' --in 10m` + "\n  escapement runs enqueue report @input.json --wait",
+		}),
+		a.build(apiCommand{
+			use: "wait RUN", route: "GET runs/{id}", short: "Wait for a run to finish, and fail unless it succeeds", hidden: []string{"as_of"},
+			run: func(ctx context.Context, r *request, _ []string) error { return a.waitForRun(ctx, r) },
+		}),
+		a.bulkCommand("Retry"),
+		a.bulkCommand("Cancel", "first"),
+		a.build(apiCommand{use: "pause RUN", route: "POST runs/{id}/pause", view: table("", "id", "task", "state", "paused")}),
+		a.build(apiCommand{use: "resume RUN", route: "POST runs/{id}/resume", view: table("", "id", "task", "state", "paused")}),
+		a.build(apiCommand{
+			use: "signal RUN NAME [VALUE]", route: "POST runs/{id}/signals/{name}", idempotent: true, run: a.sendSignal,
+			example: `  escapement runs signal 178f35 go-live '{"approved": true}'`,
+		}),
+	)
+}
+
+// resolveRunID expands the suffix of a run ID, as the console displays it.
+func (a *app) resolveRunID(ctx context.Context, text string) (string, error) {
+	if id, err := scheduler.ParseRunID(text); err == nil {
+		return id.String(), nil
+	}
+	if strings.Contains(text, ",") { // the server would read a list
+		return "", exitErrorf(exitUsage, "%q is not a run ID", text)
+	}
+	var page runPage
+	if err := a.client.call(ctx, get("runs", url.Values{"id": {text}}), &page); err != nil {
+		return "", err
+	}
+	switch len(page.Runs) {
+	case 0:
+		return "", exitErrorf(exitNotFound, "no recent run has an ID that ends in %q", text)
+	case 1:
+		return cell(member(page.Runs[0], "id")), nil
+	}
+	return "", exitErrorf(exitUsage, "%q is ambiguous; list the matches with: escapement runs list --id %[1]s", text)
+}
+
+func (a *app) listRunsCommand() *cobra.Command {
+	var limit uint32
+	cmd := a.build(apiCommand{
+		use: "list", route: "GET runs", hidden: []string{"limit"},
+		example: "  escapement runs list --state failed,retrying --from -2h\n  escapement runs list --meta order=4711",
+		run: func(ctx context.Context, r *request, _ []string) error {
+			page, err := a.listRuns(ctx, r, int(min(cmp.Or(limit, math.MaxInt32), math.MaxInt32)))
+			if err != nil {
+				return err
+			}
+			if page.Next != "" && !a.json {
+				defer a.notef("More runs may match. Raise --limit to list them.")
+			}
+			return a.print(page, table("runs", runColumns...))
+		},
+	})
+	cmd.Flags().Uint32Var(&limit, "limit", 50, "maximum `number` of runs; 0 lists all")
+	return cmd
+}
+
+// listRuns requests pages until it has limit runs or there are no more.
+func (a *app) listRuns(ctx context.Context, r *request, limit int) (runPage, error) {
+	stop := a.showProgress(func() string { return "Listing runs" })
+	defer stop()
+
+	all := runPage{Runs: []json.RawMessage{}}
+	for {
+		var page runPage
+		r.query.Set("limit", strconv.Itoa(limit-len(all.Runs)))
+		if err := a.client.call(ctx, r, &page); err != nil {
+			return all, err
+		}
+		all = runPage{append(all.Runs, page.Runs...), page.Next, cmp.Or(all.Total, page.Total)}
+		if page.Next == "" || len(all.Runs) >= limit {
+			return all, nil
+		}
+		r.query.Set("after", page.Next)
+	}
+}
+
+// buildEnqueue builds a command that creates a run. It prints only the run's ID,
+// for use in scripts, or the finished run with --wait.
+func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
+	var wait bool
+	c.idempotent = true
+	c.run = func(ctx context.Context, r *request, _ []string) error {
+		var run json.RawMessage
+		if err := a.client.call(ctx, r, &run); err != nil {
+			return err
+		}
+		id := cell(member(run, "id"))
+		if !wait {
+			return a.print(run, func(json.RawMessage) [][]string { return [][]string{{id}} })
+		}
+
+		a.notef("Enqueued run %s.", id)
+		err := a.waitForRun(ctx, get("runs/"+id, nil))
+		if exitCode(err) == exitUnavailable { // that code would invite a second enqueue
+			return exitErrorf(exitOutcomeUnknown, "%w; continue with: escapement runs wait %s", err, id)
+		}
+		return err
+	}
+	cmd := a.build(c)
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait for the run to finish, and fail unless it succeeds")
+	return cmd
+}
+
+// waitForRun repeats r until the run has finished, and prints it.
+func (a *app) waitForRun(ctx context.Context, r *request) error {
+	var run json.RawMessage
+	var state scheduler.RunState
+	stop := a.showProgress(func() string { return "Waiting for the run to finish" })
+	err := a.client.poll(ctx, func() (bool, error) {
+		if err := a.client.call(ctx, r, &run); err != nil {
+			return false, err
+		}
+		if next := member(run, "continued_as"); next != nil {
+			r = get("runs/"+cell(next), nil)
+			return false, nil
+		}
+		err := json.Unmarshal(member(run, "state"), &state)
+		return state.Final(), err
+	})
+	stop()
+	if err != nil {
+		return err
+	}
+
+	if err := a.print(run, runDetails); err != nil || state == scheduler.Succeeded {
+		return err
+	}
+	return fmt.Errorf("run %v", state)
+}
+
+func (a *app) sendSignal(ctx context.Context, r *request, args []string) (err error) {
+	r.body = json.RawMessage("null")
+	if len(args) > 0 {
+		if r.body, err = parseJSON(args[0], a.Stdin); err != nil {
+			return exitErrorf(exitUsage, "invalid value: %w", err)
+		}
+	}
+	return a.callAndPrint(ctx, r, table("", runColumns...))
+}

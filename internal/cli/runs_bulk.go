@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/console"
+)
+
+// bulkCommand returns the command for the verb "Retry" or "Cancel", which takes
+// either run IDs or filter flags.
+func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
+	action := strings.ToLower(verb)
+	var dryRun bool
+	cmd := a.build(apiCommand{
+		use: action + " [RUN...]", route: "POST runs/" + action, short: verb + " runs by ID or by filter", hidden: append(hidden, "count"),
+		example: fmt.Sprintf("  escapement runs %s 178f35\n  escapement runs %[1]s --task email.send --state retrying", action),
+		run: func(ctx context.Context, r *request, ids []string) error {
+			switch {
+			case len(ids) == 0 && len(r.query) == 0:
+				return exitErrorf(exitUsage, "pass run IDs or at least one filter, such as --task")
+			case len(ids) == 0:
+				return a.changeMatchingRuns(ctx, verb, r, dryRun)
+			case len(r.query)+len(r.fields()) > 0 || dryRun:
+				return exitErrorf(exitUsage, "run IDs cannot be combined with filters or other bulk flags")
+			}
+			return a.changeRuns(ctx, action, ids)
+		},
+	})
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only count the runs that the filter would affect")
+	return cmd
+}
+
+// changeRuns applies an action to each run, continuing after failures.
+func (a *app) changeRuns(ctx context.Context, action string, ids []string) (err error) {
+	for i := range ids {
+		if ids[i], err = a.resolveRunID(ctx, ids[i]); err != nil {
+			return err
+		}
+	}
+	if action == "cancel" {
+		if err := a.confirm(ctx, "Cancel "+strings.Join(ids, ", ")+"?"); err != nil {
+			return err
+		}
+	}
+
+	var changed runPage
+	var errs []error
+	for _, id := range ids {
+		var run json.RawMessage
+		if err := a.client.call(ctx, &request{method: http.MethodPost, path: "runs/" + id + "/" + action}, &run); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		changed.Runs = append(changed.Runs, run)
+	}
+	if len(changed.Runs) > 0 {
+		errs = append(errs, a.print(changed, table("runs", runColumns...)))
+	}
+	return errors.Join(errs...)
+}
+
+// changeMatchingRuns previews, confirms and performs the bulk request r.
+func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *request, dryRun bool) error {
+	query := maps.Clone(r.query)
+	query.Set("action", strings.ToLower(verb))
+	var preview console.Preview
+	if err := a.client.call(ctx, get("runs/preview", query), &preview); err != nil {
+		return err
+	}
+	switch {
+	case preview.Refused != "":
+		return exitErrorf(exitDenied, "%s", preview.Refused)
+	case dryRun || preview.Will == 0:
+		return a.print(preview, table("", "matching", "affected=will"), table("left", "skipped=n", "reason"))
+	}
+	if err := a.confirm(ctx, fmt.Sprintf("%s %d of %d matching runs?", verb, preview.Will, preview.Matching)); err != nil {
+		return err
+	}
+
+	r.fields()["count"] = preview.Will // the server rejects the request if many more match by now
+	var op console.Operation
+	if err := a.client.call(ctx, r, &op); err != nil {
+		return err
+	}
+	if err := a.waitForOperation(ctx, &op); err != nil {
+		return err
+	}
+	if err := a.print(op, table("", "action", "state", "done", "expected")); err != nil || op.State == "done" {
+		return err
+	}
+	return fmt.Errorf("operation %s: %s", op.State, op.Reason)
+}
+
+// waitForOperation updates op until it ends. If ctx is done, it stops the operation.
+func (a *app) waitForOperation(ctx context.Context, op *console.Operation) error {
+	var done atomic.Int64
+	path, total := "operations/"+op.ID.String(), op.Expected
+	stop := a.showProgress(func() string { return fmt.Sprintf("Processed %d of %d runs", done.Load(), total) })
+	defer stop()
+
+	err := a.client.poll(ctx, func() (bool, error) {
+		err := a.client.call(ctx, get(path, nil), op)
+		done.Store(int64(op.Done))
+		return slices.Contains([]string{"done", "stopped", "failed"}, op.State), err
+	})
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		if err = a.client.call(context.WithoutCancel(ctx), &request{method: http.MethodDelete, path: path}, op); err == nil {
+			return fmt.Errorf("interrupted after about %d of %d runs", op.Done, total)
+		}
+	}
+	return exitErrorf(exitOutcomeUnknown, "operation %v may still be running: %w", op.ID, err)
+}

@@ -1,0 +1,114 @@
+package cli_test
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestRuns_Lifecycle(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		id := sh.run(`runs enqueue echo "hello" --at +1h --queue mail --priority high --attempts 2 --meta order=0042 --meta to=a,b=c`, 0)
+		short := id[len(id)-6:]
+		sh.run("runs show "+short, 0, `queue: +mail`, `priority: +high`, `due: +2000-01-01T01:00`, `{"order":"0042","to":"a,b=c"}`)
+		sh.run("runs explain "+short, 0, `reason: +\w`, `due +false`)
+		sh.run("runs list --state scheduled,ready --meta order=0042 --from -1h", 0, id+` +echo +scheduled +mail`)
+		sh.run("runs list --meta order=42 --json", 0, `"runs": \[\]`)
+		sh.run("runs pause "+id, 0, `true`)
+		sh.run("runs resume "+id, 0)
+		sh.run("runs retry "+id, 0, id)
+		sh.run("runs wait "+id, 0, `result: +"hello"`)
+
+		pending := sh.run(`runs enqueue echo "x" --in 1h`, 0)
+		sh.run("runs cancel -y "+id+" "+pending, 4, pending+` +echo +canceled`, `Error: .*`+id)
+		sh.run(`runs enqueue fail "boom" --wait`, 1, `error: +boom`, `Error: run failed`)
+
+		id = sh.run(`runs enqueue await ""`, 0)
+		sh.stdin = "\ufeff\"yes\"\r\n"
+		sh.run("runs signal "+id+" proceed @-", 0)
+		sh.run("runs wait "+id, 0, `result: +"yes"`)
+	})
+}
+
+func TestRuns_IdempotencyKeyDeduplicates(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		const line = `runs enqueue echo "x" --in 1h --idempotency-key payroll-1`
+		sh.run(line, 0, sh.run(line, 0))
+	})
+}
+
+func TestRuns_ListFollowsPages(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		sh.enqueuePending(520)
+		for flag, want := range map[string]int{"": 50, "--limit 510": 510, "--limit 0": 520} {
+			if got := strings.Count(sh.run("runs list --json "+flag, 0), `"echo"`); got != want {
+				sh.Errorf("%s: got %d runs, want %d", flag, got, want)
+			}
+		}
+	})
+}
+
+func TestRuns_BulkCancelNeedsConfirmation(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		sh.enqueuePending(120)
+		sh.run("runs cancel --task echo", 2, `Cancel 120 of 120 matching runs\? Pass --yes`)
+		sh.terminal, sh.stdin = true, "\n"
+		sh.run("runs cancel --task echo", 1, `aborted`)
+		sh.run("runs cancel --task echo --dry-run -y", 0, `120 +120`)
+		sh.stdin = "y\n"
+		sh.run("runs cancel --task echo --rate 20", 0, `cancel +done +120`, `Processed \d+ of 120`)
+		sh.run("runs cancel --task echo", 0, `120 +0`, `120 +canceled`)
+	})
+}
+
+func TestRuns_InterruptStopsBulkOperation(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		sh.enqueuePending(30)
+		ctx, cancel := context.WithTimeout(sh.ctx, 5*time.Second)
+		defer cancel()
+		sh.ctx = ctx
+		sh.run("runs cancel --task echo --rate 1 -y", 130, `interrupted after`)
+
+		time.Sleep(time.Minute)
+		sh.ctx = sh.Context()
+		sh.run("runs cancel --task echo --dry-run", 0, `30 +2\d`)
+	})
+}
+
+func TestLogs_FollowResumesWithoutDuplicates(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		id := sh.run(`runs enqueue echo '"one two three"'`, 0)
+		server, requests := sh.handler, 0
+		sh.handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if requests++; requests == 2 {
+				w.WriteHeader(http.StatusBadGateway)
+				return
+			}
+			ctx, cancel := context.WithTimeout(r.Context(), 4*time.Second) // a proxy's timeout
+			defer cancel()
+			server.ServeHTTP(w, r.WithContext(ctx))
+		})
+		sh.run("runs logs -f "+id, 0, `\A.* one\n.* two\n.* three\n\z`)
+		sh.run("runs logs --json --last 1 "+id, 0, `\A{.*"three"}\n\z`)
+	})
+}
+
+func TestOutput_EscapesControlCharacters(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		const input, controls = `"日本\u001b[2J\u009b\u202e\u007f\r"`, "\x1b\u009b\u202e\x7f\r"
+		logged, failed := sh.run("runs enqueue echo "+input, 0), sh.run("runs enqueue fail "+input, 0)
+		for _, line := range []string{"runs wait " + logged, "runs logs " + logged, "runs show " + failed, "runs explain " + failed, "runs list"} {
+			if out := sh.run(line, 0, `日本`) + sh.run(line+" --json", 0, `日本`); strings.ContainsAny(out, controls) {
+				sh.Errorf("%s printed a control character: %q", line, out)
+			}
+		}
+
+		var run struct{ Input string }
+		if err := json.Unmarshal([]byte(sh.run("runs show --json "+logged, 0)), &run); err != nil || run.Input != "日本\x1b[2J\u009b\u202e\x7f\r" {
+			sh.Errorf("JSON changed the input to %q (%v)", run.Input, err)
+		}
+	})
+}

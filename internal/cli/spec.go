@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/escapement-go/scheduler/console"
+)
+
+// An apiSpec is the part of the OpenAPI document that flags are derived from.
+type apiSpec struct {
+	Paths map[string]map[string]struct {
+		Summary    string
+		Parameters []struct {
+			Name, In, Description string
+			Schema                schema
+		}
+		RequestBody struct {
+			Content map[string]struct{ Schema schema }
+		}
+	}
+	Components struct{ Schemas map[string]schema }
+}
+
+// A schema is a JSON Schema.
+type schema struct {
+	Ref                  string `json:"$ref"`
+	Type                 any    // a name or a list of names
+	Format, Description  string
+	Enum, Examples       []json.RawMessage
+	Items                *schema
+	AnyOf, OneOf         []schema
+	Properties           map[string]schema
+	AdditionalProperties json.RawMessage
+}
+
+var loadSpec = sync.OnceValue(func() *apiSpec {
+	spec := new(apiSpec)
+	if err := json.Unmarshal(console.OpenAPI(), spec); err != nil {
+		panic("cli: invalid embedded OpenAPI document: " + err.Error())
+	}
+	return spec
+})
+
+// operation returns the summary of a route, and a new flag for each of its query
+// parameters and body fields.
+func (s *apiSpec) operation(method, path string) (summary string, flags []*apiFlag) {
+	op, ok := s.Paths["/"+path][strings.ToLower(method)]
+	if !ok {
+		panic("cli: unknown route " + method + " " + path)
+	}
+
+	for _, p := range op.Parameters {
+		if p.In != "query" {
+			continue
+		}
+		name, isMap := strings.CutSuffix(p.Name, ".{key}")
+		p.Schema.Description = p.Description
+		if isMap {
+			p.Schema = schema{Type: "object", Description: "filter by " + name, AdditionalProperties: json.RawMessage(`{"type":"string"}`)}
+		}
+		flags = append(flags, &apiFlag{field: name, inQuery: true, schema: s.resolve(p.Schema)})
+	}
+
+	fields := s.resolve(op.RequestBody.Content["application/json"].Schema).Properties
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		flags = append(flags, &apiFlag{field: name, schema: s.resolve(fields[name])})
+	}
+	summary, _, _ = strings.Cut(op.Summary, " Supports ") // the rest describes HTTP headers
+	return strings.TrimSuffix(summary, "."), flags
+}
+
+// resolve follows references, and reduces a nullable schema to its non-null form.
+func (s *apiSpec) resolve(in schema) schema {
+	out := in
+	choices := slices.DeleteFunc(slices.Concat(in.AnyOf, in.OneOf), func(c schema) bool { return c.Type == "null" })
+	if ref, ok := strings.CutPrefix(in.Ref, "#/components/schemas/"); ok {
+		name, property, nested := strings.Cut(ref, "/properties/")
+		if out = s.Components.Schemas[name]; nested {
+			out = out.Properties[property]
+		}
+		out = s.resolve(out)
+	} else if len(choices) == 1 {
+		out = s.resolve(choices[0])
+	} else if in.Items != nil {
+		out.Items = new(s.resolve(*in.Items))
+	}
+	out.Description = cmp.Or(in.Description, out.Description)
+	return out
+}
+
+// kind returns the schema's type, or "time" for a date-time, "value" for a union
+// of scalars, "key=value" for a map of strings and "json" for any value.
+func (s *schema) kind() string {
+	name, _ := s.Type.(string)
+	if union, ok := s.Type.([]any); ok {
+		if union = slices.DeleteFunc(slices.Clone(union), func(t any) bool { return t == "null" }); len(union) != 1 {
+			return "value"
+		}
+		name, _ = union[0].(string)
+	}
+	switch {
+	case s.Format == "date-time":
+		return "time"
+	case name == "" && len(s.Enum) > 0:
+		return "string"
+	case cell(member(s.AdditionalProperties, "type")) == "string":
+		return "key=value"
+	}
+	return cmp.Or(name, "json")
+}
+
+// choices returns the allowed values of the schema or its items, if it lists them.
+func (s *schema) choices() (values []string) {
+	for _, value := range cmp.Or(s.Items, s).Enum {
+		if string(value) != "null" {
+			values = append(values, cell(value))
+		}
+	}
+	return values
+}

@@ -1,0 +1,146 @@
+// Package importer converts crontabs and Kubernetes CronJobs to a schedule file and
+// the Go declarations of its commands. It preserves the source's retry, overlap and
+// catch-up behavior, and reports every setting that it cannot convert.
+package importer
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+)
+
+// Source formats.
+const (
+	Auto          = "auto"
+	Crontab       = "crontab"
+	SystemCrontab = "system-crontab" // has a user name before each command
+	Kubernetes    = "kubernetes"
+)
+
+// Effects of an [Issue] on its job.
+const (
+	Note    = "note"    // the job was imported
+	Paused  = "paused"  // the job was imported paused, because it needs manual changes
+	Skipped = "skipped" // the job was not imported
+)
+
+// An Importer accumulates the jobs of one or more sources.
+type Importer struct {
+	Zone string // for jobs that do not specify one
+	User string // owner of user crontabs
+
+	Jobs   []*Job
+	Issues []Issue
+
+	ids map[string]bool
+}
+
+// An Issue is a part of the source that could not be converted exactly.
+type Issue struct {
+	Source string `json:"source"` // file:line
+	Effect string `json:"effect"`
+	Text   string `json:"text"`
+}
+
+// A Job is an entry of the schedule file, with the command that it runs.
+type Job struct {
+	ID           string            `yaml:"id" json:"id"`
+	Cron         string            `yaml:"cron" json:"cron"`
+	Zone         string            `yaml:"zone,omitempty" json:"zone,omitempty"`
+	Jitter       string            `yaml:"jitter,omitempty" json:"-"`
+	Task         string            `yaml:"task" json:"-"`
+	Input        map[string]string `yaml:"input,omitempty" json:"-"`
+	Paused       bool              `yaml:"paused,omitempty" json:"paused,omitempty"`
+	Overlap      string            `yaml:"overlap" json:"-"`
+	CatchUp      string            `yaml:"catch_up,omitempty" json:"-"`
+	CatchUpAge   string            `yaml:"catch_up_age,omitempty" json:"-"`
+	Attempts     int64             `yaml:"attempts" json:"-"`
+	Backoff      string            `yaml:"backoff,omitempty" json:"-"`
+	MaxBackoff   string            `yaml:"max_backoff,omitempty" json:"-"`
+	Timeout      string            `yaml:"timeout" json:"-"`
+	TotalTimeout string            `yaml:"total_timeout,omitempty" json:"-"`
+	Source       string            `yaml:"-" json:"source"` // file:line
+
+	program program
+}
+
+// A program holds the fields of exec.Program and, if image is set, exec.Container.
+type program struct {
+	path, dir, user string
+	args            []string
+	env             map[string]string
+	secrets         map[string]string // the program's variable to the worker's variable
+	memory          int64
+	cpu             float64
+	graceSeconds    uint32
+
+	image, network string
+	volumes        []string
+}
+
+var manifestStart = regexp.MustCompile(`(?m)\A\s*[{\[]|^[ -]*["']?(apiVersion|kind)["']?\s*:`)
+
+// Add converts the UTF-8 text of the named file. Problems with single jobs become
+// issues; an error means that the file as a whole is unusable.
+func (im *Importer) Add(name, text, format string) (err error) {
+	if strings.ContainsRune(text, 0) {
+		return fmt.Errorf("%s: not a text file", name)
+	}
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
+	if format == Auto && manifestStart.MatchString(text) {
+		format = Kubernetes
+	}
+
+	switch format {
+	case Kubernetes:
+		return im.addManifests(name, text)
+	case Auto, Crontab, SystemCrontab:
+		return im.addCrontab(name, text, format)
+	}
+	return fmt.Errorf("format must be %s, %s, %s or %s, got %q", Auto, Crontab, SystemCrontab, Kubernetes, format)
+}
+
+func (im *Importer) reportf(source, effect, format string, args ...any) {
+	im.Issues = append(im.Issues, Issue{source, effect, fmt.Sprintf(format, args...)})
+}
+
+// addJob validates a job's trigger, and adds the job under a unique ID.
+func (im *Importer) addJob(job *Job, name string) error {
+	job.ID = name
+	for n := 2; im.ids[job.ID]; n++ {
+		job.ID = fmt.Sprintf("%s-%d", name, n)
+	}
+	job.Task = job.ID
+
+	expr, err := cron.Parse(job.Cron, cron.WithZone(job.Zone), cron.WithHashKey(job.ID))
+	if err != nil {
+		return err
+	}
+	if expr.Next(time.Unix(0, 0)).IsZero() {
+		return fmt.Errorf("%q never fires", job.Cron)
+	}
+	for variable := range job.program.env {
+		if strings.HasPrefix(variable, "ESCAPEMENT_") {
+			return errors.New("variable names that start with ESCAPEMENT_ are reserved")
+		}
+	}
+
+	if im.ids == nil {
+		im.ids = make(map[string]bool)
+	}
+	im.ids[job.ID], im.Jobs = true, append(im.Jobs, job)
+	return nil
+}
+
+var secretName = regexp.MustCompile(`(?i)PASS|_PWD|SECRET|TOKEN|_KEY$`)
+
+// checkSecret reports a variable that should not be committed with the source code.
+func (im *Importer) checkSecret(source, variable string) {
+	if secretName.MatchString(variable) {
+		im.reportf(source, Note, "the value of %s is in the Go file; if it is a secret, move it to Program.Secrets", variable)
+	}
+}

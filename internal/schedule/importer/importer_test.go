@@ -1,0 +1,136 @@
+package importer_test
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	osexec "os/exec"
+	"os/user"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/schedule/importer"
+	"github.com/escapement-go/scheduler/internal/test/golden"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+)
+
+var samples = []string{"crontab", "cronjobs.yaml"}
+
+func readSample(tb testing.TB, name string) string {
+	tb.Helper()
+	data, err := os.ReadFile(filepath.Join("testdata", name))
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return string(data)
+}
+
+// writeOutput writes im's files to a new directory, and checks that the schedule
+// file loads.
+func writeOutput(t *testing.T, im *importer.Importer) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	for name, generate := range map[string]func() ([]byte, error){
+		"schedules.yaml": im.ScheduleFile, "commands.go": func() ([]byte, error) { return im.GoFile("main") },
+	} {
+		data, err := generate()
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, name), data, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)))
+	if err == nil {
+		_, err = s.Lint(t.Context(), scheduler.WithScheduleFile(dir))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func importSamples(t *testing.T, im *importer.Importer) (dir string) {
+	t.Helper()
+	for _, name := range samples {
+		if err := im.Add(name, readSample(t, name), importer.Auto); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return writeOutput(t, im)
+}
+
+func TestImport_MatchesGoldenFiles(t *testing.T) {
+	im := new(importer.Importer)
+	dir := importSamples(t, im)
+	for _, name := range []string{"schedules.yaml", "commands.go"} {
+		data, err := os.ReadFile(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		golden.Check(t, "testdata/"+name+".golden", string(data))
+	}
+	var issues strings.Builder
+	for _, issue := range im.Issues {
+		fmt.Fprintf(&issues, "%s: %s: %s\n", issue.Source, issue.Effect, issue.Text)
+	}
+	golden.Check(t, "testdata/issues.golden", issues.String())
+}
+
+func TestImport_GeneratedProgramRunsCommands(t *testing.T) {
+	thorough.Only(t)
+	me, err := user.Current()
+	if err != nil || runtime.GOOS != "linux" {
+		t.Skip("Program.User needs Linux and a named user")
+	}
+	im := &importer.Importer{User: me.Username}
+	importSamples(t, im)
+	for _, job := range im.Jobs {
+		job.Paused = true // only the two jobs below may run
+	}
+	dir := writeOutput(t, im)
+	if err := os.WriteFile(dir+"/main.go", []byte(readSample(t, "main.go")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out, err := osexec.CommandContext(t.Context(), "go", "run", dir+"/main.go", dir+"/commands.go", dir, "echo", "cat").CombinedOutput()
+	if want := "x| hello |set|100%\none\ntwo%\n"; err != nil || string(out) != want {
+		t.Errorf("got %q, %v; want %q", out, err, want)
+	}
+}
+
+func TestImport_DetectsFormat(t *testing.T) {
+	for _, c := range []struct{ name, text, format, want string }{
+		{"/etc/cron.d/db", "@daily backup dump\r\n", importer.Auto, `User: "backup"`},
+		{"/etc/crontab", "@daily root dump", importer.Auto, `User: "root"`},
+		{"copy", "@daily root dump", importer.Auto, "pass --format"},
+		{"copy", "@daily backup dump", importer.Auto, "pass --format"},
+		{"copy", "@daily root dump", importer.Crontab, `"root dump"`},
+		{"copy", "@daily /bin/dump", importer.SystemCrontab, "expected a user name"},
+		{"list", `{"kind": "List", "items": [{"kind": "Pod"}]}`, importer.Auto, "not a CronJob"},
+		{"chart", "kind: CronJob\nspec:\n  schedule: {{ .Values.schedule }}", importer.Auto, "helm template"},
+	} {
+		im := new(importer.Importer)
+		err := im.Add(c.name, c.text, c.format)
+		code, _ := im.GoFile("main")
+		if got := fmt.Sprint(err, im.Issues, string(code)); !strings.Contains(got, c.want) {
+			t.Errorf("%s with %q: got %s, want %q", c.name, c.text, got, c.want)
+		}
+	}
+}
+
+func FuzzImport_OutputIsValid(f *testing.F) {
+	for _, name := range samples {
+		f.Add(readSample(f, name))
+	}
+	f.Add("&a {kind: List, items: [*a]}\n---\nkind: Pod")
+	f.Fuzz(func(t *testing.T, text string) {
+		im := new(importer.Importer)
+		if im.Add("input", strings.ToValidUTF8(text, ""), importer.Auto) == nil && len(im.Jobs) > 0 {
+			writeOutput(t, im)
+		}
+	})
+}

@@ -1,0 +1,155 @@
+package importer
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// otherFields collects the fields that a manifest type does not name, so that they
+// can be reported.
+type otherFields map[string]any
+
+// A cronJob is a Kubernetes CronJob, in batch/v1 or batch/v1beta1.
+type cronJob struct {
+	Metadata struct{ Name, Namespace string }
+	Spec     struct {
+		Schedule          string
+		Suspend           bool
+		TimeZone          string                 `yaml:"timeZone"`
+		ConcurrencyPolicy string                 `yaml:"concurrencyPolicy"`
+		StartingDeadline  uint32                 `yaml:"startingDeadlineSeconds"`
+		JobTemplate       struct{ Spec jobSpec } `yaml:"jobTemplate"`
+		Other             otherFields            `yaml:",inline"`
+	}
+}
+
+type jobSpec struct {
+	Template                 struct{ Spec podSpec }
+	Completions, Parallelism *int
+	Suspend                  bool
+	BackoffLimit             *uint32     `yaml:"backoffLimit"`
+	ActiveDeadline           uint32      `yaml:"activeDeadlineSeconds"`
+	Other                    otherFields `yaml:",inline"`
+}
+
+type podSpec struct {
+	Containers          []containerSpec
+	Volumes             []volume
+	InitContainers      []any           `yaml:"initContainers"`
+	ServiceAccount      string          `yaml:"serviceAccountName"`
+	ServiceAccountAlias string          `yaml:"serviceAccount"`
+	HostPID             bool            `yaml:"hostPID"`
+	HostNetwork         bool            `yaml:"hostNetwork"`
+	ActiveDeadline      uint32          `yaml:"activeDeadlineSeconds"`
+	GracePeriod         *uint32         `yaml:"terminationGracePeriodSeconds"`
+	SecurityContext     securityContext `yaml:"securityContext"`
+	Other               otherFields     `yaml:",inline"`
+}
+
+type containerSpec struct {
+	Name, Image   string
+	Command, Args []string
+	Env           []envVar
+	Resources     struct {
+		Limits struct {
+			CPU, Memory string
+			Other       otherFields `yaml:",inline"`
+		}
+		Other otherFields `yaml:",inline"`
+	}
+	WorkingDir      string          `yaml:"workingDir"`
+	EnvFrom         []any           `yaml:"envFrom"`
+	VolumeMounts    []volumeMount   `yaml:"volumeMounts"`
+	SecurityContext securityContext `yaml:"securityContext"`
+	Other           otherFields     `yaml:",inline"`
+}
+
+type envVar struct {
+	Name, Value string
+	ValueFrom   map[string]struct{ Name, Key string } `yaml:"valueFrom"` // by kind of source, such as secretKeyRef
+}
+
+type volume struct {
+	Name     string
+	HostPath struct{ Path string } `yaml:"hostPath"`
+	EmptyDir *struct{}             `yaml:"emptyDir"`
+}
+
+type volumeMount struct {
+	Name      string
+	MountPath string      `yaml:"mountPath"`
+	SubPath   string      `yaml:"subPath"`
+	ReadOnly  bool        `yaml:"readOnly"`
+	Other     otherFields `yaml:",inline"`
+}
+
+type securityContext struct {
+	Privileged   bool
+	User         *uint32     `yaml:"runAsUser"`
+	Group        *uint32     `yaml:"runAsGroup"`
+	ReadOnlyRoot bool        `yaml:"readOnlyRootFilesystem"`
+	Other        otherFields `yaml:",inline"`
+}
+
+var (
+	helmAction = regexp.MustCompile(`(?m)^[ -]*(\w+: *"?)?\{\{.*(\.Values|\.Release|include )`)
+	goTypeName = regexp.MustCompile(`cannot unmarshal !!(.*) into .*`)
+)
+
+// addManifests converts the CronJobs in a stream of YAML or JSON documents.
+func (im *Importer) addManifests(name, text string) error {
+	if helmAction.MatchString(text) {
+		return fmt.Errorf(`%s: this is a Helm template; import the output of "helm template" instead`, name)
+	}
+	for dec := yaml.NewDecoder(strings.NewReader(text)); ; {
+		var doc yaml.Node
+		if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("%s: invalid YAML or JSON: %s", name, strings.TrimPrefix(err.Error(), "yaml: "))
+		}
+		im.addObjects(name, doc.Content)
+	}
+}
+
+// addObjects converts CronJobs and lists of them, and reports other objects.
+func (im *Importer) addObjects(name string, nodes []*yaml.Node) {
+	for _, node := range nodes {
+		source := fmt.Sprintf("%s:%d", name, node.Line)
+		var header struct {
+			Kind     string
+			Metadata struct{ Name string }
+			Items    yaml.Node
+		}
+		err := decode(node, &header)
+		switch {
+		case node.Kind == yaml.SequenceNode:
+			im.addObjects(name, node.Content)
+			continue
+		case err != nil, node.Tag == "!!null":
+		case strings.HasSuffix(header.Kind, "List") && node.Kind != yaml.AliasNode: // an alias may be cyclic
+			im.addObjects(name, header.Items.Content)
+		case strings.EqualFold(header.Kind, "CronJob"), header.Kind == "": // the items of a CronJobList have no kind
+			err = im.addCronJob(source, node)
+		default:
+			im.reportf(source, Note, "%s %q is not a CronJob", header.Kind, header.Metadata.Name)
+		}
+		if err != nil {
+			im.reportf(source, Skipped, "%v", err)
+		}
+	}
+}
+
+// decode is like node.Decode, but returns a one-line error without Go type names.
+func decode(node *yaml.Node, out any) error {
+	err := node.Decode(out)
+	if e, ok := errors.AsType[*yaml.TypeError](err); ok {
+		return errors.New(goTypeName.ReplaceAllString(e.Errors[0], "unexpected $1"))
+	}
+	return err
+}

@@ -1,0 +1,135 @@
+package importer
+
+import (
+	"bytes"
+	"fmt"
+	"go/format"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// ScheduleFile returns the jobs in the format of scheduler.WithScheduleFile.
+func (im *Importer) ScheduleFile() ([]byte, error) {
+	var out bytes.Buffer
+	enc := yaml.NewEncoder(&out)
+	enc.SetIndent(2)
+	if err := enc.Encode(map[string]any{"schedules": im.Jobs}); err != nil {
+		return nil, err
+	}
+	err := enc.Close()
+	return out.Bytes(), err
+}
+
+// GoFile returns a file of the named package that declares the jobs' commands.
+func (im *Importer) GoFile(pkg string) ([]byte, error) {
+	var options strings.Builder
+	imports, helpers := make(map[string]bool), make(map[string]bool)
+	for _, job := range im.Jobs {
+		p := &job.program
+		fmt.Fprintf(&options, "// From %q.\n", job.Source)
+		if p.image == "" {
+			fmt.Fprintf(&options, "exec.WithCommand(exec.Command(%q), withLogin(%s)),\n", job.Task, programLiteral(job))
+			helpers[withLoginSource], imports["cmp"], imports["os"], imports["os/user"] = true, true, true, true
+			continue
+		}
+
+		container := field("Image", p.image) + field("Network", p.network) + field("Volumes", p.volumes)
+		fmt.Fprintf(&options, "exec.WithContainer(exec.Command(%q), exec.Container{\n%s}, %s),\n", job.Task, container, programLiteral(job))
+		imports["time"] = true
+		if len(p.secrets) > 0 {
+			helpers[secretFromEnvSource], imports["context"], imports["fmt"], imports["os"] = true, true, true, true
+		}
+	}
+
+	paths := strings.Join(slices.Sorted(maps.Keys(imports)), "\"\n\"")
+	return format.Source(fmt.Appendf(nil, fileSource, pkg, paths, &options, strings.Join(slices.Sorted(maps.Keys(helpers)), "")))
+}
+
+// programLiteral returns Go source for a job's exec.Program.
+func programLiteral(job *Job) string {
+	p := &job.program
+	hasBraces := strings.Contains(strings.Join(p.args, ""), "{")
+	fields := field("Path", p.path) + field("Args", p.args) + field("LiteralArgs", hasBraces) +
+		field("Dir", p.dir) + field("User", p.user) + field("Stdin", job.Input != nil)
+	if p.graceSeconds > 0 {
+		fields += fmt.Sprintf("Grace: %d * time.Second,\n", p.graceSeconds)
+	}
+	if limits := field("Memory", p.memory) + field("CPU", p.cpu); limits != "" {
+		fields += "Limits: exec.Limits{\n" + limits + "},\n"
+	}
+	fields += mapField("Env: map[string]string", "%q", p.env) + mapField("Secrets: map[string]exec.Secret", "secretFromEnv(%q)", p.secrets)
+	return "exec.Program{\n" + fields + "}"
+}
+
+// field returns one line of a struct literal, or "" for a zero value.
+func field(name string, value any) string {
+	if reflect.ValueOf(value).IsZero() {
+		return ""
+	}
+	return fmt.Sprintf("%s: %#v,\n", name, value)
+}
+
+// mapField is like field for a map, with one entry per line.
+func mapField(nameAndType, valueFormat string, m map[string]string) string {
+	if len(m) == 0 {
+		return ""
+	}
+	var entries strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		fmt.Fprintf(&entries, "%q: "+valueFormat+",\n", key, m[key])
+	}
+	return nameAndType + "{\n" + entries.String() + "},\n"
+}
+
+const fileSource = `package %s
+
+import (
+"%s"
+
+"github.com/escapement-go/scheduler"
+"github.com/escapement-go/scheduler/worker/exec"
+)
+
+// ImportedCommands declares the tasks of schedules.yaml. Pass the options to
+// scheduler.New, along with scheduler.WithScheduleFile("schedules.yaml").
+func ImportedCommands() []scheduler.Option {
+return []scheduler.Option{
+%s}
+}
+%s`
+
+const withLoginSource = `
+// withLogin sets the working directory and the variables that cron provides.
+func withLogin(p exec.Program) exec.Program {
+account, err := user.Current()
+if p.User != "" {
+account, err = user.Lookup(p.User)
+}
+if err == nil { // scheduler.New reports an unknown user
+p.Env["HOME"] = cmp.Or(p.Env["HOME"], account.HomeDir)
+p.Env["USER"] = cmp.Or(p.Env["USER"], account.Username)
+p.Env["LOGNAME"] = account.Username
+}
+if _, err := os.Stat(p.Env["HOME"]); err == nil { // system accounts may have no home
+p.Dir = p.Env["HOME"]
+}
+return p
+}
+`
+
+const secretFromEnvSource = `
+// secretFromEnv reads a secret from the worker's environment.
+func secretFromEnv(name string) exec.Secret {
+return func(context.Context) (string, error) {
+value, ok := os.LookupEnv(name)
+if !ok {
+return "", fmt.Errorf("%s is not set", name)
+}
+return value, nil
+}
+}
+`
