@@ -20,12 +20,13 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
 var (
 	errEmpty = errors.New("must not be empty")
 	errUTF8  = errors.New("must be valid UTF-8")
-	errTime  = errors.New("must be an RFC 3339 time with a zone, such as 2030-01-02T09:00:00Z")
 )
 
 // cacheBuster matches the conventional names of a parameter whose only purpose is
@@ -199,10 +200,9 @@ func parseScalar(v reflect.Value, text string) error {
 
 	switch dst := v.Addr().Interface().(type) {
 	case *time.Time:
-		// An unescaped "+" in the zone offset arrives as a space.
-		if dst.UnmarshalText([]byte(strings.Replace(text, " ", "+", 1))) != nil {
-			return errTime
-		}
+		t, err := QueryTime(text)
+		*dst = t
+		return err
 	case encoding.TextUnmarshaler:
 		return dst.UnmarshalText([]byte(text))
 	case *string:
@@ -223,6 +223,14 @@ func parseScalar(v reflect.Value, text string) error {
 		panic(fmt.Sprintf("httpbind: unsupported parameter type %v", v.Type()))
 	}
 	return nil
+}
+
+// lostPlus matches a UTC offset whose unescaped "+" arrived as a space.
+var lostPlus = regexp.MustCompile(`(:[\d.,]+ ?) (\d\d(:?\d\d)?)$`)
+
+// QueryTime parses the value of a query parameter as a time.
+func QueryTime(text string) (time.Time, error) {
+	return textparse.Time(lostPlus.ReplaceAllString(text, "$1+$2"))
 }
 
 func paramError(name, text string, err error) error {

@@ -77,3 +77,19 @@ func TestRequest_RejectsOtherUnknownParameters(t *testing.T) {
 		}
 	}
 }
+
+func TestRequest_AcceptsTimesOfScheduleFiles(t *testing.T) {
+	var in struct {
+		From time.Time   `query:"from"`
+		Body []time.Time `body:""`
+	}
+	r := httptest.NewRequest("POST", "/?from=2031-07-08%2008:00+02", strings.NewReader(`["2031-07-08 08:00+02" , "2031-07-08 06:00:00 UTC"]`))
+	if err := httpbind.Request(r, &in); err != nil || len(in.Body) != 2 {
+		t.Fatalf("got %v, %v", in, err)
+	}
+	for _, got := range append(in.Body, in.From) {
+		if want := time.Date(2031, 7, 8, 6, 0, 0, 0, time.UTC); !got.Equal(want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+}

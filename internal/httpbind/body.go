@@ -13,7 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
+
+	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
 // A FieldError reports an invalid field of a JSON body.
@@ -37,13 +38,11 @@ func decodeBody(body io.Reader, dst any) error {
 	if err != nil {
 		return fmt.Errorf("read request body: %w", err)
 	}
-	// Windows tools write a byte order mark, which RFC 8259 lets parsers skip.
-	data = bytes.TrimPrefix(data, []byte("\uFEFF"))
+	if data, err = textparse.UTF8(data); err != nil {
+		return fmt.Errorf("request body %w: %w", errUTF8, err)
+	}
 	if len(bytes.TrimSpace(data)) == 0 {
 		return nil
-	}
-	if !utf8.Valid(data) {
-		return fmt.Errorf("request body %w", errUTF8)
 	}
 
 	// This pass rejects trailing data and bounds the depth of the next one.
@@ -53,7 +52,7 @@ func decodeBody(body io.Reader, dst any) error {
 	c := bodyChecker{data: data, dec: json.NewDecoder(bytes.NewReader(data))}
 	c.dec.UseNumber()
 	if err = c.checkValue(reflect.TypeOf(dst)); err == nil {
-		err = json.Unmarshal(data, dst)
+		err = json.Unmarshal(append(c.rewritten, data[c.copied:]...), dst)
 	}
 
 	switch {
@@ -73,6 +72,9 @@ type bodyChecker struct {
 	data []byte
 	dec  *json.Decoder
 	path []string // of the current value; after an error, of the invalid one
+
+	rewritten []byte // data[:copied] with its times in RFC 3339
+	copied    int
 }
 
 // rawType accepts any JSON value.
@@ -108,7 +110,23 @@ func (c *bodyChecker) checkValue(t reflect.Type) error {
 	if t == rawType {
 		return nil
 	}
+	if text, ok := token.(string); ok && t == reflect.TypeFor[time.Time]() {
+		return c.rewriteTime(text, start)
+	}
 	return checkLeaf(c.consumedSince(start), t)
+}
+
+// rewriteTime converts the time that was read since offset to RFC 3339, the only
+// format that encoding/json accepts.
+func (c *bodyChecker) rewriteTime(text string, offset int64) error {
+	t, err := textparse.Time(text)
+	if err != nil {
+		return err
+	}
+	end := int(c.dec.InputOffset())
+	c.rewritten = append(c.rewritten, c.data[c.copied:end-len(c.consumedSince(offset))]...)
+	c.rewritten, c.copied = strconv.AppendQuote(c.rewritten, t.Format(time.RFC3339Nano)), end
+	return nil
 }
 
 func (c *bodyChecker) checkObject(t reflect.Type) error {
@@ -173,7 +191,7 @@ func checkLeaf(data []byte, t reflect.Type) error {
 	}
 	err := json.Unmarshal(data, reflect.New(t).Interface())
 	if err != nil && t == reflect.TypeFor[time.Time]() {
-		return errTime
+		return errors.New("must be a time such as 2026-01-31T09:00:00Z")
 	}
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && e.Field == "" {
 		return typeError(t)

@@ -19,6 +19,15 @@ var (
 // because their length depends on daylight saving time; the error gives the
 // equivalent in hours.
 func Duration(text string) (time.Duration, error) {
+	d, err := SignedDuration(text)
+	if d < 0 {
+		return 0, fmt.Errorf("%.64q is negative: want a duration such as 90s or 1h30m", text)
+	}
+	return d, err
+}
+
+// SignedDuration is like [Duration], but also accepts a negative Go duration.
+func SignedDuration(text string) (time.Duration, error) {
 	s := collapseSpace(text)
 	if m := isoDuration.FindStringSubmatch(s); m != nil {
 		s = strings.ToLower(m[1] + m[2])
@@ -26,7 +35,7 @@ func Duration(text string) (time.Duration, error) {
 		s = strings.ReplaceAll(s, " ", "")
 	}
 
-	if d, err := time.ParseDuration(s); err == nil && d >= 0 {
+	if d, err := time.ParseDuration(s); err == nil {
 		return d, nil
 	}
 	if hours, ok := daysToHours(s); ok {
