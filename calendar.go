@@ -10,17 +10,19 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Calendar is a set of times to exclude from a trigger. Pass it to [Except], or
+// A Calendar is a set of times. Pass it to [Except] or [WorkingDays], or
 // store it under a name with [Scheduler.SetCalendar]. Create one with [Days],
 // [Blackout], [BlackoutWindow], [ICS] or [NamedCalendar], and combine several with
 // [Calendars]. Validation errors are reported when the calendar is used.
 type Calendar struct {
-	except []store.Exclusion
-	err    error
+	except   []store.Exclusion
+	icsFiles []reconcile.ICSFile
+	err      error
 }
 
 // MarshalJSON encodes the calendar like a schedule file's "except" field.
@@ -36,7 +38,21 @@ func (c Calendar) MarshalJSON() ([]byte, error) {
 func Except(calendars ...Calendar) TriggerOption {
 	return triggerOption(func(t *Trigger) {
 		c := Calendars(calendars...)
-		t.data.Except = slices.Concat(t.data.Except, c.except) // copy: the original trigger shares the slice
+		except, working := reconcile.SplitWorkingDays(t.data.Except)
+		t.data.Except = slices.Concat(except, c.except, working) // copy: the original trigger shares the slice
+		t.icsFiles = slices.Concat(t.icsFiles, c.icsFiles)
+		t.err = cmp.Or(t.err, c.err)
+	})
+}
+
+// WorkingDays makes a cron trigger ignore its day-of-week field on every day that
+// the calendars overlap. Use it to add working weekends to "0 9 * * MON-FRI". The
+// other fields and [Except] still apply. The expression must restrict the day of
+// the week, and the cluster must be at format level 2.
+func WorkingDays(calendars ...Calendar) TriggerOption {
+	return triggerOption(func(t *Trigger) {
+		c := Calendars(calendars...)
+		t.data.Except = slices.Concat(t.data.Except, reconcile.AsWorkingDays(c.except))
 		t.err = cmp.Or(t.err, c.err)
 	})
 }
@@ -49,6 +65,7 @@ func Calendars(calendars ...Calendar) (all Calendar) {
 			c.err = fmt.Errorf("zero Calendar: %w", ErrInvalid)
 		}
 		all.except = append(all.except, c.except...)
+		all.icsFiles = append(all.icsFiles, c.icsFiles...)
 		errs = append(errs, c.err)
 	}
 	all.err = errors.Join(errs...)
@@ -73,12 +90,30 @@ func BlackoutWindow(expr string, length time.Duration) Calendar {
 	return newCalendar(reconcile.Window(expr, length))
 }
 
-// ICS returns a calendar of the events in an iCalendar file (RFC 5545). It reads
-// DTSTART, DTEND, DURATION, RRULE, RDATE and EXDATE; floating times use the
-// trigger's zone. The limits are 256 KiB, 5,000 events, daily recurrence and 20,000
-// occurrences per year in total.
-func ICS(file []byte) Calendar {
-	return newCalendar(reconcile.ICS(file))
+// ICS returns a calendar of the events in an iCalendar file (RFC 5545), with moved
+// and canceled occurrences applied. Dates and floating times use the trigger's zone.
+// Holiday feeds often list ordinary working days too; use [ICSEvents] to omit them.
+//
+// Only the times of the events are stored. The limits are 4 MiB for the file,
+// 256 KiB for its times, daily recurrence and 20,000 occurrences per year.
+func ICS(file []byte) Calendar { return ICSEvents(file, ICSFilter{}) }
+
+// An ICSFilter selects events of an iCalendar file. A pattern is text to find in
+// the event's SUMMARY, ignoring case. To search another property, start with its
+// name, as in "DESCRIPTION:Public holiday". DESCRIPTION, CATEGORIES, LOCATION,
+// STATUS, TRANSP, CLASS, UID and X- properties are supported.
+type ICSFilter struct {
+	Match []string // if set, an event must match one of these patterns
+	Skip  []string // an event must match none of these patterns
+}
+
+// ICSEvents is like [ICS] for the events that pass the filter. A filter that selects
+// no event is an error.
+func ICSEvents(file []byte, filter ICSFilter) Calendar {
+	f, err := reconcile.ImportICS(file, icalendar.Filter(filter))
+	c := newCalendar(f.Exclusion(), err)
+	c.icsFiles = []reconcile.ICSFile{f}
+	return c
 }
 
 func newCalendar(x store.Exclusion, err error) Calendar {

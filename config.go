@@ -36,6 +36,7 @@ type config struct {
 	scheduleFile string
 	sources      []reconcile.Source
 	prune        bool
+	strictFiles  bool
 	zone         string // default cron time zone; empty means UTC
 
 	drainTimeout time.Duration
@@ -141,6 +142,7 @@ func workerOf(opts []Option) (node.Config, error) {
 		{"WithScheduleFile", c.scheduleFile != ""},
 		{"WithScheduleSource", len(c.sources) > 0},
 		{"WithTrigger", len(c.Triggers) > 0},
+		{"WithStrictScheduleFiles", c.strictFiles},
 		{"WithPrune", c.prune},
 		{"WithZone", c.zone != ""},
 		{"WithMaxPayload", c.MaxPayload != defaultMaxPayload},

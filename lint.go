@@ -22,6 +22,7 @@ const (
 	RuleBlocked   = forecast.RuleBlocked   // the trigger cannot be evaluated on this node
 	RuleRefused   = forecast.RuleRefused   // a declaration would be rejected
 	RuleSilenced  = forecast.RuleSilenced  // a stuck run causes ticks to be skipped
+	RuleCalendar  = forecast.RuleCalendar  // an iCalendar file probably excludes the wrong days
 	RuleForgotten = forecast.RuleForgotten // the application no longer declares the schedule
 )
 

@@ -155,6 +155,15 @@ func WithScheduleFile(path string) Option {
 	})
 }
 
+// WithStrictScheduleFiles makes [Scheduler.Start] fail if the schedules of
+// [WithScheduleFile] or [WithScheduleSource] are rejected. By default, the scheduler
+// starts with its stored schedules, if any, and reports the error in the log and in
+// [Scheduler.Health]. A later invalid edit never stops a running scheduler, and a
+// source whose function fails is still retried in the background.
+func WithStrictScheduleFiles() Option {
+	return option(func(c *config) { c.strictFiles = true })
+}
+
 // WithScheduleSource declares the schedules that f returns in [WithScheduleFile]
 // format, for example from a database table. Each node calls f at startup, every 10
 // seconds and before pruning. f must be safe for concurrent use and return within 5
@@ -202,7 +211,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 
 	sc, spec := &d.def.Schedule, set.spec
 	sc.Trigger, sc.Spec, sc.Input, sc.Meta = when.data, &spec, call.input, set.meta
-	d.def.ZoneResolved = when.id != ""
+	d.def.ZoneResolved, d.def.ICSFiles = when.id != "", when.icsFiles
 	return &d.def, d.def.Check()
 }
 
@@ -210,7 +219,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 func (c *config) declarations() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
-		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, Calendars: c.calendars,
+		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
 		Task: func(name string) *reconcile.TaskDefaults {
 			base := c.bases[name]
 			if base == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
@@ -22,6 +23,8 @@ type Trigger struct {
 	data store.Trigger
 	id   string // ID of the owning schedule, if any; the default hash key
 	err  error
+
+	icsFiles []reconcile.ICSFile // see [reconcile.Definition]
 }
 
 // A TriggerOption configures a [Trigger]. It is also a [ScheduleOption].
@@ -212,18 +215,20 @@ func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
 	return ticks, nil
 }
 
-// Lint reports likely mistakes in a cron expression and the effects of daylight
-// saving time in the year after from, most severe first. It returns nil for other triggers.
+// Lint reports likely mistakes in a cron trigger and its calendars, and the effects
+// of daylight saving time in the year after from, most severe first.
+// It returns nil for other triggers.
 func (t Trigger) Lint(from time.Time) []Finding {
 	if t.err != nil {
 		return nil
 	}
-	expr, err := trigger.Expr(&t.data, t.id)
-	if err != nil {
+	emptyCalendar := func(string) *store.Calendar { return new(store.Calendar) }
+	rule, err := trigger.Compile(&t.data, trigger.Env{ID: t.id, Calendar: emptyCalendar})
+	if err != nil || rule.Cron() == nil {
 		return nil
 	}
 	var found []Finding
-	for _, f := range expr.Lint(from, from.AddDate(1, 0, 0)) {
+	for _, f := range forecast.LintTrigger(rule, from) {
 		found = append(found, Finding{Finding: f})
 	}
 	return found
@@ -247,8 +252,12 @@ func (t Trigger) DescribeIn(lang cron.Lang) string {
 	if d := time.Duration(t.data.Jitter); d > 0 {
 		text += fmt.Sprintf(w.jitter, lang.Duration(d))
 	}
-	if n := len(t.data.Except); n > 0 {
-		text += fmt.Sprintf(w.except, n)
+	except, working := reconcile.SplitWorkingDays(t.data.Except)
+	if len(working) > 0 {
+		text += w.workingDays
+	}
+	if len(except) > 0 {
+		text += fmt.Sprintf(w.except, len(except))
 	}
 	return text
 }
@@ -283,19 +292,19 @@ func (t Trigger) describe(lang cron.Lang, w triggerPhrases) string {
 // triggerPhrases holds one language's format strings for describing triggers.
 type triggerPhrases struct {
 	every, after, afterAll, times, custom string // one per trigger kind
-	zone, jitter, except                  string // suffixes
+	zone, jitter, except, workingDays     string // suffixes
 }
 
 func phrasesFor(lang cron.Lang) triggerPhrases {
 	if lang == cron.Chinese {
 		return triggerPhrases{
 			every: "每 %s", after: "上次运行结束 %s后", afterAll: "在 %s 全部成功之后", times: "在 %d 个给定时间", custom: "由触发器 %s 决定",
-			zone: "（%s）", jitter: "，最多推迟 %s", except: "，有 %d 项排除",
+			zone: "（%s）", jitter: "，最多推迟 %s", except: "，有 %d 项排除", workingDays: "，含调休工作日",
 		}
 	}
 	return triggerPhrases{
 		every: "every %s", after: "%s after the previous run finishes", afterAll: "once %s have succeeded", times: "at given times (%d)", custom: "on custom trigger %s",
-		zone: " (%s)", jitter: ", delayed by up to %s", except: ", exclusions: %d",
+		zone: " (%s)", jitter: ", delayed by up to %s", except: ", exclusions: %d", workingDays: ", and on extra working days",
 	}
 }
 

@@ -121,5 +121,7 @@ type calendarExclusion struct {
 	To     time.Time `json:"to,omitzero"`
 	Window string    `json:"window,omitempty"` // a cron expression
 	Length string    `json:"length,omitempty"`
-	ICS    string    `json:"ics,omitempty"` // the text of an iCalendar file
+	ICS    string    `json:"ics,omitempty"`   // the text of an iCalendar file
+	Match  []string  `json:"match,omitempty"` // selects the events of ics whose SUMMARY contains one of these; prefix as in DESCRIPTION:text to search another property
+	Skip   []string  `json:"skip,omitempty"`  // omits the events of ics that match one of these
 }

@@ -58,10 +58,12 @@ func (h *calendarHandler) delete(q *request, in calendarPath) (noContent, error)
 
 func (p *calendarExclusion) calendar() (scheduler.Calendar, error) {
 	switch {
+	case p.ICS == "" && len(p.Match)+len(p.Skip) > 0:
+		return scheduler.Calendar{}, invalid("match and skip require ics")
 	case len(p.Days) > 0:
 		return scheduler.Days(p.Days...), nil
 	case p.ICS != "":
-		return scheduler.ICS([]byte(p.ICS)), nil
+		return scheduler.ICSEvents([]byte(p.ICS), scheduler.ICSFilter{Match: p.Match, Skip: p.Skip}), nil
 	case p.Window != "":
 		length, err := time.ParseDuration(p.Length)
 		if err != nil {

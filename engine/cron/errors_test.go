@@ -31,7 +31,7 @@ func TestSyntaxError_PositionAndHint(t *testing.T) {
 		{"0 0 0 * *", cron.Standard, cron.FieldDayOfMonth, "0 *", "outside 1-31", "last day is L"},
 		{"0 9,25 * * *", cron.Standard, cron.FieldHour, "25", "outside", ""},
 		{"*5 * * * *", cron.Standard, cron.FieldMinute, "*5", "cannot be combined", "*/5"},
-		{"10-5 * * * *", cron.Plain, cron.FieldMinute, "10-5", "after its end", "5-10"},
+		{"10-5 * * * *", cron.Plain, cron.FieldMinute, "10-5", "after its end", "Wrap"},
 		{"5/15 * * * *", cron.Plain, cron.FieldMinute, "/15", "single value", "5-59/15"},
 		{"0 0 9 * * *", cron.Standard, cron.FieldExpression, "0 0 9", "got 6", "Seconds"},
 		{"0 0 9 * * * *", cron.Standard, cron.FieldExpression, "0 0 9", "got 7", "Year"},

@@ -36,7 +36,7 @@ func ExampleParse_errors() {
 	// Output:
 	// cron: parse "0 9 * * MNO": day-of-week at offset 8: "MNO" is not a valid name for this field; did you mean MON?
 	// day_of_week 8 bad_name
-	// cron: zone "Asia/Peking": unknown zone
+	// cron: zone "Asia/Peking": unknown zone; use an IANA name such as Europe/Berlin
 }
 
 func ExampleOptions_Parse() {

@@ -9,17 +9,23 @@ import (
 	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
-// This file suggests fixes for syntax errors.
+// This file suggests fixes for syntax errors. Following a hint must not change
+// when the author meant the expression to fire.
 
 // countHint explains a wrong number of fields.
-func countHint(n int, words []token) string {
+func (p *parser) countHint(n int, words []token) string {
 	switch {
 	case n == 3 && words[0].text == "every" && strings.HasPrefix(words[2].text, "minute"):
+		if step, _ := number(words[1].text); step == 0 || 60%step != 0 { // a step restarts every hour
+			return fmt.Sprintf(message.HintDidYouMean, "@every "+words[1].text+"m")
+		}
 		return fmt.Sprintf(message.HintDidYouMean, "*/"+words[1].text+" * * * *")
 	case n == 1 && macros["@"+words[0].text].Macro != "":
 		return fmt.Sprintf(message.HintDidYouMean, "@"+words[0].text)
-	case n == 1 && strings.ContainsRune(words[0].text, '\u00a0'):
-		return message.HintNoBreakSpace
+	case n == 5 && p.dialect.Has(quartzDays) && words[2].text != "?" && words[4].text != "?":
+		return message.HintStandardDialect // adding a field would shift numeric weekdays
+	case p.dialect.Has(Year) && !p.dialect.Has(Seconds) && !p.dialect.Has(OptionalSeconds):
+		return message.HintFieldsWithYear
 	case n < 5:
 		return message.HintFields
 	case n == 5:

@@ -43,7 +43,7 @@ const (
 	RuleMissingDays Rule = "missing-days" // months without a firing
 	RuleDuplicate   Rule = "duplicate"    // a value listed more than once
 	RuleWrap        Rule = "wrap"         // a range that wraps around
-	RuleWeekday     Rule = "weekday"      // numeric weekdays in a dialect where Sunday is 1
+	RuleWeekday     Rule = "weekday"      // numeric weekdays where Sunday is, or may be meant as, 1
 	RuleGap         Rule = "gap"          // times skipped by a DST transition
 	RuleOverlap     Rule = "overlap"      // times repeated by a DST transition
 	RuleEveryDay    Rule = "every-day"    // @every with whole days, in a zone with DST

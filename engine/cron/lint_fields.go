@@ -50,29 +50,32 @@ func (l *linter) starMinute() {
 	}
 }
 
-// weekdays flags numeric weekdays in Quartz, where 1 is Sunday.
+// weekdays flags numeric weekdays in Quartz and AWS, where 1 is Sunday, and in
+// expressions whose ? suggests that they were written for one of those.
 func (l *linter) weekdays() {
+	severity, text := Note, message.CronWeekdayNumbers
 	if !l.e.opts.Dialect.Has(quartzDays) {
+		if dom, _ := l.ast.DayOfMonth.(Wildcard); !dom.Question || l.ast.Second == nil && l.ast.Year == nil {
+			return
+		}
+		severity, text = Warning, message.CronMaybeQuartz
+	}
+	if l.ast.Macro != "" {
 		return
 	}
 
 	// The AST normalizes weekdays, so inspect the source.
-	fields := strings.Fields(l.e.Source())
-	if len(fields) > 0 && strings.Contains(fields[0], "=") { // zone prefix
-		fields = fields[1:]
-	}
-
-	const weekday = 5 // field index, including seconds
-	if len(fields) <= weekday {
-		return // a macro
+	fields := strings.Fields(strings.TrimRight(l.e.Source(), ") \t"))
+	weekday := len(fields) - 1
+	if l.ast.Year != nil {
+		weekday--
 	}
 
 	for item := range strings.SplitSeq(fields[weekday], ",") {
 		day, _, _ := strings.Cut(item, "/")
 		day, _, _ = strings.Cut(day, "#")
 		if strings.ContainsAny(day, "1234567") && !strings.HasPrefix(day, "H") {
-			l.add(Note, RuleWeekday, FieldDayOfWeek, nil,
-				message.CronWeekdayNumbers, FieldDayOfWeek.text(l.e.opts.Dialect, l.ast.DayOfWeek))
+			l.add(severity, RuleWeekday, FieldDayOfWeek, nil, text, FieldDayOfWeek.text(l.e.opts.Dialect, l.ast.DayOfWeek))
 			return
 		}
 	}

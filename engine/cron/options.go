@@ -58,6 +58,9 @@ const (
 	// 1-7 from Sunday, ? in exactly one day field, and an optional year. Weekdays
 	// with L or # cannot appear in a list.
 	Quartz = Seconds | OptionalYear | NStep | Wrap | Ext | quartzDays
+	// AWS is the syntax of Amazon EventBridge. It is like Quartz, but has no seconds
+	// and requires the year. The fields may be wrapped in cron(...).
+	AWS = Year | NStep | Wrap | Ext | quartzDays
 )
 
 const (
@@ -78,6 +81,8 @@ func (d Dialect) Pinned() Dialect {
 	}
 	return d
 }
+
+func (d Dialect) isAWS() bool { return d.Has(AWS) && !d.Has(Seconds) }
 
 // fieldCounts returns the minimum and maximum number of fields.
 func (d Dialect) fieldCounts() (minCount, maxCount int) {
@@ -103,11 +108,11 @@ var flagNames = [...]string{
 	"seconds", "seconds?", "year", "year?", "n/step", "wrap", "ext", "hash", "every", "tz", "and", "quartz",
 }
 
-// ParseDialect parses a |-separated list of presets (plain, standard, quartz) and
+// ParseDialect parses a |-separated list of presets (plain, standard, quartz, aws) and
 // flag names as printed by [Dialect.String], such as "standard|year?|and". The
 // result has the latest version. The error is an *OptionError.
 func ParseDialect(text string) (Dialect, error) {
-	presets := map[string]Dialect{"plain": Plain, "standard": Standard, "quartz": Quartz}
+	presets := map[string]Dialect{"plain": Plain, "standard": Standard, "quartz": Quartz, "aws": AWS}
 	var d Dialect
 	for name := range strings.SplitSeq(text, "|") {
 		name = strings.TrimSpace(name)
@@ -117,7 +122,7 @@ func ParseDialect(text string) (Dialect, error) {
 		}
 
 		if !known {
-			return 0, &OptionError{Option: "dialect", Msg: fmt.Sprintf("unknown name %q: want plain, standard, quartz, or a |-separated combination of these and %s",
+			return 0, &OptionError{Option: "dialect", Msg: fmt.Sprintf("unknown name %q: want plain, standard, quartz, aws, or a |-separated combination of these and %s",
 				name, strings.Join(flagNames[:len(flagNames)-1], ", "))}
 		}
 		d |= flags
@@ -128,6 +133,9 @@ func ParseDialect(text string) (Dialect, error) {
 // String returns the version and the flags, for messages: "v1 seconds|wrap".
 func (d Dialect) String() string {
 	var on []string
+	if d.isAWS() { // naming its flags would select the quartz preset
+		on, d = append(on, "aws"), d&^AWS
+	}
 	for i, name := range flagNames {
 		if d.Has(1 << i) {
 			on = append(on, name)

@@ -71,7 +71,11 @@ func (p *parser) expression(ast *AST) bool {
 	case p.expr[pos] == '@':
 		return p.macro(ast, pos)
 	}
-	return p.fields(ast, pos)
+	if !p.fields(ast, pos) {
+		p.explainForeignSyntax(pos)
+		return false
+	}
+	return true
 }
 
 // prefix parses an optional TZ= or CRON_TZ= prefix and returns its end. It resolves
@@ -118,10 +122,16 @@ type token struct {
 // fields parses all fields, starting at pos.
 func (p *parser) fields(ast *AST, pos int) bool {
 	var words [7]token
-	n := 0
-	for pos < len(p.expr) {
+	n, end := 0, len(p.expr)
+	if p.dialect.isAWS() {
+		if inner, ok := cutAWSWrapper(p.expr[pos:]); ok {
+			pos += len(awsPrefix)
+			pos, end = p.skipBlanks(pos), pos+len(inner)
+		}
+	}
+	for pos < end {
 		start := pos
-		for pos < len(p.expr) && !blank(p.expr[pos]) {
+		for pos < end && !blank(p.expr[pos]) {
 			pos++
 		}
 		if n < len(words) {
@@ -137,7 +147,7 @@ func (p *parser) fields(ast *AST, pos int) bool {
 		if n < minCount {
 			want = minCount
 		}
-		return p.fail(KindFieldCount, words[0].pos, fmt.Sprintf(message.CronFieldCount, n, want), countHint(n, words[:min(n, 7)]))
+		return p.fail(KindFieldCount, words[0].pos, fmt.Sprintf(message.CronFieldCount, n, want), p.countHint(n, words[:min(n, 7)]))
 	}
 
 	in := words[:n]

@@ -75,7 +75,7 @@ func (p *parser) checkChars(w token) bool {
 		case c >= '0' && c <= '9', c >= 'A' && c <= 'Z', c >= 'a' && c <= 'z', c == '*', c == ',', c == '-', c == '/':
 		case (c == '(' || c == ')') && p.dialect.Has(Hashed):
 		case c == '?' && !p.field.isDay():
-			return p.fail(KindBadQuestion, at, message.CronQuestionField, fmt.Sprintf(message.HintUse, "*"))
+			return p.fail(KindBadQuestion, at, message.CronQuestionField, message.HintFieldOrder)
 		case c == '?' && w.text != "?":
 			return p.fail(KindBadQuestion, at, message.CronQuestionAlone, "")
 		case c == '?':
@@ -178,7 +178,11 @@ func (p *parser) parseRange(w token) (Range, bool) {
 	}
 
 	if a > b && (!p.dialect.Has(Wrap) || p.field == FieldYear) {
-		return Range{}, p.fail(KindBadRange, w.pos, message.CronRangeReversed, fmt.Sprintf(message.HintReversedRange, to, from))
+		hint := message.HintReversedRange // swapping the ends would select the opposite values
+		if p.field == FieldYear {
+			hint = fmt.Sprintf(message.HintDidYouMean, to+"-"+from)
+		}
+		return Range{}, p.fail(KindBadRange, w.pos, message.CronRangeReversed, hint)
 	}
 	if p.field == FieldDayOfWeek && a == 7 { // 7-2 is 0-2, 7-7 is 0
 		a, b = 0, b%7

@@ -3,6 +3,7 @@ package cron
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -203,14 +204,33 @@ func invalidZoneChar(r rune) bool {
 // zoneHint suggests a fix for an unknown zone name.
 func zoneHint(name string) string {
 	rest := strings.TrimPrefix(strings.TrimPrefix(strings.ToUpper(name), "UTC"), "GMT")
-	switch {
+	switch meant := respellZone(name); {
 	case rest == "" || rest == "Z":
 		return fmt.Sprintf(message.HintUse, "UTC")
 	case rest[0] == '+' || rest[0] == '-' || rest[0] >= '0' && rest[0] <= '9':
 		return message.HintZoneOffset
-	case !strings.Contains(name, "/"):
-		return message.HintZoneName
+	case meant != "":
+		return fmt.Sprintf(message.HintUse, meant)
 	default:
+		return message.HintZoneName
+	}
+}
+
+// zoneCapitals matches the letters that are uppercase in most zone names.
+var zoneCapitals = regexp.MustCompile(`^us/.|/gmt|/utc|(^|[/_])[a-z]`)
+
+// respellZone returns the Area/City name that differs from name only in case or
+// spacing, or "" if there is none.
+func respellZone(name string) string {
+	name = strings.ToLower(strings.Join(strings.Fields(name), "_"))
+	if name = zoneCapitals.ReplaceAllStringFunc(name, strings.ToUpper); name == "Asia/Beijing" {
+		return "Asia/Shanghai" // the IANA name of Beijing time
+	}
+	if !strings.Contains(name, "/") || strings.Contains(name, "//") || strings.ContainsFunc(name, invalidZoneChar) {
 		return ""
 	}
+	if _, err := time.LoadLocation(name); err != nil {
+		return ""
+	}
+	return name
 }

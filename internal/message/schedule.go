@@ -40,6 +40,8 @@ const (
 // Lint findings about schedules.
 const (
 	LintTicksUnavailable = "cannot compute upcoming ticks: %s"
+	LintCalendarWorkdays = "an excluded calendar appears to list make-up working days: skip those events, and add them as working days"
+	LintCalendarOutdated = "a calendar stored by an earlier release has moved or canceled events that are still excluded: set it again"
 	LintUndeclared       = "schedule is no longer declared: remove it with DeleteSchedule or scheduler.WithPrune()"
 	LintMissingUpstream  = "depends on schedule %q, which does not exist"
 	LintBadTrigger       = "cannot evaluate the trigger: %s"

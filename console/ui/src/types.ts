@@ -52,6 +52,8 @@ export type CalendarPart = {
   from?: string;
   ics?: string;
   length?: string;
+  match?: Array<string>;
+  skip?: Array<string>;
   to?: string;
   window?: string;
 };
@@ -213,6 +215,8 @@ export type Fields = {
     window: string;
   } | {
     ics: string;
+    match?: Array<string>;
+    skip?: Array<string>;
   } | {
     from: string;
     to: string;
@@ -239,6 +243,7 @@ export type Fields = {
   timeout?: string;
   times?: Array<string>;
   total_timeout?: string;
+  working_days?: Fields['except'];
   zone?: string;
 };
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -22,6 +23,7 @@ const (
 	RuleBlocked   cron.Rule = "blocked"
 	RuleRefused   cron.Rule = "refused"
 	RuleSilenced  cron.Rule = "silenced"
+	RuleCalendar  cron.Rule = "calendar"
 	RuleForgotten cron.Rule = "undeclared"
 )
 
@@ -117,17 +119,33 @@ func (sc *Schedule) lint(now time.Time, took time.Duration, out findingReporter)
 	}
 
 	over := false // the cron linter already reported that no ticks remain
-	if e := sc.Rule.Cron(); e != nil {
-		for _, f := range e.Lint(now, now.AddDate(1, 0, 0)) {
-			out.add(f)
-			over = over || f.Rule == cron.RuleNever || f.Rule == cron.RuleOver
-		}
+	for _, f := range LintTrigger(sc.Rule, now) {
+		out.add(f)
+		over = over || f.Rule == cron.RuleNever || f.Rule == cron.RuleOver
 	}
 	follows := sc.Trigger.Kind == store.TriggerDelay || sc.Trigger.Kind == store.TriggerAfterAll // its next tick depends on runs
 	if sc.Next == 0 && !follows && !over && sc.Rule.Err() == nil {
 		out.report(cron.Warning, cron.RuleOver, message.LintNoTicks)
 	}
 	sc.lintDay(now.UnixNano(), took, out)
+}
+
+// LintTrigger checks a trigger's expression over the next year, and its iCalendar
+// files. It returns the most severe findings first.
+func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) (found []cron.Finding) {
+	if e := rule.Cron(); e != nil {
+		found = e.Lint(now, now.AddDate(1, 0, 0))
+	}
+	for _, c := range rule.ExcludedICS() {
+		if c.HasWorkdays {
+			found = append(found, cron.Finding{Severity: cron.Warning, Rule: RuleCalendar, Text: message.LintCalendarWorkdays})
+		}
+		if c.NeedsImport {
+			found = append(found, cron.Finding{Severity: cron.Warning, Rule: RuleCalendar, Text: message.LintCalendarOutdated})
+		}
+	}
+	slices.SortStableFunc(found, func(a, b cron.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+	return found
 }
 
 // DescribeSkips describes the run that makes a schedule skip its ticks, and the

@@ -46,16 +46,26 @@ func Window(expr string, length time.Duration) (store.Exclusion, error) {
 	return checkExclusion(store.Exclusion{Expr: expr, Length: int64(length)})
 }
 
-// ICS excludes the events of an iCalendar file.
-func ICS(file []byte) (store.Exclusion, error) {
-	if len(file) == 0 {
-		return store.Exclusion{}, fmt.Errorf("empty iCalendar file: %w", store.ErrInvalid)
-	}
-	return checkExclusion(store.Exclusion{ICS: slices.Clone(file)})
-}
-
 // checkExclusion returns x and any error from compiling it.
 func checkExclusion(x store.Exclusion) (store.Exclusion, error) {
 	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.Env{})
 	return x, err
+}
+
+// AsWorkingDays returns a copy of list whose entries are working days.
+func AsWorkingDays(list []store.Exclusion) []store.Exclusion {
+	list = slices.Clone(list)
+	for i := range list {
+		list[i].WorkingDays = true
+	}
+	return list
+}
+
+// SplitWorkingDays separates a trigger's exclusions from its working days. Working
+// days are stored last, so that the order of options does not change a definition.
+func SplitWorkingDays(all []store.Exclusion) (except, working []store.Exclusion) {
+	if i := slices.IndexFunc(all, func(x store.Exclusion) bool { return x.WorkingDays }); i >= 0 {
+		return all[:i], all[i:]
+	}
+	return all, nil
 }

@@ -22,6 +22,7 @@ type Definition struct {
 	ZoneResolved bool          // from a stored schedule, so an empty zone is UTC regardless of WithZone
 	Invalid      bool          // its option has already reported a validation error
 	Timeout      time.Duration // for a custom trigger; 0 means [triggereval.Timeout]
+	ICSFiles     []ICSFile     // the files that the trigger was built from
 	steps        *Steps        // set if this definition specifies steps
 }
 
@@ -111,10 +112,11 @@ type Config struct {
 	Zone       string // default for cron expressions; "" is UTC
 	MaxPayload int    // bytes
 
-	Schedules []*Definition // declared in code
-	File      string        // schedule file or directory, if any
-	Sources   []Source
-	Calendars map[string][]store.Exclusion
+	Schedules   []*Definition // declared in code
+	File        string        // schedule file or directory, if any
+	Sources     []Source
+	StrictFiles bool // fail Start if the files or sources are rejected
+	Calendars   map[string][]store.Exclusion
 
 	// Task returns the defaults of a task with a local handler, or nil.
 	Task func(name string) *TaskDefaults
@@ -142,6 +144,7 @@ func (c *Config) Author() string {
 // Finalize applies the default time zone to d and checks its payload size.
 func (c *Config) Finalize(d *Definition) error {
 	sc := &d.Schedule
+	unwrapAWS(&sc.Trigger)
 	if !d.ZoneResolved {
 		setDefaultZone(&sc.Trigger, sc.ID, c.Zone)
 	}

@@ -92,7 +92,8 @@ func TriggerFieldsOf(t *store.Trigger) TriggerFields {
 type scheduleHeaderFields struct {
 	ID string `json:"id"`
 	TriggerFields
-	Except []exceptFields `json:"except,omitempty"`
+	Except      []exceptFields `json:"except,omitempty"`
+	WorkingDays []exceptFields `json:"working_days,omitempty"`
 }
 
 // policyFields are the fields of a schedule that follow its run options and steps.
@@ -129,7 +130,11 @@ func Fields(sc *store.Schedule) json.RawMessage {
 		f.Zone = cmp.Or(f.Zone, "UTC")
 	}
 	for i := range sc.Trigger.Except {
-		f.Except = append(f.Except, exclusionFields(&sc.Trigger.Except[i])...)
+		if x := &sc.Trigger.Except[i]; x.WorkingDays {
+			f.WorkingDays = append(f.WorkingDays, exclusionFields(x)...)
+		} else {
+			f.Except = append(f.Except, exclusionFields(x)...)
+		}
 	}
 	var steps stepsInput
 	if run.Task == StepsTask && json.Unmarshal(sc.Input, &steps) == nil {

@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
-	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -77,7 +75,7 @@ type declarationSetBuilder struct {
 	positions map[string]schedfile.Pos // by schedule ID
 	errs      []error
 
-	ics            map[string]icsResult // by path, relative to the directory that all files share
+	ics            map[string]icsResult // by filter and path, relative to the directory that all files share
 	icsFingerprint strings.Builder
 }
 
@@ -120,55 +118,30 @@ func (r *declarationSetBuilder) add(f *schedfile.File, err error, ics icsResolve
 	}
 }
 
-// An icsResolver converts an iCalendar reference to an exclusion.
-type icsResolver func(*schedfile.Except) (store.Exclusion, error)
+// An icsResolver imports the iCalendar file of an exclusion.
+type icsResolver func(*schedfile.Except) (ICSFile, error)
 
 type icsResult struct {
-	exclusion store.Exclusion
-	err       error
+	file ICSFile
+	err  error
 }
 
-// resolveICS reads each referenced file once; schedules share its contents.
-func (r *declarationSetBuilder) resolveICS(x *schedfile.Except) (store.Exclusion, error) {
+// resolveICS imports each referenced file once per filter; schedules share the result.
+func (r *declarationSetBuilder) resolveICS(x *schedfile.Except) (ICSFile, error) {
 	if x.Inline() {
 		return inlineICS(x)
 	}
-	dir := filepath.Dir(x.Pos.File)
-	result, ok := r.ics[x.ICS]
+	key := fmt.Sprintf("%q %q %q", x.ICS, x.Match, x.Skip)
+	result, ok := r.ics[key]
 	if !ok {
+		dir := filepath.Dir(x.Pos.File)
 		path := filepath.Join(dir, x.ICS)
 		r.set.icsPaths = append(r.set.icsPaths, path)
 		r.icsFingerprint.WriteString(fileFingerprint(path))
-		result.exclusion, result.err = readICS(dir, x.ICS)
-		r.ics[x.ICS] = result
+		result.file, result.err = readICS(dir, x)
+		r.ics[key] = result
 	}
-	return result.exclusion, result.err
-}
-
-// readICS reads an iCalendar file. The path is confined to dir, so that schedule
-// authors cannot read arbitrary files.
-func readICS(dir, name string) (store.Exclusion, error) {
-	data, err := schedfile.ReadWithin(dir, name, trigger.MaxICS)
-	if err != nil {
-		return store.Exclusion{}, err
-	}
-	if len(data) > trigger.MaxICS {
-		return store.Exclusion{}, fmt.Errorf("%s: %w: iCalendar file exceeds the limit of %d bytes", name, store.ErrInvalid, trigger.MaxICS)
-	}
-	x, err := ICS(data)
-	if cause, ok := errors.AsType[*trigger.ICSError](err); ok { // do not leak the file's contents
-		err = fmt.Errorf("%s: %w: %w", name, store.ErrInvalid, cause.Redacted())
-	}
-	return x, err
-}
-
-// inlineICS returns an exclusion's inline iCalendar data. It rejects paths, so that
-// API callers cannot read local files.
-func inlineICS(x *schedfile.Except) (store.Exclusion, error) {
-	if !x.Inline() {
-		return store.Exclusion{}, fmt.Errorf("ics %.64q must be inline iCalendar data: %w", x.ICS, store.ErrInvalid)
-	}
-	return ICS([]byte(x.ICS))
+	return result.file, result.err
 }
 
 func readFile(name string) (*schedfile.File, error) {

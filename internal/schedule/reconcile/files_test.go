@@ -99,7 +99,7 @@ func TestReadFiles_ExplainsPastedCron(t *testing.T) {
 }
 
 func TestReadFiles_SuggestsZone(t *testing.T) {
-	for zone, want := range map[string]string{"america/new york": "write America/New_York", "Asia/Beijing": "write Asia/Shanghai"} {
+	for zone, want := range map[string]string{"america/new york": "writing America/New_York", "Asia/Beijing": "writing Asia/Shanghai"} {
 		_, err := readDir(t, map[string]string{"a.yaml": dailyFile("a", "zone: "+zone)})
 		if !errors.Is(err, store.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want ErrInvalid with %q", zone, err, want)

@@ -24,6 +24,8 @@ type schedulePatch struct {
 	*schedfile.Schedule
 	old *store.Schedule // nil for a complete definition
 	ics icsResolver
+
+	icsFiles []ICSFile // imported so far
 }
 
 // define converts a patch to a definition. Errors include their position.
@@ -54,7 +56,7 @@ func (c *Config) define(e *schedulePatch) (*Definition, error) {
 	}
 	sc.Spec, sc.Input, sc.Meta = run.Spec, run.Input, run.Meta
 
-	d.Canary = e.canary()
+	d.Canary, d.ICSFiles = e.canary(), e.icsFiles
 	if err := cmp.Or(d.Check(), c.Finalize(d)); err != nil {
 		return nil, &schedfile.Error{Pos: e.Pos, Err: err}
 	}
@@ -235,11 +237,9 @@ func (e *schedulePatch) triggerError(field string, err error) error {
 	at := e.At(field)
 	if syntax, ok := errors.AsType[*cron.SyntaxError](err); ok && field == "cron" {
 		at.Column += syntax.Pos
-		err = explainPastedCron(e.Cron, err)
 	}
 	if _, ok := errors.AsType[*cron.ZoneError](err); ok && e.Zone != "" {
 		at, field = e.At("zone"), "zone"
-		err = suggestZone(e.Zone, err)
 	}
 	return &schedfile.Error{Pos: at, Err: err, Field: field}
 }
@@ -259,19 +259,28 @@ func keepOptions(t, old *store.Trigger) {
 	}
 }
 
+// applyExclusions sets except and working_days, which are stored in one list.
 func (e *schedulePatch) applyExclusions(t *store.Trigger) error {
-	if !e.Has("except") {
-		return nil
+	except, working := SplitWorkingDays(t.Except)
+	except, exceptErr := e.exclusions("except", e.Except, except)
+	working, workingErr := e.exclusions("working_days", e.WorkingDays, working)
+	t.Except = slices.Concat(except, AsWorkingDays(working))
+	return cmp.Or(exceptErr, workingErr)
+}
+
+// exclusions converts the entries of a field, or returns old if the patch omits it.
+func (e *schedulePatch) exclusions(field string, entries []schedfile.Except, old []store.Exclusion) (list []store.Exclusion, err error) {
+	if !e.Has(field) {
+		return old, nil
 	}
-	t.Except = nil
-	for i := range e.Except {
-		x, err := e.exclusion(&e.Except[i])
+	for i := range entries {
+		x, err := e.exclusion(&entries[i])
 		if err != nil {
-			return &schedfile.Error{Pos: e.Except[i].Pos, Err: err, Field: "except"}
+			return nil, &schedfile.Error{Pos: entries[i].Pos, Err: err, Field: field}
 		}
-		t.Except = append(t.Except, x)
+		list = append(list, x)
 	}
-	return nil
+	return list, nil
 }
 
 func (e *schedulePatch) exclusion(x *schedfile.Except) (out store.Exclusion, err error) {
@@ -289,8 +298,15 @@ func (e *schedulePatch) exclusion(x *schedfile.Except) (out store.Exclusion, err
 	form(x.Window != "", func() (store.Exclusion, error) { return Window(x.Window, x.Length) })
 	form(len(x.Days) > 0, func() (store.Exclusion, error) { return Days(x.Days) })
 	form(!x.From.IsZero() || !x.To.IsZero(), func() (store.Exclusion, error) { return Blackout(x.From, x.To) })
-	form(x.ICS != "", func() (store.Exclusion, error) { return e.ics(x) })
+	form(x.ICS != "", func() (store.Exclusion, error) {
+		f, err := e.ics(x)
+		e.icsFiles = append(e.icsFiles, f)
+		return f.Exclusion(), err
+	})
 
+	if x.ICS == "" && len(x.Match)+len(x.Skip) > 0 {
+		return out, fmt.Errorf("match and skip require ics: %w", store.ErrInvalid)
+	}
 	if forms != 1 || x.Length != 0 && x.Window == "" {
 		return out, fmt.Errorf("exactly one of days, calendar, window and length, from and to, or ics is required: %w", store.ErrInvalid)
 	}

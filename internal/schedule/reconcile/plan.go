@@ -217,7 +217,8 @@ func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Definiti
 	read := func(st *store.State, list []candidateSchedule, defs []*Definition) {
 		for i, d := range defs {
 			p := &list[i]
-			p.def, p.sc, p.old = d, d.Schedule, st.Schedule(d.Schedule.ID)
+			p.def, p.old = d, st.Schedule(d.Schedule.ID)
+			p.sc = d.replacing(p.old)
 			p.env = r.node.Triggers.Env(st.Calendar, &p.sc, q)
 
 			fromFile := d.At.File != ""

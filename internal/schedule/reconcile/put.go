@@ -25,6 +25,7 @@ func (r *Reconciler) Put(ctx context.Context, d *Definition) error {
 	if err := r.checkStepTasks(d); err != nil {
 		return err
 	}
+	r.node.Replica.View(func(st *store.State) { put.Schedule = d.replacing(st.Schedule(d.Schedule.ID)) })
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
 		return r.putCustom(ctx, &put, cmp.Or(d.Timeout, triggereval.Timeout))
 	}

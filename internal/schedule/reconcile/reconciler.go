@@ -75,6 +75,9 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	} else {
 		r.pollSources(ctx)
 		applied := r.applyFiles(ctx)
+		if cause := r.filesErr.Load(); cause != nil && r.cfg.StrictFiles {
+			return fmt.Errorf("schedule files rejected: %w", *cause)
+		}
 		r.node.Go(func(ctx context.Context) { r.watchFiles(ctx, applied) })
 	}
 	if err == nil && len(deferred) > 0 { // after an error Start may be called again
@@ -82,6 +85,9 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	}
 	return err
 }
+
+// FilesRejected reports whether the latest schedule files and sources were rejected.
+func (r *Reconciler) FilesRejected() bool { return r.filesErr.Load() != nil }
 
 // Problems describes the declarations that have not been applied.
 func (r *Reconciler) Problems() (reasons []string) {
@@ -163,7 +169,8 @@ func (r *Reconciler) declare(ctx context.Context, d *Definition) error {
 	attempt := *d
 	var stored *store.Schedule
 	r.node.Replica.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
-	attempt.Declared = declarationSum(stored, &d.Schedule, d.Canary)
+	attempt.Schedule, attempt.ICSFiles = d.replacing(stored), nil
+	attempt.Declared = declarationSum(stored, &attempt.Schedule, d.Canary)
 	err := r.Put(ctx, &attempt)
 	if attempt.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
 		attempt.Canary = nil
@@ -176,7 +183,7 @@ func (r *Reconciler) declare(ctx context.Context, d *Definition) error {
 	var current *store.Schedule
 	r.node.Replica.View(func(st *store.State) { current = st.Schedule(d.Schedule.ID) })
 	switch {
-	case current == nil || current.Stands(&d.Schedule):
+	case current == nil || current.Stands(&attempt.Schedule):
 	case current.App == d.Schedule.App && current.Gen > d.Schedule.Gen:
 		r.log.Warn("declaration ignored because a newer generation owns the schedule; raise the generation in WithApp to override it",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)

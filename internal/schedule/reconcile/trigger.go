@@ -135,6 +135,14 @@ func (d *Definition) CheckFires() error {
 	return CheckFires(rule, &d.Schedule.Trigger)
 }
 
+// unwrapAWS removes cron(...) from around a valid expression, so that nodes of
+// earlier releases can evaluate it.
+func unwrapAWS(t *store.Trigger) {
+	if before, fields, ok := strings.Cut(t.Expr, "cron("); ok {
+		t.Expr = before + strings.TrimSuffix(strings.TrimSpace(fields), ")")
+	}
+}
+
 // setDefaultZone sets the zone of a cron trigger that has none.
 func setDefaultZone(t *store.Trigger, id, zone string) {
 	if zone == "" || t.Zone != "" {
@@ -150,7 +158,7 @@ func setDefaultZone(t *store.Trigger, id, zone string) {
 // stubEnv allows validation without a scheduler. Every calendar and custom trigger
 // exists in it, and is empty.
 func stubEnv(id string) trigger.Env {
-	return trigger.Env{ID: id, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return emptySchedule{}, nil }}
+	return trigger.Env{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return emptySchedule{}, nil }}
 }
 
 func anyCalendar(name string) *store.Calendar { return &store.Calendar{Name: name} }

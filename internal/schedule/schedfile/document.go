@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
@@ -19,6 +20,32 @@ import (
 const MaxDepth = 128
 
 var errTooDeep = fmt.Errorf("lists and mappings are nested more than %d levels deep", MaxDepth)
+
+// MaxEntries is the maximum number of list items and mapping entries in a file. An
+// entry can take two bytes in the file and hundreds in memory, so [MaxBytes] alone
+// would allow a gigabyte.
+const MaxEntries = 400_000
+
+var errTooManyEntries = fmt.Errorf("more than %d list items and fields: split the schedules into several files", MaxEntries)
+
+// countEntries estimates the entries of a document by its punctuation, because the
+// YAML library cannot be stopped while it builds the tree. Punctuation in strings
+// and comments counts too.
+func countEntries(text []byte) (n int) {
+	counted := false // a comma or bracket has already counted the current entry
+	for i, c := range text {
+		endsToken := i+1 == len(text) || text[i+1] <= ' ' || text[i+1] >= utf8.RuneSelf
+		switch {
+		case c == ',' || c == '[' || c == '{':
+			n, counted = n+1, true
+		case c == ':' && counted:
+			counted = false
+		case endsToken && (c == ':' || c == '-' || c == '?'):
+			n++
+		}
+	}
+	return n
+}
 
 // These patterns recognize common mistakes.
 var (
@@ -37,6 +64,9 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 	text, err := textparse.UTF8(data)
 	if err != nil {
 		return nil, p.errorAfter(text, err)
+	}
+	if countEntries(text) > MaxEntries {
+		return nil, p.errorAfter(nil, errTooManyEntries)
 	}
 	if json.Valid(text) {
 		// JSON with a byte order mark was once parsed as YAML. Its numbers are still

@@ -71,7 +71,7 @@ type Schedule struct {
 	Times                   []time.Time
 	AfterAll                []string
 	Start, End              time.Time
-	Except                  []Except
+	Except, WorkingDays     []Except
 	Overlap, CatchUp        string
 	CatchUpAge, CatchUpPace time.Duration
 	CatchUpCount, MaxRuns   int
@@ -94,16 +94,17 @@ type Canary struct {
 	Runs       int
 }
 
-// Except describes times at which a schedule does not fire. It must set exactly one
+// Except is an entry of the except or working_days field. It must set exactly one
 // of Days, Calendar, ICS, From and To, or Window and Length.
 type Except struct {
-	Pos      Pos
-	Days     []string
-	Calendar string
-	ICS      string // file path or inline data
-	From, To time.Time
-	Window   string // a cron expression
-	Length   time.Duration
+	Pos         Pos
+	Days        []string
+	Calendar    string
+	ICS         string   // file path or inline data
+	Match, Skip []string // select events of ICS
+	From, To    time.Time
+	Window      string // a cron expression
+	Length      time.Duration
 }
 
 // Inline reports whether ICS holds iCalendar data rather than a path.
@@ -160,11 +161,15 @@ type parser struct {
 func (p *parser) pos(n *yaml.Node) Pos { return Pos{p.name, n.Line, n.Column} }
 
 func (p *parser) fail(n *yaml.Node, err error) {
-	p.errs = append(p.errs, &Error{Pos: p.pos(n), Err: err, Field: p.field})
+	if len(p.errs) < maxErrors {
+		p.errs = append(p.errs, &Error{Pos: p.pos(n), Err: err, Field: p.field})
+	}
 }
 
 func (p *parser) warn(n *yaml.Node, format string, args ...any) {
-	p.warnings = append(p.warnings, Warning{Pos: p.pos(n), Text: fmt.Sprintf(format, args...)})
+	if len(p.warnings) < maxErrors {
+		p.warnings = append(p.warnings, Warning{Pos: p.pos(n), Text: fmt.Sprintf(format, args...)})
+	}
 }
 
 // schedule parses an entry and checks that the required fields are present.
@@ -192,6 +197,11 @@ func (p *parser) schedule(n *yaml.Node, required ...string) *Schedule {
 		"except": func(n *yaml.Node) {
 			for item := range p.items(n) {
 				s.Except = append(s.Except, p.except(item))
+			}
+		},
+		"working_days": func(n *yaml.Node) {
+			for item := range p.items(n) {
+				s.WorkingDays = append(s.WorkingDays, p.except(item))
 			}
 		},
 		"steps": func(n *yaml.Node) {
@@ -238,6 +248,8 @@ func (p *parser) except(n *yaml.Node) Except {
 	x := Except{Pos: p.pos(n)}
 	p.fields(n, nullable(map[string]func(*yaml.Node){
 		"ics":      func(n *yaml.Node) { x.ICS = p.text(n) },
+		"match":    func(n *yaml.Node) { x.Match = p.list(n) },
+		"skip":     func(n *yaml.Node) { x.Skip = p.list(n) },
 		"from":     func(n *yaml.Node) { x.From = p.time(n) },
 		"to":       func(n *yaml.Node) { x.To = p.time(n) },
 		"calendar": func(n *yaml.Node) { x.Calendar = p.text(n) },

@@ -61,3 +61,12 @@ func TestReadWithin_StaysInDirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestParse_LimitsEntries(t *testing.T) {
+	for _, entry := range []string{"0,", "[", "-\n", "a:\n", "?\n"} {
+		_, err := schedfile.Parse("x", []byte(strings.Repeat(entry, schedfile.MaxEntries+1)))
+		if err == nil || !strings.Contains(err.Error(), "list items and fields") {
+			t.Errorf("%q: got %v, want a limit error", entry, err)
+		}
+	}
+}

@@ -26,7 +26,7 @@ func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []mappingEn
 	var all []mappingEntry
 	var merged []*yaml.Node
 	seen := make(map[string]bool)
-	for i := 0; i+1 < len(n.Content); i += 2 {
+	for i := 0; i+1 < len(n.Content) && len(p.errs) < maxErrors; i += 2 {
 		key, value := resolveAlias(n.Content[i]), n.Content[i+1]
 		if seen[key.Value] {
 			duplicate(key)

@@ -7,27 +7,44 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An exclusion is a set of time ranges without ticks. until returns the end of the
-// range that contains t, or the zero Time.
-type exclusion interface {
-	until(t time.Time) time.Time
+// A timeSet is a compiled [store.Exclusion].
+type timeSet interface {
+	// Until returns the end of the range that contains t, or the zero Time.
+	Until(t time.Time) time.Time
+	// Overlaps reports whether the set overlaps the local day [from, to).
+	Overlaps(from, to time.Time) bool
+}
+
+// A Cache shares parsed iCalendar files between triggers.
+type Cache = icalendar.Cache
+
+// ExcludedICS returns the iCalendar files whose events the trigger excludes.
+func (r *CompiledTrigger) ExcludedICS() (files []*icalendar.Calendar) {
+	for _, set := range r.except {
+		if c, ok := set.(*icalendar.Calendar); ok {
+			files = append(files, c)
+		}
+	}
+	return files
 }
 
 // excluded returns the end of the excluded range that contains tick, or 0.
 func (r *CompiledTrigger) excluded(tick int64) (until int64) {
 	t := time.Unix(0, tick).In(r.Location())
 	for _, x := range r.except {
-		if end := x.until(t); !end.IsZero() {
+		if end := x.Until(t); !end.IsZero() {
 			until = max(until, Nanos(end))
 		}
 	}
 	return until
 }
 
-func (r *CompiledTrigger) exclude(x *store.Exclusion, env *Env) error {
+// addTimes compiles x and appends it to sets.
+func (r *CompiledTrigger) addTimes(sets *[]timeSet, x *store.Exclusion, env *Env) error {
 	switch {
 	case x.Calendar != "":
 		var c *store.Calendar
@@ -39,7 +56,7 @@ func (r *CompiledTrigger) exclude(x *store.Exclusion, env *Env) error {
 		}
 		// Calendars cannot nest, so omit the lookup function.
 		for i := range c.Except {
-			if err := r.exclude(&c.Except[i], &Env{Cache: env.Cache}); err != nil {
+			if err := r.addTimes(sets, &c.Except[i], &Env{Cache: env.Cache}); err != nil {
 				return fmt.Errorf("calendar %q: %w", x.Calendar, err)
 			}
 		}
@@ -52,17 +69,18 @@ func (r *CompiledTrigger) exclude(x *store.Exclusion, env *Env) error {
 		if x.Length <= 0 {
 			return fmt.Errorf("excluded window %q: length must be positive, got %v", x.Expr, time.Duration(x.Length))
 		}
-		r.except = append(r.except, excludedWindow{expr, time.Duration(x.Length)})
+		*sets = append(*sets, excludedWindow{expr, time.Duration(x.Length)})
+	case len(x.ICS) > 0 && env.SkipICS:
 	case len(x.ICS) > 0:
-		a, err := env.Cache.calendar(x.ICS, r.Location())
+		a, err := env.Cache.Load(x.ICS, r.Location())
 		if err != nil {
 			return err
 		}
-		r.except = append(r.except, a)
+		*sets = append(*sets, a)
 	case len(x.Days) > 0:
-		r.except = append(r.except, excludedDays(x.Days))
+		*sets = append(*sets, excludedDays(x.Days))
 	default:
-		r.except = append(r.except, excludedSpans(x.Spans))
+		*sets = append(*sets, excludedSpans(x.Spans))
 	}
 	return nil
 }
@@ -73,13 +91,15 @@ const windowDialect = cron.Standard&^(cron.Every|cron.Hashed|cron.ZonePrefix) | 
 // excludedDays is a sorted list of local dates, as returned by [DayOf].
 type excludedDays []int32
 
-func (d excludedDays) until(t time.Time) time.Time {
+func (d excludedDays) Until(t time.Time) time.Time {
 	if _, found := slices.BinarySearch(d, DayOf(t)); !found {
 		return time.Time{}
 	}
 	y, m, day := t.Date()
 	return time.Date(y, m, day+1, 0, 0, 0, 0, t.Location())
 }
+
+func (d excludedDays) Overlaps(from, _ time.Time) bool { return !d.Until(from).IsZero() }
 
 // DayOf returns t's local date in days since 1970-01-01.
 func DayOf(t time.Time) int32 {
@@ -90,7 +110,7 @@ func DayOf(t time.Time) int32 {
 // excludedSpans is a list of half-open ranges, sorted by start.
 type excludedSpans []store.Span
 
-func (s excludedSpans) until(t time.Time) time.Time {
+func (s excludedSpans) Until(t time.Time) time.Time {
 	at := t.UnixNano()
 	end := int64(0)
 	for _, span := range s[:sort.Search(len(s), func(i int) bool { return s[i].From > at })] {
@@ -104,6 +124,10 @@ func (s excludedSpans) until(t time.Time) time.Time {
 	return time.Unix(0, end)
 }
 
+func (s excludedSpans) Overlaps(from, to time.Time) bool {
+	return slices.ContainsFunc(s, func(span store.Span) bool { return span.From < Nanos(to) && span.To > Nanos(from) })
+}
+
 // An excludedWindow is a recurring period without ticks that starts whenever a cron
 // expression matches. Its length is measured in local time, so it ends at the same
 // time of day across DST changes.
@@ -112,7 +136,7 @@ type excludedWindow struct {
 	length time.Duration
 }
 
-func (w excludedWindow) until(t time.Time) time.Time {
+func (w excludedWindow) Until(t time.Time) time.Time {
 	_, offset := t.Zone()
 	local := t.Add(time.Duration(offset) * time.Second)
 	from := w.expr.Prev(local.Add(time.Nanosecond))
@@ -127,4 +151,9 @@ func (w excludedWindow) until(t time.Time) time.Time {
 		return change
 	}
 	return end
+}
+
+func (w excludedWindow) Overlaps(from, _ time.Time) bool {
+	midnight := time.Unix(int64(DayOf(from))*86_400, 0)
+	return w.expr.Prev(midnight.Add(24 * time.Hour)).Add(w.length).After(midnight)
 }

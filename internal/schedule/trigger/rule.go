@@ -26,6 +26,9 @@ type Env struct {
 	Custom func(name string, params []byte) (cron.Schedule, error)
 	// Cache is optional.
 	Cache *Cache
+	// SkipICS treats iCalendar files as empty. It speeds up validation, since they
+	// were already validated on import.
+	SkipICS bool
 	// Shift is wall time minus elapsed time, in ns. It converts an interval's start
 	// and end to the elapsed clock.
 	Shift int64
@@ -39,7 +42,10 @@ type CompiledTrigger struct {
 	cron      *cron.Expr
 	custom    cron.Schedule
 	customErr func() error // custom's Err method, if any
-	except    []exclusion
+	except    []timeSet
+
+	workingDays []timeSet
+	anyWeekday  *cron.Expr // cron, for working days; nil if there are none
 }
 
 // Compile compiles t and retains a reference to it. Errors include [ErrUnknown] and
@@ -88,7 +94,12 @@ func Compile(t *store.Trigger, env Env) (*CompiledTrigger, error) {
 	}
 
 	for i := range t.Except {
-		if err = r.exclude(&t.Except[i], &env); err != nil {
+		if x := &t.Except[i]; x.WorkingDays {
+			err = r.addWorkingDays(x, &env)
+		} else {
+			err = r.addTimes(&r.except, x, &env)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -212,7 +223,7 @@ func (r *CompiledTrigger) next(after int64) int64 {
 	case store.TriggerCustom:
 		return Nanos(r.custom.Next(time.Unix(0, after).UTC()))
 	default:
-		return Nanos(r.cron.Next(time.Unix(0, after)))
+		return Nanos(r.nextCron(time.Unix(0, after)))
 	}
 }
 
@@ -226,7 +237,7 @@ func (r *CompiledTrigger) Last(armed, at int64) int64 {
 	switch {
 	case r.data.Kind == store.TriggerDelay || r.data.Kind == store.TriggerAfterAll:
 		return armed // the next one depends on runs
-	case len(r.except) > 0 || r.data.Kind == store.TriggerCustom:
+	case len(r.except)+len(r.workingDays) > 0 || r.data.Kind == store.TriggerCustom:
 		return r.search(armed, at)
 	case r.data.Kind == store.TriggerEvery:
 		return armed + (at-armed)/r.data.Every*r.data.Every

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -212,7 +213,7 @@ func TestCompile_RejectsInvalidTriggers(t *testing.T) {
 		"seconds of a day":           {ICS: vevent("DTSTART:20240102T000000Z", "DURATION:PT1S", "RRULE:FREQ=DAILY;BYSECOND=1,2")},
 		"a bad rule":                 {ICS: vevent("DTSTART:20240102T000000Z", "DURATION:PT1S", "RRULE:FREQ=SOMETIMES")},
 		"unknown zone":               {ICS: vevent("DTSTART;TZID=Atlantis/Town:20240102T000000", "DURATION:PT1S")},
-		"too large":                  {ICS: append(vevent("DTSTART;VALUE=DATE:20240102"), make([]byte, trigger.MaxICS)...)},
+		"too large":                  {ICS: append(vevent("DTSTART;VALUE=DATE:20240102"), make([]byte, icalendar.MaxStored)...)},
 	} {
 		if _, err := trigger.Compile(cronTrigger("0 0 * * *", "", x), trigger.Env{}); err == nil {
 			t.Errorf("%s: accepted", name)

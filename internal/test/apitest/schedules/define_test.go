@@ -47,6 +47,7 @@ func options() []scheduler.ScheduleOption {
 	return []scheduler.ScheduleOption{
 		scheduler.Zone("Asia/Shanghai"), scheduler.DST(scheduler.DSTSkip), scheduler.DST(scheduler.DSTBoth), scheduler.HashKey("other"),
 		scheduler.Jitter(time.Second + 1), scheduler.Between(at, at.AddDate(10, 0, 0)), scheduler.Between(time.Time{}, at.AddDate(10, 0, 0)),
+		scheduler.WorkingDays(scheduler.Days("2000-12-30")),
 		scheduler.Except(scheduler.Days("2000-12-25", "2001-01-01"), scheduler.NamedCalendar("closed")),
 		scheduler.Except(scheduler.Blackout(at, at.Add(time.Nanosecond)), scheduler.BlackoutWindow("0 22 * * FRI", 8*time.Hour), scheduler.ICS([]byte(holidays))),
 

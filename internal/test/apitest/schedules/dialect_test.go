@@ -121,7 +121,7 @@ func TestDialect_SchemaMatchesParser(t *testing.T) {
 	}
 	pattern := regexp.MustCompile(schema.Defs.Schedule.Properties.Dialect.Pattern)
 	_, all, _ := strings.Cut((cron.Quartz | 1<<11 - 1).String(), " ") // every flag
-	for _, text := range []string{all, "plain", "standard | year?", "quartz|and", "", "Quartz", "standard|", "v1 plain", "quartz,and"} {
+	for _, text := range []string{all, "plain", "aws", "standard | year?", "quartz|and", "", "Quartz", "standard|", "v1 plain", "quartz,and"} {
 		if _, err := cron.ParseDialect(text); (err == nil) != pattern.MatchString(text) {
 			t.Errorf("%q: parse error = %v, schema match = %v", text, err, pattern.MatchString(text))
 		}

@@ -198,7 +198,7 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 		const forms = ":2:53: exactly one of days, calendar, window and length, from and to, or ics is required"
 		for text, want := range map[string]string{
 			"{ics: none.ics}":                   "none.ics: no such file",
-			"{ics: schedules.yaml}":             ":2:53: schedules.yaml: invalid: iCalendar file: invalid syntax", // contents are not quoted
+			"{ics: schedules.yaml}":             ":2:53: schedules.yaml: invalid: iCalendar file: line 1: invalid syntax", // contents are not quoted
 			"{ics: ../secret.ics}":              ":2:53: openat ../secret.ics: path escapes from parent",
 			"{from: 2000-01-03T00:00:00Z}":      ":2:53: time 0001-01-01",
 			"{days: [2000-01-01], calendar: x}": forms,
@@ -486,5 +486,14 @@ func TestWithScheduleSource_QuotaBlocksOnlyItsTenant(t *testing.T) {
 		text.Store(new("prune: true\nschedules:\n" + second + hourlyB))
 		time.Sleep(time.Minute)
 		want("", "a2 v1 at 00:00 every day", b)
+	})
+}
+
+func TestWithStrictScheduleFiles_FailsStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		writeFile(t, path, "schedules: [{id: a, cron: '@daily', task: missing}]")
+		s := apitest.NewScheduler(t, scheduler.WithScheduleFile(path), scheduler.WithStrictScheduleFiles())
+		apitest.WantErr(t, "Start", s.Start(t.Context()), scheduler.ErrUnknownTask)
 	})
 }

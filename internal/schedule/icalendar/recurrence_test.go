@@ -1,4 +1,4 @@
-package trigger
+package icalendar
 
 import (
 	"math/rand/v2"
@@ -84,7 +84,7 @@ func largestFile(rule string) []byte {
 	var b strings.Builder
 	b.WriteString("BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:x\r\n")
 	one := "BEGIN:VEVENT\r\nUID:1\r\nDTSTART:19700101T000000Z\r\nDURATION:PT1H\r\nRRULE:" + rule + "\r\nEND:VEVENT\r\n"
-	for b.Len()+len(one) < MaxICS-20 {
+	for b.Len()+len(one) < MaxStored-20 {
 		b.WriteString(one)
 	}
 	b.WriteString("END:VCALENDAR\r\n")
@@ -98,7 +98,7 @@ func TestICS_BoundsExpansionCost(t *testing.T) {
 		"FREQ=YEARLY;COUNT=20": false, "FREQ=WEEKLY;INTERVAL=52": false, "FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO": false,
 		"FREQ=YEARLY;BYDAY=-1MO": true, "FREQ=YEARLY;COUNT=200": true, "FREQ=DAILY": true, "FREQ=WEEKLY": true, "FREQ=YEARLY;INTERVAL=2;BYDAY=MO": true, "FREQ=DAILY;BYMONTH=1;BYMONTHDAY=1;COUNT=200": true,
 	} {
-		a, err := new(Cache).calendar(largestFile(rule), time.UTC)
+		a, err := new(Cache).Load(largestFile(rule), time.UTC)
 		if wantErr != (err != nil) {
 			t.Errorf("%s: %v", rule, err)
 		}
@@ -112,7 +112,7 @@ func TestICS_BoundsExpansionCost(t *testing.T) {
 			return n
 		}
 		before := steps()
-		a.until(time.Date(2026, 7, 1, 0, 0, 0, 0, time.UTC))
+		a.Until(time.Date(2026, 7, 1, 0, 0, 0, 0, time.UTC))
 		if n := steps() - before; n > 2*maxYearSteps {
 			t.Errorf("%s: examined %d days for one year", rule, n)
 		}
@@ -124,11 +124,11 @@ func BenchmarkICSCalendar(b *testing.B) {
 		file := largestFile(rule)
 		b.Run(rule, func(b *testing.B) {
 			for b.Loop() {
-				a, err := (*Cache)(nil).calendar(file, time.UTC)
+				a, err := (*Cache)(nil).Load(file, time.UTC)
 				if err != nil {
 					b.Fatal(err)
 				}
-				a.until(time.Date(2026, 7, 1, 0, 0, 0, 0, time.UTC))
+				a.Until(time.Date(2026, 7, 1, 0, 0, 0, 0, time.UTC))
 			}
 		})
 	}

@@ -1,0 +1,54 @@
+package docs_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+func Example_workingDays() {
+	feed := []byte(`BEGIN:VCALENDAR
+BEGIN:VEVENT
+SUMMARY:假期
+DTSTART;VALUE=DATE:20310502
+END:VEVENT
+BEGIN:VEVENT
+SUMMARY:补班
+DTSTART;VALUE=DATE:20310504
+END:VEVENT
+END:VCALENDAR`)
+
+	holidays := scheduler.ICSEvents(feed, scheduler.ICSFilter{Skip: []string{"补班"}})
+	workdays := scheduler.ICSEvents(feed, scheduler.ICSFilter{Match: []string{"补班"}})
+	trigger := scheduler.Cron("0 9 * * MON-FRI", scheduler.Zone("Asia/Shanghai"),
+		scheduler.Except(holidays), scheduler.WorkingDays(workdays))
+
+	ticks, err := trigger.Next(time.Date(2031, 5, 1, 0, 0, 0, 0, time.UTC), 3)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, tick := range ticks {
+		fmt.Println(tick.Format("Mon Jan 2"))
+	}
+	// Output:
+	// Thu May 1
+	// Sun May 4
+	// Mon May 5
+}
+
+func Example_strictScheduleFiles() {
+	s, err := scheduler.New(
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithScheduleFile("testdata/schedules.yaml"),
+		scheduler.WithStrictScheduleFiles(), // fail Start if the file is rejected
+	)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer s.Shutdown(context.Background())
+	fmt.Println(s.Start(context.Background()))
+	// Output: <nil>
+}

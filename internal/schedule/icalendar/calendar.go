@@ -1,0 +1,212 @@
+package icalendar
+
+import (
+	"regexp"
+	"slices"
+	"sort"
+	"sync"
+	"time"
+)
+
+// A timeRange is the half-open range [from, to).
+type timeRange struct{ from, to time.Time }
+
+// A Cache shares expanded iCalendar files between rules with the same file and
+// zone. The zero value is ready to use, and a nil Cache disables caching. It is
+// safe for concurrent use.
+type Cache struct {
+	mu        sync.Mutex
+	calendars map[cacheKey]*Calendar
+}
+
+type cacheKey struct {
+	data string
+	zone *time.Location
+}
+
+const maxCachedCalendars = 256
+
+var (
+	workdayLine   = regexp.MustCompile(`\n(SUMMARY|X-APPLE-SPECIAL-DAY).*(` + workdayText.String() + `)`)
+	unappliedLine = regexp.MustCompile(`\n(RECURRENCE-ID|STATUS:CANCELL?ED)`)
+)
+
+// Load parses a stored calendar. Dates and floating times are in zone. The error is
+// an [*Error].
+func (c *Cache) Load(ics []byte, zone *time.Location) (*Calendar, error) {
+	if c != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if a := c.calendars[cacheKey{string(ics), zone}]; a != nil {
+			return a, nil
+		}
+	}
+
+	events, icsErr := parseStored(ics, zone)
+	if icsErr != nil {
+		return nil, icsErr
+	}
+
+	a := &Calendar{
+		events: events, years: make(map[int][]timeRange),
+		HasWorkdays: workdayLine.Match(ics), NeedsImport: unappliedLine.Match(ics),
+	}
+	if c != nil {
+		if c.calendars == nil || len(c.calendars) >= maxCachedCalendars {
+			c.calendars = make(map[cacheKey]*Calendar)
+		}
+		c.calendars[cacheKey{string(ics), zone}] = a
+	}
+	return a, nil
+}
+
+// A Calendar expands events into time ranges on demand, one year at a time. It
+// is safe for concurrent use.
+type Calendar struct {
+	// HasWorkdays means that some events look like make-up working days.
+	HasWorkdays bool
+	// NeedsImport means that the file was stored verbatim by an earlier release, and
+	// has moved or canceled events, which only [Import] applies.
+	NeedsImport bool
+
+	events []storedEvent
+
+	mu    sync.Mutex          // guards years
+	years map[int][]timeRange // sorted, merged ranges that overlap each UTC year
+}
+
+// Until returns the end of the events that contain t, or the zero Time.
+func (a *Calendar) Until(t time.Time) time.Time {
+	list := a.year(t.UTC().Year())
+	i := sort.Search(len(list), func(i int) bool { return list[i].from.After(t) })
+	if i > 0 && list[i-1].to.After(t) {
+		return list[i-1].to
+	}
+	return time.Time{}
+}
+
+// Overlaps reports whether an event overlaps [from, to).
+func (a *Calendar) Overlaps(from, to time.Time) bool {
+	for y := from.UTC().Year(); y <= to.UTC().Year(); y++ {
+		list := a.year(y)
+		i := sort.Search(len(list), func(i int) bool { return list[i].to.After(from) })
+		if i < len(list) && list[i].from.Before(to) {
+			return true
+		}
+	}
+	return false
+}
+
+const maxCachedYears = 16
+
+func (a *Calendar) year(y int) []timeRange {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	list, cached := a.years[y]
+	if !cached {
+		if len(a.years) >= maxCachedYears {
+			clear(a.years)
+		}
+		list = a.expand(y)
+		a.years[y] = list
+	}
+	return list
+}
+
+func (a *Calendar) expand(y int) []timeRange {
+	low, high := time.Date(y, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(y+1, 1, 1, 0, 0, 0, 0, time.UTC)
+	var all []timeRange
+	for i := range a.events {
+		all = a.events[i].between(all, low, high)
+	}
+	slices.SortFunc(all, func(x, y timeRange) int { return x.from.Compare(y.from) })
+
+	// Merge adjacent ranges, so that the end of one is never excluded.
+	var merged []timeRange
+	for _, s := range all {
+		if n := len(merged) - 1; n >= 0 && !s.from.After(merged[n].to) {
+			if s.to.After(merged[n].to) {
+				merged[n].to = s.to
+			}
+			continue
+		}
+		merged = append(merged, s)
+	}
+	return merged
+}
+
+// DayBounds returns the start of t's local day and the start of the next.
+func DayBounds(t time.Time) (from, to time.Time) {
+	y, m, d := t.Date()
+	midnight := time.Date(y, m, d, 0, 0, 0, 0, t.Location())
+	return dayStart(midnight, 0), dayStart(midnight, 1)
+}
+
+// dayStart returns the start of the day that is the given number of days after
+// midnight. If DST skips midnight, time.Date may return either 01:00 or a time on
+// the previous day.
+func dayStart(midnight time.Time, days int) time.Time {
+	y, m, d := midnight.Add(2 * time.Hour).Date()
+	start := time.Date(y, m, d+days, 0, 0, 0, 0, midnight.Location())
+	if hour, minute, second := start.Clock(); hour >= 12 { // previous day: advance to its end
+		start = start.Add(24*time.Hour - time.Duration(hour*3600+minute*60+second)*time.Second)
+	}
+	return start
+}
+
+// lastTime is the last date that cron expressions support.
+var lastTime = time.Date(2199, 12, 31, 0, 0, 0, 0, time.UTC)
+
+// between appends the occurrences that overlap [low, high).
+func (ev *storedEvent) between(all []timeRange, low, high time.Time) []timeRange {
+	length := ev.to.Sub(ev.from)
+
+	put := func(begin, end time.Time) {
+		if end.After(low) && begin.Before(high) && end.After(begin) {
+			all = append(all, timeRange{begin, end})
+		}
+	}
+	add := func(begin time.Time) {
+		if _, skip := slices.BinarySearch(ev.excluded, begin.Unix()); skip {
+			return
+		}
+		if ev.days > 0 {
+			put(dayStart(begin, 0), dayStart(begin, ev.days))
+			return
+		}
+		put(begin, begin.Add(length))
+
+		// Package time picks one pass of a repeated hour. Exclude the other too.
+		_, offset := begin.Zone()
+		for _, d := range [...]time.Duration{-time.Hour, -time.Hour / 2, time.Hour / 2, time.Hour} {
+			if _, other := begin.Add(d).Zone(); time.Duration(offset-other)*time.Second == d {
+				put(begin.Add(d), begin.Add(d+length))
+			}
+		}
+	}
+
+	for _, begin := range ev.added {
+		add(begin)
+	}
+
+	if ev.rule == nil {
+		add(ev.from)
+		return all
+	}
+
+	// Start early enough to include occurrences that extend into the range.
+	hour, minute, second := ev.from.Clock()
+	if ev.days > 0 {
+		hour, minute, second = 0, 0, 0 // DST may have skipped the first midnight
+	}
+	zone := ev.from.Location()
+	ev.rule.walk(dateOf(low.Add(-length))-2, dateOf(high)+1, func(d epochDay) bool {
+		y, m, day := d.utc().Date()
+		begin := time.Date(y, m, day, hour, minute, second, 0, zone)
+		if ev.until.IsZero() || !begin.After(ev.until) {
+			add(begin)
+		}
+		return true
+	})
+	return all
+}

@@ -1,0 +1,122 @@
+package icalendar
+
+import (
+	"strings"
+	"time"
+)
+
+const (
+	dateLayout = "20060102"
+	timeLayout = "20060102T150405"
+	oneDay     = 24 * time.Hour
+)
+
+// A dateTime is a DATE or DATE-TIME value. Dates and floating times have no zone
+// until a trigger supplies one, and are held as if they were in UTC.
+type dateTime struct {
+	time.Time
+	zone   *timeZone // nil for a date or floating time
+	allDay bool
+}
+
+// parseDateTime parses p's value, with local times in zone, which may be nil. The
+// length determines the type, since many exporters omit VALUE=DATE.
+func parseDateTime(p property, zone *timeZone) (dateTime, *Error) {
+	text, isUTC := strings.CutSuffix(strings.ToUpper(p.value), "Z")
+	t, layout, loc := dateTime{}, timeLayout, time.UTC
+	switch {
+	case len(text) == len(dateLayout):
+		t.allDay, layout = true, dateLayout
+	case isUTC:
+		t.zone = utcZone
+	case zone != nil:
+		t.zone, loc = zone, zone.loc
+	}
+	at, err := time.ParseInLocation(layout, text, loc)
+	if err != nil {
+		return t, p.invalid("want a valid date or time, such as 20300131 or 20300131T090000Z")
+	}
+	t.Time = at.Truncate(time.Second)
+	return t, nil
+}
+
+// parse parses a date or time in the zone of its TZID.
+func (s *zoneSet) parse(p property) (dateTime, *Error) {
+	t, err := parseDateTime(p, nil)
+	if err != nil || p.tzid == "" || t.allDay || t.zone != nil {
+		return t, err
+	}
+	zone, err := s.resolve(p)
+	if err != nil {
+		return t, err
+	}
+	return parseDateTime(p, zone)
+}
+
+// with returns the instant at, with t's type and zone.
+func (t dateTime) with(at time.Time) dateTime {
+	t.Time = at.In(t.Location())
+	return t
+}
+
+// on returns the date of day and the time of day of clock, with t's type and zone.
+func (t dateTime) on(day, clock time.Time) dateTime {
+	return t.with(time.Date(day.Year(), day.Month(), day.Day(), clock.Hour(), clock.Minute(), clock.Second(), 0, t.Location()))
+}
+
+// like converts t, which identifies an occurrence of an event, to the type of the
+// event's start. RFC 5545 requires them to agree, but Outlook and others differ.
+func (t dateTime) like(start dateTime) dateTime {
+	switch {
+	case start.allDay && t.zone == utcZone: // local midnight, converted to UTC
+		return start.on(t.Add(12*time.Hour-time.Second), start.Time)
+	case start.allDay || t.allDay:
+		return start.on(t.Time, start.Time)
+	case t.zone == nil:
+		return start.on(t.Time, t.Time)
+	}
+	return t
+}
+
+// portable converts t to UTC if its zone requires a VTIMEZONE.
+func (t dateTime) portable() dateTime {
+	if t.zone != nil && t.zone.definition != nil {
+		return dateTime{Time: t.UTC(), zone: utcZone}
+	}
+	return t
+}
+
+// params returns the text between a property's name and [dateTime.text].
+func (t dateTime) params() string {
+	switch {
+	case t.allDay:
+		return ";VALUE=DATE:"
+	case t.zone == nil || t.zone == utcZone:
+		return ":"
+	}
+	return `;TZID="` + t.zone.loc.String() + `":`
+}
+
+// text returns t as a property value.
+func (t dateTime) text() string {
+	switch {
+	case t.allDay:
+		return t.Format(dateLayout)
+	case t.zone == utcZone:
+		return t.Format(timeLayout) + "Z"
+	}
+	return t.Format(timeLayout)
+}
+
+// A period is one occurrence of an event. The end is exclusive.
+type period struct {
+	start, end dateTime
+	exact      bool // the length is elapsed time, even if start is a floating time
+}
+
+func (p period) length() time.Duration { return p.end.Sub(p.start.Time) }
+
+// movedTo returns a period of the same length at another start.
+func (p period) movedTo(start dateTime) period {
+	return period{start, start.with(start.Add(p.length())), true}
+}

@@ -1,0 +1,149 @@
+package icalendar
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	header = "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:escapement\n"
+
+	// emptyEvent has no occurrences. A stored calendar needs at least one event.
+	emptyEvent = "DTSTART;VALUE=DATE:19700101\nEXDATE;VALUE=DATE:19700101\n"
+)
+
+// An encoder writes the stored form of a calendar. Every schedule stores its own
+// copy, so occurrences of the same length share one VEVENT: a holiday takes 9 bytes.
+type encoder struct {
+	starts map[periodShape][]string
+	events []string // properties of the events that cannot be merged
+	zones  map[*component]bool
+	size   int // approximate bytes added
+}
+
+// A periodShape is the encoding of an occurrence apart from its start.
+type periodShape struct{ params, rest string }
+
+func newEncoder() *encoder {
+	return &encoder{starts: make(map[periodShape][]string), zones: make(map[*component]bool)}
+}
+
+// addPeriod adds the part of an occurrence that lies in the supported years.
+func (w *encoder) addPeriod(p period, workday bool) {
+	p.start, p.end = p.start.portable(), p.end.portable()
+	if epoch := time.Unix(0, 0).UTC(); p.start.Year() < epoch.Year() {
+		p.start = p.start.on(epoch, epoch)
+	}
+	if p.end.After(lastTime) {
+		p.end = p.end.with(lastTime)
+	}
+	if p.length() <= 0 {
+		return
+	}
+
+	end, mergeable := encodeEnd(p)
+	shape, start := periodShape{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
+	if mergeable {
+		w.starts[shape] = append(w.starts[shape], start)
+		w.size += len(start)
+	} else {
+		w.addEvent("DTSTART" + shape.params + start + "\n" + shape.rest)
+	}
+}
+
+// addRule adds a recurring event that starts with first.
+func (w *encoder) addRule(s *series, first period, r *rule) {
+	if z := first.start.zone; z != nil && z.definition != nil {
+		w.zones[z.definition] = true
+	}
+	removed := make(map[string][]string) // by parameters
+	for _, t := range s.removed {
+		t = t.portable()
+		removed[t.params()] = append(removed[t.params()], t.text())
+	}
+
+	var b strings.Builder
+	end, _ := encodeEnd(first)
+	fmt.Fprintf(&b, "DTSTART%s%s\n%sRRULE:%s\n%s", first.start.params(), first.start.text(), end, r, encodeWorkday(s.likelyWorkday))
+	for _, params := range slices.Sorted(maps.Keys(removed)) {
+		b.WriteString(encodeList("EXDATE"+params, sortedSet(removed[params])))
+	}
+	w.addEvent(b.String())
+}
+
+func (w *encoder) addEvent(props string) {
+	w.events = append(w.events, props)
+	w.size += len(props)
+}
+
+// bytes returns the calendar. It must be called only once.
+func (w *encoder) bytes() []byte {
+	for shape, starts := range w.starts {
+		starts = sortedSet(starts)
+		w.addEvent(encodeList("DTSTART"+shape.params, starts[:1]) + shape.rest + encodeList("RDATE"+shape.params, starts[1:]))
+	}
+	if len(w.events) == 0 {
+		w.addEvent(emptyEvent)
+	}
+	var zones []string
+	for c := range w.zones {
+		zones = append(zones, string(appendZone(nil, c)))
+	}
+
+	b := []byte(header + strings.Join(sortedSet(zones), ""))
+	for _, props := range sortedSet(w.events) {
+		b = fmt.Appendf(b, "BEGIN:VEVENT\n%sEND:VEVENT\n", props)
+	}
+	return append(b, "END:VCALENDAR\n"...)
+}
+
+// encodeEnd returns a DURATION line, which is independent of the start, or a DTEND
+// line if the length depends on the trigger's zone.
+func encodeEnd(p period) (line string, isDuration bool) {
+	switch {
+	case p.start.allDay:
+		return fmt.Sprintf("DURATION:P%dD\n", p.length()/oneDay), true
+	case !p.exact && (p.start.zone == nil || p.end.zone == nil):
+		end := p.end.portable()
+		return "DTEND" + end.params() + end.text() + "\n", false
+	}
+	return fmt.Sprintf("DURATION:PT%dS\n", p.length()/time.Second), true
+}
+
+// encodeWorkday labels a likely make-up working day; see [Calendar.HasWorkdays].
+func encodeWorkday(workday bool) string {
+	if workday {
+		return "SUMMARY:" + appleWorkday + "\n"
+	}
+	return ""
+}
+
+func encodeList(prefix string, values []string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	return prefix + strings.Join(values, ",") + "\n"
+}
+
+// appendZone appends a VTIMEZONE or one of its children, without descriptive text.
+func appendZone(b []byte, c *component) []byte {
+	b = fmt.Appendf(b, "BEGIN:%s\n", c.name)
+	for _, p := range c.props {
+		switch p.name {
+		case "TZID", "DTSTART", "RRULE", "RDATE", "TZOFFSETFROM", "TZOFFSETTO":
+			b = fmt.Appendf(b, "%s:%s\n", p.name, p.value)
+		}
+	}
+	for _, child := range c.children {
+		b = appendZone(b, child)
+	}
+	return fmt.Appendf(b, "END:%s\n", c.name)
+}
+
+func sortedSet(list []string) []string {
+	slices.Sort(list)
+	return slices.Compact(list)
+}

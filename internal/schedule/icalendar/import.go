@@ -1,0 +1,123 @@
+package icalendar
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Imported is the stored form of an iCalendar file.
+type Imported struct {
+	// Data is an iCalendar file with only the times of the selected events. It does
+	// not depend on their order or descriptions.
+	Data []byte
+	// DefinesZones means that Data has a VTIMEZONE, which requires format level 2.
+	DefinesZones bool
+	// Corrected means that [Cache.Load] would misread the original file, for example
+	// because it has a canceled event.
+	Corrected bool
+}
+
+// Import converts the events that pass the filter to their stored form, in time
+// linear in the size of the file. The error is an [*Error].
+func Import(file []byte, filter Filter) (Imported, error) {
+	m := &importer{out: newEncoder(), wantsWorkdays: slices.ContainsFunc(filter.Match, workdayText.MatchString)}
+	if err := m.read(file, filter); err != nil {
+		return Imported{}, err
+	}
+	data := m.out.bytes()
+	if len(data) > MaxStored {
+		return Imported{}, &Error{Msg: fmt.Sprintf("the times of the events exceed the limit of %d bytes: select fewer events", MaxStored)}
+	}
+	if _, err := parseStored(data, time.UTC); err != nil {
+		return Imported{}, err
+	}
+	return Imported{Data: data, DefinesZones: len(m.out.zones) > 0, Corrected: m.corrected}, nil
+}
+
+// maxWork limits the properties, days and output bytes that an import processes.
+// Overrides and rules multiply each other, so the file's size does not bound them.
+const maxWork = 4 << 20
+
+// An importer holds the state of one call to [Import].
+type importer struct {
+	match, skip   patternSet
+	wantsWorkdays bool // the filter selects make-up working days on purpose
+	zones         *zoneSet
+	out           *encoder
+
+	cost        expansionCost
+	work        int  // see maxWork
+	anySelected bool // an event passed the filter
+	instantLine int  // line of an event without a duration, if any
+	corrected   bool // see [Imported]
+}
+
+func (m *importer) read(file []byte, filter Filter) *Error {
+	var matchErr, skipErr *Error
+	m.match, matchErr = parsePatterns(filter.Match)
+	m.skip, skipErr = parsePatterns(filter.Skip)
+	calendars, err := decode(file)
+	if err = cmp.Or(matchErr, skipErr, err); err != nil {
+		return err
+	}
+	m.zones = newZoneSet(calendars)
+	events, err := m.readEvents(calendars)
+	if err != nil {
+		return err
+	}
+
+	hasSeries, overrides := make(map[string]bool), make(map[string][]*event)
+	for _, e := range events {
+		switch {
+		case e.uid == "":
+		case e.id.value == "":
+			hasSeries[e.uid] = true
+		default:
+			overrides[e.uid] = append(overrides[e.uid], e)
+		}
+	}
+	for _, e := range events {
+		if e.id.value == "" {
+			err = m.addSeries(e, overrides[e.uid])
+		} else if !hasSeries[e.uid] { // such as an invitation to a single occurrence
+			err = m.addSeries(e, nil)
+		}
+		if err = cmp.Or(err, m.charge(0)); err != nil {
+			return err
+		}
+	}
+
+	switch {
+	case len(events) == 0:
+		return &Error{Msg: "no events found"}
+	case !m.anySelected:
+		return &Error{Msg: "match and skip select no event: patterns search SUMMARY unless they name a property, as in DESCRIPTION:holiday"}
+	case m.out.size == 0 && m.instantLine > 0:
+		return &Error{Line: m.instantLine, Msg: "no event has a duration: add DTEND or DURATION"}
+	}
+	return nil
+}
+
+// charge records n units of work, and fails once they exceed maxWork.
+func (m *importer) charge(n int) *Error {
+	if m.work += n; m.work+m.out.size > maxWork {
+		return &Error{Msg: "too many occurrences, rules and overrides: select fewer events, or end recurrences with UNTIL"}
+	}
+	return nil
+}
+
+// includes reports whether e takes place and passes the filter. series is the event
+// that e overrides, or e itself.
+func (m *importer) includes(e, series *event) bool {
+	if len(m.match) > 0 && !m.match.matches(e.matched, series.matched) || m.skip.matches(e.skipped, series.skipped) {
+		return false
+	}
+	m.anySelected = true
+	if e.canceled || series.canceled || e.appleWorkday && len(m.match) == 0 {
+		m.corrected = true
+		return false
+	}
+	return true
+}

@@ -1,0 +1,82 @@
+package icalendar
+
+import (
+	"fmt"
+	"iter"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// maxRuleLength bounds the lists in an RRULE, which are searched for every day.
+const maxRuleLength = 2048
+
+// A rule is a validated RRULE of a file that is being imported.
+type rule struct {
+	parts []string // such as "FREQ=YEARLY"
+	start dateTime
+	days  *recurrence
+	until time.Time // zero if there is no UNTIL
+}
+
+// parseRule parses an RRULE and adds its cost to cost.
+func parseRule(p property, start dateTime, cost *expansionCost) (*rule, *Error) {
+	if len(p.value) > maxRuleLength {
+		return nil, p.invalid(fmt.Sprintf("it exceeds the limit of %d bytes", maxRuleLength))
+	}
+	r := &rule{start: start}
+	clock := map[string]int{"BYHOUR": start.Hour(), "BYMINUTE": start.Minute(), "BYSECOND": start.Second()}
+	for part := range strings.SplitSeq(strings.ToUpper(strings.Join(strings.Fields(p.value), "")), ";") {
+		key, value, _ := strings.Cut(part, "=")
+		n, isClock := clock[key]
+		switch {
+		case value == "", isClock && (start.allDay || value == strconv.Itoa(n)):
+			continue // has no effect
+		case key == "UNTIL" && start.allDay:
+			part = strings.TrimSuffix(part, "T000000Z") // include that day west of UTC too
+		case key == "UNTIL" && len(value) == len(dateLayout):
+			part += "T235959"
+		}
+		r.parts = append(r.parts, part)
+	}
+
+	ev := storedEvent{from: start.Time, to: start.Time}
+	err := ev.setRecurrence(r.String(), cost)
+	if err == nil {
+		err = cost.check()
+	}
+	if err != nil {
+		err.Line = p.line
+		return nil, err
+	}
+	r.days, r.until = ev.rule, ev.until
+	return r, nil
+}
+
+// String returns the value of the RRULE.
+func (r *rule) String() string { return strings.Join(r.parts, ";") }
+
+// from yields the starts of the occurrences on or after the given day.
+func (r *rule) from(first epochDay) iter.Seq[dateTime] {
+	return func(yield func(dateTime) bool) {
+		r.days.walk(first, r.days.last, func(d epochDay) bool {
+			t := r.start.on(d.utc(), r.start.Time)
+			return (r.until.IsZero() || !t.After(r.until)) && yield(t)
+		})
+	}
+}
+
+// skipTo1970 moves the start to the first occurrence in the supported years, and
+// reports whether there is one.
+func (r *rule) skipTo1970() bool {
+	for t := range r.from(0) {
+		r.start = t
+		for i, part := range r.parts {
+			if strings.HasPrefix(part, "COUNT=") && r.until.IsZero() { // it counted from the old start
+				r.parts[i] = "UNTIL=" + r.days.last.utc().Format(dateLayout) + "T235959"
+			}
+		}
+		return true
+	}
+	return false
+}

@@ -1,0 +1,217 @@
+package icalendar
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/emersion/go-ical"
+)
+
+// maxTransitions limits the offset changes of all zones that a file defines and
+// uses. A zone with daylight saving time has about 460.
+const maxTransitions = 50_000
+
+const maxTZID = 256 // bytes
+
+// A timeZone is a resolved TZID.
+type timeZone struct {
+	loc        *time.Location
+	definition *component // the VTIMEZONE, or nil for an IANA zone
+}
+
+var utcZone = &timeZone{loc: time.UTC}
+
+// A zoneSet resolves the TZIDs of one file.
+type zoneSet struct {
+	definitions map[string]*component
+	resolved    map[string]*timeZone
+
+	steps, transitions int // work done so far
+}
+
+func newZoneSet(calendars []*component) *zoneSet {
+	s := &zoneSet{definitions: make(map[string]*component), resolved: make(map[string]*timeZone)}
+	for _, cal := range calendars {
+		for _, c := range cal.children {
+			if c.name == "VTIMEZONE" {
+				s.definitions[unescaper.Replace(c.get("TZID").value)] = c
+			}
+		}
+	}
+	return s
+}
+
+// storedZones returns the zones that a stored calendar defines.
+func storedZones(data []byte) *zoneSet {
+	var calendars []*component
+	if bytes.HasPrefix(data, []byte(header+"BEGIN:VTIMEZONE")) {
+		calendars, _ = decode(data) // parseStored reports syntax errors
+	}
+	return newZoneSet(calendars)
+}
+
+// takeDefined returns the VTIMEZONE in which a stored event starts, or else
+// fallback. It removes such a TZID from the event, since go-ical would reject it.
+func (s *zoneSet) takeDefined(e ical.Event, fallback *time.Location) *time.Location {
+	start := e.Props.Get(ical.PropDateTimeStart)
+	if start == nil || len(s.definitions) == 0 {
+		return fallback
+	}
+	z, err := s.resolve(property{tzid: start.Params.Get(ical.ParamTimezoneID)})
+	if err != nil || z.definition == nil {
+		return fallback
+	}
+	start.Params.Del(ical.ParamTimezoneID)
+	return z.loc
+}
+
+// resolve returns the zone of p's TZID. An IANA name takes precedence over the
+// file's definition, which is often abridged or outdated.
+func (s *zoneSet) resolve(p property) (*timeZone, *Error) {
+	if z := s.resolved[p.tzid]; z != nil {
+		return z, nil
+	}
+	if len(p.tzid) > maxTZID {
+		return nil, &Error{Line: p.line, Msg: fmt.Sprintf("TZID exceeds the limit of %d bytes", maxTZID)}
+	}
+	z := &timeZone{loc: ianaZone(p.tzid)}
+	if z.loc == nil {
+		if z.definition = s.definitions[p.tzid]; z.definition == nil {
+			return nil, &Error{
+				Line: p.line, Cause: fmt.Errorf("got %.64q", p.tzid),
+				Msg: "unknown TZID: use an IANA name such as Europe/Berlin, or export the file with its VTIMEZONE",
+			}
+		}
+		var err *Error
+		if z.loc, err = s.build(p.tzid, z.definition); err != nil {
+			return nil, err
+		}
+	}
+	s.resolved[p.tzid] = z
+	return z, nil
+}
+
+// ianaZone returns the named zone, or nil. It ignores a vendor prefix, as in
+// /mozilla.org/20070129_1/Europe/Berlin.
+func ianaZone(tzid string) *time.Location {
+	for name := tzid; name != ""; _, name, _ = strings.Cut(name, "/") {
+		if loc, err := time.LoadLocation(name); err == nil {
+			return loc
+		}
+		if tzid[0] != '/' {
+			break
+		}
+	}
+	return nil
+}
+
+// A transition is a change of UTC offset. All fields are in seconds.
+type transition struct {
+	at       int64
+	from, to int
+}
+
+// build converts a VTIMEZONE to a location.
+func (s *zoneSet) build(name string, c *component) (*time.Location, *Error) {
+	var all []transition
+	for _, observance := range c.children {
+		list, err := s.expand(observance)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, list...)
+	}
+	slices.SortStableFunc(all, func(a, b transition) int { return cmp.Compare(a.at, b.at) })
+	loc, err := time.LoadLocationFromTZData(name, encodeTZif(all))
+	if err != nil {
+		return nil, &Error{Line: c.line, Msg: "a VTIMEZONE must define between 1 and 255 offsets"}
+	}
+	return loc, nil
+}
+
+// expand returns the transitions of a STANDARD or DAYLIGHT component.
+func (s *zoneSet) expand(c *component) (list []transition, err *Error) {
+	from, fromErr := parseOffset(c.get("TZOFFSETFROM"))
+	to, toErr := parseOffset(c.get("TZOFFSETTO"))
+	before := &timeZone{loc: time.FixedZone("", from)}
+	start, startErr := parseDateTime(c.get("DTSTART"), before)
+	if err := cmp.Or(fromErr, toErr, startErr); err != nil {
+		return nil, err
+	}
+	add := func(t dateTime) {
+		list = append(list, transition{t.Unix(), from, to})
+		s.transitions++
+	}
+
+	add(start)
+	for p := range c.items("RDATE") {
+		t, err := parseDateTime(p, before)
+		if err != nil {
+			return nil, err
+		}
+		add(t)
+	}
+	for p := range c.all("RRULE") {
+		r, err := parseRule(p, start, new(expansionCost))
+		if err != nil {
+			return nil, err
+		}
+		for t := range r.from(-366) { // a year early, for the offset at the start of 1970
+			add(t)
+		}
+		if s.steps += r.days.steps; s.steps > maxCountSteps || s.transitions > maxTransitions {
+			return nil, &Error{Line: p.line, Msg: "the VTIMEZONE rules are too expensive to expand: use IANA zone names"}
+		}
+	}
+	return list, nil
+}
+
+// parseOffset parses a UTC offset into seconds.
+func parseOffset(p property) (int, *Error) {
+	for _, layout := range []string{"-0700", "-070000"} {
+		if t, err := time.Parse(layout, p.value); err == nil {
+			_, offset := t.Zone()
+			return offset, nil
+		}
+	}
+	return 0, p.invalid("want an offset such as +0100")
+}
+
+// encodeTZif encodes sorted transitions in the TZif format (RFC 8536), the only way
+// to create a [time.Location] with transitions. It returns nil if there are none or
+// they have too many distinct offsets.
+func encodeTZif(all []transition) []byte {
+	if len(all) == 0 {
+		return nil
+	}
+	var times, indexes, types []byte
+	offsets := []int{all[0].from} // the first applies only before any transition
+	for _, t := range all {
+		if !slices.Contains(offsets[1:], t.to) {
+			if offsets = append(offsets, t.to); len(offsets) > 256 {
+				return nil
+			}
+		}
+		times = binary.BigEndian.AppendUint64(times, uint64(t.at))
+		indexes = append(indexes, byte(1+slices.Index(offsets[1:], t.to)))
+	}
+	for _, offset := range offsets {
+		types = append(binary.BigEndian.AppendUint32(types, uint32(offset)), 0, 0)
+	}
+
+	// An empty 32-bit section precedes the 64-bit one. Each header ends with the
+	// numbers of transitions, offsets and abbreviation bytes.
+	head := func(counts ...int) []byte {
+		b := append([]byte("TZif2"), make([]byte, 27)...)
+		for _, n := range counts {
+			b = binary.BigEndian.AppendUint32(b, uint32(n))
+		}
+		return b
+	}
+	return slices.Concat(head(0, 0, 0), head(len(all), len(offsets), 1), times, indexes, types, []byte{0})
+}

@@ -1,0 +1,82 @@
+package reconcile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// An ICSFile is an imported iCalendar file.
+type ICSFile struct {
+	icalendar.Imported
+	verbatim []byte // what earlier releases stored; nil if they could not have
+}
+
+// ImportICS imports the events of an iCalendar file that pass the filter.
+func ImportICS(file []byte, filter icalendar.Filter) (f ICSFile, err error) {
+	if f.Imported, err = icalendar.Import(file, filter); err != nil {
+		return f, fmt.Errorf("%w: %w", store.ErrInvalid, err)
+	}
+	if filter.IsZero() && len(file) <= icalendar.MaxStored {
+		f.verbatim = slices.Clone(file)
+	}
+	return f, nil
+}
+
+// Exclusion returns an exclusion of the file's events.
+func (f ICSFile) Exclusion() store.Exclusion {
+	return store.Exclusion{ICS: f.Data, DefinesZones: f.DefinesZones}
+}
+
+// readICS imports the file that x refers to. The path is confined to dir, so that
+// schedule authors cannot read arbitrary files.
+func readICS(dir string, x *schedfile.Except) (ICSFile, error) {
+	data, err := schedfile.ReadWithin(dir, x.ICS, icalendar.MaxFile)
+	if err != nil {
+		return ICSFile{}, err
+	}
+	f, err := ImportICS(data, icalendar.Filter{Match: x.Match, Skip: x.Skip})
+	if cause, ok := errors.AsType[*icalendar.Error](err); ok { // do not leak the file's contents
+		err = fmt.Errorf("%s: %w: %w", x.ICS, store.ErrInvalid, cause.Redacted())
+	}
+	return f, err
+}
+
+// inlineICS imports an exclusion's inline iCalendar data. It rejects paths, so that
+// API callers cannot read local files.
+func inlineICS(x *schedfile.Except) (ICSFile, error) {
+	if !x.Inline() {
+		return ICSFile{}, fmt.Errorf("ics %.64q must be inline iCalendar data: %w", x.ICS, store.ErrInvalid)
+	}
+	return ImportICS([]byte(x.ICS), icalendar.Filter{Match: x.Match, Skip: x.Skip})
+}
+
+// replacing returns the schedule to write over stored, which may be nil.
+//
+// Earlier releases stored iCalendar files verbatim. If stored was defined that way
+// from the same files, they stay verbatim. Otherwise upgrading would count as a new
+// declaration, which overwrites manual edits. A file that was misread is replaced,
+// except in a canary, which cannot change the trigger.
+func (d *Definition) replacing(stored *store.Schedule) store.Schedule {
+	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
+		return d.Schedule
+	}
+	old := d.Schedule
+	old.Trigger.Except = slices.Clone(old.Trigger.Except)
+	for _, f := range d.ICSFiles {
+		i := slices.IndexFunc(old.Trigger.Except, func(x store.Exclusion) bool { return bytes.Equal(x.ICS, f.Data) })
+		if i < 0 || f.verbatim == nil || f.Corrected && d.Canary == nil {
+			return d.Schedule
+		}
+		old.Trigger.Except[i].ICS = f.verbatim
+	}
+	if store.SameTrigger(&stored.Trigger, &old.Trigger) || stored.Declared == declarationSum(stored, &old, d.Canary) {
+		return old
+	}
+	return d.Schedule
+}

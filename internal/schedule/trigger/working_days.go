@@ -1,0 +1,58 @@
+package trigger
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
+	"github.com/escapement-go/scheduler/store"
+)
+
+var errNoWeekdays = errors.New("working days require a cron expression that restricts the day of the week, such as 0 9 * * MON-FRI")
+
+// addWorkingDays makes the trigger ignore its day-of-week field on the days of x.
+func (r *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *Env) (err error) {
+	if r.cron == nil {
+		return errNoWeekdays
+	}
+	ast := r.cron.AST()
+	if _, everyDay := ast.DayOfWeek.(cron.Wildcard); everyDay || ast.Macro != "" || ast.Every > 0 {
+		return errNoWeekdays
+	}
+
+	// Use a range rather than *, which would change how the two day fields combine.
+	fields := strings.Fields(r.cron.String())
+	weekday := len(fields) - 1
+	if ast.Year != nil {
+		weekday--
+	}
+	if fields[weekday] = "SUN-SAT"; ast.Both {
+		fields[weekday] = "+SUN-SAT"
+	}
+	if r.anyWeekday, err = r.cron.Options().Parse(strings.Join(fields, " ")); err != nil {
+		return err
+	}
+	return r.addTimes(&r.workingDays, x, env)
+}
+
+// nextCron returns the next firing of the expression, including working days.
+func (r *CompiledTrigger) nextCron(after time.Time) time.Time {
+	regular := r.cron.Next(after)
+	for len(r.workingDays) > 0 {
+		extra := r.anyWeekday.Next(after)
+		if extra.IsZero() || !regular.IsZero() && !extra.Before(regular) {
+			break
+		}
+		from, to := icalendar.DayBounds(extra)
+		if slices.ContainsFunc(r.workingDays, func(set timeSet) bool { return set.Overlaps(from, to) }) {
+			return extra
+		}
+		if after = to.Add(-1); after.Before(extra) { // the clocks went back across midnight
+			after = extra
+		}
+	}
+	return regular
+}
