@@ -25,6 +25,7 @@ type config struct {
 	dataDir         string
 	autoscalerToken string
 	console         console.Config
+	webhooks        []console.Webhook
 	cluster         cluster.Config
 	backup          backupConfig
 }
@@ -88,6 +89,13 @@ func loadConfig(getenv func(string) string) (*config, error) {
 			interval: env.duration("BACKUP_INTERVAL", time.Hour),
 			keep:     env.count("BACKUP_KEEP", 48),
 		},
+	}
+
+	link := env.get("CONSOLE_URL")
+	for name, slack := range map[string]bool{"WEBHOOK_URL": false, "SLACK_WEBHOOK_URL": true} {
+		if url := env.get(name); url != "" {
+			cfg.webhooks = append(cfg.webhooks, console.Webhook{URL: url, Slack: slack, Source: cfg.console.Title, ConsoleURL: link})
+		}
 	}
 
 	switch {

@@ -58,6 +58,9 @@ func nodeOptions(cfg *config) []scheduler.Option {
 	if cfg.backup.dir != "" {
 		opts = append(opts, scheduler.WithBackups(cfg.backup.dir, cfg.backup.interval, cfg.backup.keep))
 	}
+	for _, hook := range cfg.webhooks {
+		opts = append(opts, console.WithWebhook(hook))
+	}
 	return opts
 }
 

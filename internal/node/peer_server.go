@@ -24,6 +24,7 @@ type peerRequest struct {
 	RemoteProgress uint64               `json:"said,omitempty"`    // progress of this remote worker session
 	Workers        bool                 `json:"workers,omitempty"` // attached workers
 	Log            *logRequest          `json:"log,omitempty"`     // run logs; any node
+	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
 }
 
 // A progressRequest selects one run's handler, or all handlers if Run is zero.
@@ -43,6 +44,7 @@ type peerResponse struct {
 	RemoteProgress []session.HandlerProgress          `json:"said,omitempty"`
 	Workers        map[uint64]dispatch.AttachedWorker `json:"workers,omitempty"` // by session
 	Log            runlog.Page                        `json:"log,omitzero"`
+	Health         MemberHealth                       `json:"health,omitzero"`
 }
 
 // A peerServer serves the requests that other nodes send through [Peers].
@@ -53,6 +55,7 @@ type peerServer struct {
 	worker    *localWorker
 	sessions  *session.Server
 	logs      *runLogs
+	health    func() MemberHealth
 }
 
 // serve handles one JSON-encoded request.
@@ -88,6 +91,9 @@ func (p *peerServer) serve(requested []byte) ([]byte, error) {
 	}
 	if q.Workers {
 		a.Workers = p.dispatch.Attached()
+	}
+	if q.Health {
+		a.Health = p.health()
 	}
 	if q.Log != nil {
 		var err error

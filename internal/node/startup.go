@@ -89,6 +89,7 @@ func (n *Node) connect(d *dispatch.Dispatcher) {
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.link.server, logs: n.logs,
+		health: n.localHealth,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.id,
@@ -184,6 +185,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.Go(n.logs.pruneHourly)
 	n.Go(n.diagnostics.logUnschedulable)
 
+	n.observeStatus()
 	n.tel.ObserveQueues(n.diagnostics.queueGauges)
 	if !n.Replica.singleNode {
 		n.tel.ObserveNodes(n.diagnostics.nodeGauges)

@@ -99,6 +99,7 @@ func (m *meters) reportCounters(_ context.Context, o metric.Observer) error {
 	for _, t := range m.tasks.all() {
 		t.enqueued.report(o, m.enqueued)
 		t.started.report(o, m.started)
+		t.failed.report(o, m.failedAttempts)
 		t.attempts.report(o, m.attempts)
 		t.finished.report(o, m.finished)
 	}
@@ -121,6 +122,7 @@ func (m *meters) reportGauges(_ context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.leader, leading)
 	m.reportNodes(o)
 	m.reportWorker(o)
+	m.reportStatus(o)
 
 	queues := m.observe.Load()
 	if queues == nil || *queues == nil {

@@ -80,6 +80,11 @@ func (m *meters) attemptFinished(task string, outcome store.Outcome, state store
 	}
 	a := s.attempts.at(outcome)
 	a.n.Add(1)
+	switch outcome {
+	case store.OutcomeFailed, store.OutcomePermanent, store.OutcomeRetryAfter, store.OutcomeCrashed, store.OutcomeTimedOut:
+		s.failed.n.Add(1)
+	default:
+	}
 	if took > 0 {
 		m.samples.put(histogramSample{attemptDuration, int64(took), a})
 	}

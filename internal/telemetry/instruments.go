@@ -11,7 +11,7 @@ type instruments struct {
 	enqueued, started, finished, attempts metric.Int64ObservableCounter
 	leaseEnds, tickRows                   metric.Int64ObservableCounter
 	flushFaults, leaderChanges            metric.Int64ObservableCounter
-	outboxDuplicates                      metric.Int64ObservableCounter
+	outboxDuplicates, failedAttempts      metric.Int64ObservableCounter
 
 	leader metric.Int64ObservableUpDownCounter
 	depth  metric.Int64ObservableUpDownCounter
@@ -21,6 +21,9 @@ type instruments struct {
 
 	slots, unreported metric.Int64ObservableUpDownCounter
 	lost              metric.Float64ObservableGauge
+
+	ready, diskFree, backupAge, backupFailing   metric.Float64ObservableGauge
+	successAge, scheduleFailures, scheduleSkips metric.Float64ObservableGauge
 
 	wait, lateness, attemptTime, reportTime, commitTime, flushTime metric.Float64Histogram
 	batchSize, entrySize, flushRows                                metric.Int64Histogram
@@ -51,13 +54,16 @@ var (
 
 // present returns the gauges that [meters.reportGauges] observes.
 func (i *instruments) present() []metric.Observable {
-	return []metric.Observable{i.leader, i.depth, i.oldest, i.contact, i.clockOffset, i.clockDrift, i.slots, i.unreported, i.lost}
+	return []metric.Observable{
+		i.leader, i.depth, i.oldest, i.contact, i.clockOffset, i.clockDrift, i.slots, i.unreported, i.lost,
+		i.ready, i.diskFree, i.backupAge, i.backupFailing, i.successAge, i.scheduleFailures, i.scheduleSkips,
+	}
 }
 
 // counters are the instruments that [meters.reportCounters] observes.
 func (i *instruments) counters() []metric.Observable {
 	return []metric.Observable{
-		i.enqueued, i.started, i.finished, i.attempts, i.leaseEnds, i.tickRows, i.flushFaults, i.leaderChanges, i.outboxDuplicates,
+		i.enqueued, i.started, i.finished, i.attempts, i.failedAttempts, i.leaseEnds, i.tickRows, i.flushFaults, i.leaderChanges, i.outboxDuplicates,
 	}
 }
 
@@ -67,6 +73,7 @@ func (i *instruments) make(m metric.Meter) error {
 	i.started = k.counter("runs.started", "{run}", "Attempts whose handler was started.")
 	i.finished = k.counter("runs.finished", "{run}", "Runs that reached a final state.")
 	i.attempts = k.counter("attempts.finished", "{attempt}", "Attempts that ended, by outcome.")
+	i.failedAttempts = k.counter("attempts.failed", "{attempt}", "Attempts that failed, whether or not they are retried.")
 	i.leaseEnds = k.counter("leases.ended", "{lease}", "Leases that ended, by outcome.")
 	i.tickRows = k.counter("ticks", "{tick}", "Rows of the tick ledger, by outcome.")
 	i.flushFaults = k.counter("flush.errors", "{error}", "Flushes to disk that failed.")
@@ -83,6 +90,14 @@ func (i *instruments) make(m metric.Meter) error {
 	i.slots = k.upDown("worker.slots", "{slot}", "Maximum number of concurrent handlers in this process.")
 	i.unreported = k.upDown("worker.unreported", "{attempt}", "Finished attempts whose reports are not yet committed.")
 	i.lost = k.gauge("worker.contact_age", "s", "Time since a remote worker disconnected, or 0.")
+
+	i.ready = k.gauge("node.ready", "{node}", "1 while this node is ready, otherwise 0.")
+	i.diskFree = k.gauge("disk.free", "By", "Space available in the data directory.")
+	i.backupAge = k.gauge("backup.age", "s", "Time since the latest backup, or since startup if there is none.")
+	i.backupFailing = k.gauge("backup.failing", "{backup}", "1 if the latest backup attempt failed, otherwise 0.")
+	i.successAge = k.gauge("schedule.success_age", "s", "Time since the last successful tick, or since creation (leader only).")
+	i.scheduleFailures = k.gauge("schedule.failures", "{run}", "Failed runs since the last success (leader only).")
+	i.scheduleSkips = k.gauge("schedule.skips", "{tick}", "Consecutive ticks skipped for an unfinished run (leader only).")
 
 	i.wait = k.seconds("run.wait", "Time from when a run is due until it is leased.", attemptBounds)
 	i.lateness = k.seconds("run.start_lateness", "Time from when a run is due until it starts.", latenessBounds)

@@ -31,12 +31,16 @@ type meters struct {
 	worker  atomic.Pointer[func() WorkerGauge]
 	gauges  metric.Registration
 
+	status    atomic.Pointer[func() StatusGauge]
+	schedules *nameTable[*metricSeries]
+
 	used, free *metricSeries // slots
 }
 
 // taskSeries holds one task's counters.
 type taskSeries struct {
 	enqueued, started *metricSeries
+	failed            *metricSeries // attempts
 	attempts          *enumSeries[store.Outcome]
 	finished          *enumSeries[store.RunState]
 }
@@ -46,6 +50,7 @@ func newTaskSeries(name string) *taskSeries {
 	return &taskSeries{
 		enqueued: newSeries(task),
 		started:  newSeries(task),
+		failed:   newSeries(task),
 		attempts: newEnumSeries[store.Outcome](outcomePlaces, "outcome", task),
 		finished: newEnumSeries[store.RunState](statePlaces, "state", task),
 	}
@@ -63,6 +68,7 @@ func newMeters(meter metric.Meter) (*meters, error) {
 		used:        newSeries(attribute.String("state", "used")),
 		free:        newSeries(attribute.String("state", "free")),
 		queues:      newTable(maxNames, newQueueSeries),
+		schedules:   newTable(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("schedule", id)) }),
 		nodes:       newTable(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
 	}
 	m.samples = newQueue(maxSamples, m.record)
@@ -94,5 +100,6 @@ func (m *meters) close() error {
 	m.observe.Store(nil)
 	m.peers.Store(nil)
 	m.worker.Store(nil)
+	m.status.Store(nil)
 	return m.gauges.Unregister()
 }

@@ -42,6 +42,7 @@ func TestMetrics(t *testing.T) {
 			"an attempt that will be retried ends no run",
 			func(t *telemetry.Telemetry) { t.Finished("mail", store.OutcomeFailed, store.Scheduled, time.Second) },
 			want{
+				"attempts.failed":   {"task=mail": 1},
 				"attempts.finished": {"outcome=failed task=mail": 1},
 				"attempt.duration":  {"outcome=failed task=mail": 1},
 			},
@@ -51,6 +52,7 @@ func TestMetrics(t *testing.T) {
 			func(t *telemetry.Telemetry) { t.Finished("mail", store.OutcomePermanent, store.Failed, time.Second) },
 			want{
 				"runs.finished":     {"state=failed task=mail": 1},
+				"attempts.failed":   {"task=mail": 1},
 				"attempts.finished": {"outcome=permanent task=mail": 1},
 				"attempt.duration":  {"outcome=permanent task=mail": 1},
 			},
@@ -63,7 +65,10 @@ func TestMetrics(t *testing.T) {
 		{
 			"an unknown duration is not recorded",
 			func(t *telemetry.Telemetry) { t.Finished("mail", store.OutcomeCrashed, store.Scheduled, 0) },
-			want{"attempts.finished": {"outcome=crashed task=mail": 1}},
+			want{
+				"attempts.failed":   {"task=mail": 1},
+				"attempts.finished": {"outcome=crashed task=mail": 1},
+			},
 		},
 		{
 			"unknown enum values share one series",
@@ -141,6 +146,12 @@ func touchAll(tel *telemetry.Telemetry) {
 	tel.OutboxDuplicate("mail")
 	tel.Leased("mail", time.Second)
 	tel.Reported(time.Millisecond)
+	tel.ObserveStatus(func() telemetry.StatusGauge {
+		return telemetry.StatusGauge{
+			Backups:   []telemetry.BackupGauge{{Destination: "local"}},
+			Schedules: func(yield func(telemetry.ScheduleGauge) bool) { yield(telemetry.ScheduleGauge{Schedule: "nightly"}) },
+		}
+	})
 	tel.ObserveNodes(func() []telemetry.NodeGauge { return []telemetry.NodeGauge{{Node: "b", Clock: true}} })
 	tel.ObserveWorker(func() telemetry.WorkerGauge {
 		return telemetry.WorkerGauge{Slots: 2, Used: 1, Unreported: 1, Remote: true}
@@ -165,7 +176,7 @@ func TestMetrics_MatchPackageComment(t *testing.T) {
 			continue
 		}
 		column := func(from, to int) string { return strings.TrimSpace(row[from:to]) }
-		want[column(0, 21)] = documented{column(21, 32), column(32, 43), column(43, 59)}
+		want[column(0, 22)] = documented{column(22, 33), column(33, 44), column(44, 60)}
 	}
 
 	synctest.Test(t, func(t *testing.T) {
@@ -210,7 +221,7 @@ func attributes(t *testing.T, m metricdata.Metrics) string {
 		}
 	}
 	var in []string
-	for _, key := range []string{"task", "queue", "state", "outcome", "node"} {
+	for _, key := range []string{"task", "queue", "state", "outcome", "node", "destination", "schedule"} {
 		if keys[key] {
 			in = append(in, key)
 			delete(keys, key)

@@ -1,0 +1,119 @@
+package console
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/records"
+)
+
+const (
+	// The pause between checks grows with their cost, within these limits.
+	minCheckInterval = 10 * time.Second
+	maxCheckInterval = 2 * time.Minute
+
+	// takeoverDelay lets the previous leader finish and record its last request.
+	takeoverDelay = notify.RequestTimeout + 5*time.Second
+
+	keyWebhookError = "error"
+)
+
+// A notifier serves one webhook on one node.
+type notifier struct {
+	sched *scheduler.Scheduler
+	hook  Webhook
+}
+
+// An alertSource provides alerts and the storage for their delivery status.
+type alertSource struct {
+	store   notify.Store[Need]
+	active  func(context.Context) bool // whether this node is responsible now
+	observe func(context.Context) (notify.Observation[Need], error)
+}
+
+// run watches the cluster and this node until ctx is done. The two are
+// independent, because replicated writes block without a quorum.
+func (n *notifier) run(ctx context.Context) {
+	observer := newAlertObserver(n.sched)
+	space := fmt.Sprintf("console.webhook.%.8x", sha256.Sum256([]byte(n.hook.URL)))
+
+	var wg sync.WaitGroup
+	for _, source := range []alertSource{
+		{records.Open[notify.Incident[Need]](n.sched, space), n.isSettledLeader, observer.observeCluster},
+		{notify.MemoryStore[Need]{}, func(context.Context) bool { return true }, observer.observeReadiness},
+	} {
+		wg.Go(func() { n.watch(ctx, source) })
+	}
+	wg.Wait()
+}
+
+func (n *notifier) isSettledLeader(ctx context.Context) bool {
+	h := n.sched.Health(ctx)
+	// Abs tolerates a clock that was set back since the election.
+	return h.OK && h.Role == "leader" && !h.LeaderSince.IsZero() && time.Since(h.LeaderSince).Abs() >= takeoverDelay
+}
+
+// watch checks a source periodically and delivers its notifications.
+func (n *notifier) watch(ctx context.Context, source alertSource) {
+	// A request in flight at shutdown gets a moment to finish and be recorded.
+	deliveryCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { clock.Sleep(deliveryCtx, time.Second); cancel() })
+	defer stop()
+
+	sender := &notify.Sender{URL: n.hook.URL, Header: n.hook.Header, Transport: n.hook.Transport}
+	tracker := &notify.Tracker[Need]{Store: source.store, Delay: n.hook.Delay}
+	tracker.Send = func(ctx context.Context, incident notify.Incident[Need]) error {
+		if !source.active(ctx) {
+			return errors.New("this node is no longer the leader")
+		}
+		return n.send(ctx, sender, incident)
+	}
+
+	var warned time.Time
+	for pause := minCheckInterval; clock.Sleep(ctx, pause); {
+		if !source.active(ctx) {
+			tracker.Reset()
+			continue
+		}
+
+		started := time.Now()
+		seen, err := source.observe(ctx)
+		pause = min(max(10*time.Since(started), minCheckInterval), maxCheckInterval)
+		if err == nil {
+			maps.DeleteFunc(seen.Problems, func(_ string, a Need) bool { return n.hook.Filter != nil && !n.hook.Filter(a) })
+			err = tracker.Observe(ctx, seen)
+		}
+
+		err = errors.Join(err, tracker.Deliver(deliveryCtx))
+		if err != nil && ctx.Err() == nil && time.Since(warned) >= 5*time.Minute {
+			warned = time.Now()
+			internals.Node(n.sched).Logger().WarnContext(ctx, "webhook notification failed; retrying", slog.Any(keyWebhookError, err))
+		}
+	}
+}
+
+func (n *notifier) send(ctx context.Context, sender *notify.Sender, incident notify.Incident[Need]) error {
+	msg := Notification{
+		ID: incident.ID, Status: "firing", Source: n.hook.Source, ConsoleURL: n.hook.ConsoleURL,
+		FiredAt: incident.Opened, ResolvedAt: incident.Resolved, Alert: incident.Problem,
+	}
+	if !incident.Resolved.IsZero() {
+		msg.Status = "resolved"
+	}
+
+	var body any = msg
+	if n.hook.Slack {
+		body = msg.slackMessage()
+	}
+	return sender.Post(ctx, msg.ID+"-"+msg.Status, body)
+}

@@ -1,0 +1,123 @@
+package console
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/notify"
+)
+
+// An alertObserver evaluates the overview's alert rules outside of a request.
+type alertObserver struct {
+	sched     *scheduler.Scheduler
+	overview  *overviewHandler
+	admission *admissionController
+}
+
+func newAlertObserver(s *scheduler.Scheduler) *alertObserver {
+	config := &Config{Authorize: func(_ *http.Request, a Action, _ Target) error {
+		if a != Read {
+			return errForbidden // keeps inputs and results out of notifications
+		}
+		return nil
+	}}
+	// Without a spawn function, caches refresh synchronously. A partial result
+	// would resolve alerts by mistake.
+	budget := &refreshBudget{log: internals.Node(s).Logger()}
+	return &alertObserver{
+		sched: s, overview: newView(s, config, time.Now).overview,
+		admission: &admissionController{sched: s, config: config, redact: &redactor{config}, budget: budget},
+	}
+}
+
+// observeReadiness reports a problem if this node is unexpectedly not ready.
+func (o *alertObserver) observeReadiness(ctx context.Context) (seen notify.Observation[Need], _ error) {
+	switch h := o.sched.Health(ctx); {
+	case slices.Contains(h.Reasons, message.NodeShuttingDown):
+		seen.KeepOpen = func(string, Need) bool { return true }
+	case !h.OK:
+		seen.Problems = map[string]Need{"readiness": {
+			Kind: "health", Level: "failed", Title: "Node " + h.Node + " is not ready", Text: h.Reasons[0], Values: NeedAbout{Node: h.Node},
+		}}
+	}
+	return seen, nil
+}
+
+// observeCluster returns the overview's alerts and the warnings of all ready nodes.
+func (o *alertObserver) observeCluster(ctx context.Context) (seen notify.Observation[Need], err error) {
+	alerts, err := o.workloadAlerts(ctx)
+	if err != nil {
+		return seen, err
+	}
+	unavailable := make(map[string]bool)
+	for _, h := range internals.Node(o.sched).MemberHealth(ctx) {
+		if unavailable[h.Node] = !h.OK; h.OK {
+			alerts = append(alerts, healthAlerts(&alertInput{health: scheduler.Health{Node: h.Node, OK: true, Reasons: h.Reasons}})...)
+		}
+	}
+
+	// A redundant alert is not sent, but stays open if it was sent earlier.
+	present := make(map[string]bool)
+	seen.Problems = make(map[string]Need)
+	for _, a := range alerts {
+		key := a.key()
+		present[key] = true
+		if !slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&a) }) {
+			a.Text, a.Proof = fmt.Sprintf("%.1000s", maskText(a.Text)), fmt.Sprintf("%.1000s", a.Proof)
+			seen.Problems[key] = a
+		}
+	}
+	seen.KeepOpen = func(key string, a Need) bool {
+		// A warning that names no task, schedule or peer concerns the reporting
+		// node, so only that node can clear it.
+		return present[key] || unavailable[a.Values.Node] && !strings.Contains(reasonSubject.FindString(a.Text), `"`)
+	}
+	return seen, nil
+}
+
+// workloadAlerts returns the alerts about runs, schedules and queues, including
+// redundant ones.
+//
+//nolint:contextcheck // q carries the context
+func (o *alertObserver) workloadAlerts(ctx context.Context) (alerts []Need, err error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "/", http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	q, end := o.admission.begin(route{method: http.MethodGet, action: Read}, nil, r)
+	defer end()
+	q.http = r // loading a large history may exceed the request timeout
+
+	in := &alertInput{now: time.Now()}
+	if in.queues, in.unschedulable, err = o.overview.queues.backlog(q); err != nil {
+		return nil, err
+	}
+	if err := o.overview.loadAlertInput(q, in); err != nil {
+		return nil, err
+	}
+	for _, rule := range alertRules {
+		alerts = append(alerts, rule(in)...)
+	}
+	return alerts, nil
+}
+
+// reasonSubject matches the part of a health reason that stays the same while the
+// problem lasts: the words and quoted names before the first number or detail.
+var reasonSubject = regexp.MustCompile(`^(?:"(?:\\.|[^"\\])*"|[^":;(0-9])*`)
+
+// key identifies the problem behind an alert, regardless of counts and times.
+func (n *Need) key() string {
+	subject := map[string]string{
+		"health": reasonSubject.FindString(n.Text), "cause": n.Values.Cause, "ticks": n.Values.Schedule,
+		"no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal,
+	}[n.Kind]
+	return fmt.Sprintf("%s.%.12x", n.Kind, sha256.Sum256([]byte(subject)))
+}

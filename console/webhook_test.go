@@ -1,0 +1,134 @@
+package console_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+)
+
+// A webhookReceiver is an in-memory transport that records one line per message.
+type webhookReceiver struct{ apitest.LineRecorder }
+
+func (w *webhookReceiver) RoundTrip(r *http.Request) (*http.Response, error) {
+	var body struct {
+		console.Notification
+		Text string
+	}
+	if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
+		return nil, err
+	}
+	if body.Text != "" {
+		w.Add("%s", body.Text)
+	} else {
+		w.Add("%s %s: %s", body.Status, body.Alert.Title, body.Alert.Text)
+	}
+	return &http.Response{StatusCode: http.StatusOK}, nil
+}
+
+func (w *webhookReceiver) option(hook console.Webhook) scheduler.Option {
+	hook.URL, hook.Transport, hook.Delay = "https://hook.invalid/", w, time.Second
+	return console.WithWebhook(hook)
+}
+
+// expect waits for pending messages and matches them, sorted, against substrings.
+func (w *webhookReceiver) expect(t *testing.T, want ...string) {
+	t.Helper()
+	time.Sleep(50 * time.Second)
+	if got := slices.Sorted(slices.Values(w.Take())); !slices.EqualFunc(got, want, strings.Contains) {
+		t.Errorf("got messages %q, want %q", got, want)
+	}
+}
+
+func TestWebhook_SendsOnceAcrossLeaderChanges(t *testing.T) {
+	var hook webhookReceiver
+	apitest.RunSimCluster(t, func(string) []scheduler.Option {
+		return []scheduler.Option{hook.option(console.Webhook{}), scheduler.WithTasks("orphan")}
+	}, func(w *apitest.SimCluster) {
+		run := apitest.Enqueue(w.T, w.Nodes["a"], scheduler.NewTask[int, int]("orphan"), 1)
+		hook.expect(w.T, "firing No worker for orphan")
+
+		old := w.Leader()
+		w.Kill(old)
+		hook.expect(w.T, `node "`+old+`" has been unreachable`)
+
+		if err := w.NewNode(old, cluster.Config{Peers: w.Peers()}).Start(w.T.Context()); err != nil {
+			w.T.Fatal(err)
+		}
+		if err := w.Nodes[old].Cancel(w.T.Context(), run.ID()); err != nil {
+			w.T.Fatal(err)
+		}
+		hook.expect(w.T, "resolved No worker for orphan", "resolved Node")
+	})
+}
+
+func TestWebhook_ReportsLostQuorum(t *testing.T) {
+	thorough.Only(t)
+	var hook webhookReceiver
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return []scheduler.Option{hook.option(console.Webhook{})} }, func(w *apitest.SimCluster) {
+		w.Isolate("a")
+		w.Isolate("b")
+		hook.expect(w.T, "firing Node a is not ready: no leader", "firing Node b", "firing Node c")
+		w.Net.Heal()
+		hook.expect(w.T, "resolved Node a", "resolved Node b", "resolved Node c")
+	})
+}
+
+func TestWebhook_ReportsFollowerBackupFailure(t *testing.T) {
+	thorough.Only(t)
+	synctest.Test(t, func(t *testing.T) {
+		var hook webhookReceiver
+		backups := t.TempDir()
+		onlyBackups := func(n console.Need) bool { return strings.Contains(n.Text, "backup failed") }
+		c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {
+			return []scheduler.Option{hook.option(console.Webhook{Filter: onlyBackups}), scheduler.WithBackups(filepath.Join(backups, id), time.Minute, 2)}
+		})
+		hook.expect(t)
+
+		follower := map[string]string{"a": "b", "b": "c", "c": "a"}[c.Leader()]
+		dir := filepath.Join(backups, follower)
+		if err := errors.Join(os.Rename(dir, dir+".old"), os.WriteFile(dir, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		hook.expect(t, "firing Node "+follower)
+
+		c.Stop(follower)
+		hook.expect(t) // stopping the node does not resolve its problem
+	})
+}
+
+func TestWebhook_GroupsFailuresAndEscapesForSlack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hook webhookReceiver
+		task := scheduler.NewTask[int, scheduler.None]("charge")
+		s := apitest.Start(t, hook.option(console.Webhook{Slack: true, Source: "shop"}),
+			scheduler.WithFunc(task, func(context.Context, int) error { return scheduler.Permanent(errors.New("<!channel> & co")) }))
+		for i := range 30 {
+			apitest.Enqueue(t, s, task, i)
+		}
+		hook.expect(t, "\n&lt;!channel&gt; &amp; co")
+		time.Sleep(16 * time.Minute)
+		hook.expect(t, "[RESOLVED] shop: charge")
+	})
+}
+
+func TestWithWebhook_RejectsInvalidConfig(t *testing.T) {
+	for _, hook := range []console.Webhook{{}, {URL: "hook.invalid/s3cret"}, {URL: "https://hook.invalid/s3cret\n"}, {URL: "https://hook.invalid", Delay: -1}} {
+		if _, err := scheduler.New(console.WithWebhook(hook)); !errors.Is(err, scheduler.ErrInvalid) || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("URL %q: got %v, want ErrInvalid without the URL", hook.URL, err)
+		}
+	}
+}

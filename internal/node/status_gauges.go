@@ -1,0 +1,65 @@
+package node
+
+import (
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+// observeStatus registers the gauges for readiness, storage and schedules.
+func (n *Node) observeStatus() {
+	started := n.Replica.clock.Now()
+	// age counts from since if t has not happened, so that alerts still fire.
+	age := func(t, since time.Time) time.Duration {
+		if t.IsZero() {
+			t = since
+		}
+		return max(n.Replica.clock.Now().Sub(t), 0)
+	}
+
+	n.tel.ObserveStatus(func() telemetry.StatusGauge {
+		h := n.Health()
+		g := telemetry.StatusGauge{Ready: h.OK, DiskFree: -1, Schedules: n.diagnostics.scheduleGauges}
+		if n.cfg.Dir != "" {
+			g.DiskFree = boltstore.Free(n.cfg.Dir)
+		}
+		if n.cfg.Backups.Dir != "" {
+			g.Backups = append(g.Backups, telemetry.BackupGauge{
+				Destination: "local", Age: age(h.Backup.Time, started), Failing: h.Backup.Error != "",
+			})
+		}
+		return g
+	})
+}
+
+// scheduleGauges yields the active schedules on the leader, and nothing elsewhere.
+// Declared schedules come first, since only a limited number get their own series.
+func (d *diagnostics) scheduleGauges(yield func(telemetry.ScheduleGauge) bool) {
+	if !d.replica.raft.Leading() {
+		return
+	}
+	wall, elapsed := d.replica.Now()
+	for _, declared := range []bool{true, false} {
+		for ref := range cluster.Walk(d.replica.raft, (*store.State).Schedules) {
+			if ref.Declared() != declared {
+				continue
+			}
+			sc := ref.Schedule()
+			if sc.Paused {
+				continue
+			}
+
+			now := wall
+			if sc.Trigger.TickClock() == store.Elapsed {
+				now = elapsed
+			}
+			age := min(now-sc.Done, wall-sc.CreatedAt) // initially, Done precedes the schedule's creation
+			if !yield(telemetry.ScheduleGauge{Schedule: sc.ID, SuccessAge: time.Duration(max(age, 0)), Failures: sc.Failing, Skips: sc.Skips}) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package notify_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }
+
+// Each character is one second. In want, F is firing, R resolved and B both.
+func TestTracker_Timeline(t *testing.T) {
+	for name, tc := range map[string]struct{ problem, receiver, want string }{
+		"lasting":       {"xxxxx.....", "++++++++++", "..F....R.."},
+		"brief":         {"xx.xx.xx..", "++++++++++", ".........."},
+		"flapping":      {"xxx..x..x.", "++++++++++", "..F......."},
+		"recurring":     {"xxx...xxx.", "++++++++++", "..F..R..F."},
+		"receiver down": {"xxx.......", "--------++", "........B."},
+		"kept open":     {"xxxkkkk...", "++++++++++", "..F......R"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			tracker := notify.Tracker[int]{Store: notify.MemoryStore[int]{}, Delay: 2 * time.Second}
+			var got strings.Builder
+			for i, state := range tc.problem {
+				sent := ""
+				tracker.Send = func(_ context.Context, incident notify.Incident[int]) error {
+					if tc.receiver[i] == '-' {
+						return errors.New("down")
+					}
+					sent += map[bool]string{true: "F", false: "R"}[incident.Resolved.IsZero()]
+					return nil
+				}
+				seen := notify.Observation[int]{KeepOpen: func(string, int) bool { return state == 'k' }}
+				if state == 'x' {
+					seen.Problems = map[string]int{"key": i}
+				}
+				if err := errors.Join(tracker.Observe(t.Context(), seen), tracker.Deliver(t.Context())); err != nil && tc.receiver[i] == '+' {
+					t.Fatal(err)
+				}
+				got.WriteString(map[string]string{"": ".", "F": "F", "R": "R", "FR": "B"}[sent])
+				time.Sleep(time.Second)
+			}
+			if got.String() != tc.want {
+				t.Errorf("%s: got %s, want %s", name, &got, tc.want)
+			}
+		})
+	}
+}
+
+func TestTracker_LimitsIncidentsAndContinuesAfterRejection(t *testing.T) {
+	tries := 0
+	tracker := notify.Tracker[int]{Store: notify.MemoryStore[int]{}, Send: func(context.Context, notify.Incident[int]) error {
+		tries++
+		return notify.ErrRejected
+	}}
+	problems := make(map[string]int)
+	for i := range 2 * notify.MaxIncidents {
+		problems[strconv.Itoa(i)] = i
+	}
+	if err := tracker.Observe(t.Context(), notify.Observation[int]{Problems: problems}); err != nil {
+		t.Fatal(err)
+	}
+	if err := tracker.Deliver(t.Context()); !errors.Is(err, notify.ErrRejected) || tries != notify.MaxIncidents {
+		t.Errorf("got %v after %d tries, want ErrRejected after %d", err, tries, notify.MaxIncidents)
+	}
+}
+
+// scriptedTransport returns its responses in order, and then errors.
+type scriptedTransport []*http.Response
+
+func (s *scriptedTransport) RoundTrip(*http.Request) (res *http.Response, err error) {
+	if len(*s) == 0 {
+		return nil, errors.New("connection refused")
+	}
+	res, *s = (*s)[0], (*s)[1:]
+	return res, nil
+}
+
+func TestSender_HandlesFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sender := notify.Sender{URL: "https://hook.invalid/secret", Transport: &scriptedTransport{
+			{StatusCode: http.StatusFound, Header: http.Header{"Location": {"/login"}}},
+			{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"60"}}},
+			{StatusCode: http.StatusNoContent},
+		}}
+		for _, step := range []string{"redirect", "rate limit", "during Retry-After", "success", "network error"} {
+			err := sender.Post(t.Context(), "key", nil)
+			if (err == nil) != (step == "success") || err != nil && strings.Contains(err.Error(), "secret") {
+				t.Errorf("%s: got %v", step, err)
+			}
+			time.Sleep(40 * time.Second)
+		}
+	})
+}

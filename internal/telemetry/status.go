@@ -1,0 +1,77 @@
+package telemetry
+
+import (
+	"iter"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/metric"
+)
+
+// A StatusGauge holds a node's readiness, storage and schedule measurements.
+type StatusGauge struct {
+	Ready     bool
+	DiskFree  int64 // bytes; negative without a data directory
+	Backups   []BackupGauge
+	Schedules iter.Seq[ScheduleGauge]
+}
+
+// A BackupGauge describes the backups at one destination.
+type BackupGauge struct {
+	Destination string
+	Age         time.Duration
+	Failing     bool
+}
+
+// A ScheduleGauge describes a schedule's recent outcomes.
+type ScheduleGauge struct {
+	Schedule        string
+	SuccessAge      time.Duration
+	Failures, Skips uint32 // consecutive
+}
+
+// ObserveStatus sets the callback for the status gauges; see [Telemetry.ObserveQueues].
+func (t *Telemetry) ObserveStatus(status func() StatusGauge) {
+	if t == nil || t.meters == nil {
+		return
+	}
+	t.meters.status.Store(&status)
+}
+
+func (m *meters) reportStatus(o metric.Observer) {
+	status := m.status.Load()
+	if status == nil {
+		return
+	}
+	g := (*status)()
+
+	o.ObserveFloat64(m.ready, oneIf(g.Ready))
+	if g.DiskFree >= 0 {
+		o.ObserveFloat64(m.diskFree, float64(g.DiskFree))
+	}
+	for _, b := range g.Backups {
+		destination := metric.WithAttributes(attribute.String("destination", b.Destination))
+		o.ObserveFloat64(m.backupAge, b.Age.Seconds(), destination)
+		o.ObserveFloat64(m.backupFailing, oneIf(b.Failing), destination)
+	}
+
+	// Schedules beyond the cardinality limit share a series with their worst values.
+	worst := make(map[*metricSeries]ScheduleGauge)
+	for sc := range g.Schedules {
+		series := m.schedules.get(sc.Schedule)
+		w := worst[series]
+		worst[series] = ScheduleGauge{SuccessAge: max(w.SuccessAge, sc.SuccessAge), Failures: max(w.Failures, sc.Failures), Skips: max(w.Skips, sc.Skips)}
+	}
+	for series, sc := range worst {
+		o.ObserveFloat64(m.successAge, sc.SuccessAge.Seconds(), series.observe...)
+		o.ObserveFloat64(m.scheduleFailures, float64(sc.Failures), series.observe...)
+		o.ObserveFloat64(m.scheduleSkips, float64(sc.Skips), series.observe...)
+	}
+}
+
+func oneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}
