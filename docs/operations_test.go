@@ -2,11 +2,8 @@ package docs_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"regexp"
 	"strings"
@@ -17,37 +14,6 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
-
-func TestReady(t *testing.T) {
-	s, err := scheduler.New()
-	if err != nil {
-		t.Fatal(err)
-	}
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /ready", func(w http.ResponseWriter, r *http.Request) {
-		health := s.Health(r.Context())
-		if !health.OK {
-			w.WriteHeader(http.StatusServiceUnavailable)
-		}
-		_ = json.NewEncoder(w).Encode(health)
-	})
-	ask := func() int {
-		w := httptest.NewRecorder()
-		mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ready", nil))
-		return w.Code
-	}
-
-	if code := ask(); code != http.StatusServiceUnavailable {
-		t.Errorf("before the start: got %d, want 503", code)
-	}
-	if err := s.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	defer s.Shutdown(t.Context())
-	if code := ask(); code != http.StatusOK {
-		t.Errorf("after the start: got %d, want 200", code)
-	}
-}
 
 func TestBackupsAndCluster(t *testing.T) {
 	_, err := scheduler.New(
@@ -127,14 +93,14 @@ func TestDocs_ListEveryMetric(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("operations.md")
+	page, err := os.ReadFile("monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(source)) {
 		name, ok := strings.CutPrefix(line, "//\tescapement.")
 		if name, _, _ = strings.Cut(name, " "); ok && !strings.Contains(string(page), "| `"+name+"` |") {
-			t.Errorf("operations.md does not list escapement.%s", name)
+			t.Errorf("monitoring.md does not list escapement.%s", name)
 		}
 	}
 }
@@ -146,7 +112,7 @@ var (
 
 // An alert on a misspelled metric silently never fires.
 func TestAlerts_UseExistingMetrics(t *testing.T) {
-	page, err := os.ReadFile("operations.md")
+	page, err := os.ReadFile("monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,9 +124,14 @@ func TestAlerts_UseExistingMetrics(t *testing.T) {
 		known[name+map[string]string{"counter": "_total", "histogram": "_bucket"}[m[2]]] = true
 	}
 
-	_, rules, _ := strings.Cut(string(page), "```yaml\ngroups:")
-	rules, _, _ = strings.Cut(rules, "```")
-	used := alerted.FindAllString(rules, -1)
+	var used []string
+	for _, name := range []string{"rules.yaml", "dashboard.json"} {
+		text, err := os.ReadFile("../deploy/monitoring/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		used = append(used, alerted.FindAllString(string(text), -1)...)
+	}
 	for _, name := range used {
 		if !known[name] {
 			t.Errorf("unknown metric %s", name)

@@ -1,0 +1,55 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: worker
+spec:
+  selector:
+    matchLabels: {app: escapement-worker}
+  template:
+    metadata:
+      labels: {app: escapement-worker}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8080"}
+    spec:
+      terminationGracePeriodSeconds: 60
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: service
+          image: escapement-service
+          ports:
+            - {name: http, containerPort: 8080}
+          env:
+            - {name: MODE, value: worker}
+            - {name: NODES, value: "escapement:7443"}
+            - {name: GRPC_TLS_CA, value: /tls/ca.crt}
+            - {name: CONCURRENCY, value: "32"}
+            - {name: DRAIN_TIMEOUT, value: 45s} # 15 s below the grace period
+            - name: WORKER_TOKEN
+              valueFrom:
+                secretKeyRef: {name: escapement, key: WORKER_TOKEN}
+          resources:
+            requests: {cpu: 250m, memory: 256Mi}
+            limits: {memory: 256Mi}
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          livenessProbe:
+            httpGet: {path: /livez, port: http}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: tls, mountPath: /tls, readOnly: true}
+      volumes:
+        - name: tls
+          secret:
+            secretName: escapement-tls
+            items:
+              - {key: tls.crt, path: ca.crt} # self-signed; omits the private key

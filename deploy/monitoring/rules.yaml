@@ -1,0 +1,105 @@
+# These rules assume one cluster. For several, add your cluster label to each
+# aggregation.
+groups:
+  - name: escapement
+    rules:
+      - alert: NoLeader
+        expr: sum(escapement_leader) < 1 or absent(escapement_leader)
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The cluster has no leader; no runs can start"}
+
+      - alert: NodeNotReady
+        expr: escapement_node_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} is not ready"}
+
+      - alert: NodeUnreachable
+        # The remaining nodes still report that they are ready.
+        expr: max by (node) (escapement_node_contact_age_seconds) > 60
+        labels: {severity: warning}
+        annotations: {summary: "Node {{ $labels.node }} is unreachable"}
+
+      - alert: SlowCommits
+        expr: histogram_quantile(0.99, sum by (le) (rate(escapement_commit_duration_seconds_bucket[5m]))) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "p99 commit latency is above 100 ms"}
+
+      - alert: DiskWriteErrors
+        expr: increase(escapement_flush_errors_total[5m]) > 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot write to its data directory"}
+
+      - alert: DiskSpaceLow
+        expr: escapement_disk_free_bytes < 2^30
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has less than 1 GiB of free disk space"}
+
+      - alert: DiskFillingUp
+        expr: predict_linear(escapement_disk_free_bytes[1h], 4 * 3600) < 0
+        for: 20m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} will run out of disk space within four hours"}
+
+      - alert: BackupFailing
+        expr: escapement_backup_failing == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.destination }} backups of {{ $labels.instance }} are failing"}
+
+      - alert: BackupStale
+        # Allows for daily backups. Lower it to about twice your interval.
+        expr: min by (destination) (escapement_backup_age_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The latest {{ $labels.destination }} backup is more than 26 hours old"}
+
+      - alert: RunsFailing
+        # increase() misses a task's first failure, which creates the series.
+        expr: |
+          sum by (task) (increase(escapement_runs_finished_total{state="failed"}[15m])) > 0
+          or sum by (task) (escapement_runs_finished_total{state="failed"} unless escapement_runs_finished_total offset 15m) > 0
+        labels: {severity: warning}
+        annotations: {summary: "Runs of {{ $labels.task }} failed permanently"}
+
+      - alert: AttemptsFailing
+        # Fires hours before the runs exhaust their retries.
+        expr: |
+          sum by (task) (rate(escapement_attempts_failed_total[10m]))
+          / sum by (task) (rate(escapement_attempts_finished_total[10m])) > 0.5
+          and sum by (task) (increase(escapement_attempts_failed_total[10m])) >= 3
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "Most attempts of {{ $labels.task }} are failing"}
+
+      - alert: ScheduleFailing
+        expr: max by (schedule) (escapement_schedule_failures) > 0
+        labels: {severity: warning}
+        annotations: {summary: "The latest run of schedule {{ $labels.schedule }} failed"}
+
+      - alert: ScheduleSkipping
+        expr: max by (schedule) (escapement_schedule_skips) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Schedule {{ $labels.schedule }} is skipping ticks because an earlier run has not finished"}
+
+      - alert: ScheduleStale
+        # Copy this rule for each important schedule, with a limit above its period.
+        expr: max by (schedule) (escapement_schedule_success_age_seconds{schedule="heartbeat"}) > 2 * 3600
+        labels: {severity: warning}
+        annotations: {summary: "Schedule {{ $labels.schedule }} has not succeeded for two hours"}
+
+      - alert: QueueBacklog
+        # Adjust this to your latency target.
+        expr: max by (queue) (escapement_queue_oldest_age_seconds) > 300
+        labels: {severity: warning}
+        annotations: {summary: "A run of queue {{ $labels.queue }} has been ready for more than five minutes"}
+
+      - alert: HighStartLatency
+        expr: histogram_quantile(0.99, sum by (le) (rate(escapement_run_start_lateness_seconds_bucket[5m]))) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "p99 start lateness is above one second"}

@@ -1,0 +1,190 @@
+# Each alert must be inactive at 10 minutes and firing at 30.
+rule_files: [rules.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_leader{instance="a"}', values: 1x10 stale}
+      - {series: 'escapement_leader{instance="b"}', values: 0x30}
+    alert_rule_test:
+      - {alertname: NoLeader, eval_time: 10m}
+      - alertname: NoLeader
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "The cluster has no leader; no runs can start"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_node_ready{instance="a"}', values: 1x7 0 0 0 1 0x20}
+    alert_rule_test:
+      - {alertname: NodeNotReady, eval_time: 10m}
+      - alertname: NodeNotReady
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "a is not ready"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_node_contact_age_seconds{node="b"}', values: 0x10 60+60x20}
+    alert_rule_test:
+      - {alertname: NodeUnreachable, eval_time: 10m}
+      - alertname: NodeUnreachable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: b}
+            exp_annotations: {summary: "Node b is unreachable"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_commit_duration_seconds_bucket{le="0.1"}', values: 0+60x10 600x30}
+      - {series: 'escapement_commit_duration_seconds_bucket{le="1"}', values: 0+60x40}
+      - {series: 'escapement_commit_duration_seconds_bucket{le="+Inf"}', values: 0+60x40}
+    alert_rule_test:
+      - {alertname: SlowCommits, eval_time: 10m}
+      - alertname: SlowCommits
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "p99 commit latency is above 100 ms"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_flush_errors_total{instance="a"}', values: 0x10 1+1x20}
+    alert_rule_test:
+      - {alertname: DiskWriteErrors, eval_time: 10m}
+      - alertname: DiskWriteErrors
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "a cannot write to its data directory"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_disk_free_bytes{instance="a"}', values: 5000000000x10 1000000x20}
+    alert_rule_test:
+      - {alertname: DiskSpaceLow, eval_time: 10m}
+      - alertname: DiskSpaceLow
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "a has less than 1 GiB of free disk space"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_disk_free_bytes{instance="a"}', values: 9000000000-100000000x30}
+      - {series: 'escapement_disk_free_bytes{instance="b"}', values: 9000000000-1000x30}
+    alert_rule_test:
+      - {alertname: DiskFillingUp, eval_time: 10m}
+      - alertname: DiskFillingUp
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "a will run out of disk space within four hours"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_backup_failing{instance="a",destination="local"}', values: 0x9 1 0 1x20}
+    alert_rule_test:
+      - {alertname: BackupFailing, eval_time: 10m}
+      - alertname: BackupFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, destination: local}
+            exp_annotations: {summary: "local backups of a are failing"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_backup_age_seconds{destination="local"}', values: 93000+60x30}
+    alert_rule_test:
+      - {alertname: BackupStale, eval_time: 10m}
+      - alertname: BackupStale
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, destination: local}
+            exp_annotations: {summary: "The latest local backup is more than 26 hours old"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_runs_finished_total{task="mail",state="failed"}', values: _x25 1x5}
+      - {series: 'escapement_runs_finished_total{task="sync",state="succeeded"}', values: 0+5x30}
+    alert_rule_test:
+      - {alertname: RunsFailing, eval_time: 10m}
+      - alertname: RunsFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, task: mail}
+            exp_annotations: {summary: "Runs of mail failed permanently"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_attempts_failed_total{task="mail"}', values: 0x10 5+5x20}
+      - {series: 'escapement_attempts_finished_total{task="mail",outcome="failed"}', values: _x11 5+5x20}
+      - {series: 'escapement_attempts_failed_total{task="sync"}', values: 0+1x30}
+      - {series: 'escapement_attempts_finished_total{task="sync",outcome="failed"}', values: 0+1x30}
+      - {series: 'escapement_attempts_finished_total{task="sync",outcome="succeeded"}', values: 0+9x30}
+    alert_rule_test:
+      - {alertname: AttemptsFailing, eval_time: 10m}
+      - alertname: AttemptsFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, task: mail}
+            exp_annotations: {summary: "Most attempts of mail are failing"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_schedule_failures{schedule="payroll",instance="a"}', values: 0x10 1x10 stale}
+      - {series: 'escapement_schedule_failures{schedule="payroll",instance="b"}', values: _x22 1x10}
+    alert_rule_test:
+      - {alertname: ScheduleFailing, eval_time: 10m}
+      - alertname: ScheduleFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, schedule: payroll}
+            exp_annotations: {summary: "The latest run of schedule payroll failed"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_schedule_skips{schedule="payroll"}', values: 0x8 1 2 0 1+1x20}
+    alert_rule_test:
+      - {alertname: ScheduleSkipping, eval_time: 10m}
+      - alertname: ScheduleSkipping
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, schedule: payroll}
+            exp_annotations: {summary: "Schedule payroll is skipping ticks because an earlier run has not finished"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_schedule_success_age_seconds{schedule="heartbeat"}', values: 6000+60x30}
+    alert_rule_test:
+      - {alertname: ScheduleStale, eval_time: 10m}
+      - alertname: ScheduleStale
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, schedule: heartbeat}
+            exp_annotations: {summary: "Schedule heartbeat has not succeeded for two hours"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_queue_oldest_age_seconds{queue="mail"}', values: 5x10 60+60x20}
+    alert_rule_test:
+      - {alertname: QueueBacklog, eval_time: 10m}
+      - alertname: QueueBacklog
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, queue: mail}
+            exp_annotations: {summary: "A run of queue mail has been ready for more than five minutes"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_run_start_lateness_seconds_bucket{le="1"}', values: 0+60x10 600x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{le="5"}', values: 0+60x40}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{le="+Inf"}', values: 0+60x40}
+    alert_rule_test:
+      - {alertname: HighStartLatency, eval_time: 10m}
+      - alertname: HighStartLatency
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "p99 start lateness is above one second"}
