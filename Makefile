@@ -20,7 +20,7 @@ help: ## list the targets
 .PHONY: demo
 demo: ## run a sample shop with the web console
 	@echo 'Building the demo...'
-	@$(GO) build -gcflags 'all=-l -dwarf=false' -ldflags -w -o .cache/demo ./examples/demo
+	@$(GO) -C ai build -gcflags 'all=-l -dwarf=false' -ldflags -w -o ../.cache/demo ./examples/advisordemo
 	@.cache/demo
 
 # Static checks and code generation
