@@ -67,6 +67,8 @@ type taskStats struct {
 	Median  time.Duration `json:"m,omitzero"`
 	P995    time.Duration `json:"l,omitzero"` // 99.5th percentile
 	Longest time.Duration `json:"x,omitzero"`
+
+	FailedAttempts int `json:"a,omitzero"`
 }
 
 func (d *dayRollup) empty() bool { return len(d.Tasks) == 0 }
@@ -90,6 +92,7 @@ func (sh *statsHistory) computeDay(ctx context.Context, from time.Time) (d dayRo
 	for _, c := range counts {
 		f := d.Tasks[c.Task]
 		f.Runs += c.N
+		f.FailedAttempts += c.FailedAttempts
 		switch c.State {
 		case scheduler.Failed:
 			f.Failed += c.N
@@ -133,7 +136,7 @@ const maxRollupBytes = 48 << 10
 
 // busiest returns the tasks with the most runs, up to an encoded size of maxRollupBytes.
 func busiest[V any, N cmp.Ordered](tasks map[string]V, runs func(V) N) map[string]V {
-	const others = 90 // maximum bytes per entry, excluding the name
+	const others = 105 // maximum bytes per entry, excluding the name
 	size := 0
 	var names []string
 	for name := range tasks {

@@ -20,7 +20,7 @@ var readTools = []Tool{
 	tool("explain_tick", Read, "Explain why a schedule did or did not run at a time. With to, count tick outcomes in the range.", (*toolset).explainTick),
 	tool("list_runs", Read, "List matching runs, newest first, with counts by state.", (*toolset).listRuns),
 	tool("get_run", Read, "Get a run's attempts and errors, and why it is waiting or how it finished.", (*toolset).getRun),
-	allTenants(tool("task_stats", Read, "Get daily or hourly runs, failures and durations of a task or schedule.", (*toolset).taskStats)),
+	allTenants(tool("task_stats", Read, "Get daily or hourly runs, failed runs, failed attempts and durations of a task or schedule.", (*toolset).taskStats)),
 	tool("failure_groups", Read, "Group failed runs by error and list their common traits.", (*toolset).failureGroups),
 	allTenants(tool("forecast", Read, "Forecast hourly load.", (*toolset).forecast)),
 	tool("check_schedule", Read, "Dry-run a schedule definition: next ticks, warnings and differences.", (*toolset).checkSchedule),
@@ -199,19 +199,21 @@ func (ts *toolset) explainTick(ctx context.Context, c Caller, in struct {
 }
 
 type runSummary struct {
-	ID    scheduler.RunID `json:"id"`
-	Task  string          `json:"task"`
-	State string          `json:"state"`
-	Asked time.Time       `json:"asked"`
-	Took  string          `json:"took,omitzero"`
-	Error string          `json:"error,omitzero"`
+	ID       scheduler.RunID `json:"id"`
+	Task     string          `json:"task"`
+	State    string          `json:"state"`
+	Retrying bool            `json:"retrying,omitzero"`
+	Asked    time.Time       `json:"asked"`
+	Took     string          `json:"took,omitzero"`
+	Error    string          `json:"error,omitzero"`
 }
 
 func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	Task     string    `json:"task,omitzero"`
 	Schedule string    `json:"schedule,omitzero"`
 	Queue    string    `json:"queue,omitzero"`
-	States   []string  `json:"states,omitzero" about:"scheduled, ready, running, succeeded, failed, canceled, expired"`
+	Worker   string    `json:"worker,omitzero"`
+	States   []string  `json:"states,omitzero" about:"scheduled, retrying, blocked, ready, assigned, running, succeeded, failed, canceled, expired, skipped"`
 	From     time.Time `json:"from,omitzero"`
 	To       time.Time `json:"to,omitzero"`
 	Limit    int       `json:"limit,omitzero" about:"50 at most"`
@@ -224,7 +226,14 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	if in.Queue != "" {
 		f.Queues = []string{in.Queue}
 	}
+	if in.Worker != "" {
+		f.Workers = []string{in.Worker}
+	}
 	for _, word := range in.States {
+		if word == "retrying" {
+			f.Retrying = true
+			continue
+		}
 		var state scheduler.RunState
 		if err := state.UnmarshalText([]byte(word)); err != nil {
 			return nil, err
@@ -252,6 +261,7 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 			return nil, err
 		}
 		line := runSummary{ID: r.ID, Task: r.Task, State: r.State.String(), Asked: r.ID.Time()}
+		line.Retrying = !r.State.Final() && r.Cause() != ""
 		line.Error, _, _ = strings.Cut(r.Error, "\n")
 		if !r.Finished.IsZero() && !r.Started.IsZero() {
 			line.Took = formatDuration(r.Finished.Sub(r.Started))
@@ -265,10 +275,14 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 }
 
 func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
-	ID scheduler.RunID `json:"id"`
+	ID string `json:"id" about:"a run ID, or its last 6 or more digits"`
 },
 ) (any, error) {
-	e, err := ts.sched.Explain(ctx, in.ID)
+	id, err := ts.resolveRunID(ctx, c, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	e, err := ts.sched.Explain(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -283,7 +297,7 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 		scheduler.Explanation
 		Log []string `json:"log,omitempty"` // the last lines
 	}{Explanation: e}
-	for line, err := range ts.sched.Logs(ctx, in.ID, scheduler.LogFilter{Last: 20}) {
+	for line, err := range ts.sched.Logs(ctx, id, scheduler.LogFilter{Last: 20}) {
 		if err != nil {
 			return nil, err
 		}
@@ -294,16 +308,18 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 
 // periodStats summarizes one day or hour of runs.
 type periodStats struct {
-	From    string `json:"from"`
-	Runs    int    `json:"runs"`
-	Failed  int    `json:"failed"`
-	Median  string `json:"median"`
-	P995    string `json:"99.5 % took at most"`
-	Longest string `json:"longest"`
+	From           string `json:"from"`
+	Runs           int    `json:"runs"`
+	Failed         int    `json:"failed"` // permanently
+	FailedAttempts int    `json:"failed_attempts"`
+	Median         string `json:"median"`
+	P995           string `json:"99.5 % took at most"`
+	Longest        string `json:"longest"`
 }
 
 func (p *periodStats) add(c *scheduler.Count) {
 	p.Runs += c.N
+	p.FailedAttempts += c.FailedAttempts
 	switch c.State {
 	case scheduler.Failed:
 		p.Failed += c.N
@@ -342,7 +358,7 @@ func (ts *toolset) taskStats(ctx context.Context, _ Caller, in struct {
 	list := make([]periodStats, len(days))
 	for i, d := range days {
 		f := d.Tasks[in.Task]
-		list[i] = periodStats{now.UTC().AddDate(0, 0, i+1-len(days)).Format(time.DateOnly), f.Runs, f.Failed, formatDuration(f.Median), formatDuration(f.P995), formatDuration(f.Longest)}
+		list[i] = periodStats{now.UTC().AddDate(0, 0, i+1-len(days)).Format(time.DateOnly), f.Runs, f.Failed, f.FailedAttempts, formatDuration(f.Median), formatDuration(f.P995), formatDuration(f.Longest)}
 	}
 	return list, nil
 }
