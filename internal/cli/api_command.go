@@ -142,7 +142,8 @@ var completionSources = map[string]struct{ route, field string }{
 	"RUN": {"runs", "id"}, "TASK": {"tasks", "task"}, "SCHEDULE": {"schedules", "id"}, "QUEUE": {"queues", "name"}, "NODE": {"nodes", "id"},
 }
 
-// completeName completes an argument with names from the server.
+// completeName completes an argument with names from the server. It omits names
+// that a completion script could expand as shell code.
 func (a *app) completeName(cmd *cobra.Command, args []string, prefix string) (names []string, _ cobra.ShellCompDirective) {
 	params := append(strings.Fields(cmd.Use)[1:], "")
 	source, ok := completionSources[strings.Trim(params[min(len(args), len(params)-1)], "[].")]
@@ -152,7 +153,7 @@ func (a *app) completeName(cmd *cobra.Command, args []string, prefix string) (na
 	var doc json.RawMessage
 	if ok && a.client.call(ctx, get(source.route, nil), &doc) == nil {
 		for _, item := range elements(member(doc, source.route)) {
-			if name := cell(member(item, source.field)); strings.HasPrefix(name, prefix) && !strings.ContainsAny(name, "$`") {
+			if name := cell(member(item, source.field)); strings.HasPrefix(name, prefix) && !strings.ContainsAny(name, "$`()") {
 				names = append(names, escape(name))
 			}
 		}

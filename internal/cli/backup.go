@@ -11,7 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/recovery"
 )
 
 func (a *app) backupCommand() *cobra.Command {
@@ -49,6 +51,9 @@ func (a *app) saveBackup(ctx context.Context, path string) error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
+	if err := a.verifyDownload(ctx, f.Name()); err != nil {
+		return err
+	}
 	if err := os.Rename(f.Name(), path); err != nil {
 		return err
 	}
@@ -56,6 +61,22 @@ func (a *app) saveBackup(ctx context.Context, path string) error {
 		return err
 	}
 	return a.print(map[string]any{"file": path, "bytes": size}, table("", "file", "bytes"))
+}
+
+// verifyDownload checks a backup, because a proxy can hide an aborted response.
+func (a *app) verifyDownload(ctx context.Context, path string) error {
+	stop := a.showProgress(func() string { return "Verifying the backup" })
+	_, err := recovery.Verify(ctx, path, recovery.Options{TempDir: filepath.Dir(path)})
+	stop()
+
+	switch {
+	case errors.Is(err, scheduler.ErrNewer):
+		a.notef("The backup was not verified, because the node is newer than this tool.")
+		return nil
+	case errors.Is(err, scheduler.ErrCorrupt):
+		return exitErrorf(exitCorrupt, "the download is incomplete or corrupt; if this recurs, stop the node and run: escapement verify DATA_DIR")
+	}
+	return err
 }
 
 func (a *app) downloadBackup(ctx context.Context, w io.Writer) (size int64, err error) {

@@ -42,11 +42,7 @@ func Run(ctx context.Context, args []string, env Env) int {
 	root.SetArgs(append([]string{}, args...)) // for nil, cobra would read os.Args
 
 	parsed := false
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		err := cmd.ValidateRequiredFlags()
-		parsed = err == nil
-		return err
-	}
+	root.PersistentPreRun = func(*cobra.Command, []string) { parsed = true }
 
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
@@ -91,7 +87,8 @@ ESCAPEMENT_PASSWORD. Offline commands never modify their source.`,
 		a.client.addFlags(cmd.PersistentFlags())
 	}
 	addSection(root, "Online commands:", online...)
-	addSection(root, "Offline commands:", a.lintCommand(), a.importCommand())
+	offline := append((&recoveryCommands{app: a}).commands(), a.lintCommand(), a.importCommand())
+	addSection(root, "Offline commands:", offline...)
 	return root
 }
 

@@ -101,6 +101,8 @@ func tableCell(item json.RawMessage, field string) string {
 	switch {
 	case field == "state" && string(lookup(item, "retrying")) == "true":
 		return "retrying" // the name that --state uses
+	case (field == "from" || field == "to") && text != "-": // a rounded bound could lie outside its range
+		return strings.Trim(string(lookup(item, field)), `"`)
 	case field == "error" && len([]rune(text)) > maxErrorWidth:
 		return string([]rune(text)[:maxErrorWidth]) + "..."
 	}

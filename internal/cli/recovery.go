@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/recovery"
+)
+
+const (
+	locationHelp = `a backup file, a WithBackups directory, or
+s3://BUCKET/PREFIX?endpoint=URL, with credentials in AWS_ACCESS_KEY_ID and
+AWS_SECRET_ACCESS_KEY.`
+	sourceHelp = "SOURCE is a stopped node's data directory, " + locationHelp
+)
+
+// recoveryCommands holds the flags of the commands that wrap package recovery.
+type recoveryCommands struct {
+	*app
+	options recovery.Options
+}
+
+// A reportFunc is recovery.Inspect or recovery.Verify.
+type reportFunc func(ctx context.Context, source string, o recovery.Options) (*recovery.Report, error)
+
+func (c *recoveryCommands) commands() []*cobra.Command {
+	inspect := c.reportCommand("inspect", "Summarize a data directory or backup", recovery.Inspect)
+	verify := c.reportCommand("verify", "Read a whole data directory or backup, and fail if it is corrupt", recovery.Verify)
+
+	restore := newCommand("restore LOCATION NEW_DIR", "Create a data directory from a backup", c.restore)
+	restore.Long = restore.Short + ".\n\nLOCATION is " + locationHelp
+
+	rebuild := newCommand("recover DATA_DIR NEW_DIR", "Create a new cluster from a surviving or corrupt data directory", c.recover)
+	rebuild.Long = rebuild.Short + ".\n\nRun \"escapement inspect DATA_DIR\" first to see what may be lost."
+
+	for _, cmd := range []*cobra.Command{restore, rebuild} {
+		cmd.Flags().StringVar(&c.options.NodeID, "node", "", "`ID` of the node that will use the directory")
+	}
+	for _, cmd := range []*cobra.Command{inspect, rebuild} {
+		cmd.Flags().StringVar(&c.options.Backups, "backups", "", "`location` of backups, used if state.db is corrupt and the log is incomplete")
+	}
+	for _, cmd := range []*cobra.Command{inspect, verify, restore} {
+		timeFlag(cmd, &c.options.At, "at", "use the backups as of this `time` (default latest)")
+	}
+	for _, cmd := range []*cobra.Command{inspect, verify, restore, rebuild} {
+		cmd.Flags().StringVar(&c.options.History, "history", "", "`ID` from \"backups list\", if the location has several")
+	}
+
+	list := newCommand("list LOCATION", "List the restorable time ranges and their snapshots", c.listBackups)
+	list.Long = list.Short + ".\n\nLOCATION is " + locationHelp
+	return []*cobra.Command{inspect, verify, parentCommand("backups", "List backups", list), restore, rebuild}
+}
+
+func (c *recoveryCommands) reportCommand(name, short string, f reportFunc) *cobra.Command {
+	cmd := newCommand(name+" SOURCE", short, func(ctx context.Context, args []string) error {
+		return c.report(func(o recovery.Options) (*recovery.Report, error) { return f(ctx, args[0], o) })
+	})
+	cmd.Long = short + ".\n\n" + sourceHelp
+	cmd.Flags().StringVar(&c.options.TempDir, "temp-dir", "", "`directory` for a temporary copy of the data (default $TMPDIR)")
+	return cmd
+}
+
+func (c *recoveryCommands) restore(ctx context.Context, args []string) error {
+	return c.report(func(o recovery.Options) (*recovery.Report, error) { return recovery.Restore(ctx, args[1], args[0], o) })
+}
+
+func (c *recoveryCommands) recover(ctx context.Context, args []string) error {
+	if err := c.confirm(ctx, "Recovery starts a new cluster, without the writes that only other nodes have. Are all nodes stopped?"); err != nil {
+		return err
+	}
+	return c.report(func(o recovery.Options) (*recovery.Report, error) { return recovery.Recover(ctx, args[1], args[0], o) })
+}
+
+// report shows the progress of an operation and prints its report, even if it fails.
+func (c *recoveryCommands) report(operation func(recovery.Options) (*recovery.Report, error)) error {
+	var latest atomic.Pointer[recovery.Progress]
+	latest.Store(&recovery.Progress{Step: "starting"})
+	c.options.Progress = func(p recovery.Progress) { latest.Store(&p) }
+
+	stop := c.showProgress(func() string {
+		p := latest.Load()
+		if p.Total == 0 {
+			return p.Step
+		}
+		return fmt.Sprintf("%s: %d%%", p.Step, 100*p.Done/p.Total)
+	})
+	report, err := operation(c.options)
+	stop()
+	if report == nil {
+		return err
+	}
+	return errors.Join(err, c.print(report, details()))
+}
+
+func (c *recoveryCommands) listBackups(ctx context.Context, args []string) error {
+	histories, err := recovery.ListBackups(ctx, args[0], c.options)
+	if err != nil {
+		return err
+	}
+	snapshots := func(doc json.RawMessage) (rows [][]string) {
+		for _, history := range elements(member(doc, "histories")) {
+			rows = appendSection(rows, table("snapshots", "snapshot=name", "time", "index", "bytes")(history))
+		}
+		return rows
+	}
+	return c.print(map[string]any{"histories": histories}, table("histories", "history=id", "from", "to", "current"), snapshots)
+}

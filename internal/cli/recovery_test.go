@@ -1,0 +1,50 @@
+package cli_test
+
+import (
+	"net/http"
+	"os"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+func TestRecovery_BackupRestoreAndRecover(t *testing.T) {
+	t.Chdir(t.TempDir())
+	withServer(t, func(sh *shell) {
+		for range 2 {
+			time.Sleep(time.Minute)
+			sh.enqueuePending(3)
+		}
+		sh.run("backup jobs.backup", 0, `jobs.backup +\d+`)
+		sh.run("backup jobs.backup", 2, `--yes`)
+		sh.run("inspect data", 4, `stop`)
+		time.Sleep(time.Minute)
+	}, scheduler.WithDataDir("data"), scheduler.WithBackups("backups", time.Hour, 2))
+
+	sh := newShell(t)
+	sh.run("restore jobs.backup restored --node b", 0, `node: +b`, `unfinished_runs: +6`, `warnings: .*lost`)
+	sh.run("restore jobs.backup restored", 4)
+	sh.run("restore missing.backup other", 3)
+	sh.run("restore backups earlier --at 2000-01-01T00:01:30Z --json", 0, `"unfinished_runs": 3`)
+	from := regexp.MustCompile(`2000-\S+`).FindString(sh.run("backups list backups", 0, `CURRENT\n.*true`, `\.backup`))
+	sh.run("inspect backups --at "+from, 0, `unfinished_runs: +0`)
+
+	sh.write("data/state.db", "garbage")
+	sh.run("verify data", 8, `problems: +state.db`, `Error: .*escapement recover data NEW_DIR`)
+	sh.run("recover data recovered", 2, `--yes`)
+	sh.run("recover data recovered --backups backups -y", 0, `node: +a`, `unfinished_runs: +6`)
+}
+
+func TestBackup_DiscardsCorruptDownload(t *testing.T) {
+	t.Chdir(t.TempDir())
+	sh := newShell(t)
+	sh.handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/octet-stream")
+	})
+	sh.run("backup jobs.backup --url http://localhost", 8, `incomplete`)
+	if files, _ := os.ReadDir("."); len(files) > 0 {
+		t.Errorf("got files %v, want none", files)
+	}
+}
