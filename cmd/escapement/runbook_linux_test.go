@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }
+
+// drills maps the functions in testdata/drills.sh to their runbook headings.
+var drills = map[string]string{
+	"replace_node":       "Replace a node",
+	"lose_quorum":        "Two of three nodes lost",
+	"lose_every_disk":    "Every disk lost",
+	"corrupt_database":   "Corrupt state.db",
+	"rotate_secret":      "Rotate the secret",
+	"deploy_single_node": "Deploy a single node",
+}
+
+func TestRunbook_ProceduresHaveAtMostThreeCommands(t *testing.T) {
+	for _, heading := range drills {
+		if commands := runbookBlock(t, heading); strings.Count(commands, "\n") > 3 || strings.ContainsAny(commands, ";&|") {
+			t.Errorf("%s has more than three commands:\n%s", heading, commands)
+		}
+	}
+}
+
+func TestRunbook_Drills(t *testing.T) {
+	if !thorough.All() { // the race detector would not cover the child processes
+		t.Skip("slow test; set ESCAPEMENT_THOROUGH=1 to run it")
+	}
+	bin := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, ".", "../../examples/service").CombinedOutput(); err != nil {
+		t.Fatalf("build: %v\n%s", err, out)
+	}
+
+	for drill := range drills {
+		t.Run(drill, func(t *testing.T) {
+			t.Parallel()
+			runDrill(t, bin, drill)
+		})
+	}
+}
+
+// runbookBlock returns the last shell block under a heading of the runbook.
+func runbookBlock(t *testing.T, heading string) string {
+	t.Helper()
+	text, err := os.ReadFile("../../docs/runbook.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(text), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	block := regexp.MustCompile("(?s).*```sh\n(.*?)```").FindStringSubmatch(section)
+	if block == nil {
+		t.Fatalf("the runbook has no commands under %q", heading)
+	}
+	return block[1]
+}
+
+// runDrill runs a drill in Bash, and then kills the processes that it started.
+func runDrill(t *testing.T, bin, drill string, env ...string) {
+	t.Helper()
+	const script = `set -Eeuo pipefail
+trap 'echo "FAILED: $BASH_COMMAND" >&2' ERR
+. testdata/hosts.sh
+. testdata/drills.sh
+cd "$WORK"
+exec >drill.log 2>&1
+%s
+procedure() {
+%s}
+%s`
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	work := t.TempDir()
+	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(script, runbookBlock(t, "Setup"), runbookBlock(t, drills[drill]), drill))
+	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Env = append(env, "PATH="+bin+":"+os.Getenv("PATH"), "SERVICE="+bin+"/service", "WORK="+work, "TMPDIR="+work)
+	for _, host := range []string{"a", "b", "c"} {
+		cmd.Env = append(cmd.Env, "HTTP_"+host+"="+harness.FreeAddress(), "RAFT_"+host+"="+harness.FreeAddress())
+	}
+
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	err := cmd.Wait()
+	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if none are left
+	if err == nil {
+		return
+	}
+
+	t.Error(err)
+	logs, _ := filepath.Glob(work + "/*/service.log")
+	for _, path := range append(logs, work+"/drill.log") {
+		text, _ := os.ReadFile(path)
+		t.Logf("end of %s:\n%s", path, text[max(0, len(text)-4000):])
+	}
+}
