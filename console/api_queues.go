@@ -69,11 +69,11 @@ type queueInput struct {
 // unchanged; 0 or {} removes a limit.
 type queueLimitsPatch struct {
 	Limit      *int               `json:"limit,omitempty"`       // cluster-wide concurrency limit
-	KeyLimit   *int               `json:"key_limit,omitempty"`   // the same limit, per key
+	KeyLimit   *int               `json:"key_limit,omitempty"`   // concurrency limit per key
 	Rate       *scheduler.Rate    `json:"rate,omitempty"`        // start rate limit: {"n": 10, "per": "1m", "burst": 2}
-	KeyRate    *scheduler.Rate    `json:"key_rate,omitempty"`    // the same limit, per key
+	KeyRate    *scheduler.Rate    `json:"key_rate,omitempty"`    // start rate limit per key
 	MaxWaiting *int               `json:"max_waiting,omitempty"` // enqueues beyond this backlog are rejected
-	Breaker    *scheduler.Breaker `json:"breaker,omitempty"`     // {"share": 0.8, "min": 20, "within": "1m"}
+	Breaker    *scheduler.Breaker `json:"breaker,omitempty"`     // circuit breaker: {"share": 0.8, "min": 20, "within": "1m"}
 	Routing    *scheduler.Routing `json:"routing,omitempty"`     // least_loaded, round_robin, weighted, key
 }
 

@@ -31,7 +31,7 @@ type runsFilter struct {
 	Meta     map[string]string `query:"meta."` // meta.order=4711
 	Text     string            `query:"text"`  // substring of the input, error or result
 	From     time.Time         `query:"from"`  // earliest enqueue time, taken from the run ID
-	To       time.Time         `query:"to"`    // exclusive
+	To       time.Time         `query:"to"`    // latest enqueue time, exclusive
 	Took     string            `query:"took"`  // minimum duration, such as 10s
 }
 
@@ -86,18 +86,18 @@ type enqueueRequest struct {
 	Input   json.RawMessage `json:"input,omitempty"`
 	Payload json.RawMessage `json:"payload,omitempty"` // alias of input
 
-	At        time.Time         `json:"at,omitzero"`
-	In        string            `json:"in,omitempty"` // delay, such as 90s; excludes at
-	Timeout   string            `json:"timeout,omitempty"`
-	ExpireIn  string            `json:"expire_after,omitempty"`
-	Queue     string            `json:"queue,omitempty"`
-	Tenant    string            `json:"tenant,omitempty"`
-	Priority  string            `json:"priority,omitempty"` // low, normal, high, critical
-	Attempts  int               `json:"attempts,omitempty"`
-	Unique    string            `json:"unique,omitempty"`     // allows one unfinished run of the task per key
-	UniqueFor string            `json:"unique_for,omitempty"` // minimum time to hold the unique key
-	Meta      map[string]string `json:"meta,omitempty"`
-	ID        scheduler.RunID   `json:"id,omitzero"` // a UUIDv7; takes precedence over Idempotency-Key
+	At        time.Time         `json:"at,omitzero"`            // earliest start time; default now
+	In        string            `json:"in,omitempty"`           // delay, such as 90s; excludes at
+	Timeout   string            `json:"timeout,omitempty"`      // time limit per attempt, such as 30s
+	ExpireIn  string            `json:"expire_after,omitempty"` // expire the run if it has not started within this duration
+	Queue     string            `json:"queue,omitempty"`        // overrides the task's queue
+	Tenant    string            `json:"tenant,omitempty"`       // overrides the task's tenant
+	Priority  string            `json:"priority,omitempty"`     // low, normal, high, critical
+	Attempts  int               `json:"attempts,omitempty"`     // maximum attempts, including the first
+	Unique    string            `json:"unique,omitempty"`       // allows one unfinished run of the task per key
+	UniqueFor string            `json:"unique_for,omitempty"`   // minimum time to hold the unique key
+	Meta      map[string]string `json:"meta,omitempty"`         // searchable key-value pairs
+	ID        scheduler.RunID   `json:"id,omitzero"`            // a UUIDv7; takes precedence over Idempotency-Key
 
 	task scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
 }

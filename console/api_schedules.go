@@ -85,8 +85,8 @@ type backfillInput struct {
 
 // backfillRequest is a time range whose ticks should run.
 type backfillRequest struct {
-	From time.Time `json:"from"`
-	To   time.Time `json:"to"`             // exclusive
+	From time.Time `json:"from"`           // start of the range
+	To   time.Time `json:"to"`             // end of the range, exclusive
 	Pace string    `json:"pace,omitempty"` // minimum interval between starts
 }
 

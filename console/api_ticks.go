@@ -4,8 +4,8 @@ import "time"
 
 type ticksQuery struct {
 	schedulePath
-	From time.Time `query:"from"` // default: 14 days before to for ticks, 30 for days
-	To   time.Time `query:"to"`   // exclusive; default: now
+	From time.Time `query:"from"` // start of the range; default: 14 days before to for ticks, 30 for days
+	To   time.Time `query:"to"`   // end of the range, exclusive; default: now
 }
 
 // Ticks is a range of a schedule's ledger, oldest first.
@@ -44,7 +44,7 @@ type Day struct {
 
 type explainTickQuery struct {
 	schedulePath
-	At time.Time `query:"at"`
+	At time.Time `query:"at"` // the time to explain
 }
 
 // A TickAnswer explains why a schedule did or did not run at a given time.

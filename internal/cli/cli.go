@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // Env is the process environment of a command.
@@ -110,11 +111,11 @@ func parentCommand(name, short string, children ...*cobra.Command) *cobra.Comman
 }
 
 // newCommand returns a command that accepts the arguments named in use, where
-// [NAME] is optional and NAME... may repeat. Empty arguments, which usually come
-// from unset shell variables, are rejected.
+// [NAME] is optional and NAME... may repeat. Empty arguments and flags, which usually
+// come from unset shell variables, are rejected.
 func newCommand(use, short string, run func(ctx context.Context, args []string) error) *cobra.Command {
 	names := strings.Fields(use)[1:]
-	validate := func(_ *cobra.Command, args []string) error {
+	validate := func(cmd *cobra.Command, args []string) (err error) {
 		switch {
 		case len(args) < len(names)-strings.Count(use, "["):
 			return fmt.Errorf("missing argument %s", names[len(args)])
@@ -126,7 +127,12 @@ func newCommand(use, short string, run func(ctx context.Context, args []string) 
 				return fmt.Errorf("argument %d is empty", i+1)
 			}
 		}
-		return nil
+		cmd.Flags().Visit(func(f *pflag.Flag) {
+			if f.Value.Type() == "string" && f.Value.String() == "" {
+				err = fmt.Errorf("--%s is empty", f.Name)
+			}
+		})
+		return err
 	}
 	return &cobra.Command{
 		Use: use, Short: short, Args: validate,

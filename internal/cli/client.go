@@ -23,6 +23,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
 )
 
@@ -203,6 +204,9 @@ func (c *client) responseError(r *request, res *http.Response, media string) err
 	problem := new(console.Problem)
 	err := error(problem)
 	if media != "application/problem+json" || json.NewDecoder(res.Body).Decode(problem) != nil {
+		if res.StatusCode >= http.StatusInternalServerError { // from a proxy, which may have forwarded the request
+			return r.lostResponse(fmt.Errorf("%s returned %s", c.base.Host, res.Status))
+		}
 		err = fmt.Errorf("%s returned %s instead of an API response; check that --url is the console's URL, including its path", c.base.Redacted(), res.Status)
 		if code == exitNotFound { // must not be mistaken for a missing run
 			code = exitFailure
@@ -212,7 +216,7 @@ func (c *client) responseError(r *request, res *http.Response, media string) err
 	switch {
 	case problem.Run != nil:
 		return exitErrorf(exitOutcomeUnknown, "%w; check with: escapement runs show %v", err, problem.Run)
-	case res.StatusCode == http.StatusBadGateway, res.StatusCode == http.StatusGatewayTimeout, errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, scheduler.ErrOutcomeUnknown), errors.Is(err, context.DeadlineExceeded):
 		return r.lostResponse(err)
 	case res.StatusCode == http.StatusUnauthorized:
 		err = fmt.Errorf("%w; set ESCAPEMENT_TOKEN or ESCAPEMENT_PASSWORD", err)

@@ -103,6 +103,7 @@ func TestUsage_RejectsBadInput(t *testing.T) {
 			"queues set default --limit many":         `limit`,
 			"queues set default --rate 10/m":          `key=value`,
 			"schedules set a --zone UTC --unset zone": `both`,
+			"health --url ''":                         `empty`,
 			"health --url example":                    `--url`,
 		} {
 			sh.run(line, 2, pattern)
@@ -134,6 +135,9 @@ func TestClient_ClassifiesNetworkFailures(t *testing.T) {
 		case "pause":
 			http.Redirect(w, r, "/login", http.StatusFound)
 			return
+		case "resume":
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
 		case "backup":
 			w.Header().Set("Content-Type", "application/octet-stream")
 			w.(http.Flusher).Flush()
@@ -154,6 +158,7 @@ func TestClient_ClassifiesNetworkFailures(t *testing.T) {
 	sh.run("runs enqueue echo", 7, `may have been applied`)
 	sh.run("runs list", 6)
 	sh.run("queues pause mail", 1, `302`)
+	sh.run("queues resume mail", 7, `503`)
 
 	sh.write("old.backup", "intact")
 	sh.run("backup -y old.backup", 1, `unexpected EOF`)

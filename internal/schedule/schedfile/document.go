@@ -88,7 +88,7 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 	}
 	if (err != nil || root.Kind != yaml.MappingNode) && !bytes.Contains(text, []byte("schedules:")) {
 		if at := crontabLine.FindIndex(text); at != nil {
-			return nil, p.errorAfter(text[:at[0]], errors.New(`this is a crontab, not YAML or JSON: write each line as an entry with id, cron and task; see "Schedule files" in docs/schedules.md`))
+			return nil, p.errorAfter(text[:at[0]], errors.New(`this is a crontab, not YAML or JSON: convert it with "escapement import"`))
 		}
 	}
 	return root, err
