@@ -3,13 +3,13 @@ package exec
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -22,18 +22,22 @@ import (
 // It has no network by default. Its root file system is read-only except for /tmp,
 // and its processes have no capabilities and cannot gain privileges.
 //
-// A stop that does not come from the scheduler, such as "docker stop" or an engine
-// shutdown, kills the program with exit code 137, so that interrupted work cannot
-// be mistaken for success.
+// An external stop, such as "docker stop" or an engine shutdown, fails the attempt
+// even if the program exits with 0, provided that the engine reports the stop.
 type Container struct {
 	Image   string   // such as registry.internal/render@sha256:…; pulled if missing
 	Socket  string   // Docker or Podman socket; default: /var/run/docker.sock
 	Network string   // network name; default: none
 	Volumes []string // bind mounts or named volumes, such as "/srv/in:/in:ro"
 
-	// NoInit runs the program as PID 1, for images that bring their own init. By
-	// default the engine's init, if it has one, forwards signals and reaps zombies.
-	NoInit bool
+	// Init runs the program under the engine's init, like "docker run --init", which
+	// forwards signals and reaps zombies. By default the program is PID 1.
+	Init bool
+
+	// KillOnExternalStop makes an external stop send SIGKILL without a grace period.
+	// Set it if the program exits with 0 on SIGTERM and the engine, like Podman 4.3,
+	// does not report stops. Stops by the scheduler remain graceful.
+	KillOnExternalStop bool
 }
 
 // WithContainer registers a handler that runs p in a new container for each
@@ -59,8 +63,6 @@ type containerRunner struct {
 	Program
 	container Container
 	orphans   orphanSweeper
-
-	initMissing atomic.Bool // the engine has no init binary
 }
 
 // Container labels.
@@ -84,20 +86,6 @@ func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 		return Exit{}, err
 	}
 
-	// PID 1 ignores SIGTERM unless it installs a handler, so prefer an init.
-	if !c.container.NoInit && !c.initMissing.Load() {
-		exit, err := c.runContainer(ctx, e, c.spec(ctx, in, args, secrets, true), in.Stdin, secrets)
-		if !isInitMissing(err) {
-			return exit, err
-		}
-		c.initMissing.Store(true)
-		logger(ctx).Warn("container engine has no init; programs without a signal handler cannot be stopped gracefully", keyError, err)
-	}
-	return c.runContainer(ctx, e, c.spec(ctx, in, args, secrets, false), in.Stdin, secrets)
-}
-
-// runContainer creates, runs and removes one container.
-func (c *containerRunner) runContainer(ctx context.Context, e *engineClient, spec map[string]any, stdin string, secrets map[string]string) (Exit, error) {
 	// Choosing the name lets us remove the container even if the create response is
 	// lost. It must not outlive the attempt, so removal ignores cancellation.
 	x := scheduler.Current(ctx)
@@ -107,20 +95,28 @@ func (c *containerRunner) runContainer(ctx context.Context, e *engineClient, spe
 			logger(ctx).Warn(msgRemoveFailed, keyContainer, name, keyError, err)
 		}
 	}()
-	if err := c.create(ctx, e, name, spec); err != nil {
+	if err := c.create(ctx, e, name, c.spec(ctx, in, args, secrets)); err != nil {
 		return Exit{}, err
 	}
 
+	stops := watchStops(ctx, e, name, c.container.Image)
+	defer stops.close()
+
 	out, errs := newOutputWriters(ctx, secrets)
-	code, end, err := c.execute(ctx, e, name, stdin, out, errs)
+	code, end, err := c.execute(ctx, e, name, in.Stdin, out, errs)
 	out.close()
 	errs.close()
 	if err != nil {
 		return Exit{}, err
 	}
 	exit := Exit{Code: code, Output: out.last()}
-	return exit, exitError(ctx, &c.Program, exit, end, errs)
+	if err = exitError(ctx, &c.Program, exit, end, errs); err == nil && stops.stopped(ctx) {
+		err = &programError{errStoppedExternally, errs.last()}
+	}
+	return exit, err
 }
+
+var errStoppedExternally = errors.New("container was stopped externally")
 
 // execute starts a container and waits for its exit and remaining output.
 func (c *containerRunner) execute(ctx context.Context, e *engineClient, name, stdin string, out, errs io.Writer) (code int, end terminationCause, err error) {
@@ -218,26 +214,24 @@ func (c *containerRunner) create(ctx context.Context, e *engineClient, name stri
 }
 
 // spec returns the body of the engine's create-container request.
-func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secrets map[string]string, withInit bool) map[string]any {
+func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secrets map[string]string) map[string]any {
 	spec := map[string]any{
 		"Image": c.container.Image, "Cmd": args, "Env": c.environment(ctx, in, secrets), "User": c.User, "WorkingDir": c.Dir,
 		"Labels":       map[string]string{labelRun: scheduler.Current(ctx).ID().String(), labelTag: string(newAttemptTag())},
 		"AttachStdout": true, "AttachStderr": true, "AttachStdin": c.Stdin, "OpenStdin": c.Stdin, "StdinOnce": c.Stdin,
-
-		// Many programs exit with 0 on SIGTERM, and engines do not reliably report
-		// that they sent it: Podman 4 often omits the stop event, and Docker loses
-		// its events on restart. SIGKILL makes an external stop visible in the exit
-		// code. The scheduler's own stop is still graceful; see terminate.
-		"StopSignal": "SIGKILL",
-
 		"HostConfig": map[string]any{
-			"Init":        withInit,
 			"Tmpfs":       map[string]string{"/tmp": "exec"}, // Docker defaults to noexec
 			"NetworkMode": cmp.Or(c.container.Network, "none"), "Binds": c.container.Volumes, "ReadonlyRootfs": true,
 			"CapDrop": []string{"ALL"}, "SecurityOpt": []string{"no-new-privileges"},
 			"LogConfig": map[string]any{"Type": "none"}, // output goes to the run log
 			"Memory":    c.Limits.Memory, "MemorySwap": c.Limits.Memory, "NanoCpus": int64(c.Limits.CPU * 1e9), "PidsLimit": c.Limits.Processes,
 		},
+	}
+	if c.container.Init { // false would override the engine's default
+		spec["HostConfig"].(map[string]any)["Init"] = true
+	}
+	if c.container.KillOnExternalStop {
+		spec["StopSignal"] = "SIGKILL" // terminate sends the image's signal instead
 	}
 	if c.Path != "" {
 		spec["Entrypoint"] = []string{c.Path}
@@ -256,8 +250,8 @@ func (c *containerRunner) await(ctx context.Context, e *engineClient, name strin
 	}
 
 	// The program has finished, so a failed inspection must not cause a retry.
-	var seen struct{ State struct{ OOMKilled bool } }
-	if err := e.call(context.WithoutCancel(ctx), http.MethodGet, "/containers/"+name+"/json", nil, &seen); err != nil {
+	seen, err := e.inspect(context.WithoutCancel(ctx), name)
+	if err != nil {
 		logger(ctx).Warn("cannot check whether the container ran out of memory", keyError, err)
 	}
 	end.oomKilled = seen.State.OOMKilled
@@ -281,7 +275,11 @@ func (c *containerRunner) terminate(ctx context.Context, e *engineClient, name s
 			case <-graceCtx.Done():
 			}
 		}()
-		if stopped, err = e.kill(graceCtx, name, e.stopSignal(graceCtx, c.container.Image)); err == nil {
+		signal := e.stopSignal(graceCtx, c.container.Image)
+		if discardsSignal(graceCtx, e, name, signal, grace/2) {
+			signal = "SIGKILL" // outside a container, the signal would have killed it too
+		}
+		if stopped, err = e.kill(graceCtx, name, signal); err == nil {
 			if code, err = e.wait(graceCtx, name); err == nil {
 				return code, stopped, nil
 			}

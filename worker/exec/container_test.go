@@ -70,6 +70,7 @@ func TestContainer(t *testing.T) {
 	for name, engine := range map[string]func(t *testing.T) string{
 		"fake":   func(t *testing.T) string { t.Helper(); return newFakeEngine(t).socket },
 		"podman": newPodman,
+		"docker": newDocker,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,8 +107,6 @@ func TestContainer(t *testing.T) {
 
 			t.Run("fails if it cannot start", func(t *testing.T) {
 				task := exec.Command("t", retryOnce)
-				in := in
-				in.NoInit = true // an init would start, and report the failure as an exit code
 				s, _ := start(t, exec.WithContainer(task, in, exec.Program{Path: "/no/such/program"}))
 				run, _, err := runTask(t, s, task, exec.Args{})
 				if err == nil {
@@ -158,13 +157,14 @@ func TestContainer(t *testing.T) {
 			if name == "fake" {
 				return // the fake provides no isolation
 			}
+			t.Run("gets grace when stopped externally", func(t *testing.T) { testGracefulExternalStop(t, in, name == "docker") })
 			t.Run("signals the program", func(t *testing.T) { testStopSignals(t, socket) })
 
-			t.Run("is isolated", func(t *testing.T) {
+			t.Run("is isolated and PID 1", func(t *testing.T) {
 				task := exec.Command("t")
-				s, _ := start(t, exec.WithContainer(task, in, shell(`touch /here 2>/dev/null && echo writes; echo x > /tmp/file && cat /tmp/file; ls /sys/class/net; grep CapEff /proc/self/status`)))
+				s, _ := start(t, exec.WithContainer(task, in, shell(`echo $$; touch /here 2>/dev/null && echo writes; echo x > /tmp/file && cat /tmp/file; ls /sys/class/net; grep CapEff /proc/self/status`)))
 				_, exit, err := runTask(t, s, task, exec.Args{})
-				if want := "x\nlo\nCapEff:\t0000000000000000\n"; exit.Output != want || err != nil {
+				if want := "1\nx\nlo\nCapEff:\t0000000000000000\n"; exit.Output != want || err != nil {
 					t.Errorf("got %q and %v, want %q", exit.Output, err, want)
 				}
 			})
@@ -202,8 +202,6 @@ func TestContainer_RecoversFromEngineFaults(t *testing.T) {
 		"wait reports an error":    {"POST wait", responds(`{"StatusCode": 0, "Error": {"Message": "removed"}}`), 2, "wait: removed"},
 		"wait has no exit code":    {"POST wait", responds("{}"), 2, "no exit code"},
 		"wait has an empty error":  {"POST wait", responds(`{"StatusCode": 0, "Error": {"Message": ""}}`), 1, ""},
-		"Podman has no init":       {"POST create", fails(500, "container-init binary not found on the host"), 1, ""},
-		"Docker has no init":       {"POST start", fails(400, `exec: "docker-init": executable file not found`), 1, ""},
 		"image missing":            {"POST create", fails(404, "no such image"), 1, ""},
 		"remove fails":             {"DELETE", fails(500, "busy"), 1, ""},
 	} {
@@ -254,25 +252,27 @@ func TestContainer_ReportsPullError(t *testing.T) {
 	}
 }
 
-func TestContainer_RequestsExecutableTmpAndOptionalInit(t *testing.T) {
-	e := newFakeEngine(t)
-	specs := make(chan string, 3) // two attempts, the first with a fallback
-	e.intercept = func(call string, w http.ResponseWriter, r *http.Request) bool {
-		if call != "POST create" {
-			return false
+func TestContainer_RequestsExecutableTmpAndOnlyChosenOptions(t *testing.T) {
+	for _, chosen := range []bool{false, true} {
+		e := newFakeEngine(t)
+		e.intercept = func(call string, w http.ResponseWriter, r *http.Request) bool {
+			if call != "POST create" {
+				return false
+			}
+			spec, _ := io.ReadAll(r.Body)
+			contains(t, "create request", string(spec), `"Tmpfs":{"/tmp":"exec"}`)
+			for _, field := range []string{`"Init"`, `"StopSignal"`} {
+				if strings.Contains(string(spec), field) != chosen {
+					t.Errorf("create request %s, want contains %s = %v", spec, field, chosen)
+				}
+			}
+			writeError(w, http.StatusInternalServerError, "checked")
+			return true
 		}
-		spec, _ := io.ReadAll(r.Body)
-		specs <- string(spec)
-		writeError(w, http.StatusInternalServerError, "container-init binary not found on the host")
-		return true
-	}
-	task := exec.Command("t", retryOnce)
-	s, _ := start(t, exec.WithContainer(task, exec.Container{Image: "i", Socket: e.socket}, shell("true")))
-	if _, _, err := runTask(t, s, task, exec.Args{}); err == nil || len(specs) != 3 {
-		t.Fatalf("got %v after %d requests, want an error after 3", err, len(specs))
-	}
-	for _, want := range []string{`"Init":true`, `"Init":false`, `"Init":false`} {
-		contains(t, "create request", <-specs, want, `"Tmpfs":{"/tmp":"exec"}`)
+		task := exec.Command("t", retryOnce)
+		s, _ := start(t, exec.WithContainer(task, exec.Container{Image: "i", Socket: e.socket, Init: chosen, KillOnExternalStop: chosen}, shell("true")))
+		run, _, _ := runTask(t, s, task, exec.Args{})
+		contains(t, "error", run.Error, "checked")
 	}
 }
 

@@ -13,7 +13,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
@@ -24,6 +23,7 @@ import (
 type engineClient struct {
 	socket  string
 	version string // API path prefix, set by negotiateVersion
+	podman  bool   // set by negotiateVersion
 	client  http.Client
 }
 
@@ -57,7 +57,7 @@ func (e *engineClient) negotiateVersion(ctx context.Context) error {
 	if version == "" {
 		return fmt.Errorf("%s is not a container engine: missing Api-Version header", e.socket)
 	}
-	e.version = "/v" + version
+	e.version, e.podman = "/v"+version, resp.Header.Get("Libpod-Api-Version") != ""
 	return nil
 }
 
@@ -82,15 +82,6 @@ func newEngineError(resp *http.Response) *engineError {
 func hasStatus(err error, status int) bool {
 	r, ok := errors.AsType[*engineError](err)
 	return ok && r.status == status
-}
-
-var initBinary = regexp.MustCompile(`init binary|docker-init|catatonit`)
-
-// isInitMissing reports whether the engine rejected a container for lack of an init
-// binary. Podman does so on create and Docker on start, neither with an error code.
-func isInitMissing(err error) bool {
-	r, ok := errors.AsType[*engineError](err)
-	return ok && initBinary.MatchString(r.message)
 }
 
 // send sends a request. The caller closes the response body.
@@ -182,6 +173,20 @@ func (r waitResponse) exitCode() (int, error) {
 		return 0, fmt.Errorf("container engine: wait: %s", cmp.Or(r.Error.Message, "response has no exit code"))
 	}
 	return *r.StatusCode, nil
+}
+
+// containerInfo is the result of inspecting a container.
+type containerInfo struct {
+	ID    string
+	State struct {
+		Pid       int // on the engine's host
+		OOMKilled bool
+	}
+}
+
+func (e *engineClient) inspect(ctx context.Context, name string) (info containerInfo, err error) {
+	err = e.call(ctx, http.MethodGet, "/containers/"+name+"/json", nil, &info)
+	return info, err
 }
 
 // kill signals a container. It returns false only if the container was not running.

@@ -1,0 +1,94 @@
+package exec
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/clock"
+)
+
+// stopReportTimeout limits the wait for an engine to report why a container exited.
+const stopReportTimeout = 5 * time.Second
+
+// A stopWatcher detects that the engine stopped a container. The exit code does not
+// show this, because many programs exit with 0 on SIGTERM.
+//
+// Docker emits an event for each signal. Its events are followed live, since it
+// loses them when it shuts down. Podman's events omit stops, but recent versions
+// record them in the container's state.
+type stopWatcher struct {
+	engine *engineClient
+	name   string
+	cancel context.CancelFunc
+
+	done     chan struct{} // closed once signaled is final
+	signaled bool
+}
+
+// watchStops starts watching a container. The caller must close the watcher.
+func watchStops(ctx context.Context, e *engineClient, name, image string) *stopWatcher {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	w := &stopWatcher{engine: e, name: name, cancel: cancel, done: make(chan struct{})}
+	go func() {
+		defer close(w.done)
+		if e.podman {
+			return
+		}
+		signal := signalNumber(e.stopSignal(ctx, image))
+		for w.follow(ctx, signal) && clock.Sleep(ctx, time.Second) {
+			continue // with live-restore, the container outlives an engine restart
+		}
+	}()
+	return w
+}
+
+// follow reads the container's past and future events until it exits or is sent
+// stopSignal. It returns true if the connection failed first.
+func (w *stopWatcher) follow(ctx context.Context, stopSignal int) (retry bool) {
+	filter := url.QueryEscape(`{"container":["` + w.name + `"],"event":["kill","die"]}`)
+	resp, err := w.engine.send(ctx, http.MethodGet, w.engine.version+"/events?since=1&filters="+filter, nil)
+	if err != nil {
+		_, rejected := errors.AsType[*engineError](err)
+		return !rejected
+	}
+	defer resp.Body.Close() //nolint:errcheck // read-only
+
+	for events := json.NewDecoder(resp.Body); !w.signaled; {
+		var event struct {
+			Action string
+			Actor  struct{ Attributes struct{ Signal string } }
+		}
+		if err := events.Decode(&event); err != nil || event.Action == "die" {
+			return err != nil
+		}
+		w.signaled = signalNumber(event.Actor.Attributes.Signal) == stopSignal
+	}
+	return false
+}
+
+// stopped reports whether the container, which has exited, was stopped. It is false
+// if the engine does not respond, so that finished work is not repeated.
+func (w *stopWatcher) stopped(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopReportTimeout)
+	defer cancel()
+	if w.engine.podman {
+		var info struct{ State struct{ StoppedByUser bool } }
+		return w.engine.do(ctx, http.MethodGet, "/libpod/containers/"+w.name+"/json", nil, &info) == nil && info.State.StoppedByUser
+	}
+
+	select {
+	case <-w.done:
+		return w.signaled
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (w *stopWatcher) close() {
+	w.cancel()
+	<-w.done
+}
