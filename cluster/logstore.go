@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/cluster/seglog"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -140,22 +139,7 @@ func cleanAndSyncDir(dir string) error {
 			return fmt.Errorf("remove temporary file: %w", err)
 		}
 	}
-	return errors.Join(syncDir(dir), syncDir(filepath.Dir(filepath.Clean(dir))))
-}
-
-func syncDir(dir string) error {
-	if runtime.GOOS == "windows" {
-		return nil // unsupported and unnecessary
-	}
-	f, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("open directory: %w", err)
-	}
-	err = f.Sync()
-	if errors.Is(err, syscall.EINVAL) || errors.Is(err, os.ErrPermission) {
-		err = nil // unsupported, or an inaccessible parent
-	}
-	return errors.Join(err, f.Close())
+	return errors.Join(disk.SyncDir(dir), disk.SyncDir(filepath.Dir(filepath.Clean(dir))))
 }
 
 const (

@@ -38,15 +38,18 @@ func createMirrored(in directory, name string, value []byte) (*mirroredFile, err
 	if _, err = f.WriteAt(make([]byte, 2*slotSize), 0); err == nil {
 		err = s.write(value)
 	}
-	if err == nil {
+	if err = errors.Join(err, f.Close()); err == nil { // Windows cannot rename an open file
 		err = in.Rename(tmp, name)
 	}
 	if err == nil {
 		err = in.Sync()
 	}
+	if err == nil {
+		s.f, err = in.Open(name)
+	}
 
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("create %s: %w", name, err), f.Close())
+		return nil, fmt.Errorf("create %s: %w", name, err)
 	}
 	return s, nil
 }

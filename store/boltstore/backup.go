@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"runtime"
 	"sync/atomic"
 	"syscall"
 
@@ -123,8 +124,8 @@ func writeBackup(w io.Writer, r io.Reader) error {
 }
 
 // Restore replaces the database with a snapshot from [Store.Backup], reading r to
-// EOF. On error the old database remains, unless only the final directory sync
-// failed. Errors: [ErrCorrupt], [ErrNewer], [ErrClosed], I/O errors.
+// EOF. On error the old database remains, unless only the final directory sync or
+// reopen failed. Errors: [ErrCorrupt], [ErrNewer], [ErrClosed], I/O errors.
 func (s *Store) Restore(r io.Reader) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -157,6 +158,12 @@ func (s *Store) replace(r io.Reader) error {
 	if err != nil {
 		return err
 	}
+	if !canRenameOpenFiles {
+		if err := f.close(false); err != nil {
+			return err
+		}
+		return s.closeAndReplace(temp.Name())
+	}
 	if err := os.Rename(temp.Name(), s.path()); err != nil {
 		return errors.Join(err, f.close(false))
 	}
@@ -169,6 +176,25 @@ func (s *Store) replace(r io.Reader) error {
 	s.file, s.header, s.err, s.retry = f, head, nil, false
 	s.tallies = runCountsCache{} // transaction IDs have changed
 	return disk.SyncDir(s.dir)
+}
+
+// canRenameOpenFiles is false where a rename fails if either file is open. Tests change it.
+var canRenameOpenFiles = runtime.GOOS != "windows"
+
+// closeAndReplace closes the database, renames the file at path over it and reopens
+// it. If the rename fails, it reopens the old file. The caller holds s.writing.
+func (s *Store) closeAndReplace(path string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.file != nil {
+		_ = s.file.close(false) // every commit is already durable
+	}
+	s.file, s.tallies = nil, runCountsCache{}
+
+	renameErr := os.Rename(path, s.path())
+	s.err = s.open()
+	s.retry = s.err != nil
+	return errors.Join(renameErr, s.err)
 }
 
 // CheckCopy verifies the checksum of a file written by [Store.Backup], bypassing

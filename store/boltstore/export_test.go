@@ -16,6 +16,14 @@ func (s *Store) BreakFile() {
 	_ = s.file.f.Close()
 }
 
+// RenameLikeWindows makes Restore close both files before it renames one.
+func RenameLikeWindows(tb testing.TB) {
+	tb.Helper()
+	before := canRenameOpenFiles
+	canRenameOpenFiles = false
+	tb.Cleanup(func() { canRenameOpenFiles = before })
+}
+
 // UnpackBlock decodes a block body and returns the number of runs before any error.
 func UnpackBlock(body []byte) (n int, err error) {
 	runs, err := unpack(nil, body)

@@ -204,6 +204,27 @@ func TestRestore_FailureKeepsDatabase(t *testing.T) {
 	}
 }
 
+func TestRestore_WithoutRenamingOpenFiles(t *testing.T) {
+	boltstore.RenameLikeWindows(t)
+	source, s := mustOpen(t, t.TempDir()), mustOpen(t, t.TempDir())
+	if err := source.Commit(flushOf(1, 1, 100, 100), []byte("config")); err != nil {
+		t.Fatal(err)
+	}
+	var backup bytes.Buffer
+	if _, _, err := source.Backup(&backup); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Restore(&backup); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := readAll(t, s, nil), readAll(t, source, nil); !equal(got, want) {
+		t.Errorf("after Restore: %v, want %v", got, want)
+	}
+	if err := s.Commit(flushOf(2, 200, 1, 1), nil); err != nil {
+		t.Errorf("Commit after Restore: %v", err)
+	}
+}
+
 type failingReader struct {
 	data []byte
 	err  error
