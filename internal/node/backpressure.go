@@ -3,18 +3,13 @@ package node
 import (
 	"cmp"
 	"fmt"
-	"math"
-	"os"
-	"runtime/debug"
-	"runtime/metrics"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/memlimit"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -90,7 +85,7 @@ const (
 	recoveryRatio  = 0.9 // fraction of a threshold
 )
 
-// metrics measures Raft log latency and heap usage.
+// metrics measures Raft log latency and memory usage.
 //
 // A single slow call and storage lag deliberately do not count, since bulk loaders
 // would rather wait than be rejected.
@@ -99,8 +94,7 @@ func (p *backpressure) metrics() []pressureMetric {
 	all := []pressureMetric{{
 		waits.Seconds(), 1, 10, fmt.Sprintf(message.LogLatency, waits.Round(100*time.Millisecond)), waits,
 	}}
-	if live, limit := heapUsage(); limit > 0 {
-		used := float64(live) / float64(limit)
+	if used := memlimit.Usage(); used > 0 {
 		all = append(all, pressureMetric{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
 	}
 	return all
@@ -217,38 +211,4 @@ func (r *pressureReading) rejection(spec *store.Spec) (what string) {
 func (p *backpressure) weight(name string) (w float64) {
 	p.replica.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
 	return w
-}
-
-// heapUsage returns the live heap after the last collection, and the limit from
-// GOMEMLIMIT or else the cgroup.
-func heapUsage() (live, limit uint64) {
-	limit = memoryLimit()
-	if limit == 0 {
-		return 0, 0
-	}
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(sample)
-	if sample[0].Value.Kind() != metrics.KindUint64 {
-		return 0, 0
-	}
-	return sample[0].Value.Uint64(), limit
-}
-
-var cgroupLimit = sync.OnceValue(func() uint64 {
-	text, err := os.ReadFile("/sys/fs/cgroup/memory.max") // exists only in Linux containers
-	if err != nil {
-		return 0
-	}
-	limit, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
-	if err != nil { // "max"
-		return 0
-	}
-	return limit
-})
-
-func memoryLimit() uint64 {
-	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 {
-		return uint64(limit)
-	}
-	return cgroupLimit()
 }

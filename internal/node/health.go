@@ -81,7 +81,7 @@ func (n *Node) Health() Health {
 	}
 	var backupReasons []string
 	h.Backup, backupReasons = n.backups.Status()
-	h.Reasons = slices.Concat(h.Reasons, backupReasons, n.background.reasons(), n.worker.stuck(), n.diagnostics.stalled())
+	h.Reasons = slices.Concat(h.Reasons, backupReasons, n.background.reasons(), n.worker.stuck(), n.worker.stalled(st), n.diagnostics.stalled())
 	n.healthChecks.Range(func(_, check any) bool {
 		h.Reasons = append(h.Reasons, check.(func() []string)()...)
 		return true

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -32,6 +33,7 @@ type localWorker struct {
 	log       *slog.Logger
 	permits   *permitTracker
 	logSender *runlog.Sender
+	stalls    *stall.Tracker
 	dispatch  *dispatch.Dispatcher
 	client    *session.Client // to a remote leader; nil on a single node
 
@@ -104,9 +106,12 @@ func (h *localWorker) open(ctx context.Context) error {
 		}
 	}
 	cfg.Checkpoint = h.replica.Checkpoint
+	reporting := h.stalls.Loop("reporting results")
 	cfg.Report = func(ctx context.Context, reports []store.Report) error {
-		_, err := h.replica.Report(ctx, h.session, reports)
-		return err
+		return reporting.Try(func() error {
+			_, err := h.replica.Report(ctx, h.session, reports)
+			return err
+		})
 	}
 	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
 		return h.permits.yield(ctx, h.replica, r, back)

@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
@@ -76,8 +77,12 @@ func New(cfg Config) (*Node, error) {
 	n.pressure = &backpressure{replica: replica}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
-	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error { return logStore.Put(chunks) })
-	n.worker = &localWorker{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender}
+	stalls := new(stall.Tracker)
+	storing := stalls.Loop("storing run logs")
+	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
+		return storing.Try(func() error { return logStore.Put(chunks) })
+	})
+	n.worker = &localWorker{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
 	n.Peers = &Peers{replica: replica, worker: n.worker}
 	n.Runs = &Runs{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, tel: tel}
 	n.logs = &runLogs{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}

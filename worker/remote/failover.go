@@ -20,6 +20,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/stall"
 )
 
 // Config configures a [Worker] or [Client].
@@ -72,7 +73,7 @@ func checkPatience(d time.Duration) error {
 type failoverConn struct {
 	addresses []string
 	options   []grpc.DialOption
-	stalls    stallTracker
+	stalls    stall.Tracker
 
 	mu          sync.Mutex
 	index       int
@@ -218,8 +219,8 @@ func (n *failoverConn) invoke(ctx context.Context, limit time.Duration, method s
 // The limit doubles whenever a request that was sent times out. A dead node is thus
 // detected quickly, and a large request or response still crosses a slow link.
 func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
-	loop := n.stalls.loop(path.Base(method))
-	defer loop.record(nil)
+	loop := n.stalls.Loop(path.Base(method))
+	defer loop.Record(nil)
 	longPoll := limit == longPollTimeout // blocks after recovering, so it would still appear stalled
 
 	var cause error
@@ -230,7 +231,7 @@ func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration,
 			return uncertain, err
 		}
 		if !longPoll {
-			loop.record(err)
+			loop.Record(err)
 		}
 		if maybeApplied && status.Code(err) == codes.DeadlineExceeded {
 			limit = min(2*limit, maxCallTimeout)

@@ -34,12 +34,12 @@ func (w *Worker) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
 			limit = proto.Size(req) / 2
 			continue
 		case !tooLarge(err) && (shouldFailOver(err) || overloaded(err) || transientFailure(err)):
-			w.logLoop.record(err)
+			w.logLoop.Record(err)
 			return err
 		default: // retrying cannot help
 			w.log.Warn("node rejected run logs", keyWorker, w.name, keyError, err)
 		}
-		w.logLoop.record(nil)
+		w.logLoop.Record(nil)
 		w.chunksSent += len(req.Speeches)
 	}
 	w.chunksSent = 0

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -64,7 +65,7 @@ func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 type leaderConn struct {
 	streamConn[pb.FromLeader, pb.FromWorker]
 	failOver func()
-	loop     *retryLoop
+	loop     *stall.Loop
 }
 
 func (c *leaderConn) Receive() (session.Frame, error) {
@@ -75,7 +76,7 @@ func (c *leaderConn) Receive() (session.Frame, error) {
 	}
 	err = errorOf(err)
 	if _, handshake := f.(*session.Attached); !handshake { // reconnecting alone is not progress
-		c.loop.record(err)
+		c.loop.Record(err)
 	}
 	return f, err
 }
@@ -93,7 +94,7 @@ func (w *Worker) report(ctx context.Context, reports []store.Report) error {
 	w.flushLogs(ctx)
 	err := w.send(ctx, session, reports)
 	stop()
-	w.reportLoop.record(err)
+	w.reportLoop.Record(err)
 	if err != nil {
 		w.spool.save(w.session.Load(), w.pool.Unreported())
 		return err

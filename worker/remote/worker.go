@@ -23,6 +23,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -42,7 +43,7 @@ type Worker struct {
 	log      *slog.Logger
 	process  uint64 // random ID that makes Open idempotent
 
-	streamLoop, reportLoop, logLoop *retryLoop
+	streamLoop, reportLoop, logLoop *stall.Loop
 	chunksSent                      int // progress of sendLogs, whose calls never overlap
 
 	started       atomic.Bool
@@ -84,7 +85,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, client: client,
 		spool: &reportSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
 		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
-		streamLoop: nodes.stalls.loop("receiving runs"), reportLoop: nodes.stalls.loop("reporting results"), logLoop: nodes.stalls.loop("uploading logs"),
+		streamLoop: nodes.stalls.Loop("receiving runs"), reportLoop: nodes.stalls.Loop("reporting results"), logLoop: nodes.stalls.Loop("uploading logs"),
 	}
 	w.logs = runlog.NewSender(w.sendLogs)
 	return w, nil
@@ -318,7 +319,7 @@ func (w *Worker) Health() error {
 		return fmt.Errorf("remote: worker %q has been disconnected for %v: %w",
 			w.name, time.Since(since).Round(time.Second), scheduler.ErrNoLeader)
 	}
-	if err := w.client.nodes.stalls.check(); err != nil {
+	if err := w.client.nodes.stalls.Check(); err != nil {
 		return fmt.Errorf("remote: worker %q: %w", w.name, err)
 	}
 	return nil

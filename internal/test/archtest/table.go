@@ -42,7 +42,7 @@ var Escapement = ImportPolicy{
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
 			"internal/workflow", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
-			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest",
+			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/memlimit", "internal/stall",
 			"internal/backup", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
 		}},
 
@@ -99,12 +99,14 @@ var Escapement = ImportPolicy{
 		{Path: "internal/disk"},
 		{Path: "internal/fastjson"},
 		{Path: "internal/clock"},
+		{Path: "internal/memlimit"},
+		{Path: "internal/stall"},
 		{Path: "internal/telemetry", May: []string{"store"}},
 
 		// Optional packages, never linked by the root.
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
-			".", "worker", "store", "internal/bridge", "internal/node", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/telemetry", "worker/remote/remotepb",
+			".", "worker", "store", "internal/bridge", "internal/node", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/stall", "internal/telemetry", "worker/remote/remotepb",
 		}},
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},

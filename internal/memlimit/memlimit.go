@@ -1,0 +1,63 @@
+// Package memlimit measures how close the process is to its memory limit.
+package memlimit
+
+import (
+	"math"
+	"os"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+)
+
+// unlimited is the value of an unset limit, as in [debug.SetMemoryLimit].
+const unlimited = math.MaxInt64
+
+var ownCgroupLimit = sync.OnceValue(func() uint64 { return cgroupLimit(os.DirFS("/")) })
+
+// Usage returns the fraction of GOMEMLIMIT or of the cgroup's limit, whichever is
+// lower, that the Go runtime needs. It is 0 without a limit. The cgroup's limit is
+// read once.
+func Usage() float64 {
+	soft, hard := uint64(debug.SetMemoryLimit(-1)), ownCgroupLimit()
+	if min(soft, hard) == unlimited {
+		return 0
+	}
+	return readFootprint().usage(soft, hard)
+}
+
+// A footprint is the Go runtime's memory use, in bytes.
+type footprint struct {
+	live uint64 // heap after the last collection
+	peak uint64 // total expected just before the next collection
+}
+
+func readFootprint() footprint {
+	s := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/gc/heap/goal:bytes"},
+		{Name: "/gc/gogc:percent"},
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
+	}
+	metrics.Read(s)
+	value := func(i int) uint64 { return s[i].Value.Uint64() }
+	live, goal, gogc, total, objects, idle := value(0), value(1), int64(value(2)), value(3), value(4), value(5)+value(6)
+
+	f := footprint{live: live, peak: total - idle}
+	if gogc >= 0 && goal > objects { // GOGC=off has no meaningful goal
+		f.peak += goal - objects
+	}
+	return f
+}
+
+// usage compares f with the lower of the limits. The collector keeps garbage within
+// the soft limit, so only the live heap counts against it. It is unaware of the hard
+// limit, and by default lets the heap grow to twice the live size.
+func (f footprint) usage(soft, hard uint64) float64 {
+	if soft <= hard {
+		return float64(f.live) / float64(max(soft, 1))
+	}
+	return float64(f.peak) / float64(max(hard, 1))
+}

@@ -1,0 +1,27 @@
+package node
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/stall"
+)
+
+// stalled describes the worker's retry loops that make no progress: reporting
+// results, storing run logs and connecting to the leader.
+func (h *localWorker) stalled(st cluster.Status) (reasons []string) {
+	if err := h.stalls.Check(); err != nil {
+		reasons = append(reasons, fmt.Sprintf(message.WorkerStalled, err))
+	}
+
+	// A leader needs no connection, and a missing leader is reported separately.
+	if h.client == nil || st.Role != cluster.Follower || st.LeaderID == "" {
+		return reasons
+	}
+	if since := h.client.DisconnectedSince(); !since.IsZero() && time.Since(since) >= stall.Timeout {
+		reasons = append(reasons, fmt.Sprintf(message.WorkerStalled, fmt.Sprintf("no session with the leader for %v", time.Since(since).Round(time.Second))))
+	}
+	return reasons
+}

@@ -1,0 +1,99 @@
+// Package stall detects retry loops that make no progress, for health checks.
+package stall
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// Timeout is how long retries must keep failing to count as a stall.
+const Timeout = 10 * time.Second
+
+// A Tracker detects retry loops that make no progress. The zero value is
+// ready, and safe for concurrent use.
+type Tracker struct {
+	mu      sync.Mutex
+	failing map[*Loop]failureStreak
+}
+
+// A failureStreak describes a loop's consecutive failures.
+type failureStreak struct {
+	since   time.Time
+	span    time.Duration // from the first failure to the latest
+	err     error         // latest failure
+	blocked bool          // a call of Try is in progress
+}
+
+// Loop returns a handle for one retry loop.
+func (t *Tracker) Loop(operation string) *Loop {
+	return &Loop{tracker: t, operation: operation}
+}
+
+// Check returns an error for the loop that has been stalled longest, if any.
+func (t *Tracker) Check() (err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	longest := Timeout
+	for l, s := range t.failing {
+		if s.blocked {
+			s.span = time.Since(s.since)
+		}
+		if s.span >= longest {
+			longest = s.span
+			err = fmt.Errorf("%s has been failing for %v: %w", l.operation, s.span.Round(time.Second), s.err)
+		}
+	}
+	return err
+}
+
+// A Loop reports the tries of one operation to a Tracker.
+type Loop struct {
+	tracker   *Tracker
+	operation string
+}
+
+// Record stores the outcome of a try. A loop that gives up must record nil.
+func (l *Loop) Record(err error) {
+	t := l.tracker
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err == nil {
+		delete(t.failing, l)
+		return
+	}
+
+	s := l.streakLocked()
+	s.span, s.err, s.blocked = time.Since(s.since), err, false
+	t.failing[l] = s
+}
+
+// Try calls f and records its result. The time that f blocks counts toward a stall,
+// which suits operations that retry internally. Calls must not overlap.
+func (l *Loop) Try(f func() error) error {
+	t := l.tracker
+	t.mu.Lock()
+	s := l.streakLocked()
+	s.blocked = true
+	t.failing[l] = s
+	t.mu.Unlock()
+
+	err := f()
+	l.Record(err)
+	return err
+}
+
+var errNoResponse = errors.New("no response")
+
+// streakLocked returns the loop's current failure streak, or a new one.
+func (l *Loop) streakLocked() failureStreak {
+	t := l.tracker
+	if t.failing == nil {
+		t.failing = make(map[*Loop]failureStreak)
+	}
+	if s, ok := t.failing[l]; ok {
+		return s
+	}
+	return failureStreak{since: time.Now(), err: errNoResponse}
+}

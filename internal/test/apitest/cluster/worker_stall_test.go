@@ -1,0 +1,69 @@
+package cluster_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func wantHealthReason(t *testing.T, s *scheduler.Scheduler, part string, want bool) {
+	t.Helper()
+	if reasons := s.Health(t.Context()).Reasons; strings.Contains(strings.Join(reasons, "\n"), part) != want {
+		t.Errorf("Health reasons = %q, want contains %q = %v", reasons, part, want)
+	}
+}
+
+func TestHealth_ReportsUndeliveredResults(t *testing.T) {
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
+		if id != "a" {
+			return nil
+		}
+		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+			time.Sleep(2 * time.Second)
+			return "", nil
+		})}
+	}, func(w *apitest.SimCluster) {
+		s := w.Nodes["a"]
+		apitest.Enqueue(w.T, s, apitest.Echo, "")
+		time.Sleep(time.Second)
+		w.Isolate("a")
+		time.Sleep(5 * time.Second)
+		wantHealthReason(w.T, s, "stalled", false)
+		time.Sleep(10 * time.Second)
+		wantHealthReason(w.T, s, "worker is stalled: reporting results", true)
+
+		w.Net.Heal()
+		time.Sleep(20 * time.Second)
+		wantHealthReason(w.T, s, "stalled", false)
+	})
+}
+
+func TestHealth_ReportsUnstoredRunLogs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+			scheduler.Current(ctx).Logger().Info("hello")
+			return "", nil
+		}))
+		obstacle := filepath.Join(dir, "logs.db") // created on first use
+		if err := os.Mkdir(obstacle, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Enqueue(t, s, apitest.Echo, "")
+		time.Sleep(15 * time.Second)
+		wantHealthReason(t, s, "worker is stalled: storing run logs", true)
+
+		if err := os.Remove(obstacle); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		wantHealthReason(t, s, "stalled", false)
+	})
+}
