@@ -131,6 +131,13 @@ var Escapement = ImportPolicy{
 			"engine/cron", "dag", "store", "examples/demo/shop",
 		}},
 
+		// The command-line tool.
+		{Path: "cmd/escapement", May: []string{"internal/cli"}},
+		{Path: "internal/cli", May: []string{
+			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
+		}},
+		{Path: "internal/schedule/importer", May: []string{"engine/cron"}},
+
 		// Test support.
 		{Path: "internal/test/archtest"},
 		{Path: "internal/test/thorough"},
@@ -159,7 +166,8 @@ var Escapement = ImportPolicy{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
 		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "confined to cluster/boltlog"},
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
-		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile"}, "confined to the schedule file parser"},
+		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer"}, "confined to the file parsers"},
+		{"github.com/spf13", []string{"internal/cli"}, "confined to the command-line tool"},
 		{"github.com/emersion/go-ical", []string{"internal/schedule/trigger"}, "confined to internal/schedule/trigger"},
 		{"github.com/teambition/rrule-go", []string{"internal/schedule/trigger"}, "confined to internal/schedule/trigger"},
 		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/test/apitest/remotetest"}, "confined to worker/remote"},
