@@ -65,9 +65,12 @@ func newDocker(t *testing.T) (socket string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for repo, signal := range map[string]string{"localhost/busybox": "SIGTERM", "localhost/sighup": "SIGHUP"} {
-		query := url.Values{"fromSrc": {"-"}, "repo": {repo}, "changes": {`ENTRYPOINT ["/busybox"]`, "STOPSIGNAL " + signal}}
-		callEngine(t, socket, http.MethodPost, "/images/create?"+query.Encode(), string(image))
-	}
+	query := url.Values{"fromSrc": {"-"}, "repo": {"localhost/busybox"}, "changes": {`ENTRYPOINT ["/busybox"]`}}
+	callEngine(t, socket, http.MethodPost, "/images/create?"+query.Encode(), string(image))
+
+	// An import cannot set STOPSIGNAL.
+	callEngine(t, socket, http.MethodPost, "/containers/create?name=template", `{"Image": "localhost/busybox"}`)
+	callEngine(t, socket, http.MethodPost, "/commit?container=template&repo=localhost/sighup", `{"StopSignal": "SIGHUP"}`)
+	callEngine(t, socket, http.MethodDelete, "/containers/template", "")
 	return socket
 }
