@@ -38,7 +38,7 @@ type bulkInput struct {
 type bulkOptions struct {
 	First int    `json:"first,omitempty"` // retry this many first, and the rest only if they succeed; 0 retries all
 	Rate  int    `json:"rate,omitempty"`  // maximum runs per second; 0 is unlimited
-	Count int    `json:"count"`           // expected number of runs, from the preview; required to cancel more than 100
+	Count int    `json:"count,omitempty"` // expected number of runs, from the preview; required to cancel more than 100
 	Note  string `json:"note,omitempty"`
 }
 

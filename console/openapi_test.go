@@ -12,6 +12,7 @@ import (
 	"os"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -175,10 +176,11 @@ func (d *document) whole() object {
 	return object{
 		"openapi": "3.1.0",
 		"info": object{
-			"title": "Escapement", "version": "1",
+			"title": "Escapement", "version": "1", "license": object{"name": "Apache 2.0", "identifier": "Apache-2.0"},
 			"description": "The scheduler's HTTP API. Paths are relative to api/v1 under the console's mount path. Changes to version 1 are additive.",
 		},
-		"paths": paths,
+		"servers": []object{{"url": ".", "description": "The directory from which this document is served"}},
+		"paths":   paths,
 		"components": object{"schemas": d.schemas, "securitySchemes": object{
 			"password": object{"type": "http", "scheme": "basic"},
 			"token":    object{"type": "http", "scheme": "bearer"},
@@ -197,9 +199,7 @@ func (d *document) operation(r *route) object {
 			"description": "Return the state at this time; requires WithBackups",
 		})
 	}
-	if params != nil {
-		op["parameters"] = params
-	}
+	op["parameters"] = slices.Concat(params, prefixParameters(params), headerParameters(r))
 
 	response := object{"description": "Success"}
 	switch r.out {
@@ -250,7 +250,7 @@ func (d *document) input(t reflect.Type, params *[]any, op object) {
 			*params = append(*params, p)
 		}
 		if _, ok := f.Tag.Lookup("body"); ok {
-			op["requestBody"] = object{"content": object{"application/json": object{"schema": d.schema(f.Type)}}}
+			op["requestBody"] = object{"content": object{"application/json": object{"schema": d.bodySchema(f.Type)}}}
 		}
 		if f.Anonymous {
 			d.input(f.Type, params, op)

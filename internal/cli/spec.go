@@ -55,7 +55,7 @@ func (s *apiSpec) operation(method, path string) (summary string, flags []*apiFl
 	}
 
 	for _, p := range op.Parameters {
-		if p.In != "query" {
+		if p.In != "query" || p.Schema.Type == "object" { // an object duplicates "name.{key}"
 			continue
 		}
 		name, isMap := strings.CutSuffix(p.Name, ".{key}")
@@ -66,7 +66,11 @@ func (s *apiSpec) operation(method, path string) (summary string, flags []*apiFl
 		flags = append(flags, &apiFlag{field: name, inQuery: true, schema: s.resolve(p.Schema)})
 	}
 
-	fields := s.resolve(op.RequestBody.Content["application/json"].Schema).Properties
+	body := op.RequestBody.Content["application/json"].Schema
+	if len(body.AnyOf) > 0 {
+		body = body.AnyOf[0] // the alternative only adds null
+	}
+	fields := s.resolve(body).Properties
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		flags = append(flags, &apiFlag{field: name, schema: s.resolve(fields[name])})
 	}

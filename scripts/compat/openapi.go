@@ -100,6 +100,11 @@ func (d *openAPIDiff) body(at string, was, now jsonObject, dir messageDirection)
 }
 
 func (d *openAPIDiff) schema(at string, was, now jsonObject, dir messageDirection) {
+	// A request may gain alternatives after the released schema.
+	if first := child(byIndex(now["anyOf"]), "0"); dir == request && first != nil && was["anyOf"] == nil && len(now) == 1 {
+		now = first
+	}
+
 	if ref, ok := was["$ref"].(string); ok {
 		name := strings.TrimPrefix(ref, schemaPrefix)
 		target := child(d.oldSchemas, name)

@@ -37,7 +37,7 @@ export type BringBack = {
 };
 
 export type Bulk = {
-  count: number;
+  count?: number;
   first?: number;
   note?: string;
   rate?: number;
@@ -245,6 +245,50 @@ export type Fields = {
   total_timeout?: string;
   working_days?: Fields['except'];
   zone?: string;
+};
+
+export type FieldsPatch = {
+  after?: unknown;
+  after_all?: unknown;
+  attempts?: unknown;
+  backoff?: unknown;
+  backoff_factor?: unknown;
+  backoff_jitter?: unknown;
+  canary?: unknown;
+  catch_up?: unknown;
+  catch_up_age?: unknown;
+  catch_up_count?: unknown;
+  catch_up_pace?: unknown;
+  cron?: unknown;
+  custom?: unknown;
+  dialect?: unknown;
+  dst?: unknown;
+  end?: unknown;
+  every?: unknown;
+  except?: unknown;
+  exclusive?: unknown;
+  expire_after?: unknown;
+  hash_key?: unknown;
+  id?: unknown;
+  input?: unknown;
+  jitter?: unknown;
+  key?: unknown;
+  max_backoff?: unknown;
+  max_runs?: unknown;
+  meta?: unknown;
+  note?: unknown;
+  overlap?: unknown;
+  paused?: unknown;
+  priority?: unknown;
+  queue?: unknown;
+  start?: unknown;
+  steps?: unknown;
+  task?: unknown;
+  tenant?: unknown;
+  timeout?: unknown;
+  times?: unknown;
+  total_timeout?: unknown;
+  zone?: unknown;
 };
 
 export type Figures = {

@@ -1,0 +1,56 @@
+package console_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"testing"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+)
+
+// Redocly validates openapi.json, openapi-typescript generates types from it, and
+// testdata/client/client.ts uses them to make the documented calls.
+func TestOpenAPI_GeneratedClient(t *testing.T) {
+	if _, err := exec.LookPath("npm"); err != nil || !thorough.All() {
+		t.Skip("requires npm and ESCAPEMENT_THOROUGH=1")
+	}
+
+	type email struct{ To string }
+	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)),
+		scheduler.WithFunc(scheduler.NewJob[email]("email.send"), func(ctx context.Context, e email) error {
+			scheduler.Current(ctx).Logger().Info("sending")
+			if e.To == "" {
+				return errors.New("no recipient")
+			}
+			return nil
+		}),
+		scheduler.WithHandler(scheduler.NewTask[string, string]("release"), func(ctx context.Context, _ string) (string, error) {
+			approval, err := scheduler.NewSignal[scheduler.Approval]("go-live").Receive(ctx, "approval").Wait(ctx)
+			return approval.Note, err
+		}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	defer s.Shutdown(t.Context())
+	const token = "token-for-the-generated-client"
+	server := httptest.NewServer(console.New(s, console.Config{Token: token}))
+	defer server.Close()
+
+	for _, args := range [][]string{{"ci", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"}, {"run", "build"}, {"test"}} {
+		npm := exec.CommandContext(t.Context(), "npm", args...)
+		npm.Dir = "testdata/client"
+		npm.Env = append(os.Environ(), "API_URL="+server.URL+"/api/v1", "API_TOKEN="+token, "REDOCLY_TELEMETRY=off", "REDOCLY_SUPPRESS_UPDATE_NOTICE=true")
+		if output, err := npm.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %v\n%s", npm, err, output)
+		}
+	}
+}
