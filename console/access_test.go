@@ -74,6 +74,7 @@ func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 	wantStatus := map[string]int{
 		"POST runs/{id}/retry": http.StatusConflict, "POST runs/{id}/cancel": http.StatusConflict, "POST runs/{id}/pause": http.StatusConflict,
 		"POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished
+		"POST runs/{id}/retry-steps":  http.StatusBadRequest,                                                  // no steps
 		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
 		"GET operations/{id}": http.StatusNotFound, "DELETE operations/{id}": http.StatusNotFound, "POST schedules/{id}/bring-back": http.StatusNotFound,
 		"GET backup": http.StatusConflict,                                                     // no data directory

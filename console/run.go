@@ -91,7 +91,7 @@ func (h *runHandler) cancel(q *request, in runPath) (Run, error) {
 	err := h.sched.Cancel(q.ctx(), in.ID)
 	if errors.Is(err, scheduler.ErrConflict) {
 		// Canceling is idempotent.
-		if r, again := h.sched.Get(q.ctx(), in.ID); again == nil && r.State == scheduler.Canceled {
+		if r, again := h.sched.Get(q.ctx(), in.ID); again == nil && r.Canceled {
 			err = nil
 		}
 	}

@@ -573,6 +573,10 @@ export type RetryOutcomes = {
   succeeded: number;
 };
 
+export type RetryStepsRequest = {
+  steps: Array<string>;
+};
+
 export type Rollback = {
   version: number;
 };

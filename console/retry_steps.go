@@ -1,0 +1,22 @@
+package console
+
+import "github.com/escapement-go/scheduler"
+
+type retryStepsInput struct {
+	runPath
+	Body retryStepsRequest `body:""`
+}
+
+// retryStepsRequest selects the failed steps that a workflow's retry repeats.
+type retryStepsRequest struct {
+	Steps []scheduler.RunID `json:"steps"` // IDs of unsuccessful steps of the run or its child workflows
+}
+
+func (h *runHandler) retrySteps(q *request, in retryStepsInput) (Run, error) {
+	for _, id := range in.Body.Steps { // steps may be in out-of-scope queues
+		if _, err := (&runPath{ID: id}).load(q, h.sched); err != nil {
+			return Run{}, err
+		}
+	}
+	return reloadRun(q, h.sched, in.ID, h.sched.RetrySteps(q.ctx(), in.ID, in.Body.Steps...))
+}
