@@ -89,6 +89,43 @@ func ExampleFailedCleanup() {
 	// Output: refund succeeded <nil>
 }
 
+// The retry gets a new machine, so it installs again. It does not charge again.
+func ExampleRepeatWithNeeds() {
+	do, build := scheduler.NewJob[string]("do"), scheduler.NewJob[string]("build")
+	var repaired atomic.Bool
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithFunc(do, func(_ context.Context, action string) error {
+			if action == "compile" && !repaired.Load() {
+				return scheduler.Permanent(errors.New("disk full"))
+			}
+			fmt.Print(action, " ")
+			return nil
+		}),
+		scheduler.WithFunc(build, func(ctx context.Context, _ string) error {
+			machine := do.Step(ctx, "create", "create")
+			do.Step(ctx, "delete", "delete", scheduler.Needs(machine), scheduler.Finally())
+			paid := do.Step(ctx, "charge", "charge", scheduler.Needs(machine))
+			tools := do.Step(ctx, "install", "install", scheduler.Needs(paid), scheduler.RepeatWithNeeds())
+			_, err := do.Step(ctx, "compile", "compile", scheduler.Needs(tools)).Wait(ctx)
+			return err
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	run := runToEnd(ctx, s, build.With(""))
+	fmt.Println(run.State)
+	repaired.Store(true)
+	if err := s.RetryNow(ctx, run.ID); err != nil {
+		log.Fatal(err)
+	}
+	run, err := s.Await(ctx, run.ID)
+	fmt.Println(run.State, err)
+	// Output:
+	// create charge install delete failed
+	// create install compile delete succeeded <nil>
+}
+
 func ExamplePublish() {
 	type status struct{ Imported, Total int }
 	importer := scheduler.NewJob[int]("import")

@@ -24,7 +24,8 @@ import (
 // [Run].UnreadSignals. A value that does not decode as T is rejected with
 // [ErrInvalid] or set aside in that list, and the wait continues. It starts no step
 // that depends on the wait: if only the handler can decode a value, it is replayed
-// to do so, even if it has returned.
+// to do so, even if it has returned. Waits declared inside an inline [Step] skip
+// that check, because a replay may not reach them.
 type Signal[T any] struct {
 	name  string
 	shape string

@@ -191,8 +191,8 @@ func Value[T any](v T) Future[T] { return Future[T]{given: &v} }
 
 // WithWorkflow registers a handler that only declares steps, and returns the one
 // whose result becomes the run's. The scheduler then starts each step when its
-// needs have succeeded, without calling the handler again. The run succeeds if
-// all steps do, except for [Optional] ones.
+// needs have succeeded, without calling the handler again except to validate a
+// [Signal]. The run succeeds if all steps do, except for [Optional] ones.
 func WithWorkflow[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Future[Out], error)) Option {
 	if f == nil {
 		return errorOption(fmt.Errorf("workflow of task %q is nil: %w", task.name, ErrInvalid))
@@ -239,7 +239,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 
 	declared := make(map[string]Future[json.RawMessage], len(steps.All))
 	for _, s := range steps.All {
-		o := &stepSettings{step: store.Step{When: s.When, Optional: s.Optional}}
+		o := &stepSettings{step: store.Step{When: s.When, Optional: s.Optional}, repeatWithNeeds: s.RepeatWithNeeds}
 		for _, need := range s.Needs {
 			o.step.Needs = append(o.step.Needs, store.RunID(declared[need].id))
 		}

@@ -2,7 +2,10 @@ package workflow_test
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -65,5 +68,32 @@ func TestRepeatWithNeeds_RepeatsOnlyMarkedSteps(t *testing.T) {
 		f.retry(scheduler.Failed)
 		f.returns("ship")
 		f.wantEffects("plan", "lock", "card", "install", "unlock", "lock", "install", "ship", "unlock")
+	})
+}
+
+func TestRepeatWithNeeds_AppliesInScheduleFile(t *testing.T) {
+	const file = `
+schedules:
+  - id: order
+    cron: "0 9 * * *"
+    steps:
+      - {name: lock, task: effect, input: lock}
+      - {name: unlock, task: effect, input: unlock, needs: [lock], finally: true}
+      - {name: card, task: effect, input: card, needs: [lock]}
+      - {name: install, task: effect, input: install, needs: [card], repeat_with_needs: true}
+      - {name: ship, task: effect, input: ship, needs: [install]}
+`
+	synctest.Test(t, func(t *testing.T) {
+		f, path := &fixture{t: t}, filepath.Join(t.TempDir(), "schedules.yaml")
+		f.must(os.WriteFile(path, []byte(file), 0o600))
+		f.breaks("ship")
+		f.serve(step, scheduler.WithScheduleFile(path))
+
+		var err error
+		f.id, err = f.s.RunNow(t.Context(), "order")
+		f.must(err)
+		f.retry(scheduler.Failed)
+		f.finishes(scheduler.Succeeded)
+		f.wantEffects("lock", "card", "install", "unlock", "lock", "install", "ship", "unlock")
 	})
 }

@@ -772,6 +772,7 @@ export type StepFields = {
   optional?: boolean;
   priority?: Fields['priority'];
   queue?: Fields['queue'];
+  repeat_with_needs?: boolean;
   task: Fields['task'];
   tenant?: Fields['tenant'];
   timeout?: Fields['timeout'];

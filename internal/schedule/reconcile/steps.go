@@ -31,6 +31,8 @@ type Step struct {
 	Input      []byte
 	Meta       []store.Pair
 
+	RepeatWithNeeds bool
+
 	task schedfile.Pos // position of the task field
 }
 
@@ -107,6 +109,7 @@ func (c *Config) step(written *schedfile.Step) (*Step, error) {
 		return nil, written.FieldError("name", err)
 	}
 	s := &Step{Name: written.Name, From: written.From, Needs: written.Needs, Optional: written.Optional, task: written.At("task")}
+	s.RepeatWithNeeds = written.RepeatWithNeeds
 	switch {
 	case written.Undo && written.Finally:
 		return nil, written.FieldError("finally", fmt.Errorf("step %q: undo and finally are mutually exclusive: %w", s.Name, store.ErrInvalid))
@@ -139,6 +142,8 @@ type stepFields struct {
 	Undo     bool     `json:"undo,omitempty"`
 	Finally  bool     `json:"finally,omitempty"`
 	Optional bool     `json:"optional,omitempty"`
+
+	RepeatWithNeeds bool `json:"repeat_with_needs,omitempty"`
 }
 
 // stepsInput is the encoded input of [StepsTask].
@@ -156,7 +161,7 @@ func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
 	for _, w := range written {
 		step := all[w.Name]
 		f := stepFields{
-			Name: step.Name, From: step.From, Needs: step.Needs, Optional: step.Optional,
+			Name: step.Name, From: step.From, Needs: step.Needs, Optional: step.Optional, RepeatWithNeeds: step.RepeatWithNeeds,
 			Undo: step.When == store.StepUndo, Finally: step.When == store.StepFinally,
 		}
 		run := runspec.Template{Spec: step.Spec, Meta: step.Meta}

@@ -29,6 +29,7 @@ type Step struct {
 	From                    string   // step whose result is the input, if any
 	Needs                   []string // additional dependencies
 	Undo, Finally, Optional bool
+	RepeatWithNeeds         bool
 }
 
 // Has reports whether a field is present, even as null.
@@ -115,6 +116,8 @@ func (p *parser) step(n *yaml.Node) *Step {
 		"undo":     func(n *yaml.Node) { s.Undo = p.flag(n) },
 		"finally":  func(n *yaml.Node) { s.Finally = p.flag(n) },
 		"optional": func(n *yaml.Node) { s.Optional = p.flag(n) },
+
+		"repeat_with_needs": func(n *yaml.Node) { s.RepeatWithNeeds = p.flag(n) },
 	})
 	if resolveAlias(n).Kind == yaml.MappingNode && (s.Name == "" || s.Task == "") {
 		p.fail(n, errors.New("a step requires a name and a task"))
