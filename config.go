@@ -89,7 +89,10 @@ func newConfig(opts []Option) (*config, error) {
 	if c.Backups.Dir != "" && c.Dir == "" && c.Storage == nil {
 		c.addError(fmt.Errorf("WithBackups requires WithDataDir: %w", ErrInvalid))
 	}
-	if c.AutoRestore && c.Backups.Dir == "" {
+	if c.Offsite != nil && c.Dir == "" {
+		c.addError(fmt.Errorf("offsite.WithBackups requires WithDataDir: %w", ErrInvalid))
+	}
+	if c.AutoRestore && c.Backups.Dir == "" && c.Offsite == nil {
 		c.addError(fmt.Errorf("WithAutoRestore requires local or off-site backups: %w", ErrInvalid))
 	}
 

@@ -62,6 +62,7 @@ func (c *config) describe() []bridge.Setting {
 		{Name: "WithMaxPayload", Value: fmt.Sprintf("%d KiB", c.MaxPayload>>10)},
 		{Name: "WithRetention", Value: fmt.Sprintf("%v h, %d runs, %d ticks, %d MiB", keep.MaxAge.Hours(), keep.MaxRuns, keep.MaxTicks, keep.MaxBytes>>20)},
 		{Name: "WithBackups", Value: given(c.Backups.Dir != "", "every %v to %s, retaining %d", c.Backups.Every, c.Backups.Dir, c.Backups.Keep)},
+		{Name: "offsite.WithBackups", Value: given(c.Offsite != nil, "%v", c.Offsite)},
 		{Name: "WithAutoRestore", Value: given(c.AutoRestore, "on")},
 		{Name: "WithCodec", Value: given(c.codec != nil, "on")},
 		{Name: "WithDrainTimeout", Value: c.drainTimeout.String()},

@@ -155,8 +155,9 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 // again. New fencing tokens exceed all earlier ones, provided that this machine's
 // clock is correct.
 //
-// Errors: [ErrInvalid] for an invalid nodeID; [ErrConflict] if dir is not empty;
-// [ErrInUse] during another restore; [ErrCorrupt]; [ErrNewer].
+// Errors: [ErrInvalid] for an invalid nodeID or the backup of an in-memory
+// scheduler; [ErrConflict] if dir is not empty; [ErrInUse] during another restore;
+// [ErrCorrupt]; [ErrNewer].
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
 	return restore(dir, "BACKUP_FILE", nodeID, func(context.Context) (*backup.RestorePlan, error) {
 		return &backup.RestorePlan{Snapshot: io.NopCloser(r)}, nil
@@ -280,6 +281,9 @@ var _ = bridge.Register(bridge.Converters[*Scheduler, Option, Call, RunFilter, R
 	Worker:        workerOf,
 	Override:      withOverrides,
 	InvalidOption: errorOption,
+	Offsite: func(create func() backup.Offsite) Option {
+		return option(func(c *config) { c.Offsite = create() })
+	},
 
 	Query: func(s *Scheduler, f *RunFilter) *store.Query { return f.query(componentsOf(s).node.Replica.Now()) },
 	Run:   (*Scheduler).view,

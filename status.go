@@ -26,7 +26,16 @@ type Health struct {
 	Reasons     []string  `json:"reasons,omitempty"`
 	Pressure    string    `json:"pressure,omitzero"` // backpressure: yellow or red when the leader rejects some or most new runs
 
-	Backup BackupHealth `json:"backup,omitzero"`
+	Backup  BackupHealth  `json:"backup,omitzero"`
+	Offsite OffsiteHealth `json:"offsite,omitzero"`
+}
+
+// OffsiteHealth is the status of the backups of package offsite. It is zero on
+// nodes other than the leader.
+type OffsiteHealth struct {
+	Snapshot time.Time `json:"snapshot,omitzero"` // time of the latest uploaded snapshot; zero if none
+	Synced   time.Time `json:"synced,omitzero"`   // all writes acknowledged before this time can be restored; zero without a snapshot
+	Error    string    `json:"error,omitzero"`    // the current failure, if any
 }
 
 // BackupHealth is the status of [WithBackups].
@@ -44,7 +53,7 @@ func (s *Scheduler) Health(context.Context) Health {
 	h := componentsOf(s).node.Health()
 	return Health{
 		Node: h.Node, Role: h.Role, Leader: h.Leader, LeaderSince: h.LeaderSince, OK: h.OK, Volatile: h.Volatile, Applied: h.Applied, Level: h.Level,
-		Reasons: h.Reasons, Pressure: h.Pressure, Backup: BackupHealth(h.Backup),
+		Reasons: h.Reasons, Pressure: h.Pressure, Backup: BackupHealth(h.Backup), Offsite: OffsiteHealth(h.Offsite),
 	}
 }
 

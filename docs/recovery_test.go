@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/offsite"
 )
 
 var (
@@ -306,4 +307,22 @@ func cancelMails(ctx context.Context) (int, error) {
 		return canceled, err
 	}
 	return canceled, s.Shutdown(ctx)
+}
+
+func TestRecovery_OffsiteSnippetIsValid(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "unused")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "unused")
+
+	// New contacts nothing, and the scheduler is never started.
+	s, err := scheduler.New(
+		scheduler.WithDataDir("data"),
+		offsite.WithBackups(offsite.Config{URL: "s3://backups/payroll?endpoint=https://s3.example.com"}),
+		scheduler.WithAutoRestore(),
+	)
+	if err == nil {
+		err = s.Shutdown(t.Context())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }

@@ -6,6 +6,7 @@
 //
 //   - a file written by Scheduler.Backup
 //   - a directory written by scheduler.WithBackups
+//   - the s3:// URL given to offsite.WithBackups
 //
 // Sources are never modified, and may come from any earlier release. Errors match
 // the sentinels of package scheduler: ErrCorrupt, ErrNewer, ErrNotFound, ErrInvalid,
@@ -16,11 +17,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"strings"
 	"time"
 
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/objstore"
+	"github.com/escapement-go/scheduler/internal/backup/s3"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -41,6 +47,11 @@ type Options struct {
 
 	// Backups is a backup location from which Recover rebuilds a corrupt state.db.
 	Backups string
+
+	// Credentials and Transport are used for an s3:// location, with the same
+	// defaults as in offsite.Config.
+	Credentials *credentials.Credentials
+	Transport   http.RoundTripper
 
 	// TempDir is where Inspect and Verify put their working copy, which is as
 	// large as a data directory. Default: [os.TempDir].
@@ -197,6 +208,11 @@ func ListBackups(ctx context.Context, location string, opts Options) ([]History,
 }
 
 func (o *Options) openLocation(location string) (backup.Source, error) {
+	if isURL(location) {
+		bucket, err := s3.New(location, o.Credentials, o.Transport)
+		return objstore.Source{Bucket: bucket}, err
+	}
+
 	switch info, err := os.Stat(location); {
 	case errors.Is(err, os.ErrNotExist):
 		return nil, fmt.Errorf("%w: %w", store.ErrNotFound, err)
@@ -210,10 +226,15 @@ func (o *Options) openLocation(location string) (backup.Source, error) {
 	return backup.File(location), nil
 }
 
+func isURL(location string) bool { return strings.Contains(location, "://") }
+
 // opError adds the operation, and the remedy for corruption, to a non-nil error.
 func opError(op, source string, err error) error {
 	if err == nil {
 		return nil
+	}
+	if isURL(source) && errors.Is(err, store.ErrInvalid) {
+		source = "URL" // it may contain a secret by mistake
 	}
 	return fmt.Errorf("%s %s: %w", op, source, node.WithRemedy(node.StorageError(err), source))
 }

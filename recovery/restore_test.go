@@ -1,6 +1,7 @@
 package recovery_test
 
 import (
+	"bytes"
 	"os"
 	"testing"
 	"testing/synctest"
@@ -42,6 +43,14 @@ func TestRestore_SelectsHistoryAndTime(t *testing.T) {
 		_, err = recovery.Restore(ctx, dir, backups, recovery.Options{History: list[0].ID, At: list[0].To.Add(-time.Second)})
 		noError(t, err)
 		wantRuns(t, start(t, dir), 2)
+	})
+}
+
+func TestRestore_RejectsInMemoryBackup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var backup bytes.Buffer
+		noError(t, apitest.Start(t).Backup(t.Context(), &backup))
+		apitest.WantErr(t, "restore", scheduler.Restore(t.TempDir(), &backup, ""), scheduler.ErrInvalid)
 	})
 }
 

@@ -53,6 +53,9 @@ type RestorePlan struct {
 	Entries  EntryReader // may be nil
 	Issued   IssuedIDs
 	Warnings []string
+
+	// Fallbacks open older snapshots, newest first, in case Snapshot is corrupt.
+	Fallbacks []func() (io.ReadCloser, error)
 }
 
 // An EntryReader yields the log entries that follow a state. Each is valid only
@@ -95,8 +98,19 @@ func (r readerFunc) Read(b []byte) (int, error) { return r(b) }
 // Apply replaces the contents of db with the plan's result and closes the
 // snapshot. It returns the number of entries applied.
 func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Progress) (replayed uint64, err error) {
-	err = db.Restore(progress.Reader(ctx, "reading the snapshot", p.Snapshot, 0))
-	if err := errors.Join(err, p.Snapshot.Close()); err != nil || p.Entries == nil {
+	restore := func(snapshot io.ReadCloser, err error) error {
+		if err != nil {
+			return err
+		}
+		return errors.Join(db.Restore(progress.Reader(ctx, "reading the snapshot", snapshot, 0)), snapshot.Close())
+	}
+	err = restore(p.Snapshot, nil)
+	for _, open := range p.Fallbacks {
+		if errors.Is(err, store.ErrCorrupt) {
+			err = restore(open())
+		}
+	}
+	if err != nil || p.Entries == nil {
 		return 0, err
 	}
 	return Replay(ctx, db, p.Entries, progress)

@@ -107,15 +107,17 @@ func (d Dir) Verify(ctx context.Context, progress Progress) (corrupt []error, er
 			corrupt = append(corrupt, s.Err)
 		}
 	}
-	more, err := RunChecks(ctx, checks, progress)
+	more, err := RunChecks(ctx, checks, 1, progress)
 	return append(corrupt, more...), err
 }
 
 // RunChecks calls each function and collects the corruption errors. It skips
 // files that were pruned meanwhile, and stops at any other error.
-func RunChecks(ctx context.Context, checks []func() error, progress Progress) (corrupt []error, err error) {
-	for i, check := range checks {
-		switch err := check(); {
+func RunChecks(ctx context.Context, checks []func() error, concurrency int, progress Progress) (corrupt []error, err error) {
+	var done int64
+	run := func(_ context.Context, check func() error) (struct{}, error) { return struct{}{}, check() }
+	for _, err := range Prefetch(ctx, checks, concurrency, run) {
+		switch done++; {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case errors.Is(err, store.ErrCorrupt):
@@ -123,7 +125,7 @@ func RunChecks(ctx context.Context, checks []func() error, progress Progress) (c
 		case err != nil && !errors.Is(err, os.ErrNotExist):
 			return nil, err
 		}
-		progress.Report("verifying files", int64(i+1), int64(len(checks)))
+		progress.Report("verifying files", done, int64(len(checks)))
 	}
 	return corrupt, nil
 }
@@ -155,7 +157,7 @@ func (f File) Open(_ context.Context, history string, t time.Time) (*RestorePlan
 
 // Verify implements [Source].
 func (f File) Verify(ctx context.Context, progress Progress) ([]error, error) {
-	return RunChecks(ctx, []func() error{f.check}, progress)
+	return RunChecks(ctx, []func() error{f.check}, 1, progress)
 }
 
 func (f File) check() error {

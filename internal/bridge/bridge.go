@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
@@ -31,6 +32,7 @@ type Converters[Scheduler, Option, Call, Filter, Run any] struct {
 	Codec         func(Option) worker.Codec
 	Worker        func([]Option) (node.Config, error) // rejects options that remote workers do not support
 	Override      func(Overrides) Option
+	Offsite       func(create func() backup.Offsite) Option
 	InvalidOption func(error) Option // makes New fail with the error
 
 	// Calls encodes one or more calls. In a handler they inherit the run's tenant.

@@ -28,6 +28,9 @@ func (c *Config) backupSources() (sources []backup.Source) {
 	if c.Backups.Dir != "" {
 		sources = append(sources, backup.Dir(c.Backups.Dir))
 	}
+	if c.Offsite != nil {
+		sources = append(sources, c.Offsite)
+	}
 	return sources
 }
 

@@ -54,7 +54,8 @@ type Config struct {
 	DrainTimeout  time.Duration               // how long a graceful shutdown waits for handlers
 	Retention     dispatch.Retention
 	Backups       backup.Policy
-	AutoRestore   bool // restore the latest backup instead of creating an empty cluster
+	Offsite       backup.Offsite // nil if disabled
+	AutoRestore   bool           // restore the latest backup instead of creating an empty cluster
 
 	// Declare applies the application's declarations. It runs at the end of
 	// startup, after the node has joined and before it accepts calls.

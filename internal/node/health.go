@@ -22,6 +22,7 @@ type Health struct {
 	Level              int
 	Reasons            []string // problems and warnings
 	Backup             backup.Status
+	Offsite            backup.OffsiteStatus
 	Pressure           string // "yellow", "red", or empty without backpressure
 }
 
@@ -79,9 +80,12 @@ func (n *Node) Health() Health {
 	if n.cfg.Undeclared != nil {
 		h.Reasons = append(h.Reasons, n.cfg.Undeclared()...)
 	}
-	var backupReasons []string
+	var backupReasons, offsiteReasons []string
+	if n.cfg.Offsite != nil {
+		h.Offsite, offsiteReasons = n.cfg.Offsite.Status()
+	}
 	h.Backup, backupReasons = n.backups.Status()
-	h.Reasons = slices.Concat(h.Reasons, backupReasons, n.background.reasons(), n.worker.stuck(), n.worker.stalled(st), n.diagnostics.stalled())
+	h.Reasons = slices.Concat(h.Reasons, backupReasons, offsiteReasons, n.background.reasons(), n.worker.stuck(), n.worker.stalled(st), n.diagnostics.stalled())
 	n.healthChecks.Range(func(_, check any) bool {
 		h.Reasons = append(h.Reasons, check.(func() []string)()...)
 		return true

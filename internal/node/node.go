@@ -169,6 +169,7 @@ func (n *Node) Start(ctx context.Context) error {
 		if n.cfg.Backups.Dir != "" {
 			n.snapshots.writing.Go(func() { n.backups.Run(n.runCtx) })
 		}
+		n.startOffsite(ctx)
 		n.attachWorker()
 		n.background.start(ctx)
 	})

@@ -17,6 +17,7 @@ func (n *Node) shutdownSteps() []lifecycleStep {
 		{"handing over to the other node", n.handOver},
 		{"stopping loops", n.stopLoops},
 		{"flushing run logs", n.logs.close},
+		{"finishing the off-site backup", n.closeOffsite},
 		{"closing the log and data directory", n.closeLog},
 	}
 }

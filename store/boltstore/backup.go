@@ -1,6 +1,7 @@
 package boltstore
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
 	"errors"
@@ -217,7 +218,15 @@ func receiveBackup(f *os.File, r io.Reader) error {
 }
 
 // readBackup writes a backup's database to w and verifies the trailer.
-func readBackup(w io.Writer, r io.Reader) error {
+func readBackup(w io.Writer, backup io.Reader) error {
+	const memstoreMagic = "escapement memory"
+	r := bufio.NewReader(backup)
+	if start, err := r.Peek(len(memstoreMagic)); string(start) == memstoreMagic {
+		return fmt.Errorf("the backup of an in-memory scheduler cannot be restored to a data directory: %w", store.ErrInvalid)
+	} else if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+
 	hash := xxhash.New()
 	held := &trailerSplitter{w: io.MultiWriter(w, hash)}
 	if _, err := io.Copy(held, r); err != nil {

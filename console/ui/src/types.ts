@@ -288,6 +288,7 @@ export type FieldsPatch = {
   timeout?: unknown;
   times?: unknown;
   total_timeout?: unknown;
+  working_days?: unknown;
   zone?: unknown;
 };
 
@@ -333,6 +334,7 @@ export type Health = {
   leader_since?: string;
   level?: number;
   node?: string;
+  offsite?: OffsiteHealth;
   ok: boolean;
   pressure?: string;
   reasons?: Array<string>;
@@ -439,6 +441,12 @@ export type Node = {
   observer?: boolean;
   self?: boolean;
   voter: boolean;
+};
+
+export type OffsiteHealth = {
+  error?: string;
+  snapshot?: string;
+  synced?: string;
 };
 
 export type Operation = {

@@ -47,7 +47,7 @@ var Escapement = ImportPolicy{
 		}},
 
 		// Gives other public packages access to the root's internals.
-		{Path: "internal/bridge", May: []string{"internal/node", "cluster", "store", "worker"}},
+		{Path: "internal/bridge", May: []string{"internal/backup", "internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
 		{Path: "internal/workflow", May: []string{"cluster", "store", "worker"}},
@@ -123,11 +123,15 @@ var Escapement = ImportPolicy{
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
 			"cluster", "cluster/boltlog", "cluster/seglog", "store", "store/boltstore", "internal/backup", "internal/node", "internal/runspec",
+			"internal/backup/objstore", "internal/backup/s3",
 		}},
+		{Path: "offsite", May: []string{".", "internal/bridge", "internal/backup", "internal/backup/objstore", "internal/backup/s3"}},
+		{Path: "internal/backup/objstore", May: []string{"cluster", "store", "store/boltstore", "internal/backup", "internal/backup/archive"}},
+		{Path: "internal/backup/s3", May: []string{"store", "internal/backup/objstore"}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
 		{Path: "examples/...", May: []string{
-			".", "cluster", "worker", "worker/remote", "worker/exec", "console", "schedulertest",
+			".", "offsite", "cluster", "worker", "worker/remote", "worker/exec", "console", "schedulertest",
 			"engine/cron", "dag", "store", "examples/demo/shop",
 		}},
 
@@ -142,6 +146,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/test/archtest"},
 		{Path: "internal/test/thorough"},
 		{Path: "internal/test/golden"},
+		{Path: "internal/test/s3test", May: []string{"internal/test/harness", "internal/test/thorough"}},
 		{Path: "internal/test/releasedata"},
 		{Path: "internal/test/testmain", May: []string{"internal/test/thorough"}},
 		{Path: "internal/test/apitest/...", May: []string{
@@ -172,6 +177,8 @@ var Escapement = ImportPolicy{
 		{"github.com/teambition/rrule-go", []string{"internal/schedule/trigger"}, "confined to internal/schedule/trigger"},
 		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/test/apitest/remotetest"}, "confined to worker/remote"},
 		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "confined to worker/remote"},
+		{"github.com/minio/minio-go", []string{"internal/backup/s3", "offsite", "recovery", "internal/test/s3test"}, "confined to off-site backups"},
+		{"github.com/klauspost/compress", []string{"internal/backup/objstore"}, "confined to off-site backups"},
 		{"code.dny.dev/ssrf", []string{"worker/exec"}, "confined to worker/exec"},
 		{"github.com/openai/openai-go", []string{"ai/openai"}, "confined to ai/openai"},
 		{"github.com/modelcontextprotocol/go-sdk", []string{"ai/mcp"}, "confined to ai/mcp"},
@@ -190,13 +197,13 @@ var Escapement = ImportPolicy{
 	RootNeverLinks: []string{
 		"google.golang.org/grpc", "google.golang.org/protobuf", "github.com/openai/openai-go",
 		"github.com/modelcontextprotocol/go-sdk", "go.opentelemetry.io/otel/sdk",
-		"github.com/hashicorp/raft-boltdb", "github.com/boltdb/bolt",
+		"github.com/hashicorp/raft-boltdb", "github.com/boltdb/bolt", "github.com/minio/minio-go", "github.com/klauspost/compress",
 		"./cluster/boltlog", "./worker/remote", "./worker/exec", "./ai", "./console", "./records", "./outbox", "./schedulertest", "./internal/test/sim", "./internal/test/harness",
 	},
 }
 
 // testKits lists the test support packages.
-var testKits = []string{"internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
+var testKits = []string{"internal/test/s3test", "internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
 
 // rel returns path relative to the module; the root is ".".
 func (t ImportPolicy) rel(path string) (rel string, ours bool) {

@@ -2,5 +2,5 @@ package harness
 
 import "syscall"
 
-// dieWithParent kills the child when its parent exits, even if it is frozen.
-func dieWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
+// DieWithParent kills the child when its parent exits, even if it is frozen.
+func DieWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }

@@ -4,5 +4,5 @@ package harness
 
 import "syscall"
 
-// dieWithParent is unsupported here; the child exits when its standard input closes.
-func dieWithParent() *syscall.SysProcAttr { return nil }
+// DieWithParent is unsupported here; the child exits when its standard input closes.
+func DieWithParent() *syscall.SysProcAttr { return nil }

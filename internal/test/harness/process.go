@@ -96,7 +96,7 @@ func Spawn(program, role string, args any, onReport func(line []byte)) (*Process
 	p.cmd.Env = append(os.Environ(), roleVar+"="+role, roleVar+"_ARGS="+string(line))
 	p.cmd.ExtraFiles = []*os.File{w}
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
-	p.cmd.SysProcAttr = dieWithParent()
+	p.cmd.SysProcAttr = DieWithParent()
 
 	p.stdin, err = p.cmd.StdinPipe()
 	if err == nil {

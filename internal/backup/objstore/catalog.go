@@ -1,0 +1,208 @@
+package objstore
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"iter"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A stream describes the objects of one leader term.
+type stream struct {
+	id, lineage string
+	started     int64 // Unix ns
+
+	manifest
+	manifestErr error // the stream's own snapshots are usable even without a manifest
+
+	parent    *stream    // nil if there is none or it was pruned
+	snapshots []snapshot // oldest first
+	head      position   // end of the newest chunk, or Start
+
+	restorable bool // it or an ancestor has a snapshot
+	superseded bool
+}
+
+var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)
+
+// load reads the manifest, and lists the snapshots and the newest chunk.
+func (s *stream) load(ctx context.Context, b Bucket) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if err := s.loadManifest(ctx, b); err != nil {
+		return err
+	}
+
+	for o, err := range b.List(ctx, s.id+snapshotsDir, "", maxPageSize) {
+		if err != nil {
+			return err
+		}
+		if snap, ok := parseSnapshot(s.id, o); ok {
+			s.snapshots = append(s.snapshots, snap)
+		}
+	}
+	slices.SortFunc(s.snapshots, snapshot.compare)
+
+	s.head = s.Start
+	for newest, err := range s.chunks(ctx, b, math.MaxUint64, 1) {
+		s.head = newest.last
+		return err
+	}
+	return nil
+}
+
+func (s *stream) loadManifest(ctx context.Context, b Bucket) error {
+	key := s.id + manifestName
+	data, err := download(ctx, b, key)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	var m manifest
+	switch err := cmp.Or(err, json.Unmarshal(data, &m)); {
+	case m.Version > formatVersion:
+		s.manifestErr = fmt.Errorf("%w: %s has version %d, this build reads up to %d", store.ErrNewer, key, m.Version, formatVersion)
+	case err != nil || m.Version < 1:
+		s.manifestErr = corruptObject(key, cmp.Or(err, errors.New("version is missing")))
+	default:
+		s.manifest = m
+	}
+	return nil
+}
+
+// chunks yields the stream's chunks that end at or before last, newest first.
+func (s *stream) chunks(ctx context.Context, b Bucket, last uint64, pageSize int) iter.Seq2[chunk, error] {
+	return func(yield func(chunk, error) bool) {
+		for o, err := range b.List(ctx, s.id+chunksDir, chunkKeyPrefix(s.id, last), pageSize) {
+			c, ok := parseChunk(s.id, o)
+			if (err != nil || ok && c.last.Index <= last) && !yield(c, err) {
+				return
+			}
+		}
+	}
+}
+
+// ancestry yields s and its ancestors, each with its last index in the log of s.
+func (s *stream) ancestry() iter.Seq2[*stream, uint64] {
+	return func(yield func(*stream, uint64) bool) {
+		for a, last := s, uint64(math.MaxUint64); a != nil && yield(a, last); {
+			a, last = a.parent, a.Start.Index
+		}
+	}
+}
+
+// bases returns the snapshots that the log of s continues, newest first.
+func (s *stream) bases() (list []snapshot) {
+	for a, last := range s.ancestry() {
+		for _, snap := range slices.Backward(a.snapshots) {
+			if snap.Index <= last {
+				list = append(list, snap)
+			}
+		}
+	}
+	return list
+}
+
+// lastWrite returns the time of the stream's newest content, in Unix ns.
+func (s *stream) lastWrite() int64 {
+	if n := len(s.snapshots); n > 0 {
+		return max(s.started, s.head.Wall, s.snapshots[n-1].created)
+	}
+	return max(s.started, s.head.Wall)
+}
+
+// takeover returns the time before which a stream must have ended for s to
+// supersede it. Even an idle instance takes snapshots, so one that wrote nothing
+// between two snapshots of s has stopped.
+func (s *stream) takeover() int64 {
+	if n := len(s.snapshots); n > 1 {
+		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back
+	}
+	return s.started
+}
+
+// A catalog lists a bucket's streams, oldest first.
+type catalog []*stream
+
+func loadCatalog(ctx context.Context, b Bucket) (c catalog, err error) {
+	streams, err := listStreams(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+
+	load := func(ctx context.Context, s *stream) (*stream, error) { return s, s.load(ctx, b) }
+	takeovers := make(map[string]int64) // the latest of each lineage
+	for s, err := range backup.Prefetch(ctx, streams, maxDownloads, load) {
+		if err != nil {
+			return nil, err
+		}
+		if errors.Is(s.manifestErr, store.ErrCorrupt) && len(s.snapshots) == 0 && s.head.Index == 0 {
+			continue // some stores list directories whose objects were all deleted
+		}
+		s.parent = c.find(s.Parent) // an earlier stream, so there are no cycles
+		if s.restorable = len(s.bases()) > 0; s.restorable {
+			takeovers[s.lineage] = max(takeovers[s.lineage], s.takeover())
+		}
+		c = append(c, s)
+	}
+
+	for _, s := range c {
+		s.superseded = takeovers[s.lineage] > s.lastWrite()
+	}
+	return c, nil
+}
+
+func listStreams(ctx context.Context, b Bucket) (streams []*stream, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	for o, err := range b.List(ctx, "", "", maxPageSize) {
+		if err != nil {
+			return nil, err
+		}
+		if m := streamDirPattern.FindStringSubmatch(o.Key); m != nil {
+			started, _ := strconv.ParseInt(m[3], 10, 64) // saturates on overflow
+			streams = append(streams, &stream{id: m[1], lineage: m[2], started: started})
+		}
+	}
+	slices.SortStableFunc(streams, func(a, b *stream) int { return cmp.Compare(a.started, b.started) })
+	return streams, nil
+}
+
+// find returns the stream with an ID, or nil.
+func (c catalog) find(id string) *stream {
+	for _, s := range slices.Backward(c) {
+		if s.id == id {
+			return s
+		}
+	}
+	return nil
+}
+
+func (c catalog) ofLineage(lineage string) catalog {
+	return slices.DeleteFunc(slices.Clone(c), func(s *stream) bool { return s.lineage != lineage })
+}
+
+// current returns the restorable streams that are not superseded.
+func (c catalog) current() catalog {
+	return slices.DeleteFunc(slices.Clone(c), func(s *stream) bool { return s.superseded || !s.restorable })
+}
+
+// checkVersion returns [store.ErrNewer] if a newer build wrote any stream.
+func (c catalog) checkVersion() error {
+	for _, s := range c {
+		if errors.Is(s.manifestErr, store.ErrNewer) {
+			return s.manifestErr
+		}
+	}
+	return nil
+}

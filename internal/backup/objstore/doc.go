@@ -1,0 +1,25 @@
+// Package objstore streams snapshots and the Raft log to an object store, and
+// restores from it.
+//
+// Each leader term writes its own stream, a directory with a unique name. No two
+// processes write the same key and no object changes, so the store needs neither
+// locks nor conditional writes, only consistent listings:
+//
+//	LINEAGE-STARTED-RANDOM/stream.json
+//	LINEAGE-STARTED-RANDOM/snapshots/CREATED-INDEX-WALL.zst
+//	LINEAGE-STARTED-RANDOM/log/ORDER-FIRST-LAST-WALL.zst
+//
+// A lineage is a cluster and all clusters restored from it. Times are Unix ns, and
+// WALL is the timestamp of the last entry included. ORDER is the complement of
+// LAST, so that listings return the newest chunk of the log first.
+//
+// If the leader's log contains the end of an earlier stream, the new stream names
+// it as its parent and continues without a snapshot. A restore follows the parents
+// back to a snapshot. Copies of one data directory therefore fork into separate
+// streams, and their entries are never mixed.
+//
+// A stream is superseded once a restorable stream of its lineage starts, or takes
+// two snapshots, after its last write. The others are current. Retention never
+// deletes the latest state of a current stream, and a restore does not choose
+// between several.
+package objstore

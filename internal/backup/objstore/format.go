@@ -1,0 +1,195 @@
+package objstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// formatVersion covers a stream's manifest, keys and chunks.
+const formatVersion = 1
+
+// Names within a stream's directory.
+const (
+	manifestName = "/stream.json"
+	snapshotsDir = "/snapshots/"
+	chunksDir    = "/log/"
+)
+
+// A manifest is the first object of a stream.
+type manifest struct {
+	Version int      `json:"version"`
+	Cluster string   `json:"cluster"`
+	Parent  string   `json:"parent,omitempty"` // ID of the stream that ends at Start
+	Start   position `json:"start"`            // the first chunk follows it
+	Fence   uint64   `json:"fence"`            // last issued when the stream started
+	Session uint64   `json:"session"`          // likewise
+}
+
+// A position identifies a point in a log. The timestamp distinguishes logs that
+// have diverged.
+type position struct {
+	Index uint64 `json:"index"`
+	Wall  int64  `json:"wall"` // Unix ns of the last command entry up to Index
+}
+
+func (p *position) advance(e store.Entry) { p.Index, p.Wall = e.Index, cmp.Or(e.Wall(), p.Wall) }
+
+// A snapshot is a backup file compressed with Zstandard.
+type snapshot struct {
+	position
+	stream  string
+	created int64 // Unix ns
+	size    int64
+}
+
+func (s snapshot) key() string {
+	return fmt.Sprintf("%s%020d-%d-%d.zst", s.stream+snapshotsDir, s.created, s.Index, s.Wall)
+}
+
+// compare orders snapshots by index first, since the clock may be set back.
+func (s snapshot) compare(other snapshot) int {
+	return cmp.Or(cmp.Compare(s.Index, other.Index), cmp.Compare(s.created, other.created))
+}
+
+func parseSnapshot(stream string, o Object) (snapshot, bool) {
+	s := snapshot{stream: stream, size: o.Size}
+	_, err := fmt.Sscanf(o.Key, stream+snapshotsDir+"%d-%d-%d.zst", &s.created, &s.Index, &s.Wall)
+	return s, err == nil && s.key() == o.Key
+}
+
+// open returns a reader of the decompressed backup.
+func (s snapshot) open(ctx context.Context, b Bucket) (io.ReadCloser, error) {
+	body, err := b.Get(ctx, s.key())
+	if err != nil {
+		return nil, err
+	}
+	r := &snapshotReader{key: s.key(), body: errorRecorder{ReadCloser: body}}
+	if r.decoder, err = zstd.NewReader(&r.body, zstd.WithDecoderConcurrency(1)); err != nil {
+		return nil, errors.Join(err, body.Close())
+	}
+	return r, nil
+}
+
+// A snapshotReader decompresses an object, and distinguishes corruption from a
+// failed download.
+type snapshotReader struct {
+	key     string
+	body    errorRecorder
+	decoder *zstd.Decoder
+	started bool
+}
+
+func (r *snapshotReader) Read(p []byte) (int, error) {
+	n, err := r.decoder.Read(p)
+	r.started = r.started || n > 0
+	switch {
+	case r.body.err != nil:
+		err = fmt.Errorf("download %s: %w", r.key, r.body.err)
+	case err != nil && (!r.started || !errors.Is(err, io.EOF)):
+		err = corruptObject(r.key, err)
+	}
+	return n, err
+}
+
+func (r *snapshotReader) Close() error {
+	r.decoder.Close()
+	return r.body.Close()
+}
+
+// An errorRecorder retains the last read error other than [io.EOF].
+type errorRecorder struct {
+	io.ReadCloser
+	err error
+}
+
+func (r *errorRecorder) Read(p []byte) (int, error) {
+	n, err := r.ReadCloser.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		r.err = err
+	}
+	return n, err
+}
+
+// A chunk holds consecutive log entries, each as a MessagePack index, term and
+// data, in a checksummed Zstandard frame.
+type chunk struct {
+	stream string
+	first  uint64
+	last   position
+}
+
+const (
+	chunkBytes    = 4 << 20  // target size before compression
+	maxChunkBytes = 64 << 20 // keeps a corrupt object from causing a huge allocation
+)
+
+func (c chunk) key() string {
+	return fmt.Sprintf("%s-%d-%d-%d.zst", chunkKeyPrefix(c.stream, c.last.Index), c.first, c.last.Index, c.last.Wall)
+}
+
+// chunkKeyPrefix sorts just before the keys of all chunks that end at or before last.
+func chunkKeyPrefix(stream string, last uint64) string {
+	return fmt.Sprintf("%s%016x", stream+chunksDir, ^last)
+}
+
+func parseChunk(stream string, o Object) (chunk, bool) {
+	c := chunk{stream: stream}
+	_, err := fmt.Sscanf(o.Key, stream+chunksDir+"%x-%d-%d-%d.zst", new(uint64), &c.first, &c.last.Index, &c.last.Wall)
+	return c, err == nil && c.key() == o.Key && c.first <= c.last.Index
+}
+
+// newEncoder returns a compressor that favors low CPU and memory use.
+func newEncoder(w io.Writer) *zstd.Encoder {
+	e, _ := zstd.NewWriter(w, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20)) // the options are valid
+	return e
+}
+
+func encodeEntries(encoder *zstd.Encoder, entries []store.Entry) []byte {
+	size := 0
+	for _, e := range entries {
+		size += 2*msgp.Uint64Size + msgp.BytesPrefixSize + len(e.Data)
+	}
+	b := make([]byte, 0, size)
+	for _, e := range entries {
+		b = msgp.AppendBytes(msgp.AppendUint64(msgp.AppendUint64(b, e.Index), e.Term), e.Data)
+	}
+	return encoder.EncodeAll(b, nil)
+}
+
+// read downloads a chunk and checks that its entries match its key.
+func (c chunk) read(ctx context.Context, b Bucket) (entries []store.Entry, err error) {
+	data, err := download(ctx, b, c.key())
+	if err != nil {
+		return nil, err
+	}
+	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxChunkBytes)) // the options are valid
+	defer decoder.Close()
+	if data, err = decoder.DecodeAll(data, nil); err != nil {
+		return nil, corruptObject(c.key(), err)
+	}
+
+	for index := c.first; index <= c.last.Index; index++ {
+		var e store.Entry
+		var errs [3]error
+		e.Index, data, errs[0] = msgp.ReadUint64Bytes(data)
+		e.Term, data, errs[1] = msgp.ReadUint64Bytes(data)
+		e.Data, data, errs[2] = msgp.ReadBytesZC(data)
+		if errors.Join(errs[:]...) != nil || e.Index != index {
+			return nil, corruptObject(c.key(), fmt.Errorf("entry %d is missing", index))
+		}
+		entries = append(entries, e)
+	}
+	return entries, nil
+}
+
+func corruptObject(key string, cause error) error {
+	return &store.CorruptError{Reason: fmt.Sprintf("object %s: %v", key, cause)}
+}

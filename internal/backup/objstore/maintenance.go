@@ -1,0 +1,147 @@
+package objstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+const (
+	maintenanceInterval = 5 * time.Second
+	maxSnapshotBackoff  = 5 * time.Minute
+	pruneInterval       = 10 * time.Minute
+
+	// A snapshot is taken early once the compressed log exceeds both the last
+	// snapshot and this size, which limits the time that a restore spends replaying.
+	snapshotLogBytes = 32 << 20
+
+	spoolReserve = 128 << 20 // free bytes left for the Raft log
+)
+
+func (w *streamWriter) startMaintenance(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	w.stopMaintenance = func() { cancel(); running.Wait() }
+	running.Go(func() { w.maintain(ctx) })
+}
+
+// maintain uploads snapshots and prunes until ctx is done.
+func (w *streamWriter) maintain(ctx context.Context) {
+	attempted := sync.OnceFunc(func() { close(w.firstAttempt) })
+	if w.base.Index > 0 {
+		attempted()
+	}
+
+	var pruned time.Time
+	for wait := maintenanceInterval; ; {
+		var err error
+		if w.snapshotDue() {
+			err = w.uploadSnapshot(ctx)
+			w.report(ctx, uploadingSnapshot, err)
+			attempted()
+		}
+		if wait = min(2*wait, maxSnapshotBackoff); err == nil {
+			wait = maintenanceInterval
+		}
+		if !clock.Sleep(ctx, wait) {
+			return
+		}
+
+		if time.Since(pruned) >= min(pruneInterval, w.policy.SnapshotInterval) {
+			w.report(ctx, pruning, w.checkAndPrune(ctx))
+			pruned = time.Now()
+		}
+	}
+}
+
+// finishFirstSnapshot stops maintenance, after making the stream restorable if it
+// is not yet.
+func (w *streamWriter) finishFirstSnapshot(ctx context.Context) error {
+	<-w.firstAttempt // maintenance uses ctx too
+	w.stopMaintenance()
+	if w.base.Index > 0 {
+		return nil
+	}
+	return w.uploadSnapshot(ctx)
+}
+
+func (w *streamWriter) snapshotDue() bool {
+	age := w.node.Clock.Now().Sub(utc(w.base.created)).Abs() // negative if the clock was set back
+	return w.base.Index == 0 || age >= w.policy.SnapshotInterval || w.logBytes.Load() >= max(snapshotLogBytes, w.base.size)
+}
+
+// uploadSnapshot compresses a snapshot into the data directory and then uploads
+// it, since its key depends on its contents.
+func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
+	spool, err := os.CreateTemp(w.node.DataDir, cluster.TemporaryFiles)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(spool.Name()) //nolint:errcheck // leftovers are deleted at startup
+	defer spool.Close()           //nolint:errcheck // temporary file
+
+	s := snapshot{stream: w.id, created: w.node.Clock.Now().UnixNano()}
+	logBytes, encoder := w.logBytes.Load(), newEncoder(spoolWriter{spool, w.node.DataDir})
+	at, err := w.node.WriteSnapshot(ctx, encoder)
+	if err := errors.Join(err, encoder.Close()); err != nil || !w.leadsIn(w.term) { // the next leader takes over
+		return err
+	}
+
+	s.position = position{at.Index, at.Wall}
+	if s.size, err = spool.Seek(0, io.SeekCurrent); err != nil {
+		return err
+	}
+	if err := put(ctx, w.Bucket, s.key(), io.NewSectionReader(spool, 0, s.size), s.size); err != nil {
+		return err
+	}
+	w.setBase(s)
+	w.logBytes.Add(-logBytes)
+	w.node.Logger.Info("snapshot uploaded", keyObject, s.key())
+	return nil
+}
+
+func (w *streamWriter) setBase(base snapshot) {
+	w.base = base
+	w.update(func(s *uploadStatus) { s.snapshot = utc(base.created) })
+}
+
+// checkAndPrune checks that the stream is still restorable, looks for other
+// writers and applies the retention policy to the stream's lineage.
+func (w *streamWriter) checkAndPrune(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, pruneInterval)
+	defer cancel()
+	c, err := loadCatalog(ctx, w.Bucket)
+	if err != nil {
+		return err
+	}
+	own := c.find(w.id)
+	if own == nil || own.manifestErr != nil || w.base.Index > 0 && !own.restorable {
+		w.lost.Store(true)
+		return errStreamLost
+	}
+
+	w.reportOtherWriters(c, own)
+	return c.ofLineage(own.lineage).prune(ctx, w.Bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano())
+}
+
+// A spoolWriter writes to a file in dir, but fails before the disk is full.
+type spoolWriter struct {
+	file *os.File
+	dir  string
+}
+
+func (w spoolWriter) Write(p []byte) (int, error) {
+	if boltstore.Free(w.dir) < spoolReserve {
+		return 0, fmt.Errorf("stage snapshot in %s: %w", w.dir, syscall.ENOSPC)
+	}
+	return w.file.Write(p)
+}

@@ -1,0 +1,89 @@
+package objstore
+
+import (
+	"context"
+	"math"
+	"slices"
+)
+
+// prune deletes the objects of c that are needed neither for a time since cutoff
+// (Unix ns) nor for the latest state of a current stream.
+func (c catalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
+	if err := c.checkVersion(); err != nil {
+		return err
+	}
+
+	needed := c.oldestNeeded(cutoff)
+	for _, s := range c {
+		if base, ok := needed[s]; ok {
+			if err := s.deleteBefore(ctx, b, base); err != nil {
+				return err
+			}
+			continue
+		}
+
+		end := snapshot{position: position{Index: math.MaxUint64}}
+		if err := s.deleteBefore(ctx, b, end); err != nil {
+			return err
+		}
+		if err := b.Delete(ctx, []string{s.id + manifestName}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// oldestNeeded maps each stream to retain to the snapshot from which on it is
+// needed, or to a zero snapshot if all of it is.
+func (c catalog) oldestNeeded(cutoff int64) map[*stream]snapshot {
+	needed := make(map[*stream]snapshot)
+	for _, s := range c {
+		if s.superseded && s.lastWrite() < cutoff {
+			continue
+		}
+		var base snapshot
+		bases := s.bases()
+		if i := slices.IndexFunc(bases, func(b snapshot) bool { return b.created <= cutoff }); i >= 0 {
+			base = bases[i]
+		}
+
+		for a := range s.ancestry() {
+			if a.id != base.stream {
+				needed[a] = snapshot{}
+				continue
+			}
+			if other, ok := needed[a]; !ok || base.compare(other) < 0 {
+				needed[a] = base
+			}
+			break
+		}
+	}
+	return needed
+}
+
+// deleteBefore deletes the snapshots and chunks that precede base. Snapshots go
+// first, so that an interruption leaves none without its log.
+func (s *stream) deleteBefore(ctx context.Context, b Bucket, base snapshot) error {
+	if base.Index == 0 {
+		return nil
+	}
+	var keys []string
+	for _, snap := range s.snapshots {
+		if snap.compare(base) < 0 {
+			keys = append(keys, snap.key())
+		}
+	}
+	if err := b.Delete(ctx, keys); err != nil {
+		return err
+	}
+
+	// The chunk that ends at base stays, because it may be the stream's head.
+	keys = nil
+	for c, err := range s.chunks(ctx, b, base.Index-1, maxPageSize) {
+		if err != nil {
+			return err
+		}
+		keys = append(keys, c.key())
+	}
+	return b.Delete(ctx, keys)
+}

@@ -1,0 +1,258 @@
+package objstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A Source implements [backup.Source] for a bucket. A history is a stream together
+// with its ancestors.
+type Source struct{ Bucket Bucket }
+
+func (src Source) String() string { return src.Bucket.String() }
+
+func (src Source) catalog(ctx context.Context) (catalog, error) {
+	c, err := loadCatalog(ctx, src.Bucket)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.checkVersion()
+}
+
+// Histories implements [backup.Source].
+func (src Source) Histories(ctx context.Context) ([]backup.History, error) {
+	c, err := src.catalog(ctx)
+	return c.histories(), err
+}
+
+func (c catalog) histories() (list []backup.History) {
+	for _, s := range c {
+		continues := func(child *stream) bool {
+			return child.parent == s && (child.Start == s.head || child.started > s.lastWrite())
+		}
+		if !s.superseded || !slices.ContainsFunc(c, continues) {
+			list = append(list, s.history())
+		}
+	}
+	return list
+}
+
+func (s *stream) history() backup.History {
+	h := backup.History{ID: s.id, Current: s.restorable && !s.superseded}
+	bases := s.bases()
+	for _, b := range slices.Backward(bases) {
+		h.Snapshots = append(h.Snapshots, backup.Snapshot{Name: b.key(), Time: utc(b.created), Index: b.Index, Bytes: b.size})
+	}
+	if len(bases) > 0 {
+		h.From, h.To = utc(bases[len(bases)-1].Wall), utc(max(s.head.Wall, bases[0].Wall))
+	}
+	return h
+}
+
+// describe lists the restorable ranges for an error message.
+func (c catalog) describe() string {
+	var ranges []string
+	for _, h := range c.histories() {
+		if !h.To.IsZero() {
+			ranges = append(ranges, fmt.Sprintf("%s (%s to %s)", h.ID, h.From.Format(time.RFC3339Nano), h.To.Format(time.RFC3339Nano)))
+		}
+	}
+	return strings.Join(ranges, ", ")
+}
+
+// Open implements [backup.Source].
+func (src Source) Open(ctx context.Context, history string, t time.Time) (*backup.RestorePlan, error) {
+	c, err := src.catalog(ctx)
+	if err != nil {
+		return nil, err
+	}
+	chosen, err := c.choose(history)
+	if err != nil {
+		return nil, err
+	}
+	until := int64(math.MaxInt64)
+	if !t.IsZero() {
+		until = int64(t.Sub(utc(0))) // saturates, unlike UnixNano
+	}
+
+	lineage := c.ofLineage(chosen.lineage)
+	plan := &backup.RestorePlan{Issued: lineage.issuedIDs()}
+	candidates := catalog{chosen}
+	if history == "" { // t may precede a restore or a gap
+		candidates = lineage[:slices.Index(lineage, chosen)+1]
+		if plan.Warnings, err = lineage.unrestorableChanges(until); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, s := range slices.Backward(candidates) {
+		bases := slices.DeleteFunc(s.bases(), func(b snapshot) bool { return b.Wall > until })
+		if len(bases) == 0 {
+			continue
+		}
+		plan.Entries = func(after store.Meta) iter.Seq2[store.Entry, error] {
+			return src.entries(ctx, s, position{after.Index, after.Wall}, until)
+		}
+		for _, older := range bases[1:] {
+			plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return older.open(ctx, src.Bucket) })
+		}
+		plan.Snapshot, err = bases[0].open(ctx, src.Bucket)
+		return plan, err
+	}
+	return nil, fmt.Errorf("no backup covers %s; the histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
+}
+
+// choose returns the stream with an ID or, if id is empty, the only current one.
+func (c catalog) choose(id string) (*stream, error) {
+	current := c.current()
+	switch s := c.find(id); {
+	case len(current) == 0:
+		return nil, fmt.Errorf("the location has no backups: %w", store.ErrNotFound)
+	case s != nil && s.restorable:
+		return s, nil
+	case id != "":
+		return nil, fmt.Errorf("history %q is not one of %s: %w", id, c.describe(), store.ErrNotFound)
+	case len(current) > 1:
+		return nil, fmt.Errorf("several instances wrote backups; run `escapement restore` with --history and one of %s: %w", current.describe(), store.ErrInvalid)
+	}
+	return current[0], nil
+}
+
+// unrestorableChanges describes the recent streams that lack a snapshot. It fails
+// if the cause may be a corrupt manifest.
+func (c catalog) unrestorableChanges(until int64) (warnings []string, err error) {
+	for _, s := range c {
+		if s.restorable || s.superseded || s.started > until {
+			continue
+		}
+		if s.manifestErr != nil {
+			return nil, s.manifestErr
+		}
+		warnings = append(warnings, fmt.Sprintf("changes from %s to %s are lost because no snapshot of them was uploaded",
+			utc(s.started).Format(time.RFC3339), utc(s.lastWrite()).Format(time.RFC3339)))
+	}
+	return warnings, nil
+}
+
+// issuedIDs bounds the issued IDs, given that no cluster issues 2²⁰ a second.
+func (c catalog) issuedIDs() (ids backup.IssuedIDs) {
+	for _, s := range c {
+		issued := uint64(time.Duration(s.lastWrite()-s.started)/time.Second+1) << 20
+		ids.Fence, ids.Session = max(ids.Fence, s.Fence+issued), max(ids.Session, s.Session+issued)
+	}
+	return ids
+}
+
+// entries yields the log of s after a position, up to the first entry stamped
+// later than until.
+func (src Source) entries(ctx context.Context, s *stream, at position, until int64) iter.Seq2[store.Entry, error] {
+	return func(yield func(store.Entry, error) bool) {
+		fail := func(err error) {
+			if errors.Is(err, store.ErrCorrupt) {
+				if at.Wall == until { // only later entries are affected
+					return
+				}
+				err = fmt.Errorf("changes after %s may be lost; restore to that time instead: %w", utc(at.Wall).Format(time.RFC3339Nano), err)
+			}
+			yield(store.Entry{}, err)
+		}
+
+		chunks, listErr := src.chunksAfter(ctx, s, at.Index)
+		read := func(ctx context.Context, c chunk) ([]store.Entry, error) { return c.read(ctx, src.Bucket) }
+		for entries, err := range backup.Prefetch(ctx, chunks, maxDownloads, read) {
+			if err != nil {
+				fail(err)
+				return
+			}
+			for _, e := range entries {
+				if e.Index <= at.Index {
+					continue
+				}
+				if at.advance(e); at.Wall > until || !yield(e, nil) {
+					return
+				}
+			}
+		}
+		if listErr != nil {
+			fail(listErr)
+		}
+	}
+}
+
+// chunksAfter returns the chunks that continue the log of s from an index, oldest
+// first. At a gap, it returns the preceding chunks and [store.ErrCorrupt].
+func (src Source) chunksAfter(ctx context.Context, s *stream, index uint64) (chunks []chunk, err error) {
+	for a, last := range s.ancestry() {
+		if last <= index {
+			break
+		}
+		for c, err := range a.chunks(ctx, src.Bucket, last, maxPageSize) {
+			if err != nil {
+				return nil, err
+			}
+			if c.last.Index <= index {
+				break
+			}
+			chunks = append(chunks, c)
+		}
+	}
+	slices.Reverse(chunks)
+
+	n := 0
+	for ; n < len(chunks) && chunks[n].first <= index+1; n++ {
+		index = chunks[n].last.Index
+	}
+	if index < s.head.Index {
+		err = &store.CorruptError{Reason: fmt.Sprintf("the log of history %s has a gap after entry %d", s.id, index)}
+	}
+	return chunks[:n], err
+}
+
+// Verify implements [backup.Source].
+func (src Source) Verify(ctx context.Context, progress backup.Progress) (corrupt []error, err error) {
+	c, err := src.catalog(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var checks []func() error
+	for _, h := range c.histories() {
+		if len(h.Snapshots) > 0 {
+			checks = append(checks, func() error { _, err := src.chunksAfter(ctx, c.find(h.ID), h.Snapshots[0].Index); return err })
+		}
+	}
+	for _, s := range c {
+		checks = append(checks, func() error { return s.manifestErr })
+		for _, snap := range s.snapshots {
+			checks = append(checks, func() error { return src.verifySnapshot(ctx, snap) })
+		}
+		for chunk, err := range s.chunks(ctx, src.Bucket, math.MaxUint64, maxPageSize) {
+			if err != nil {
+				return nil, err
+			}
+			checks = append(checks, func() error { _, err := chunk.read(ctx, src.Bucket); return err })
+		}
+	}
+	return backup.RunChecks(ctx, checks, maxDownloads, progress)
+}
+
+func (src Source) verifySnapshot(ctx context.Context, s snapshot) error {
+	r, err := s.open(ctx, src.Bucket)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.Discard, r)
+	return errors.Join(err, r.Close())
+}
+
+func utc(ns int64) time.Time { return time.Unix(0, ns).UTC() }

@@ -1,0 +1,165 @@
+package objstore
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A streamWriter writes the stream of one leader term. The uploader's goroutine
+// writes its chunks, and a maintenance goroutine writes snapshots and prunes, so
+// that a large snapshot does not delay the log.
+type streamWriter struct {
+	*Uploader
+	id   string
+	term uint64
+
+	// Owned by the uploader's goroutine.
+	encoder *zstd.Encoder
+	head    position // end of the uploaded log
+	pending *encodedChunk
+
+	base            snapshot      // the newest; zero if none; owned by the maintenance goroutine
+	firstAttempt    chan struct{} // closed once a snapshot exists or an attempt has failed
+	logBytes        atomic.Int64  // uploaded since base
+	lost            atomic.Bool   // objects that the stream needs were deleted
+	stopMaintenance func()
+}
+
+// An encodedChunk is retried unchanged until it is stored. A failed request may
+// have succeeded, and chunks must not overlap.
+type encodedChunk struct {
+	chunk
+	data []byte
+}
+
+var errStreamLost = errors.New("uploaded objects were deleted")
+
+// startStream writes a new stream's manifest. It returns nil unless the node is
+// the leader of an initialized cluster.
+func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
+	term := u.node.Raft.Term()
+	if !u.leadsIn(term) {
+		return nil, nil
+	}
+	c, err := loadCatalog(ctx, u.Bucket)
+	if err != nil {
+		return nil, err
+	}
+	var meta store.Meta
+	u.node.Raft.View(func(st *store.State) { meta = st.Meta() })
+	s := u.newStream(c, &meta)
+	if meta.Cluster == "" || !u.leadsIn(term) {
+		return nil, nil
+	}
+
+	data, err := json.Marshal(s.manifest)
+	if err == nil {
+		err = put(ctx, u.Bucket, s.id+manifestName, bytes.NewReader(data), int64(len(data)))
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	w := &streamWriter{Uploader: u, id: s.id, term: term, encoder: newEncoder(nil), head: s.Start, firstAttempt: make(chan struct{})}
+	if bases := s.bases(); len(bases) > 0 {
+		w.setBase(bases[0])
+	}
+	u.update(func(s *uploadStatus) { s.streaming = true })
+	u.reportOtherWriters(c, s)
+	w.startMaintenance(ctx)
+	return w, nil
+}
+
+// newStream chooses the lineage, parent and ID of a stream for a state.
+func (u *Uploader) newStream(c catalog, meta *store.Meta) *stream {
+	s := &stream{
+		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),
+		manifest: manifest{Version: formatVersion, Cluster: meta.Cluster, Start: position{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
+	}
+	for _, earlier := range c {
+		if id := earlier.Cluster; id != "" && (id == meta.Cluster || meta.Origin != nil && id == meta.Origin.Cluster) {
+			s.lineage = earlier.lineage
+		}
+	}
+
+	for _, earlier := range slices.Backward(c.ofLineage(s.lineage)) {
+		s.started = max(s.started, earlier.lastWrite()+1) // this node's clock may be behind
+		if s.parent == nil && earlier.Cluster == meta.Cluster && earlier.restorable && u.logContains(earlier.head) {
+			s.parent, s.Parent, s.Start = earlier, earlier.id, earlier.head
+		}
+	}
+
+	// The previous leader may still be uploading its last entries, which must not
+	// look like the writes of a second instance.
+	entries, _ := u.node.Raft.Entries(s.Start.Index, chunkBytes) // uploadLog reports errors
+	for _, e := range entries {
+		s.started = max(s.started, e.Wall()+1)
+	}
+	s.id = fmt.Sprintf("%s-%d-%08x", s.lineage, s.started, rand.Uint32())
+	return s
+}
+
+// logContains reports whether the node's log passes through a position.
+func (u *Uploader) logContains(p position) bool {
+	for index := p.Index; index > 0; index-- {
+		entries, _ := u.node.Raft.Entries(index-1, 1)
+		if len(entries) == 0 {
+			break
+		}
+		if e := entries[0]; len(e.Data) > 0 {
+			return e.Wall() == p.Wall
+		}
+	}
+	return false
+}
+
+// uploadLog uploads the entries applied so far, except those of later terms.
+func (w *streamWriter) uploadLog(ctx context.Context) error {
+	if w.lost.Load() {
+		return errStreamLost
+	}
+
+	began := w.node.Clock.Now()
+	for applied := w.node.Raft.Applied(); w.head.Index < applied; {
+		if w.pending == nil {
+			if err := w.encodeNext(); w.pending == nil {
+				return err
+			}
+		}
+		size := int64(len(w.pending.data))
+		if err := put(ctx, w.Bucket, w.pending.key(), bytes.NewReader(w.pending.data), size); err != nil {
+			return err
+		}
+		w.head, w.pending = w.pending.last, nil
+		w.logBytes.Add(size)
+	}
+	w.update(func(s *uploadStatus) { s.synced = began.UTC() })
+	return nil
+}
+
+// encodeNext sets pending to the next chunk, if there are entries for one.
+func (w *streamWriter) encodeNext() error {
+	entries, err := w.node.Raft.Entries(w.head.Index, chunkBytes)
+	entries = slices.DeleteFunc(entries, func(e store.Entry) bool { return e.Term > w.term })
+	if len(entries) == 0 {
+		return err
+	}
+
+	c := chunk{stream: w.id, first: entries[0].Index, last: w.head}
+	for _, e := range entries {
+		c.last.advance(e)
+	}
+	w.pending = &encodedChunk{c, encodeEntries(w.encoder, entries)}
+	return nil
+}

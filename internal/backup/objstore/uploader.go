@@ -1,0 +1,205 @@
+package objstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/message"
+)
+
+// A Policy specifies how often an [Uploader] writes and what it retains. All
+// fields must be positive.
+type Policy struct{ SyncInterval, SnapshotInterval, Retention time.Duration }
+
+// An Uploader implements [backup.Offsite]. It writes a stream whenever its node
+// is the leader.
+//
+// It only reads committed entries and holds no lock of the node during a request,
+// so the store cannot delay runs. If the log is compacted before it is uploaded,
+// a new stream starts with a snapshot.
+type Uploader struct {
+	Source
+	policy Policy
+	node   backup.OffsiteNode
+
+	abort   context.CancelFunc // nil before Start
+	closing chan struct{}
+	running sync.WaitGroup
+	writer  *streamWriter // nil unless leading; owned by run
+
+	mu     sync.Mutex
+	status uploadStatus
+}
+
+type uploadStatus struct {
+	streaming        bool
+	snapshot, synced time.Time
+	errs             [numActivities]error
+	otherWriters     []string // health messages
+}
+
+// An activity is a kind of work that fails and recovers independently.
+type activity int
+
+const (
+	uploadingLog activity = iota
+	uploadingSnapshot
+	pruning
+	numActivities
+)
+
+// NewUploader creates an uploader without starting it.
+func NewUploader(b Bucket, p Policy) *Uploader {
+	return &Uploader{Source: Source{b}, policy: p}
+}
+
+// Start implements [backup.Offsite].
+func (u *Uploader) Start(ctx context.Context, n backup.OffsiteNode) {
+	u.node, u.closing = n, make(chan struct{})
+	ctx, u.abort = context.WithCancel(context.WithoutCancel(ctx))
+	u.running.Go(func() { u.run(ctx) })
+}
+
+// Close implements [backup.Offsite].
+func (u *Uploader) Close(ctx context.Context) {
+	defer u.Bucket.CloseIdleConnections()
+	if u.abort == nil {
+		return
+	}
+	defer u.abort()
+	defer context.AfterFunc(ctx, u.abort)()
+	close(u.closing)
+	u.running.Wait()
+}
+
+func (u *Uploader) run(ctx context.Context) {
+	defer u.endStream()
+	ticker := time.NewTicker(u.policy.SyncInterval)
+	defer ticker.Stop()
+	for {
+		u.report(ctx, uploadingLog, u.sync(ctx))
+		select {
+		case <-ticker.C:
+			continue
+		case <-u.closing:
+		}
+
+		err := u.sync(ctx)
+		if err == nil && u.writer != nil {
+			err = u.writer.finishFirstSnapshot(ctx)
+		}
+		if err != nil {
+			u.node.Logger.Error("latest changes are missing from the off-site backup", keyError, err)
+		}
+		return
+	}
+}
+
+// sync uploads new entries, and starts or ends the stream as leadership changes.
+func (u *Uploader) sync(ctx context.Context) (err error) {
+	if w := u.writer; w != nil {
+		leading := u.leadsIn(w.term) // checked first, so that the last upload is complete
+		err := w.uploadLog(ctx)
+		switch {
+		case errors.Is(err, cluster.ErrTruncated), errors.Is(err, errStreamLost):
+			u.node.Logger.Warn("off-site backup has a gap; starting over with a snapshot", keyError, err)
+		case leading:
+			return err
+		}
+		u.endStream() // the next stream covers what is left
+	}
+
+	if u.writer, err = u.startStream(ctx); u.writer == nil {
+		return err
+	}
+	return u.writer.uploadLog(ctx)
+}
+
+func (u *Uploader) leadsIn(term uint64) bool {
+	return u.node.Raft.Leading() && u.node.Raft.Term() == term
+}
+
+func (u *Uploader) endStream() {
+	if u.writer != nil {
+		u.writer.stopMaintenance()
+		u.writer = nil
+	}
+	u.update(func(s *uploadStatus) { *s = uploadStatus{} })
+}
+
+func (u *Uploader) update(change func(*uploadStatus)) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	change(&u.status)
+}
+
+// report records the result of an activity, and logs when it fails or recovers.
+func (u *Uploader) report(ctx context.Context, a activity, err error) {
+	if ctx.Err() != nil {
+		return
+	}
+	u.update(func(s *uploadStatus) {
+		if err != nil && s.errs[a] == nil {
+			u.node.Logger.Warn("off-site backup failed", keyError, err)
+		} else if err == nil && s.errs[a] != nil {
+			u.node.Logger.Info("off-site backup recovered")
+		}
+		s.errs[a] = err
+	})
+}
+
+// reportOtherWriters records the current streams that would make a restore ambiguous.
+func (u *Uploader) reportOtherWriters(c catalog, own *stream) {
+	lineageStart := append(c.ofLineage(own.lineage), own)[0].started
+	var problems []string
+	for _, s := range c.current() {
+		switch {
+		case s.id == own.id, s.lineage == own.lineage && s.lastWrite() < own.started:
+		case s.lastWrite() <= lineageStart:
+			problems = append(problems, fmt.Sprintf(message.BackupsIgnored, u, s.lineage, utc(s.lastWrite()).Format(time.RFC3339)))
+		default:
+			problems = append(problems, fmt.Sprintf(message.OffsiteShared, u, s.id))
+		}
+	}
+
+	u.update(func(s *uploadStatus) {
+		for _, problem := range problems {
+			if !slices.Contains(s.otherWriters, problem) {
+				u.node.Logger.Error("off-site location holds another instance's backups", keyReason, problem)
+			}
+		}
+		s.otherWriters = problems
+	})
+}
+
+// Status implements [backup.Offsite].
+func (u *Uploader) Status() (status backup.OffsiteStatus, problems []string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+
+	s := &u.status
+	if err := cmp.Or(s.errs[:]...); err != nil {
+		status.Error = err.Error()
+		problems = append(problems, fmt.Sprintf(message.OffsiteFailed, status.Error))
+	}
+	if !s.snapshot.IsZero() {
+		status.Snapshot, status.Synced = s.snapshot, s.synced
+	} else if s.streaming {
+		problems = append(problems, message.OffsiteNeedsSnapshot)
+	}
+	return status, append(problems, s.otherWriters...)
+}
+
+// Log keys.
+const (
+	keyError  = "error"
+	keyReason = "reason"
+	keyObject = "object"
+)

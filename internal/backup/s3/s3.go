@@ -1,0 +1,168 @@
+// Package s3 adapts an S3-compatible service to [objstore.Bucket], using minio-go.
+package s3
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"github.com/escapement-go/scheduler/internal/backup/objstore"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A Bucket is a key prefix in an S3 bucket.
+type Bucket struct {
+	location
+	client       *minio.Client
+	ownTransport *http.Transport // nil if the caller supplied one
+}
+
+// New returns the bucket at a URL without contacting it. If creds is nil, they come
+// from the AWS environment variables; transport may be nil too. Errors:
+// [store.ErrInvalid].
+func New(rawURL string, creds *credentials.Credentials, transport http.RoundTripper) (*Bucket, error) {
+	loc, err := parseLocation(rawURL)
+	if err != nil {
+		return nil, fmt.Errorf("URL must have the form s3://BUCKET/PREFIX?endpoint=https://HOST: %v: %w", err, store.ErrInvalid)
+	}
+	if creds == nil {
+		id, secret := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
+		if id == "" || secret == "" {
+			return nil, fmt.Errorf("no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY: %w", store.ErrInvalid)
+		}
+		creds = credentials.NewStaticV4(id, secret, os.Getenv("AWS_SESSION_TOKEN"))
+	}
+
+	b := &Bucket{location: loc}
+	if transport == nil {
+		if b.ownTransport, err = minio.DefaultTransport(loc.secure); err != nil {
+			return nil, err
+		}
+		transport = b.ownTransport
+	}
+	b.client, err = minio.New(loc.host, &minio.Options{Creds: creds, Secure: loc.secure, Region: loc.region, Transport: transport, MaxRetries: 4})
+	if err != nil {
+		return nil, fmt.Errorf("endpoint: %v: %w", err, store.ErrInvalid)
+	}
+	return b, nil
+}
+
+func (b *Bucket) String() string { return b.url }
+
+// Put implements [objstore.Bucket].
+func (b *Bucket) Put(ctx context.Context, key string, r io.Reader, size int64) error {
+	// Content-MD5 is the integrity check that all S3-compatible services support.
+	opts := minio.PutObjectOptions{SendContentMd5: true, DisableContentSha256: true}
+	if _, err := b.client.PutObject(ctx, b.bucket, b.prefix+key, r, size, opts); err != nil {
+		return fmt.Errorf("upload to bucket %s: %w", b.bucket, err)
+	}
+	return nil
+}
+
+// Get implements [objstore.Bucket].
+func (b *Bucket) Get(ctx context.Context, key string) (io.ReadCloser, error) {
+	r, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.bucket, b.prefix+key, minio.GetObjectOptions{})
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		err = fs.ErrNotExist
+	}
+	if err != nil {
+		return nil, fmt.Errorf("download %s: %w", key, err)
+	}
+	return r, nil
+}
+
+// List implements [objstore.Bucket].
+func (b *Bucket) List(ctx context.Context, dir, after string, pageSize int) iter.Seq2[objstore.Object, error] {
+	opts := minio.ListObjectsOptions{Prefix: b.prefix + dir, MaxKeys: pageSize}
+	if after != "" {
+		opts.StartAfter = b.prefix + after
+	}
+	return func(yield func(objstore.Object, error) bool) {
+		var err error
+		for o := range b.client.ListObjectsIter(ctx, b.bucket, opts) {
+			if err = o.Err; err != nil {
+				break
+			}
+			if !yield(objstore.Object{Key: strings.TrimPrefix(o.Key, b.prefix), Size: o.Size}, nil) {
+				return
+			}
+		}
+		if err := cmp.Or(err, ctx.Err()); err != nil { // minio-go ends a canceled listing silently
+			yield(objstore.Object{}, fmt.Errorf("list bucket %s: %w", b.bucket, err))
+		}
+	}
+}
+
+// Delete implements [objstore.Bucket].
+func (b *Bucket) Delete(ctx context.Context, keys []string) (err error) {
+	objects := make(chan minio.ObjectInfo, len(keys)) // filled in advance
+	for _, key := range keys {
+		objects <- minio.ObjectInfo{Key: b.prefix + key}
+	}
+	close(objects)
+	for failure := range b.client.RemoveObjects(ctx, b.bucket, objects, minio.RemoveObjectsOptions{}) {
+		err = fmt.Errorf("delete from bucket %s: %w", b.bucket, failure.Err)
+	}
+	return cmp.Or(err, ctx.Err())
+}
+
+// CloseIdleConnections implements [objstore.Bucket].
+func (b *Bucket) CloseIdleConnections() {
+	if b.ownTransport != nil {
+		b.ownTransport.CloseIdleConnections()
+	}
+}
+
+// A location is a parsed s3:// URL.
+type location struct {
+	url            string
+	bucket, prefix string // prefix is empty or ends in a slash
+	host, region   string
+	secure         bool
+}
+
+// parseLocation parses a URL. Its errors omit the URL, which may hold a secret by mistake.
+func parseLocation(rawURL string) (loc location, err error) {
+	u, err := url.Parse(rawURL)
+	if err != nil || u.Scheme != "s3" || u.Fragment != "" {
+		return loc, errors.New("it is malformed")
+	}
+	query, err := url.ParseQuery(u.RawQuery)
+	if err != nil {
+		return loc, errors.New("its query is malformed")
+	}
+	for name, values := range query {
+		if name != "endpoint" && name != "region" || len(values) > 1 {
+			return loc, fmt.Errorf("parameter %q is unknown or repeated", name)
+		}
+	}
+
+	endpoint, err := url.Parse(query.Get("endpoint"))
+	switch {
+	case err != nil, endpoint.Host == "", endpoint.Scheme != "http" && endpoint.Scheme != "https", strings.Trim(endpoint.Path, "/") != "", endpoint.RawQuery != "":
+		return loc, errors.New("endpoint is missing or is not an HTTP URL without a path")
+	case u.User != nil || endpoint.User != nil:
+		return loc, errors.New("it must not contain credentials")
+	}
+
+	loc = location{url: rawURL, bucket: u.Host, host: endpoint.Host, region: query.Get("region"), secure: endpoint.Scheme == "https"}
+	if prefix := strings.Trim(u.Path, "/"); prefix != "" {
+		if !fs.ValidPath(prefix) || prefix == "." {
+			return loc, errors.New(`prefix has an empty, "." or ".." element`)
+		}
+		loc.prefix = prefix + "/"
+	}
+	return loc, s3utils.CheckValidBucketName(loc.bucket)
+}
