@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/textparse"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -106,14 +107,14 @@ func decodeStrict(data []byte, to any) error {
 	return dec.Decode(to)
 }
 
-// durationOf parses a Go duration. An empty string is zero.
+// durationOf parses a duration. An empty string is zero.
 func durationOf(field, text string) (time.Duration, error) {
 	if text == "" {
 		return 0, nil
 	}
-	d, err := time.ParseDuration(text)
+	d, err := textparse.SignedDuration(text)
 	if err != nil {
-		return 0, fmt.Errorf("%s: %.40q is not a duration such as 1m: %w", field, text, ErrInvalid)
+		return 0, fmt.Errorf("%s: %v: %w", field, err, ErrInvalid)
 	}
 	return d, nil
 }

@@ -31,8 +31,11 @@ func (in *journalQuery) waitTime() (time.Duration, error) {
 	if in.Wait == "" {
 		return 0, nil
 	}
-	d, err := time.ParseDuration(in.Wait)
-	if err != nil || d < 0 {
+	d, err := parseDuration("parameter wait", in.Wait)
+	if err != nil {
+		return 0, err
+	}
+	if d < 0 {
 		return 0, invalid("parameter wait must be a non-negative duration such as 20s, got %q", in.Wait)
 	}
 	return min(d, 25*time.Second), nil

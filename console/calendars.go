@@ -3,7 +3,6 @@ package console
 import (
 	"encoding/json"
 	"fmt"
-	"time"
 
 	"github.com/escapement-go/scheduler"
 )
@@ -65,9 +64,9 @@ func (p *calendarExclusion) calendar() (scheduler.Calendar, error) {
 	case p.ICS != "":
 		return scheduler.ICSEvents([]byte(p.ICS), scheduler.ICSFilter{Match: p.Match, Skip: p.Skip}), nil
 	case p.Window != "":
-		length, err := time.ParseDuration(p.Length)
+		length, err := parseDuration("length", p.Length)
 		if err != nil {
-			return scheduler.Calendar{}, invalid("length must be a duration such as 8h, got %q", p.Length)
+			return scheduler.Calendar{}, err
 		}
 		return scheduler.BlackoutWindow(p.Window, length), nil
 	case !p.From.IsZero():

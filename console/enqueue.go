@@ -248,9 +248,9 @@ func (s *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 		if d.text == "" {
 			continue
 		}
-		v, err := time.ParseDuration(d.text)
+		v, err := parseDuration(d.field, d.text)
 		if err != nil {
-			return nil, invalid("%s must be a duration such as 90s or 1h30m, got %q", d.field, d.text)
+			return nil, err
 		}
 		opts = append(opts, d.option(v))
 	}

@@ -199,8 +199,11 @@ func (h *queueHandler) demand(q *request, in demandQuery) (Demands, error) {
 	if len(q.scope.Tenants) > 0 {
 		return Demands{}, errDemandScope
 	}
-	within, err := time.ParseDuration(cmp.Or(in.Within, "1m"))
-	if err != nil || within <= 0 {
+	within, err := parseDuration("parameter within", cmp.Or(in.Within, "1m"))
+	if err != nil {
+		return Demands{}, err
+	}
+	if within <= 0 {
 		return Demands{}, invalid("parameter within must be a positive duration such as 1m, got %.40q", in.Within)
 	}
 	all, err := h.sched.Demand(q.ctx())

@@ -40,8 +40,11 @@ func (f runsFilter) matcher(q *request) (runMatcher, error) {
 	c.none = !some || !others
 
 	if f.Took != "" {
-		took, err := time.ParseDuration(strings.TrimSuffix(f.Took, ".."))
-		if err != nil || took <= 0 { // 0 would pass as a filter yet match every run
+		took, err := parseDuration("parameter took", strings.TrimSuffix(f.Took, ".."))
+		if err != nil {
+			return c, err
+		}
+		if took <= 0 { // 0 would pass as a filter yet match every run
 			return c, invalid("parameter took must be a positive duration such as 10s, got %q", f.Took)
 		}
 		c.took = took

@@ -132,8 +132,8 @@ func (h *scheduleEditor) backfill(q *request, in backfillInput) (Backfilled, err
 	var pace time.Duration
 	if in.Body.Pace != "" {
 		var err error
-		if pace, err = time.ParseDuration(in.Body.Pace); err != nil {
-			return Backfilled{}, invalid("pace must be a duration such as 10s, got %q", in.Body.Pace)
+		if pace, err = parseDuration("pace", in.Body.Pace); err != nil {
+			return Backfilled{}, err
 		}
 	}
 	n, err := h.sched.Backfill(q.ctx(), in.ID, in.Body.From, in.Body.To, pace)

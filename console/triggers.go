@@ -51,9 +51,8 @@ func (t *triggerFields) needsZone() bool {
 	if t.Zone != "" || strings.HasPrefix(strings.TrimSpace(t.Cron), "@every") {
 		return false
 	}
-	dialect, _ := cron.ParseDialect(t.Dialect) // reported when the trigger is built
-	expr, err := cron.Parse(t.Cron, cron.WithDialect(dialect), cron.WithHashKey("preview"))
-	return err == nil && expr.AST().Zone == ""
+	expr := strings.TrimSpace(t.Cron)
+	return expr != "" && !strings.HasPrefix(expr, "TZ=") && !strings.HasPrefix(expr, "CRON_TZ=")
 }
 
 func (t *triggerFields) build() (scheduler.Trigger, error) {
@@ -63,9 +62,9 @@ func (t *triggerFields) build() (scheduler.Trigger, error) {
 		if text == "" {
 			continue
 		}
-		d, err := time.ParseDuration(text)
+		d, err := parseDuration(field, text)
 		if err != nil {
-			return when, invalid("%s must be a duration such as 90s or 1h30m, got %q", field, text)
+			return when, err
 		}
 		durations[field] = d
 	}

@@ -154,12 +154,13 @@ func TestEnqueueMany_HonorsIdempotencyKey(t *testing.T) {
 func TestTriggerPreview_DefaultsToSchedulerZone(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		for body, want := range map[string]string{
-			`{"cron": "0 8 * * *"}`:                    "Asia/Tokyo",
-			`{"cron": "0 8 * * *", "zone": "UTC"}`:     "UTC",
-			`{"cron": "TZ=UTC 0 8 * * *"}`:             "UTC",
-			`{"cron": "CRON_TZ=Asia/Dubai 0 8 * * *"}`: "Asia/Dubai",
-			`{"cron": "@every 1h"}`:                    "UTC",
-			`{"every": "1h"}`:                          "UTC",
+			`{"cron": "0 8 * * *"}`:                      "Asia/Tokyo",
+			`{"cron": "0 8 * * *", "zone": "UTC"}`:       "UTC",
+			`{"cron": "TZ=UTC 0 8 * * *"}`:               "UTC",
+			`{"cron": "CRON_TZ=Asia/Dubai 0 8 * * *"}`:   "Asia/Dubai",
+			`{"cron": "0 H 8 * * *", "jitter": "PT1M "}`: "Asia/Tokyo",
+			`{"cron": "@every 1h"}`:                      "UTC",
+			`{"every": "1h"}`:                            "UTC",
 		} {
 			var got console.TriggerPreview
 			if w.mustDo(&got, "POST triggers/preview", body); got.Zone != want {
@@ -178,5 +179,17 @@ func TestEnqueue_AcceptsExistingNamesWithWhitespace(t *testing.T) {
 		}
 		w.mustDo(nil, "POST runs", body)
 		w.wantInvalid("tenant", "POST runs", strings.Replace(body, "Acme", "Other", 1))
+	})
+}
+
+func TestCalendar_SelectsEvents(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		const ics = `"BEGIN:VCALENDAR\nBEGIN:VEVENT\nSUMMARY:Closed\nDTSTART:20310101\nEND:VEVENT\nBEGIN:VEVENT\nDTSTART:20310202\nEND:VEVENT\nEND:VCALENDAR"`
+		w.mustDo(nil, "PUT calendars/c", `{"except": [{"ics": `+ics+`, "match": ["closed"]}]}`)
+		if got := text(w, "GET calendars/c"); !strings.Contains(got, "20310101") || strings.Contains(got, "20310202") {
+			t.Errorf("got %s, want only January 1", got)
+		}
+		w.wantInvalid("require ics", "PUT calendars/c", `{"except": [{"days": ["2031-01-01"], "skip": ["x"]}]}`)
+		w.wantInvalid("write 24h", "PUT calendars/c", `{"except": [{"window": "@weekly", "length": "1d"}]}`)
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/httpbind"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -133,9 +134,9 @@ func (v *handlerSet) selectView(q *request) (*handlerSet, error) {
 	if q.route.method != http.MethodGet || q.route.streams() {
 		return nil, invalid("parameter as_of is not supported on writes or streams")
 	}
-	t, err := time.Parse(time.RFC3339Nano, text)
+	t, err := httpbind.QueryTime(text)
 	if err != nil {
-		return nil, invalid("parameter as_of must be a time such as 2026-10-19T02:15:00Z, got %q", text)
+		return nil, invalid("parameter as_of: %v", err)
 	}
 
 	// Loading a view is expensive, so require Read first. The route's own target is

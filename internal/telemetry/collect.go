@@ -79,6 +79,27 @@ func (m *meters) reportWorker(o metric.Observer) {
 	}
 }
 
+// ObserveScheduleFiles sets the callback that reports whether the schedule files are
+// rejected; see [Telemetry.ObserveQueues].
+func (t *Telemetry) ObserveScheduleFiles(rejected func() bool) {
+	if t == nil || t.meters == nil {
+		return
+	}
+	t.meters.scheduleFiles.Store(&rejected)
+}
+
+func (m *meters) reportScheduleFiles(o metric.Observer) {
+	rejected := m.scheduleFiles.Load()
+	if rejected == nil {
+		return
+	}
+	var n int64
+	if (*rejected)() {
+		n = 1
+	}
+	o.ObserveInt64(m.filesRejected, n)
+}
+
 // queueSeries holds the precomputed metric attributes of one queue.
 type queueSeries struct {
 	depth [store.Running + 1][]metric.ObserveOption // by live state
@@ -122,6 +143,7 @@ func (m *meters) reportGauges(_ context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.leader, leading)
 	m.reportNodes(o)
 	m.reportWorker(o)
+	m.reportScheduleFiles(o)
 	m.reportStatus(o)
 
 	queues := m.observe.Load()

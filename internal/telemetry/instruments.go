@@ -19,6 +19,8 @@ type instruments struct {
 
 	contact, clockOffset, clockDrift metric.Float64ObservableGauge
 
+	filesRejected metric.Int64ObservableUpDownCounter
+
 	slots, unreported metric.Int64ObservableUpDownCounter
 	lost              metric.Float64ObservableGauge
 
@@ -55,7 +57,7 @@ var (
 // present returns the gauges that [meters.reportGauges] observes.
 func (i *instruments) present() []metric.Observable {
 	return []metric.Observable{
-		i.leader, i.depth, i.oldest, i.contact, i.clockOffset, i.clockDrift, i.slots, i.unreported, i.lost,
+		i.leader, i.depth, i.oldest, i.contact, i.clockOffset, i.clockDrift, i.slots, i.unreported, i.lost, i.filesRejected,
 		i.ready, i.diskFree, i.backupAge, i.backupFailing, i.successAge, i.scheduleFailures, i.scheduleSkips,
 	}
 }
@@ -81,6 +83,7 @@ func (i *instruments) make(m metric.Meter) error {
 	i.outboxDuplicates = k.counter("outbox.duplicates", "{row}", "Outbox rows dropped because another run held their unique key.")
 
 	i.leader = k.upDown("leader", "{leader}", "1 while this process leads, else 0.")
+	i.filesRejected = k.upDown("schedule_files.rejected", "{node}", "1 while this node rejects its schedule files or sources, else 0.")
 	i.depth = k.upDown("queue.depth", "{run}", "Live runs of a queue, by state.")
 	i.oldest = k.gauge("queue.oldest_age", "s", "How long a queue's oldest ready run has been waiting.")
 	i.contact = k.gauge("node.contact_age", "s", "Time since another node's last heartbeat.")

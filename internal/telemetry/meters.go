@@ -24,12 +24,13 @@ type meters struct {
 	leadChanges *metricSeries
 	leading     atomic.Bool
 
-	queues  *nameTable[*queueSeries]
-	observe atomic.Pointer[func() []QueueGauge]
-	nodes   *nameTable[*metricSeries]
-	peers   atomic.Pointer[func() []NodeGauge]
-	worker  atomic.Pointer[func() WorkerGauge]
-	gauges  metric.Registration
+	queues        *nameTable[*queueSeries]
+	observe       atomic.Pointer[func() []QueueGauge]
+	nodes         *nameTable[*metricSeries]
+	peers         atomic.Pointer[func() []NodeGauge]
+	worker        atomic.Pointer[func() WorkerGauge]
+	scheduleFiles atomic.Pointer[func() bool]
+	gauges        metric.Registration
 
 	status    atomic.Pointer[func() StatusGauge]
 	schedules *nameTable[*metricSeries]

@@ -68,8 +68,8 @@ func (t dateTime) on(day, clock time.Time) dateTime {
 // event's start. RFC 5545 requires them to agree, but Outlook and others differ.
 func (t dateTime) like(start dateTime) dateTime {
 	switch {
-	case start.allDay && t.zone == utcZone: // local midnight, converted to UTC
-		return start.on(t.Add(12*time.Hour-time.Second), start.Time)
+	case start.allDay && t.zone == utcZone: // midnight in a zone from UTC-10 to UTC+13
+		return start.on(t.Add(13*time.Hour), start.Time)
 	case start.allDay || t.allDay:
 		return start.on(t.Time, start.Time)
 	case t.zone == nil:

@@ -73,6 +73,7 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	if r.cfg.File == "" && len(r.sources) == 0 {
 		err = r.prune(ctx, new(DeclarationSet)) // the empty owner covers declarations from before the application was named
 	} else {
+		r.node.Telemetry().ObserveScheduleFiles(func() bool { return r.filesErr.Load() != nil })
 		r.pollSources(ctx)
 		applied := r.applyFiles(ctx)
 		if cause := r.filesErr.Load(); cause != nil && r.cfg.StrictFiles {
@@ -85,9 +86,6 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	}
 	return err
 }
-
-// FilesRejected reports whether the latest schedule files and sources were rejected.
-func (r *Reconciler) FilesRejected() bool { return r.filesErr.Load() != nil }
 
 // Problems describes the declarations that have not been applied.
 func (r *Reconciler) Problems() (reasons []string) {

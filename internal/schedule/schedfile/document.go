@@ -31,17 +31,19 @@ var errTooManyEntries = fmt.Errorf("more than %d list items and fields: split th
 // countEntries estimates the entries of a document by its punctuation, because the
 // YAML library cannot be stopped while it builds the tree. Punctuation in strings
 // and comments counts too.
-func countEntries(text []byte) (n int) {
-	counted := false // a comma or bracket has already counted the current entry
+func countEntries(text []byte, isJSON bool) (n int) {
 	for i, c := range text {
-		endsToken := i+1 == len(text) || text[i+1] <= ' ' || text[i+1] >= utf8.RuneSelf
-		switch {
-		case c == ',' || c == '[' || c == '{':
-			n, counted = n+1, true
-		case c == ':' && counted:
-			counted = false
-		case endsToken && (c == ':' || c == '-' || c == '?'):
+		switch c {
+		case ',', '[', '{':
 			n++
+		case ':', '?':
+			if !isJSON { // in YAML, a key starts a mapping even without braces
+				n++
+			}
+		case '-':
+			if !isJSON && (i+1 == len(text) || text[i+1] <= ' ' || text[i+1] >= utf8.RuneSelf) {
+				n++
+			}
 		}
 	}
 	return n
@@ -65,10 +67,11 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 	if err != nil {
 		return nil, p.errorAfter(text, err)
 	}
-	if countEntries(text) > MaxEntries {
+	isJSON := json.Valid(text)
+	if countEntries(text, isJSON) > MaxEntries {
 		return nil, p.errorAfter(nil, errTooManyEntries)
 	}
-	if json.Valid(text) {
+	if isJSON {
 		// JSON with a byte order mark was once parsed as YAML. Its numbers are still
 		// normalized (1.0 becomes 1), so that hashes do not change.
 		p.verbatimNumbers = bytes.Equal(text, data)

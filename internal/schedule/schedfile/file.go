@@ -194,16 +194,8 @@ func (p *parser) schedule(n *yaml.Node, required ...string) *Schedule {
 				s.Times = append(s.Times, p.time(item))
 			}
 		},
-		"except": func(n *yaml.Node) {
-			for item := range p.items(n) {
-				s.Except = append(s.Except, p.except(item))
-			}
-		},
-		"working_days": func(n *yaml.Node) {
-			for item := range p.items(n) {
-				s.WorkingDays = append(s.WorkingDays, p.except(item))
-			}
-		},
+		"except":       func(n *yaml.Node) { s.Except = p.exceptList(n) },
+		"working_days": func(n *yaml.Node) { s.WorkingDays = p.exceptList(n) },
 		"steps": func(n *yaml.Node) {
 			for item := range p.items(n) {
 				s.Steps = append(s.Steps, p.step(item))
@@ -242,6 +234,14 @@ func (p *parser) canary(n *yaml.Node) *Canary {
 		p.fail(n, errors.New("canary share is required"))
 	}
 	return c
+}
+
+func (p *parser) exceptList(n *yaml.Node) []Except {
+	list := make([]Except, 0, len(n.Content))
+	for item := range p.items(n) {
+		list = append(list, p.except(item))
+	}
+	return list
 }
 
 func (p *parser) except(n *yaml.Node) Except {

@@ -16,7 +16,7 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 	switch {
 	case len(data) > MaxBytes:
 		return nil, &Error{Pos: Pos{name, 1, 1}, Err: fmt.Errorf("the fields exceed %d bytes", MaxBytes)}
-	case countEntries(data) > MaxEntries:
+	case countEntries(data, true) > MaxEntries:
 		return nil, p.errorAfter(nil, errTooManyEntries)
 	case !json.Valid(data):
 		return nil, p.jsonSyntaxError(data)

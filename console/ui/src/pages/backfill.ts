@@ -44,6 +44,7 @@ export function Backfill({ schedule: s, close }: { schedule: Schedule; close: ()
         h('label.block', t('From'), h('span.field', input(from, { 'aria-invalid': String(!a) }))),
         h('label.block', t('To'), h('span.field', input(until, { 'aria-invalid': String(!right) }))),
       ),
+      !right && h('p.small.c-ruby', { role: 'alert' }, a && b ? t('Enter a start time that is before the end time.') : t('Enter a time such as 02:45 or 2026-10-19 02:45')),
       h('p.small.faint', t('times in {zone}', { zone })),
       h('p.muted', { 'aria-live': 'polite' }, ticks ? tn('{n} tick in this period has not run.', '{n} ticks in this period have not run.', n) : ' '),
       snippet(

@@ -12,15 +12,25 @@ import { num, t } from '../words';
 
 type Hint = { text: string; more: string; done: boolean };
 
+// splitFilter splits "key: value". It accepts a full-width colon, any case and the
+// key's label. The key is '' for plain text.
+function splitFilter(typed: string): [key: string, value: string] {
+  const colon = typed.search(/[:：]/);
+  const name = typed.slice(0, Math.max(colon, 0)).trim();
+  const value = typed.slice(colon + 1).trim();
+  if (/^meta\../i.test(name)) return [`meta.${name.slice(5)}`, value];
+  const folded = name.normalize('NFKC').toLowerCase();
+  const key = Object.entries(filterKeys).find(([k, label]) => k === folded || t(label).toLowerCase() === folded)?.[0];
+  return key ? [key, key === 'state' ? value.toLowerCase() : value] : ['', typed.trim()];
+}
+
 // FilterLine is written as "key: value", or as any text. It proposes what there is, with its count.
 export function FilterLine({ query, causes }: { query: URLSearchParams; causes: Cause[] }) {
   const text = useSignal('');
   const open = useSignal(false);
   const at = useSignal(-1);
 
-  const colon = text.value.indexOf(':');
-  const key = colon > 0 ? text.value.slice(0, colon).trim() : '';
-  const part = text.value.slice(colon + 1).trim();
+  const [key, part] = splitFilter(text.value);
   const counted = ['state', 'task', 'queue', 'tenant'].includes(key);
   const tally = useData<Tally>(open.value && counted ? `runs/tally?${new URLSearchParams([...without(query, key), ['by', key]])}` : null, '', 60000).value;
   const list = open.value ? hints() : [];
@@ -44,15 +54,12 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
   }
 
   const enter = (typed: string) => {
-    const value = typed.trim();
-    if (!value) return;
-    const i = value.indexOf(':');
-    const k = value.slice(0, i);
-    if (i > 0 && (k === 'from' || k === 'to')) return enterTime(k, value.slice(i + 1).trim());
-    const known = i > 0 && isKey(k);
+    if (!typed.trim()) return;
+    const [k, value] = splitFilter(typed);
+    if (k === 'from' || k === 'to') return enterTime(k, value);
     text.value = '';
     at.value = -1;
-    setFilter(known ? withValue(query, k, value.slice(i + 1).trim()) : withValue(query, 'text', value));
+    setFilter(withValue(query, k || 'text', value));
   };
   const enterTime = (key: 'from' | 'to', typed: string) => {
     const time = parseBound(typed, key === 'to' ? ms(query.get('from') ?? '') : 0);

@@ -115,11 +115,17 @@ export function Asked({ schedule: s, zone, at }: { schedule: Schedule; zone: str
 
 // readTime reads "02:45", "10-19 02:45" and "2026-10-19 02:45:30" by the clocks of a zone. A time alone is the last one that has been.
 export function readTime(text: string, zone: string): number {
-  const m = text.trim().match(/^(?:(?:(\d{4})-)?(\d{1,2})-(\d{1,2})[ T]+)?(\d{1,2}):(\d\d)(?::(\d\d))?$/);
+  const m = text.normalize('NFKC').trim().match(/^(?:(?:(\d{4})-)?(\d{1,2})-(\d{1,2})[ T]+)?(\d{1,2}):([0-5]\d)(?::([0-5]\d))?(?: ?(Z|UTC|([+-])(0\d|1[0-4])(?::?([0-5]\d))?))?$/i);
   if (!m) return 0;
   const today = local(now.peek(), zone);
   const [year, month, day, hour, minute, second] = m.slice(1).map(x => (x === undefined ? undefined : Number(x)));
   const digits = Date.UTC(year ?? today.year, month === undefined ? today.month : month - 1, day ?? today.date, hour, minute, second ?? 0);
+  // Date.UTC carries out-of-range fields over, which would turn November 31 into December 1.
+  const date = new Date(digits);
+  if (date.getUTCHours() !== hour || date.getUTCFullYear() !== (year ?? today.year)) return 0;
+  if (day !== undefined && (date.getUTCDate() !== day || date.getUTCMonth() + 1 !== month)) return 0;
+  // A UTC offset needs the full date, since "09:00-10:00" looks like a range.
+  if (m[7]) return year ? digits - (m[8] === '-' ? -1 : 1) * (Number(m[9] ?? 0) * 60 + Number(m[10] ?? 0)) * 6e4 : 0;
   const at = atWall(digits, zone);
   return day === undefined && at > now.peek() ? atWall(digits - 864e5, zone) : at;
 }

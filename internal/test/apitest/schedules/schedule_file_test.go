@@ -12,6 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
+	"go.opentelemetry.io/otel/sdk/metric/metricdata"
+
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
@@ -495,5 +498,30 @@ func TestWithStrictScheduleFiles_FailsStart(t *testing.T) {
 		writeFile(t, path, "schedules: [{id: a, cron: '@daily', task: missing}]")
 		s := apitest.NewScheduler(t, scheduler.WithScheduleFile(path), scheduler.WithStrictScheduleFiles())
 		apitest.WantErr(t, "Start", s.Start(t.Context()), scheduler.ErrUnknownTask)
+	})
+}
+
+func TestWithScheduleFile_ExportsRejection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path, reader := filepath.Join(t.TempDir(), "schedules.yaml"), sdkmetric.NewManualReader()
+		rejected := func() int64 {
+			var data metricdata.ResourceMetrics
+			if err := reader.Collect(t.Context(), &data); err != nil {
+				t.Fatal(err)
+			}
+			for _, m := range data.ScopeMetrics[0].Metrics {
+				if strings.HasSuffix(m.Name, "schedule_files.rejected") {
+					return m.Data.(metricdata.Sum[int64]).DataPoints[0].Value
+				}
+			}
+			return -1
+		}
+		apitest.Start(t, scheduler.WithScheduleFile(path), scheduler.WithMeterProvider(sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))))
+		missing := rejected()
+		writeFile(t, path, "schedules: []")
+		time.Sleep(3 * time.Second)
+		if valid := rejected(); missing != 1 || valid != 0 {
+			t.Errorf("got %d and then %d, want 1 and then 0", missing, valid)
+		}
 	})
 }

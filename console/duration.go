@@ -1,0 +1,17 @@
+package console
+
+import (
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/textparse"
+)
+
+// parseDuration parses a field or parameter as in a schedule file. The caller checks
+// its sign.
+func parseDuration(name, text string) (time.Duration, error) {
+	d, err := textparse.SignedDuration(text)
+	if err != nil {
+		return 0, invalid("%s: %v", name, err)
+	}
+	return d, nil
+}
