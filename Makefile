@@ -171,6 +171,20 @@ cross: ## compile the public modules for PLATFORMS
 		$(GO) -C $$m build -gcflags 'all=-N -l -dwarf=false' $$packages; \
 	done; done
 
+# Deployment files (docs/deployment.md)
+
+.PHONY: alerts-check
+alerts-check: ## test the Prometheus alerting rules (needs promtool)
+	promtool test rules deploy/monitoring/rules_test.yaml
+
+.PHONY: image-check
+image-check: ## build the container image with PODMAN_BUILD_FLAGS and run a cluster (needs Podman)
+	@scripts/image-check.sh $(PODMAN_BUILD_FLAGS)
+
+.PHONY: kubernetes-check
+kubernetes-check: ## validate the manifests (needs etcd, kube-apiserver, kubectl and the file KEDA_CRDS)
+	@scripts/kubernetes-check.sh
+
 # Benchmarks and documentation
 
 BENCH ?= .

@@ -27,17 +27,17 @@ services:
   a:
     <<: *service
     environment: {<<: *node-environment, NODE_ID: a, CLUSTER_ADVERTISE: "a:7400"}
-    volumes: ["a:/data", "backups:/backups"]
+    volumes: ["data-a:/data", "backups:/backups"]
     ports: ["127.0.0.1:8081:8080"]
   b:
     <<: *service
     environment: {<<: *node-environment, NODE_ID: b, CLUSTER_ADVERTISE: "b:7400"}
-    volumes: ["b:/data", "backups:/backups"]
+    volumes: ["data-b:/data", "backups:/backups"]
     ports: ["127.0.0.1:8082:8080"]
   c:
     <<: *service
     environment: {<<: *node-environment, NODE_ID: c, CLUSTER_ADVERTISE: "c:7400"}
-    volumes: ["c:/data", "backups:/backups"]
+    volumes: ["data-c:/data", "backups:/backups"]
     ports: ["127.0.0.1:8083:8080"]
   worker:
     <<: *service
@@ -47,7 +47,7 @@ services:
       WORKER_TOKEN: ${WORKER_TOKEN:?set it in .env}
 
 volumes:
-  a:
-  b:
-  c:
+  data-a:
+  data-b:
+  data-c:
   backups:

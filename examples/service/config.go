@@ -105,7 +105,7 @@ func loadConfig(getenv func(string) string) (*config, error) {
 		env.errorf("MODE=worker requires NODES")
 	}
 	// Without CLUSTER_ADDR, each node would execute every schedule on its own.
-	env.requiredBy("CLUSTER_ADDR", "CLUSTER_PEERS", "CLUSTER_JOIN", "CLUSTER_ADVERTISE", "CLUSTER_HANDOVER")
+	env.requiredBy("CLUSTER_ADDR", "CLUSTER_PEERS", "CLUSTER_JOIN", "CLUSTER_ADVERTISE")
 	env.requiredBy("WORKER_TOKEN", "GRPC_ADDR", "NODES")
 	env.requiredBy("GRPC_TLS_CERT", "GRPC_TLS_KEY")
 	return cfg, errors.Join(env.errs...)
