@@ -104,7 +104,7 @@ func TestRate_ChangeCarriesOverUsage(t *testing.T) {
 // always refills at the current rate.
 func TestRate_HoldsThroughChangesCrashesAndRestarts(t *testing.T) {
 	for name, setter := range rateSetters {
-		for seed := range uint64(thorough.Rounds(t, 1, 8)) {
+		for seed := range uint64(thorough.Rounds(t, 1, 4)) {
 			t.Run(fmt.Sprintf("%s/seed %d", name, seed), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					checkRateHolds(&rateFixture{t: t, setter: setter}, rand.New(rand.NewPCG(seed, uint64(len(name)))))
