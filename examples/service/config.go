@@ -41,9 +41,11 @@ type grpcConfig struct {
 }
 
 type backupConfig struct {
-	dir      string
-	interval time.Duration
-	keep     int
+	url         string
+	autoRestore bool
+	dir         string
+	interval    time.Duration
+	keep        int
 }
 
 // loadConfig reads the environment and reports all invalid variables together.
@@ -85,9 +87,11 @@ func loadConfig(getenv func(string) string) (*config, error) {
 			insecure:     env.flag("GRPC_INSECURE"),
 		},
 		backup: backupConfig{
-			dir:      env.get("BACKUP_DIR"),
-			interval: env.duration("BACKUP_INTERVAL", time.Hour),
-			keep:     env.count("BACKUP_KEEP", 48),
+			url:         env.get("BACKUP_URL"),
+			autoRestore: env.flag("RESTORE_IF_EMPTY"),
+			dir:         env.get("BACKUP_DIR"),
+			interval:    env.duration("BACKUP_INTERVAL", time.Hour),
+			keep:        env.count("BACKUP_KEEP", 48),
 		},
 	}
 

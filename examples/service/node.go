@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/offsite"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
@@ -57,6 +58,12 @@ func nodeOptions(cfg *config) []scheduler.Option {
 	}
 	if cfg.backup.dir != "" {
 		opts = append(opts, scheduler.WithBackups(cfg.backup.dir, cfg.backup.interval, cfg.backup.keep))
+	}
+	if cfg.backup.url != "" {
+		opts = append(opts, offsite.WithBackups(offsite.Config{URL: cfg.backup.url}))
+	}
+	if cfg.backup.autoRestore {
+		opts = append(opts, scheduler.WithAutoRestore())
 	}
 	for _, hook := range cfg.webhooks {
 		opts = append(opts, console.WithWebhook(hook))

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -29,6 +30,11 @@ func (n *Node) observeStatus() {
 		if n.cfg.Backups.Dir != "" {
 			g.Backups = append(g.Backups, telemetry.BackupGauge{
 				Destination: "local", Age: age(h.Backup.Time, started), Failing: h.Backup.Error != "",
+			})
+		}
+		if n.cfg.Offsite != nil && n.Replica.raft.Leading() {
+			g.Backups = append(g.Backups, telemetry.BackupGauge{
+				Destination: "offsite", Age: age(cmp.Or(h.Offsite.Synced, h.LeaderSince), started), Failing: h.Offsite.Error != "",
 			})
 		}
 		return g

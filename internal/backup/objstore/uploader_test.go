@@ -2,11 +2,13 @@ package objstore_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 func TestUploader_RestartContinuesWithoutSnapshot(t *testing.T) {
@@ -118,6 +120,25 @@ func TestUploader_StartsOverAfterObjectsAreDeleted(t *testing.T) {
 		noError(t, b.Delete(t.Context(), b.keys("")))
 		time.Sleep(10 * time.Second)
 		b.wantRuns("", latest, 2)
+	})
+}
+
+func TestUploader_StartsOverAfterLogIsCompacted(t *testing.T) {
+	thorough.Only(t)
+	withBucket(t, func(t *testing.T, b *memBucket) {
+		s := b.start(t.TempDir())
+		b.hang.Store(true)
+		const runs = 2500 // more entries and bytes than the log retains
+		for range runs {
+			apitest.Enqueue(t, s, apitest.Echo, strings.Repeat("x", 40<<10), scheduler.In(time.Hour))
+			time.Sleep(10 * time.Millisecond)
+		}
+
+		b.hang.Store(false)
+		time.Sleep(time.Minute)
+		wantReason(t, s, "")
+		b.wantObjects("stream.json", 2)
+		b.wantRuns("", latest, runs)
 	})
 }
 
