@@ -310,6 +310,8 @@ func (d *document) scheduleFields() object {
 		data = []byte(strings.NewReplacer(
 			"#/$defs/schedule", "#/components/schemas/"+name, "#/$defs/step", "#/components/schemas/StepFields",
 		).Replace(string(data)))
+		// Responses share this schema and never contain null, so keep their types plain.
+		data = regexp.MustCompile(`\[\s*("\w+"),\s*"null"\s*\]|,\s*"?null\b"?|"patternProperties": \{[^}]*\}\s*\},`).ReplaceAll(data, []byte("$1"))
 		var file struct {
 			Defs map[string]object `json:"$defs"`
 		}
@@ -317,6 +319,8 @@ func (d *document) scheduleFields() object {
 			panic(err)
 		}
 		d.schemas[name] = object{"type": "object", "description": d.docs[name], "properties": file.Defs["schedule"]["properties"]}
+		// New dialects are added over time, so generated clients must not validate the name.
+		delete(file.Defs["schedule"]["properties"].(map[string]any)["dialect"].(map[string]any), "pattern")
 		d.schemas["StepFields"] = file.Defs["step"]
 	}
 	return object{"$ref": "#/components/schemas/" + name}

@@ -13,8 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
-	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/schedulertest"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -36,7 +36,8 @@ func TestDefaults_MatchConstants(t *testing.T) {
 		"Versions per schedule":                 store.MaxVersions,
 		"Schedule file size":                    byteSize(schedfile.MaxBytes),
 		"Schedule file nesting depth":           schedfile.MaxDepth,
-		"iCalendar file size":                   byteSize(trigger.MaxICS),
+		"iCalendar file size":                   byteSize(icalendar.MaxFile),
+		"Stored times of an iCalendar file":     byteSize(icalendar.MaxStored),
 		"Steps per run":                         store.MaxSteps,
 		"Dependencies per step":                 store.MaxNeeds,
 		"Cleanup's wait for a canceled handler": store.StopTimeout,

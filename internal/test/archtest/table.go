@@ -36,7 +36,7 @@ var Escapement = ImportPolicy{
 		// The public API.
 		{Path: ".", May: []string{
 			"internal/backup", "internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
-			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/fastjson", "internal/runspec",
+			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec",
 		}},
 
 		// The node wires the components together.
@@ -81,7 +81,8 @@ var Escapement = ImportPolicy{
 		{Path: "internal/session", May: []string{"store", "worker", "internal/dispatch"}},
 
 		// Schedules.
-		{Path: "internal/schedule/trigger", May: []string{"store", "engine/cron"}},
+		{Path: "internal/schedule/trigger", May: []string{"store", "engine/cron", "internal/schedule/icalendar"}},
+		{Path: "internal/schedule/icalendar"},
 
 		{Path: "internal/schedule/ledger", Pure: true, May: []string{"internal/message", "store", "internal/schedule/trigger"}},
 
@@ -92,7 +93,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
-			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/runspec", "dag",
+			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag",
 		}},
 
 		// Shared utilities.
@@ -112,7 +113,7 @@ var Escapement = ImportPolicy{
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},
 		// A test in the ai module checks these rows.
 		{Path: "ai", May: []string{".", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind"}}, // never the root's internal packages
-		{Path: "ai/internal/..."},
+		{Path: "ai/internal/...", May: []string{"ai/internal/textparse"}},
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai"}},
 		{Path: "ai/mcp", May: []string{".", "ai"}},
@@ -165,7 +166,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/clock", "internal/disk", "internal/message"},
+	Everyone: []string{"internal/textparse", "internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []RestrictedModule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
@@ -173,8 +174,8 @@ var Escapement = ImportPolicy{
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
 		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer"}, "confined to the file parsers"},
 		{"github.com/spf13", []string{"internal/cli"}, "confined to the command-line tool"},
-		{"github.com/emersion/go-ical", []string{"internal/schedule/trigger"}, "confined to internal/schedule/trigger"},
-		{"github.com/teambition/rrule-go", []string{"internal/schedule/trigger"}, "confined to internal/schedule/trigger"},
+		{"github.com/emersion/go-ical", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
+		{"github.com/teambition/rrule-go", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
 		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/test/apitest/remotetest"}, "confined to worker/remote"},
 		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "confined to worker/remote"},
 		{"github.com/minio/minio-go", []string{"internal/backup/s3", "offsite", "recovery", "internal/test/s3test"}, "confined to off-site backups"},
