@@ -149,6 +149,7 @@ func workerOf(opts []Option) (node.Config, error) {
 		{"WithPrune", c.prune},
 		{"WithZone", c.zone != ""},
 		{"WithMaxPayload", c.MaxPayload != defaultMaxPayload},
+		{"WithRunCache", c.RunCache != 0},
 		{"WithRetention", c.Retention != dispatch.Retention(defaultRetention)},
 		{"WithBackups", c.Backups.Dir != ""},
 		{"WithOnFailed", c.Failed != nil},

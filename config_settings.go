@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // settings describes the options for display in the console, omitting secrets.
@@ -60,6 +61,7 @@ func (c *config) describe() []bridge.Setting {
 		{Name: "WithPrune", Value: given(c.prune, "on")},
 		{Name: "WithZone", Value: cmp.Or(c.zone, "UTC")},
 		{Name: "WithMaxPayload", Value: fmt.Sprintf("%d KiB", c.MaxPayload>>10)},
+		{Name: "WithRunCache", Value: fmt.Sprintf("%d KiB", cmp.Or(c.RunCache, store.DefaultCacheBytes)>>10)},
 		{Name: "WithRetention", Value: fmt.Sprintf("%v h, %d runs, %d ticks, %d MiB", keep.MaxAge.Hours(), keep.MaxRuns, keep.MaxTicks, keep.MaxBytes>>20)},
 		{Name: "WithBackups", Value: given(c.Backups.Dir != "", "every %v to %s, retaining %d", c.Backups.Every, c.Backups.Dir, c.Backups.Keep)},
 		{Name: "offsite.WithBackups", Value: given(c.Offsite != nil, "%v", c.Offsite)},

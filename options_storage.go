@@ -84,6 +84,22 @@ func WithMaxPayload(n int) Option {
 	})
 }
 
+// WithRunCache sets the memory, in bytes, for pending runs that are held with
+// their inputs. Each further run takes about 100 bytes, and its input and
+// checkpoint are read from the data directory shortly before it starts. Inputs
+// waiting to be written are limited to six times this size.
+//
+// The default is 8 MiB. It may differ between nodes, and has no effect without
+// [WithDataDir].
+func WithRunCache(bytes int) Option {
+	return option(func(c *config) {
+		if bytes < 1 {
+			c.addError(fmt.Errorf("run cache size must be positive, got %d: %w", bytes, ErrInvalid))
+		}
+		c.RunCache = bytes
+	})
+}
+
 // WithBackups writes a backup to dir at the given interval and retains the newest
 // keep. It also archives the Raft log once per second, so [Scheduler.At] and
 // [RestoreAt] can reach any time since the oldest backup. It requires

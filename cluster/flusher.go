@@ -45,10 +45,14 @@ type flusher struct {
 	fault    atomic.Pointer[StorageError]
 	watchdog writeWatchdog // detects hung commits
 
+	dirtyBytes    atomic.Int64 // payload size of the next flush
+	capacityFreed broadcaster  // wakes awaitCapacity
+
 	busy     chanLock // guards the fields below; held across Commit
 	pending  *store.Flush
-	config   []byte // Raft configuration for pending
-	size     int    // rows in pending
+	loaded   *store.Flush // pending with its evicted payloads, or nil
+	config   []byte       // Raft configuration for pending
+	size     int          // rows in pending
 	took     time.Duration
 	ended    time.Time // end of the last commit
 	failures int
@@ -74,7 +78,9 @@ func (f *flusher) lock()   { f.busy <- struct{}{} }
 func (f *flusher) unlock() { f.busy.unlock() }
 
 // changed records a state change and the number of unflushed rows.
-func (f *flusher) changed(rows int) {
+func (f *flusher) changed(st *store.State) {
+	f.setDirtyBytes(int64(st.DirtyBytes()))
+	rows := st.Unflushed()
 	before := int(f.rows.Swap(int64(rows)))
 	first := !f.dirty.Swap(true)
 	urgent, lag := f.limits()
@@ -92,10 +98,11 @@ func (f *flusher) limits() (urgent, lag int) {
 
 func (f *flusher) failure() *StorageError { return f.fault.Load() }
 
-// full reports whether the unflushed rows have reached MaxUnflushed, so that new
-// work must wait. It is false while Storage is failing, when calls are rejected instead.
+// full reports whether the unflushed rows or payloads have reached their limit, so
+// that new work must wait. It is false while Storage is failing, when calls are
+// rejected instead.
 func (f *flusher) full() bool {
-	return f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) && f.fault.Load() == nil
+	return (f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), blockIntakeAt)) && f.fault.Load() == nil
 }
 
 // run schedules flushes until quit is closed.
@@ -122,6 +129,9 @@ func (f *flusher) due() time.Time {
 
 	if f.failures > 0 {
 		return f.ended.Add(min(flushPause<<min(f.failures, 10), flushBackoff))
+	}
+	if f.exceeds(f.dirtyBytes.Load(), flushNowAt) {
+		return time.Now()
 	}
 
 	// Storage shares the disk with the latency-critical log, so limit its duty
@@ -198,13 +208,14 @@ func (f *flusher) takeLocked() {
 	defer r.mu.Unlock()
 	f.size = r.state.Unflushed()
 	f.pending = r.state.TakeFlush()
+	f.setDirtyBytes(0)
 	f.config = r.configuration
 }
 
 func (f *flusher) commitLocked() error {
 	started := time.Now()
 	f.watchdog.begin()
-	err := f.node.cfg.Storage.Commit(f.pending, f.config)
+	err := f.writeLocked()
 	f.watchdog.end()
 	f.ended = time.Now()
 	f.took = f.ended.Sub(started)
@@ -238,7 +249,8 @@ func (f *flusher) flushedLocked() {
 	r.state.Flushed(f.pending)
 	f.rows.Store(int64(r.state.Unflushed()))
 	r.mu.Unlock()
-	f.pending = nil
+	f.evictLocked()
+	f.pending, f.loaded = nil, nil
 }
 
 // recordFailure marks Storage as failing. The watchdog may call it during a Commit.
@@ -248,6 +260,7 @@ func (f *flusher) recordFailure(err error) {
 		f.node.log.Error("storage failed; rejecting calls until it recovers", keyError, err)
 		f.node.health.failed(fault)
 	}
+	f.capacityFreed.send()
 	f.node.batcher.rejectThrottled(f.node.storageRejection(fault))
 }
 
@@ -276,14 +289,15 @@ func (f *flusher) flushThrough(ctx context.Context, index uint64) error {
 
 // load replaces the in-memory state with the contents of Storage.
 func (f *flusher) load() error {
-	state, config, err := loadState(f.node.cfg.Storage)
+	state, config, err := loadState(f.node.cfg.Storage, f.node.cfg.Eviction)
 	if err != nil {
 		return err
 	}
 
-	f.pending, f.config = nil, nil
+	f.pending, f.loaded, f.config = nil, nil, nil
 	f.at.Store(&storagePosition{state.Meta().Index, state.Meta().Term, config})
 	f.rows.Store(0)
+	f.setDirtyBytes(0)
 	f.node.replica.replace(state, config)
 	return nil
 }
@@ -307,13 +321,13 @@ func (f *flusher) replace(r io.Reader) error {
 }
 
 // loadState reads the state and the Raft configuration from s.
-func loadState(s Storage) (*store.State, []byte, error) {
+func loadState(s Storage, e *store.Eviction) (*store.State, []byte, error) {
 	img, err := s.Image()
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: read storage: %w", ErrDamaged, err)
 	}
 
-	state := store.NewState()
+	state := store.NewEvictingState(e)
 	if img.Meta.Index == 0 && img.Meta.Legacy == nil {
 		return state, nil, nil
 	}

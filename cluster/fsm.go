@@ -43,6 +43,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 		return nil
 	}
 
+	n.flusher.awaitCapacity()
 	own := n.batcher.claim(l.Data)
 	b, err := f.batch(l, own)
 	var results []store.Result

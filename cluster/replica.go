@@ -22,7 +22,7 @@ type replica struct {
 	cfg      *Setup
 	clocks   *clusterClock
 	parking  *haltState
-	onChange func(unflushed int) // notifies the flusher; called under mu
+	onChange func(*store.State) // notifies the flusher; called under mu
 
 	applied atomic.Uint64 // last applied index; written under mu
 	leading atomic.Bool   // between OnLead(true) and OnLead(false); written under mu
@@ -137,7 +137,7 @@ func (r *replica) apply(l *raft.Log, b *store.Batch) (results []store.Result, er
 
 	r.setApplied(l.Index)
 	r.clocks.applied(b.Wall, r.state.Meta().Elapsed)
-	r.onChange(r.state.Unflushed())
+	r.onChange(r.state)
 	return results, nil
 }
 
@@ -152,7 +152,7 @@ func (r *replica) configure(index, term uint64, c raft.Configuration) {
 		r.state.Advance(index, term)
 		r.setApplied(index)
 	}
-	r.onChange(r.state.Unflushed())
+	r.onChange(r.state)
 }
 
 // advance moves the applied index past entries that carry no commands.

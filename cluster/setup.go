@@ -108,6 +108,12 @@ type Setup struct {
 	// block until a flush completes or their context is done.
 	MaxUnflushed int
 
+	// Eviction, if set, limits the memory of pending runs. Its Source must read
+	// from Storage. Records from the state and its events may then be
+	// [store.Run.Evicted]; see [Node.LoadPayloads]. Storage always receives
+	// complete records.
+	Eviction *store.Eviction
+
 	// TrailingBytes is the approximate amount of flushed log retained for lagging
 	// followers (default 256 MiB).
 	TrailingBytes int64
@@ -213,6 +219,7 @@ func (c Setup) withDefaults() (Setup, error) {
 
 	rejectIf := found.addIf
 	rejectIf(c.ID == "", "ID is required")
+	rejectIf(c.Eviction != nil && c.Eviction.CacheBytes < 0, "Eviction.CacheBytes must not be negative")
 	rejectIf(c.Storage == nil, "Storage is required")
 	rejectIf(c.MaxBatchBytes < 0 || c.MaxBatchBytes > MaxEntryBytes, "MaxBatchBytes is %d, must be between 1 and %d", c.MaxBatchBytes, MaxEntryBytes)
 	rejectIf(c.MaxLevel > store.FormatLevel, "MaxLevel must be at most %d, got %d", store.FormatLevel, c.MaxLevel)

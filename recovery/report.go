@@ -55,7 +55,7 @@ func (r *Report) describe(db *boltstore.Store) error {
 	if err != nil {
 		return err
 	}
-	state := store.NewState()
+	state := store.NewEvictingState(&store.Eviction{CacheBytes: store.DefaultCacheBytes, Source: db})
 	if err := state.Load(img); err != nil {
 		return err
 	}
@@ -68,10 +68,8 @@ func (r *Report) describe(db *boltstore.Store) error {
 	}
 
 	r.UnfinishedRuns, r.FinishedRuns, r.Schedules = int64(state.Live()), db.Stats().FinalRuns, int64(state.NumSchedules())
-	for run := range state.LiveRuns() {
-		if run.State == store.Assigned || run.State == store.Running {
-			r.RunningRuns++
-		}
+	for range state.LeasedRuns() {
+		r.RunningRuns++
 	}
 	if r.RunningRuns > 0 {
 		r.warnf("runs that were executing may execute again: %d", r.RunningRuns)

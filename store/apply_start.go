@@ -26,7 +26,7 @@ func (s *startRules) runNow(c *RunNow) Result {
 		return Result{Code: CodeNotFound, Text: c.Schedule}
 	case !c.Run.Valid():
 		return Result{Code: CodeInvalid, Run: c.Run, Text: "run ID is not a UUIDv7"}
-	case s.runs.live[c.Run] != nil || s.runs.recent.arrivedAfter(c.Run, 0): // a duplicate call
+	case s.runs.LiveRun(c.Run) != nil || s.runs.recent.arrivedAfter(c.Run, 0): // a duplicate call
 		return Result{Code: CodeConflict, Run: c.Run}
 	}
 
@@ -124,7 +124,7 @@ func (s *startRules) start(c *StartCommand) Result {
 // startRun releases a queued run. A manual run adopts the schedule's current input
 // and options; a revived run keeps its own.
 func (s *startRules) startRun(n *Schedule, w *Wait, start RunNow) {
-	r := s.runs.live[w.Run]
+	r := s.runs.LiveRun(w.Run)
 	next := *r
 	next.Due, next.More = s.meta.Elapsed, r.more()
 	if w.Kind == WaitManual && r.More.Nominal == 0 { // not a replacement created by a tick
@@ -158,7 +158,7 @@ func (s *startRules) startTick(n *Schedule, w *Wait, start RunNow) {
 	r.More.expireAfter(r.Spec, from)
 
 	switch {
-	case s.runs.live[start.Run] != nil:
+	case s.runs.LiveRun(start.Run) != nil:
 		t.Outcome, t.Run, t.Reason, t.Late = TickBlocked, RunID{}, idInUse, 0
 	case s.expired(r.More):
 		t.Outcome, t.Run, t.Reason, t.Late = TickMissed, RunID{}, HadExpired, 0
@@ -273,7 +273,7 @@ func (s *startRules) deleteSchedule(d *DeleteSchedule) Result {
 	// keep the original outcome.
 	for _, w := range requested {
 		if w.Kind.OfRun() {
-			s.finisher.cancel(s.runs.live[w.Run], "canceled: "+reason+" before its turn came")
+			s.finisher.cancel(s.runs.LiveRun(w.Run), "canceled: "+reason+" before its turn came")
 			continue
 		}
 		t := Tick{Schedule: old.ledgerOn(old.TriggerOf(&w).TickClock()), From: w.From, To: w.To, Outcome: TickMissed, Reason: reason, Backfill: true}
@@ -290,7 +290,7 @@ const lateAfter = int64(10e9)
 // outage, the leader creates them before the new program can remove the schedule.
 func (s *startRules) cancelCatchUp(sc *Schedule, reason string) {
 	for _, id := range sc.Live {
-		r := s.runs.live[id]
+		r := s.runs.LiveRun(id)
 		if r == nil || r.begun() || !r.More.Late {
 			continue
 		}
@@ -359,7 +359,7 @@ func (s *startRules) replaceLive(n *Schedule) (free bool) {
 	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID
 	for _, id := range n.Live {
-		if r := s.runs.live[id]; r != nil {
+		if r := s.runs.LiveRun(id); r != nil {
 			s.finisher.cancel(r, reason)
 		}
 		if s.AtLevel(Level2) && s.finisher.stepIndex.hasCleanup(id) {
@@ -368,7 +368,7 @@ func (s *startRules) replaceLive(n *Schedule) (free bool) {
 	}
 
 	for s.AtLevel(Level2) && len(n.Waiting) > 0 && n.Waiting[0].Kind == WaitManual {
-		s.finisher.cancel(s.runs.live[n.Waiting[0].Run], reason)
+		s.finisher.cancel(s.runs.LiveRun(n.Waiting[0].Run), reason)
 		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if it is empty
 	}
 	n.Live = cleaning

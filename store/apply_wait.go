@@ -256,4 +256,4 @@ func (s *runTable) countSuccessor(r *Run, by int) {
 
 // LiveSuccessor returns the current run of the continue-as-new chain that began
 // with origin, or nil.
-func (s *runTable) LiveSuccessor(origin RunID) *Run { return s.live[s.successors[origin]] }
+func (s *runTable) LiveSuccessor(origin RunID) *Run { return s.LiveRun(s.successors[origin]) }

@@ -111,7 +111,7 @@ func (s *State) correctLeap(c *clockJumpAdjuster) {
 }
 
 func (s *runTable) correctLeap(c *clockJumpAdjuster) {
-	for _, r := range s.live { // order does not matter
+	for r := range s.LiveRuns() { // order does not matter
 		if n := c.run(r, s.meta.Elapsed); n != nil {
 			s.replace(r, n)
 		}

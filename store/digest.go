@@ -13,14 +13,21 @@ import (
 // Digest returns a canonical hash of the state, which is equal on replicas that
 // applied the same entries. It excludes unflushed history and derived indexes. It
 // encodes every live record.
+//
+// Evicted payloads are read back, so eviction does not affect the digest. If one
+// is unreadable, the digest differs from that of an intact replica.
 func (s *State) Digest() uint64 {
 	d := stateHasher{h: xxhash.New(), throttle: s.throttle}
 	d.add(&s.meta)
 	for _, p := range s.runTable.recent.pages {
 		d.add(&p.Arrivals)
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(s.runTable.live), RunID.Compare) {
-		d.add(s.runTable.LiveRun(id))
+	for r := range s.runTable.oldestRuns() {
+		whole := [...]*Run{r}
+		if err := s.runTable.eviction.Load(whole[:]); err != nil {
+			d.bytes([]byte(err.Error()))
+		}
+		d.add(whole[0])
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.scheduleTable.byID)) {
 		d.add(s.scheduleTable.Schedule(id))

@@ -31,6 +31,9 @@ type Flush struct {
 	finished finishedRunIndex          // index of Runs
 	runsHint int                       // initial capacity of Runs
 	packed   map[string]*scheduleEntry // see Rest
+
+	payloadBytes int // see [State.DirtyBytes]
+	evictNext    int // position of [State.Evict] in Runs
 }
 
 // VersionKey identifies a version of a schedule.

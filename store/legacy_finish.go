@@ -25,7 +25,7 @@ func (s legacyRules) finishMigration() {
 	s.meta.Forgotten = s.meta.Index - 1
 
 	// a39920b kept the start deadline of a run that had started, and ignored it.
-	for _, r := range s.runTable.live { // runs are independent, so order does not matter
+	for r := range s.LiveRuns() { // runs are independent, so order does not matter
 		if r.Attempt > 0 && r.More != nil && r.More.ExpireAt != 0 {
 			n := *r
 			n.More = r.more()

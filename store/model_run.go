@@ -106,6 +106,8 @@ type Run struct {
 
 	slot uint32 // see listed
 	hash uint32 // cached hash of Key in [meterTable]
+
+	inputRef, checkpointRef payloadRef // valid while the payload is evicted; see [Run.Evicted]
 }
 
 // RunMore holds a run's less common fields. It is immutable like its Run.
@@ -252,9 +254,9 @@ func (r *Run) lastAttempt() *Attempt {
 // weight approximates the bytes the run's row takes on disk. It is part of the
 // replicated accounting, so it depends on nothing but the row.
 func (r *Run) weight() int64 {
-	n := 128 + len(r.Input) + len(r.Key) + len(r.Worker)
+	n := 128 + r.PayloadBytes() + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {
-		n += len(m.Result) + len(m.Error) + len(m.Checkpoint) + len(m.Unique) + len(m.Schedule)
+		n += len(m.Result) + len(m.Error) + len(m.Unique) + len(m.Schedule)
 		for i := range m.Attempts {
 			n += 48 + len(m.Attempts[i].Error) + len(m.Attempts[i].Worker)
 		}

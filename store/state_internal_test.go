@@ -206,7 +206,7 @@ func TestAddSteps_SuspendedChildrenAreNotBlocked(t *testing.T) {
 			ID: id, State: Scheduled, Due: Never, Step: &Step{Parent: run.ID, node: &stepNode{run: id, open: 1}},
 			More: &RunMore{Steps: &Steps{Added: 1, Awaits: []RunID{{3}}}},
 		}
-		s.runTable.live[id] = step
+		s.runTable.decoded[id] = step
 		f.join(step)
 	}
 	if s.steps.tooManyBlocked(run, &AddSteps{Steps: []NewStep{{Step: Step{Needs: []RunID{{2}}}}}}) {
@@ -230,9 +230,9 @@ func TestAddSteps_RecountsBlockedStepsOnlyNearLimit(t *testing.T) {
 	}
 
 	first, next := RunID{2}, RunID{3}
-	s.runTable.live[run.ID] = &Run{ID: run.ID, State: Running, More: &RunMore{Steps: &Steps{Added: 2}}}
-	s.runTable.live[first] = &Run{ID: first, State: Running, Step: &Step{Parent: run.ID, Number: 1}}
-	s.runTable.live[next] = &Run{ID: next, Due: Never, Step: &Step{Parent: run.ID, Number: 2, Needs: []RunID{first}}}
+	s.runTable.decoded[run.ID] = &Run{ID: run.ID, State: Running, More: &RunMore{Steps: &Steps{Added: 2}}}
+	s.runTable.decoded[first] = &Run{ID: first, State: Running, Step: &Step{Parent: run.ID, Number: 1}}
+	s.runTable.decoded[next] = &Run{ID: next, Due: Never, Step: &Step{Parent: run.ID, Number: 2, Needs: []RunID{first}}}
 	loaded := newStepIndex(s.runTable)
 	loaded.load()
 	if n := loaded.byParent[run.ID].blocked; n != 1 {

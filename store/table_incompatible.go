@@ -65,7 +65,7 @@ func (s *runTable) countIncompatible(r *Run, reason Outcome, by int) {
 func (s *runTable) Misfits() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		for id := range s.misfits {
-			if !yield(s.live[id]) {
+			if !yield(s.LiveRun(id)) {
 				return
 			}
 		}

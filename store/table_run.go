@@ -2,7 +2,6 @@ package store
 
 import (
 	"iter"
-	"maps"
 )
 
 // runTable holds the live runs and tracks their rows in the next flush. To change a
@@ -12,7 +11,14 @@ type runTable struct {
 	queues *queueTable
 	recent *recentRuns
 
-	live    map[RunID]*Run
+	// Look runs up with LiveRun. When a packed run changes, its new version goes
+	// into decoded and shadows the packed one.
+	decoded     map[RunID]*Run
+	packed      packedRuns
+	onlyPacked  int       // live runs that are not in decoded
+	eviction    *Eviction // nil if runs are never evicted
+	cachedBytes int       // sum of [Eviction.savings] over decoded
+
 	misfits map[RunID]struct{} // see [State.Misfits]
 	unread  map[string]Unread  // by task, see [State.Unread]
 	paused  int                // number of directly paused runs
@@ -22,15 +28,23 @@ type runTable struct {
 
 func newRunTable(b *base, q *queueTable) *runTable {
 	return &runTable{
-		base: b, queues: q, recent: &recentRuns{base: b}, live: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
+		base: b, queues: q, recent: &recentRuns{base: b}, decoded: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
 		successors: make(map[RunID]RunID),
 	}
 }
 
-func (s *runTable) load(r *Run) {
+// load adds a stored run, evicted if the cache is full.
+func (s *runTable) load(r *Run) error {
 	r.Spec = s.specs.share(r.Spec)
-	s.live[r.ID] = r
 	s.count(r, +1)
+	saved := s.eviction.savings(r)
+	if saved > 0 && s.cachedBytes+saved > s.eviction.CacheBytes {
+		s.putEvicted(r)
+		return s.eviction.spill(r)
+	}
+	s.decoded[r.ID] = r
+	s.cachedBytes += saved
+	return nil
 }
 
 // count adds (by = 1) or removes (by = -1) a live run in all indexes.
@@ -59,8 +73,23 @@ func (s *runTable) replace(r, n *Run) {
 		n.hash = 0
 	}
 	s.count(n, +1)
-	s.live[n.ID] = n
+
+	before := len(s.decoded) // comparing lengths saves a map lookup
+	s.decoded[n.ID] = n
+	s.cachedBytes += s.eviction.savings(n)
+	if r != nil {
+		s.superseded(r, len(s.decoded) == before)
+	}
 	*s.changed(n) = ChangedRun{ID: n.ID, Run: n}
+}
+
+// superseded removes the previous version of a run from the memory accounting.
+func (s *runTable) superseded(r *Run, wasDecoded bool) {
+	if wasDecoded {
+		s.cachedBytes -= s.eviction.savings(r)
+	} else {
+		s.onlyPacked--
+	}
 }
 
 // publish replaces the live run r with n and emits an event of the given kind.
@@ -86,7 +115,11 @@ func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 // archive removes the live run r and writes n to a history segment.
 func (s *runTable) archive(r, n *Run, seg SegmentKey) {
 	s.count(r, -1)
-	delete(s.live, r.ID)
+	before := len(s.decoded)
+	delete(s.decoded, r.ID)
+	s.superseded(r, len(s.decoded) < before)
+	s.packed.remove(r.ID)
+
 	*s.changed(n) = ChangedRun{ID: n.ID, Run: n, Final: true, Segment: seg, Gone: r.window != s.window}
 	s.dirty.finished.add(s.dirty.Runs, n.slot)
 }
@@ -104,13 +137,15 @@ func (s *runTable) changed(n *Run) *ChangedRun {
 	if n.listed != s.window {
 		n.listed, n.slot = s.window, s.dirty.addRun()
 	}
-	return &s.dirty.Runs[n.slot]
+	c := &s.dirty.Runs[n.slot]
+	s.dirty.payloadBytes += s.eviction.flushBytes(n) - s.eviction.flushBytes(c.Run)
+	return c
 }
 
 // filterLive returns the IDs of unfinished runs, or nil.
 func (s *runTable) filterLive(ids []RunID) (live []RunID) {
 	for _, id := range ids {
-		if s.live[id] != nil {
+		if s.LiveRun(id) != nil {
 			live = append(live, id)
 		}
 	}
@@ -121,7 +156,7 @@ func (s *runTable) filterLive(ids []RunID) (live []RunID) {
 // would lose its queue position, and starve a schedule whose queueing delay exceeds
 // its period.
 func (s *runTable) singleUnstarted(live []RunID) bool {
-	return len(live) == 1 && !s.live[live[0]].begun()
+	return len(live) == 1 && !s.LiveRun(live[0]).begun()
 }
 
 // PausedBy returns the nearest paused run among r and its ancestors, or nil. A
@@ -137,7 +172,7 @@ func (s *runTable) PausedBy(r *Run) *Run {
 		if r.Step == nil {
 			return nil
 		}
-		r = s.live[r.Step.Owner()]
+		r = s.LiveRun(r.Step.Owner())
 	}
 	return nil
 }
@@ -147,7 +182,7 @@ func (s *runTable) PausedBy(r *Run) *Run {
 //
 // Flush progress differs between nodes, so Apply must use only live runs.
 func (s *runTable) Run(id RunID) *Run {
-	if r := s.live[id]; r != nil {
+	if r := s.LiveRun(id); r != nil {
 		return r
 	}
 	return s.final(id)
@@ -168,24 +203,31 @@ func (s *runTable) final(id RunID) *Run {
 	return c.Run
 }
 
-// LiveRun returns an unfinished run, or nil.
-func (s *runTable) LiveRun(id RunID) *Run { return s.live[id] }
+// LiveRun returns an unfinished run, or nil. In a state with an [Eviction], each
+// call may return a new copy, and any record may be [Run.Evicted].
+func (s *runTable) LiveRun(id RunID) *Run {
+	r := s.decoded[id]
+	if r != nil || s.onlyPacked == 0 {
+		return r
+	}
+	if r = s.packed.get(id); r != nil && r.Key != "" {
+		r.hash = s.queues.meters.byKey.Hash(r.KeyID())
+	}
+	return r
+}
 
 // Newest reports whether r, taken from the last entry's events, is still the run's
 // live record. It usually avoids a map lookup.
 func (s *runTable) Newest(r *Run) bool {
 	if r.listed != s.window || int(r.slot) >= len(s.dirty.Runs) {
-		return s.live[r.ID] == r
+		return s.decoded[r.ID] == r
 	}
 	c := &s.dirty.Runs[r.slot]
 	return c.Run == r && !c.Final
 }
 
-// LiveRuns yields the live runs in no order.
-func (s *runTable) LiveRuns() iter.Seq[*Run] { return maps.Values(s.live) }
-
 // Live returns the number of live runs.
-func (s *runTable) Live() int { return len(s.live) }
+func (s *runTable) Live() int { return len(s.decoded) + s.onlyPacked }
 
 // An Unflushed is a run that changed since the last durable flush.
 type Unflushed struct {

@@ -132,7 +132,7 @@ func (s *stepIndex) waitFor(t *stepNode, steps []RunID) (n int) {
 // load rebuilds the index from the live runs.
 func (s *stepIndex) load() {
 	var steps, parents []*Run
-	for _, r := range s.runs.live {
+	for _, r := range s.runs.decoded { // steps and workflows are never packed
 		if r.Step != nil {
 			r.Step.node = &stepNode{run: r.ID}
 			steps = append(steps, r)

@@ -116,8 +116,11 @@ func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Pr
 	return Replay(ctx, db, p.Entries, progress)
 }
 
-// replayFlushRows limits the rows in one transaction of [Replay].
-const replayFlushRows = 100_000
+// Limits of one transaction of [Replay].
+const (
+	replayFlushRows  = 100_000
+	replayFlushBytes = 32 << 20
+)
 
 // Replay applies entries to the state in db, and returns how many it applied.
 func Replay(ctx context.Context, db cluster.Storage, entries EntryReader, progress Progress) (replayed uint64, err error) {
@@ -126,7 +129,9 @@ func Replay(ctx context.Context, db cluster.Storage, entries EntryReader, progre
 	if err != nil {
 		return 0, err
 	}
-	state := store.NewState()
+	eviction := &store.Eviction{CacheBytes: store.DefaultCacheBytes}
+	eviction.Source, _ = db.(store.RunSource)
+	state := store.NewEvictingState(eviction)
 	if err := state.Load(img); err != nil {
 		return 0, err
 	}
@@ -141,27 +146,35 @@ func Replay(ctx context.Context, db cluster.Storage, entries EntryReader, progre
 		if err := state.Replay(e); err != nil {
 			return 0, fmt.Errorf("entry %d: %w", e.Index, err)
 		}
-		if state.Unflushed() >= replayFlushRows {
-			if err := flushState(state, db); err != nil {
+		if state.Unflushed() >= replayFlushRows || state.DirtyBytes() >= replayFlushBytes {
+			if err := flushState(state, eviction, db); err != nil {
 				return 0, err
 			}
 		}
 		replayed++
 		progress.Report("replaying the log", int64(replayed), 0)
 	}
-	return replayed, flushState(state, db)
+	return replayed, flushState(state, eviction, db)
 }
 
-func flushState(state *store.State, db cluster.Storage) error {
+func flushState(state *store.State, eviction *store.Eviction, db cluster.Storage) error {
 	f := state.TakeFlush()
 	if f == nil {
 		return nil
 	}
-	if err := db.Commit(f, nil); err != nil {
+	whole, err := eviction.LoadFlush(f)
+	if err == nil {
+		err = db.Commit(whole, nil)
+	}
+	if err != nil {
 		return err
 	}
+
 	f.Rest()
 	state.Flushed(f)
+	for more := true; more; {
+		more = state.Evict(f)
+	}
 	return nil
 }
 

@@ -59,7 +59,7 @@ func New(cfg Config) *Dispatcher {
 	d.timers = timerQueue{cfg: &d.cfg, ready: &d.ready}
 	d.tracker = leaseTracker{
 		cfg: &d.cfg, ready: &d.ready, limits: &d.limits, fair: &d.fair, canaries: &d.canaries,
-		workers: make(map[uint64]*worker),
+		workers: make(map[uint64]*worker), deliveries: deliveryQueue{wake: make(chan struct{}, 1)},
 	}
 	d.pruner.keep = cfg.Retention
 	d.reset()
@@ -110,7 +110,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	for _, r := range st.StartsAhead() {
 		d.limits.restoreRate(r)
 	}
-	for r := range st.LiveRuns() {
+	for r := range st.ScanRuns() {
 		if r.State == store.Running {
 			d.tracker.adopt(st, r, now.elapsed)
 			d.timers.watch(r)
@@ -139,7 +139,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 
 // armRuns sets the timers of the selected live runs. Leased runs get only a deadline timer.
 func (d *Dispatcher) armRuns(st *store.State, now instant, which func(*store.Run) bool) {
-	for r := range st.LiveRuns() {
+	for r := range st.ScanRuns() {
 		if !which(r) {
 			continue
 		}

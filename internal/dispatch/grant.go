@@ -233,7 +233,7 @@ func (g *grantPass) front(t *priorityTier) (*runHeap, gateInput, *gate) {
 		if w == nil || lk.left() <= releaseAhead {
 			return w, lk, closed
 		}
-		e := g.ready.pop(w)
+		e, _ := g.ready.pop(w)
 		g.timers.wheels[e.clock].Set(e.due, timer{e.id, runDue})
 	}
 }
@@ -241,12 +241,13 @@ func (g *grantPass) front(t *priorityTier) (*runHeap, gateInput, *gate) {
 // take pops the candidate and leases it unless it was canceled, rescheduled, paused
 // or may have expired. A paused run is requeued when it resumes.
 func (g *grantPass) take(c *grantCandidate) {
-	e := g.ready.pop(c.heap)
+	e, key := g.ready.pop(c.heap)
 	r := g.st.LiveRun(e.id)
 	if r == nil || r.State != store.Scheduled || r.Due != e.due || r.Clock != e.clock || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {
 		return
 	}
-	if _, out := g.tracker.leases[e.id]; !out && g.ready.admitKey(&e, r, &c.input) {
+	if _, out := g.tracker.leases[e.id]; !out && g.ready.admitKey(key, r, &c.input) {
 		g.lease(&c.input, e.id)
+		g.tracker.countLoaded(c.input.worker, r)
 	}
 }

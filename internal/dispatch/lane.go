@@ -57,7 +57,7 @@ type queuedRun struct {
 
 	lastAttempt bool // see prefetchLimited
 
-	loose        *keyUsage // the run's key, if it waits in a keyless lane
+	loose        keyHandle // the run's key, if it waits in a keyless lane
 	avoidSession uint32
 }
 

@@ -37,6 +37,8 @@ type leaseTracker struct {
 
 	took map[string]time.Duration // moving average of attempt duration, by task
 
+	deliveries deliveryQueue
+
 	grants map[*worker][]Grant // collected from the entry being applied
 	at     instant             // when grants was started
 }
@@ -52,6 +54,7 @@ type orphanedLease struct {
 // reset clears all state except the workers.
 func (r *leaseTracker) reset() {
 	r.orphans, r.grants = nil, nil
+	r.deliveries.reset()
 	r.leases, r.victims = make(map[store.RunID]lease), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
 	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*keyUsage)
@@ -59,7 +62,7 @@ func (r *leaseTracker) reset() {
 	r.dead = make(map[uint64]bool)
 	r.silent = make(map[uint64]int64)
 	for _, w := range r.workers {
-		w.held, w.early, w.used, w.kept = 0, nil, nil, 0
+		w.held, w.early, w.used, w.kept, w.loadedBytes = 0, nil, nil, 0, 0
 	}
 }
 
@@ -243,9 +246,7 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 			grants = append(grants, Grant{Run: run, In: now.until(run)})
 		}
 	}
-	if len(grants) > 0 {
-		w.Assign(grants)
-	}
+	r.deliver(w, grants, false)
 }
 
 // reserve counts a lease toward the limits and its worker's load as soon as it is proposed.
@@ -301,7 +302,7 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 // assign sends the newly leased runs to their workers.
 func (r *leaseTracker) assign() {
 	for w, grants := range r.grants {
-		w.Assign(grants)
+		r.deliver(w, grants, true)
 	}
 	r.grants = nil
 }
@@ -490,6 +491,9 @@ func (r *leaseTracker) forgetSessions(e *draftEntry) {
 
 // next returns the ns until the next revocation, capped at sleep.
 func (r *leaseTracker) next(now instant, sleep int64) int64 {
+	if len(r.deliveries.unstarted) > 0 {
+		return 0
+	}
 	for _, o := range r.orphans {
 		sleep = min(sleep, o.due-now.elapsed)
 	}

@@ -158,6 +158,8 @@ type lease struct {
 	uses    []store.Use // worker resources
 	probe   bool        // probe for the queue's tripped circuit breaker
 	urgent  bool        // Critical priority
+
+	loadedBytes int32 // see maxLoadedBytes
 }
 
 // queues returns the run's queue and its tenant's queue.

@@ -29,6 +29,7 @@ type readyQueue struct {
 	reservation resourceReservation
 	strays      bool // see strayLocks
 	specs       store.Specs
+	looseKeys   keyHandles
 }
 
 // clear drops all queued runs.
@@ -43,6 +44,7 @@ func (b *readyQueue) clear(workers map[uint64]*worker) {
 	for k := range b.limits.keys.All() {
 		k.loose = 0
 	}
+	b.looseKeys = keyHandles{}
 	b.lanes, b.index.interned, b.reservation = make(map[laneKey]*runLane), make(map[string]*requirements), resourceReservation{}
 	b.setWorkers(workers)
 }
@@ -128,8 +130,7 @@ func (b *readyQueue) push(r *store.Run, now instant) {
 	e, k := entryOf(r, now), b.limits.keyOf(r)
 	at := b.limits.queue(r.Spec.Queue).laneKeyFor(k, now.elapsed)
 	if k != at {
-		e.loose = k
-		k.loose++
+		e.loose = b.looseKeys.retain(k)
 	}
 	l := b.lane(b.laneOf(r, at))
 	l.heaps[r.Spec.Priority].push(e)
@@ -140,11 +141,11 @@ func (b *readyQueue) push(r *store.Run, now instant) {
 
 // admitKey checks the per-key limits of a run that was queued in a lane shared by
 // many keys. If they block the run, it is requeued and admitKey returns false.
-func (b *readyQueue) admitKey(e *queuedRun, r *store.Run, l *gateInput) bool {
-	if e.loose == nil {
+func (b *readyQueue) admitKey(key *keyUsage, r *store.Run, l *gateInput) bool {
+	if key == nil {
 		return true
 	}
-	l.key = e.loose
+	l.key = key
 	if !l.key.full(l.queue.KeyLimit) && l.queue.KeyRate.Opens(l.key.next) <= l.elapsed {
 		return true
 	}
@@ -167,16 +168,17 @@ func entryOf(r *store.Run, now instant) queuedRun {
 }
 
 // pop removes and returns the first run in w, and frees its [runLane] if that is now empty.
-func (b *readyQueue) pop(w *runHeap) queuedRun {
-	e := w.pop()
-	if e.loose != nil {
-		e.loose.loose--
+// key is the run's key if it waited in a keyless lane.
+func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyUsage) {
+	e = w.pop()
+	if e.loose != 0 {
+		key = b.looseKeys.release(e.loose)
 	}
 	if w.lane.empty() {
 		w.lane.release()
 		delete(b.lanes, w.lane.at)
 	}
-	return e
+	return e, key
 }
 
 // ended handles a run that finished without a lease. It pops finished runs from the

@@ -201,11 +201,12 @@ func (a *timerQueue) decide(e *draftEntry) {
 
 // popTimers pops the timers that are due within releaseAhead.
 func (a *timerQueue) popTimers(e *draftEntry) (starts []startTimer, expired []store.RunID) {
+	expiredBytes := 0
 	for clock, wheel := range a.wheels {
 		// Decide early, so the lease is durable and at the worker by the due time.
 		until := e.on(store.Clock(clock)) + releaseAhead
 
-		for popped := 0; popped < maxPopped && e.decisions+len(starts) < maxDecisions && len(expired) < maxExpired; popped++ {
+		for popped := 0; popped < maxPopped && e.decisions+len(starts) < maxDecisions && len(expired) < maxExpired && expiredBytes < maxLoadedBytes; popped++ {
 			t, due, ok := wheel.Pop(until)
 			if !ok {
 				break
@@ -216,6 +217,9 @@ func (a *timerQueue) popTimers(e *draftEntry) (starts []startTimer, expired []st
 			case runExpires:
 				delete(a.expiries, t.id)
 				expired = append(expired, t.id)
+				if r := e.st.LiveRun(t.id); r.Evicted() {
+					expiredBytes += r.PayloadBytes()
+				}
 			case tickDue:
 				a.tick(e, t.schedule(), due)
 			case startDue:

@@ -99,7 +99,8 @@ func (q *queue) unblock() {
 // run, so keep it small.
 type keyUsage struct {
 	usage
-	loose int32 // runs waiting in keyless lanes; see [queue.laneKeyFor]
+	loose  int32     // runs waiting in keyless lanes; see [queue.laneKeyFor]
+	handle keyHandle // valid while loose > 0
 	store.Keyed
 	last  store.RunID // the last run that was leased
 	heaps []*runHeap  // blocked by this key

@@ -23,6 +23,7 @@ type worker struct {
 	capacity       int
 	reserved       int     // extra capacity for Critical runs
 	held           int     // applied and proposed leases
+	loadedBytes    int     // see maxLoadedBytes
 	early          []int64 // due times (elapsed ns) of grants that are not yet due
 
 	kept      int   // preempted slots reserved for Critical runs
@@ -56,12 +57,15 @@ func (w *worker) accepts(l *gateInput) bool {
 	if w.retired || !w.hasFree(l.at.uses()) {
 		return false
 	}
-	if early && len(w.early) >= maxEarly {
+	if early && (len(w.early) >= maxEarly || w.loadedBytes >= maxLoadedBytes) {
 		return false
 	}
 	limit, slots := w.capacity, w.effectiveSlots
 	if l.class == store.Critical {
 		limit, slots = limit+w.reserved, slots+w.reserved
+	}
+	if w.loadedBytes >= maxLoadedBytes {
+		limit = min(limit, slots)
 	}
 	switch l.prefetch {
 	case prefetchLimited:

@@ -199,6 +199,7 @@ func (w *worker) hasFree(uses []store.Use) bool {
 // count adds n (+1 or -1) times the lease's slot and resources to w.
 func (w *worker) count(l *lease, n int) {
 	w.held += n
+	w.loadedBytes += n * int(l.loadedBytes)
 	for _, u := range l.uses {
 		if w.used == nil {
 			w.used = make(map[string]int)

@@ -19,6 +19,7 @@ type alertQueue struct {
 	failed    func(ctx context.Context, r *store.Run, wall, elapsed int64) // optional
 	recovered func(ctx context.Context, r *store.Run, wall, elapsed int64) // optional
 	missed    func(ctx context.Context, sc *store.Schedule, t *store.Tick) // optional
+	runs      *Runs
 	log       *slog.Logger
 	pending   chan alert
 	dropped   atomic.Int64 // alerts lost to a full queue
@@ -41,12 +42,12 @@ const (
 )
 
 // newAlertQueue returns nil if no callbacks are configured.
-func newAlertQueue(cfg *Config, log *slog.Logger) *alertQueue {
+func newAlertQueue(cfg *Config, runs *Runs, log *slog.Logger) *alertQueue {
 	if cfg.Failed == nil && cfg.Recovered == nil && cfg.Missed == nil {
 		return nil
 	}
 	return &alertQueue{
-		failed: cfg.Failed, recovered: cfg.Recovered, missed: cfg.Missed, log: log,
+		failed: cfg.Failed, recovered: cfg.Recovered, missed: cfg.Missed, runs: runs, log: log,
 		pending: make(chan alert, maxAlerts), closing: make(chan struct{}), done: make(chan struct{}),
 	}
 }
@@ -58,11 +59,24 @@ func (a *alertQueue) runEnded(r *store.Run, wall, elapsed int64) {
 		return
 	}
 	if r.State == store.Failed && a.failed != nil {
-		a.add(alert{"WithOnFailed", slog.Any(keyRun, r.ID), func(ctx context.Context) { a.failed(ctx, r, wall, elapsed) }})
+		a.add(alert{"WithOnFailed", slog.Any(keyRun, r.ID), func(ctx context.Context) { a.failed(ctx, a.withInput(r), wall, elapsed) }})
 	}
 	if r.State == store.Succeeded && a.recovered != nil && r.More != nil && r.More.Failing > 0 {
-		a.add(alert{"WithOnRecovered", slog.Any(keyRun, r.ID), func(ctx context.Context) { a.recovered(ctx, r, wall, elapsed) }})
+		a.add(alert{"WithOnRecovered", slog.Any(keyRun, r.ID), func(ctx context.Context) { a.recovered(ctx, a.withInput(r), wall, elapsed) }})
 	}
+}
+
+// withInput returns a copy of r with its input loaded. An alert is still delivered
+// if that fails, so the error is only logged.
+func (a *alertQueue) withInput(r *store.Run) *store.Run {
+	n := *r
+	if whole, err := a.runs.load(r); err == nil {
+		n.Input = whole.Input
+	} else {
+		a.log.Error("alert lacks the run's input", keyRun, r.ID, keyError, err)
+		n.Input = nil
+	}
+	return &n
 }
 
 // tickMissed queues an alert if t was skipped, missed or blocked.

@@ -29,6 +29,7 @@ type Config struct {
 	Storage       func() (Storage, error)                    // replaces Dir in the simulator
 	Cluster       *cluster.Config                            // nil for a single node
 	TrailingBytes int64                                      // log bytes retained for followers; 0 means the default
+	RunCache      int                                        // bytes of pending runs held decoded; 0 means the default
 
 	MaxLevel uint16 // highest format level the node agrees to; 0: [store.FormatLevel]
 
@@ -82,6 +83,7 @@ type Config struct {
 // Storage persists a node's state and serves its history.
 type Storage interface {
 	cluster.Storage
+	store.RunSource
 	FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error)
 	Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error]
 	Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error)

@@ -16,6 +16,8 @@ type historicalStorage struct {
 	upTo  uint64
 	state *store.State
 	wall  int64
+
+	eviction *store.Eviction // of state; may be nil
 }
 
 // Commit, Restore and Backup fail. Close leaves the live node's storage open.
@@ -39,45 +41,55 @@ func (s *historicalStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentK
 
 // Runs yields the matching live and finished runs as of the view's time.
 func (s *historicalStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
-	return func(yield func(*store.Run, error) bool) {
-		var live []*store.Run
-		for r := range s.state.LiveRuns() { // immutable, so no lock is needed
-			if q.Matches(r) {
-				live = append(live, r)
-			}
-		}
-		slices.SortFunc(live, func(a, b *store.Run) int { return b.ID.Compare(a.ID) })
+	return s.scan(ctx, q, true)
+}
 
-		if q.Wants(store.Final) {
-			ended := *q
-			ended.Retrying = false
-			if ended.States &= store.Final; ended.States == 0 {
-				ended.States = store.Final
-			}
-			for r, err := range s.Storage.Runs(ctx, &ended) {
-				for err == nil && len(live) > 0 && live[0].ID.Compare(r.ID) > 0 {
-					if !yield(live[0], nil) {
-						return
-					}
-					live = live[1:]
-				}
-				if (err != nil || s.existed(r)) && !yield(r, err) {
-					return
+// scan implements Runs. Unless whole is set, the runs may be evicted.
+func (s *historicalStorage) scan(ctx context.Context, q *store.Query, whole bool) iter.Seq2[*store.Run, error] {
+	return func(yield func(*store.Run, error) bool) {
+		next, stop := iter.Pull2(s.finished(ctx, q))
+		defer stop()
+		row, rowErr, more := next()
+		yieldFinishedAbove := func(id store.RunID) bool {
+			for ; more && (rowErr != nil || row.ID.Compare(id) >= 0); row, rowErr, more = next() {
+				if !yield(row, rowErr) {
+					return false
 				}
 			}
+			return true
 		}
-		for _, r := range live {
-			if !yield(r, nil) {
+
+		for live := range s.state.NewestRuns() { // immutable, so no lock is needed
+			if err := ctx.Err(); err != nil {
+				yield(nil, err)
+				return
+			}
+			r, err := matchRun(s.eviction.Load, live, q, whole)
+			if !yieldFinishedAbove(live.ID) || (r != nil || err != nil) && !yield(r, err) {
 				return
 			}
 		}
+		yieldFinishedAbove(store.RunID{})
 	}
+}
+
+// finished yields the matching runs that had finished by log index s.upTo.
+func (s *historicalStorage) finished(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
+	if !q.Wants(store.Final) {
+		return func(func(*store.Run, error) bool) {}
+	}
+	ended := *q
+	ended.Retrying = false
+	if ended.States &= store.Final; ended.States == 0 {
+		ended.States = store.Final
+	}
+	return filterRows(s.Storage.Runs(ctx, &ended), s.existed)
 }
 
 // Count scans the runs, because stored counts reflect the present.
 func (s *historicalStorage) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
 	tally := make(store.Tally)
-	for r, err := range s.Runs(ctx, q) {
+	for r, err := range s.scan(ctx, q, false) {
 		if err != nil {
 			return nil, err
 		}

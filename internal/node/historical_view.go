@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -42,12 +43,16 @@ func (n *Node) At(ctx context.Context, t time.Time) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	spill := newSpillFile(n.cfg.Dir)
+	eviction := &store.Eviction{CacheBytes: cmp.Or(n.cfg.RunCache, store.DefaultCacheBytes), Source: spill, Spill: spill.put}
 	from, common := all.Covering(t)
-	state, index, err := from.State(n.throttle.Context(ctx), t, common, checkViewSize)
+	state, index, err := from.State(n.throttle.Context(ctx), t, common, eviction, checkViewSize)
 	if err != nil {
+		spill.discard()
 		return nil, WithRemedy(StorageError(err), n.cfg.Backups.Dir)
 	}
-	return n.historicalView(ctx, state, index, t)
+	return n.historicalView(ctx, state, eviction, index, t)
 }
 
 // openArchive opens the archive after bringing it up to t.
@@ -87,9 +92,11 @@ type fixedClock time.Time
 func (f fixedClock) Now() time.Time { return time.Time(f) }
 
 // historicalView wraps state in a read-only node that shares n's history up to index.
-func (n *Node) historicalView(ctx context.Context, state *store.State, index uint64, t time.Time) (*Node, error) {
+func (n *Node) historicalView(ctx context.Context, state *store.State, eviction *store.Eviction, index uint64, t time.Time) (*Node, error) {
 	p, err := newOfflineNode(ctx, n.cfg, &offlineConfig{
-		id: n.Replica.id, state: state, clock: fixedClock(t), storage: &historicalStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano()},
+		id: n.Replica.id, state: state, clock: fixedClock(t),
+		storage:  &historicalStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano(), eviction: eviction},
+		setup:    func(s *cluster.Setup) { s.Eviction = eviction },
 		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.TriggerQuery) {} },
 	})
 	if err != nil {

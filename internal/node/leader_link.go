@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // A leaderLink keeps the local pool attached to the leader's dispatcher: directly
@@ -40,7 +41,7 @@ func newLeaderLink(r *Replica, h *localWorker, log *slog.Logger) *leaderLink {
 	l.serving, l.stopServing = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by stepDown
 	l.server = session.NewServer(session.ServerConfig{
 		Dispatcher: h.dispatch, Term: l.term.Load, View: r.View,
-		Retire: r.retire, Now: r.clock.Now, Logger: log,
+		Retire: l.retireSession, Now: r.clock.Now, Logger: log,
 	})
 	return l
 }
@@ -164,7 +165,20 @@ func (l *leaderLink) retire(ctx context.Context, cancel context.CancelFunc) (awa
 	if l.term.Load() == 0 {
 		<-retired
 	} else {
-		_ = l.replica.retire(ctx, l.worker.session) // the leadership transfer reports the same error
+		_ = l.retireSession(ctx, l.worker.session) // the leadership transfer reports the same error
 	}
 	return func() { cancel(); <-retired }
+}
+
+// retireSession records that a worker is shutting down, so that it gets no new leases.
+// Call it before draining, during which the process may be killed.
+//
+// Once it returns, the session gets no further leases, so the worker can release
+// all that it has not started.
+func (l *leaderLink) retireSession(ctx context.Context, session uint64) error {
+	_, err := l.replica.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
+	if err != nil {
+		return err
+	}
+	return l.worker.dispatch.AwaitDeliveries(ctx)
 }

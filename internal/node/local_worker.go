@@ -63,8 +63,8 @@ func (h *localWorker) releaseUnstarted(ctx context.Context) error {
 		return nil
 	}
 	back := &store.Complete{Session: h.prior.Session}
-	for r := range cluster.Walk(h.replica.raft, (*store.State).LiveRuns) {
-		if r.State == store.Running && r.Session == h.prior.Session && r.Spec.LastChance(r.Crashes) && !h.prior.Started(r.Fence) {
+	for r := range cluster.Walk(h.replica.raft, (*store.State).LeasedRuns) {
+		if r.Session == h.prior.Session && r.Spec.LastChance(r.Crashes) && !h.prior.Started(r.Fence) {
 			back.Reports = append(back.Reports, store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeReleased})
 		}
 	}

@@ -207,16 +207,6 @@ func (r *Replica) queueNames() iter.Seq[string] {
 	}
 }
 
-// retire records that a worker is shutting down, so that it gets no new leases.
-// Call it before draining, during which the process may be killed.
-//
-// Once it returns, the session gets no further leases, so the worker can release
-// all that it has not started.
-func (r *Replica) retire(ctx context.Context, session uint64) error {
-	_, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
-	return err
-}
-
 // Members returns the cluster's nodes, sorted by ID.
 func (r *Replica) Members() []cluster.Member {
 	if r.historical {

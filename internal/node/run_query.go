@@ -26,7 +26,7 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 				continue
 			}
 			for len(recent) > 0 && recent[0].ID.Compare(r.ID) > 0 {
-				if !yieldIfMatch(recent[0].Run, q, yield) {
+				if !yieldIfMatch(n, recent[0].Run, q, yield) {
 					return
 				}
 				recent = recent[1:]
@@ -40,7 +40,7 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 		}
 
 		for _, c := range recent {
-			if !yieldIfMatch(c.Run, q, yield) {
+			if !yieldIfMatch(n, c.Run, q, yield) {
 				return
 			}
 		}
@@ -55,16 +55,21 @@ func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, 
 		return nil, err
 	}
 	for _, c := range recent {
-		if c.Run != nil && q.Matches(c.Run) {
-			tally.Of(by.GroupOf(c.Run, q.Wall, q.Elapsed)).AddRun(1, c.Run)
+		r, err := matchRun(n.LoadPayloads, c.Run, q, false)
+		if err != nil {
+			return nil, err
+		}
+		if r != nil {
+			tally.Of(by.GroupOf(r, q.Wall, q.Elapsed)).AddRun(1, r)
 		}
 	}
 	return tally, nil
 }
 
 // yieldIfMatch yields an in-memory run if it matches. nil is a deleted run.
-func yieldIfMatch(r *store.Run, q *store.Query, yield func(*store.Run, error) bool) bool {
-	return r == nil || !q.Matches(r) || yield(r, nil)
+func yieldIfMatch(n *cluster.Node, r *store.Run, q *store.Query, yield func(*store.Run, error) bool) bool {
+	r, err := matchRun(n.LoadPayloads, r, q, true)
+	return r == nil && err == nil || yield(r, err)
 }
 
 // Limits on the unflushed runs merged into a query. Counting costs more, since it

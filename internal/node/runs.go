@@ -39,7 +39,7 @@ func (r *Runs) Get(ctx context.Context, id store.RunID) (*store.Run, error) {
 // [store.ErrNotFound].
 func (r *Runs) Find(id store.RunID) (*store.Run, error) {
 	if run := r.inMemory(id); run != nil {
-		return run, nil
+		return r.load(run)
 	}
 	run, _, err := r.replica.storage.FinalRun(id)
 	if err == nil && run == nil {
@@ -48,7 +48,7 @@ func (r *Runs) Find(id store.RunID) (*store.Run, error) {
 	return run, StorageError(err)
 }
 
-// inMemory returns a run from the state, or nil.
+// inMemory returns a run from the state, or nil. It may be evicted.
 func (r *Runs) inMemory(id store.RunID) (run *store.Run) {
 	r.replica.View(func(st *store.State) { run = st.Run(id) })
 	return run
@@ -68,7 +68,7 @@ func (r *Runs) Finished(ids []store.RunID) []*store.Run {
 		r.replica.View(func(st *store.State) {
 			for _, id := range some {
 				run := st.Run(id)
-				if run != nil && !run.State.Final() {
+				if run != nil && !run.State.Final() || run.Evicted() {
 					run = nil
 				}
 				all = append(all, run)
@@ -99,7 +99,15 @@ func (r *Runs) awaitUntil(ctx context.Context, id store.RunID, stop <-chan time.
 	if run, err := r.Get(ctx, id); err != nil || run.State.Final() {
 		return run, err
 	}
-	return r.receive(ctx, ended, stop)
+
+	run, err := r.receive(ctx, ended, stop)
+	if err != nil {
+		return nil, err
+	}
+	if run, err = r.load(run); err == nil && !run.State.Final() { // retried in the meantime
+		return r.awaitUntil(ctx, id, stop)
+	}
+	return run, err
 }
 
 // receive returns the next run from a [runWaiters] channel. It fails if stop fires,

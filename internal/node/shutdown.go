@@ -36,7 +36,7 @@ func (n *Node) stepDown(ctx context.Context) error {
 	n.link.stopServing()
 	if n.Replica.singleNode {
 		if n.worker.pool != nil {
-			_ = n.Replica.retire(ctx, n.worker.session) // if the log has failed, the drain fails too
+			_ = n.link.retireSession(ctx, n.worker.session) // if the log has failed, the drain fails too
 		}
 		return nil
 	}

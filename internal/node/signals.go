@@ -98,7 +98,7 @@ func (r *Runs) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
 	}
 	for origin := id; ; {
 		if run := r.liveSuccessor(origin); run != nil {
-			return run, nil
+			return r.load(run)
 		}
 		run, err := r.Find(id)
 		if err != nil || run.Waits().ContinuedAs.IsZero() {

@@ -97,6 +97,7 @@ func (n *Node) setup() cluster.Setup {
 
 		OpenLog:   n.cfg.OpenLog,
 		Storage:   n.Replica.storage,
+		Eviction:  n.cfg.eviction(n.Replica.storage),
 		MaxLevel:  n.cfg.MaxLevel,
 		Clock:     n.cfg.Clock,
 		Logger:    n.log,
@@ -170,6 +171,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 		n.snapshots.writing.Go(func() { n.warnOfIgnoredBackups(ctx) })
 	}
 	n.Go(n.dispatch.Run)
+	n.Go(func(ctx context.Context) { n.dispatch.RunLoader(ctx, n.Replica.raft.LoadPayloads) })
 	if err := n.worker.open(n.runCtx); err != nil { //nolint:contextcheck // the workers outlive the start
 		return err
 	}

@@ -30,6 +30,9 @@ func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 }
 
 func (s *Store) commit(f *store.Flush, configuration []byte) error {
+	if f.Evicted() {
+		return store.ErrEvicted
+	}
 	if s.retry {
 		if err := s.reopen(false); err != nil {
 			return err

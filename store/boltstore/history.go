@@ -17,27 +17,29 @@ const msPerMinute = 60_000
 // run keeps its row until the next flush, so callers check the state first. Errors:
 // [ErrCorrupt] if a block that may hold the run is corrupt, [ErrClosed].
 func (s *Store) FinalRun(id store.RunID) (run *store.Run, at store.SegmentKey, err error) {
-	hour := hourOf(id.Time().UnixMilli())
 	err = s.view(func(tx *bbolt.Tx) error {
-		for _, p := range partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hour) {
-			packed, err := findRun(p.b, p.path, id[:])
-			if err != nil {
-				return err
-			}
-			if packed == nil {
-				continue
-			}
-			run, err = new(runReader).read(p.path, packed)
-			at = store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: p.number}
-			return err
-		}
-		return nil
+		run, at, err = finalRun(tx, id)
+		return err
 	})
 	if err != nil {
 		return nil, store.SegmentKey{}, err
 	}
-
 	return run, at, nil
+}
+
+func finalRun(tx *bbolt.Tx, id store.RunID) (*store.Run, store.SegmentKey, error) {
+	hour := hourOf(id.Time().UnixMilli())
+	for _, p := range partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hour) {
+		packed, err := findRun(p.b, p.path, id[:])
+		if err != nil {
+			return nil, store.SegmentKey{}, err
+		}
+		if packed != nil {
+			run, err := new(runReader).read(p.path, packed)
+			return run, store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: p.number}, err
+		}
+	}
+	return nil, store.SegmentKey{}, nil
 }
 
 func hourOf(ms int64) uint32 { return uint32(min(max(ms, 0)/msPerHour, math.MaxUint32)) }

@@ -76,11 +76,16 @@ func section[T any, P recordPointer[T]](l *liveStateWriter, kind byte, all func(
 
 // ReadLive loads a live state and leaves f after its LiveEnd frame.
 func ReadLive(f *Reader) (*store.State, error) {
+	return ReadEvicting(f, nil)
+}
+
+// ReadEvicting is like [ReadLive], but the state evicts runs as e specifies.
+func ReadEvicting(f *Reader, e *store.Eviction) (*store.State, error) {
 	img, err := ReadImage(f)
 	if err != nil {
 		return nil, err
 	}
-	state := store.NewState()
+	state := store.NewEvictingState(e)
 	if err := state.Load(img); err != nil {
 		return nil, err
 	}

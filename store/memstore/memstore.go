@@ -112,6 +112,9 @@ func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 		return store.ErrClosed
 	}
 
+	if f.Evicted() {
+		return fmt.Errorf("commit of index %d: %w", f.Meta.Index, store.ErrEvicted)
+	}
 	known := k.meta.Format != 0
 	if known && f.Meta.Index < k.meta.Index {
 		return fmt.Errorf("commit of index %d: %w", f.Meta.Index, store.ErrBehind)

@@ -340,14 +340,15 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 // It starts from a snapshot at or before log index common, and returns that
 // snapshot's index as from. The state includes only the history since the snapshot.
 // check is called after each entry and can abort the replay.
+// eviction is nil or has a Spill function.
 //
 // Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
-func (a *Archive) State(ctx context.Context, t time.Time, common uint64, check func(*store.State) error) (state *store.State, from uint64, err error) {
+func (a *Archive) State(ctx context.Context, t time.Time, common uint64, eviction *store.Eviction, check func(*store.State) error) (state *store.State, from uint64, err error) {
 	p, err := a.segmentAt(t, common)
 	if err != nil {
 		return nil, 0, err
 	}
-	if state, err = p.live(ctx); err != nil {
+	if state, err = p.live(ctx, eviction); err != nil {
 		return nil, 0, err
 	}
 	defer state.Rest(nil)
@@ -356,7 +357,7 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, check f
 			err = state.Replay(e)
 		}
 		if err == nil {
-			err = cmp.Or(check(state), checkContext(ctx))
+			err = cmp.Or(state.Spill(), check(state), checkContext(ctx))
 		}
 		if err != nil {
 			return nil, 0, err

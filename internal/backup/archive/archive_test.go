@@ -109,7 +109,7 @@ func (w *fixture) wantStates(a *archive.Archive, from, to int) {
 		if index < len(w.log) && w.time(index).Equal(w.time(index+1)) {
 			continue // same timestamp as the next entry
 		}
-		st, _, err := a.State(w.tb.Context(), w.time(index), ^uint64(0), noCheck)
+		st, _, err := a.State(w.tb.Context(), w.time(index), ^uint64(0), nil, noCheck)
 		if err != nil {
 			w.tb.Fatalf("state after entry %d: %v", index, err)
 		}
@@ -200,7 +200,7 @@ func TestArchive_ReportsMissingRanges(t *testing.T) {
 	w.append(a)
 
 	t.Run("before the first segment", func(t *testing.T) {
-		_, _, err := open(t, dir).State(t.Context(), w.time(1).Add(-time.Hour), ^uint64(0), noCheck)
+		_, _, err := open(t, dir).State(t.Context(), w.time(1).Add(-time.Hour), ^uint64(0), nil, noCheck)
 		if !errors.Is(err, store.ErrNotFound) || !strings.Contains(err.Error(), "the archive can be opened from "+w.time(10).UTC().Add(time.Second-1).Truncate(time.Second).Format(time.RFC3339)) {
 			t.Errorf("got %v", err)
 		}
@@ -212,7 +212,7 @@ func TestArchive_ReportsMissingRanges(t *testing.T) {
 		}
 		w.wantStates(got, 10, 20)
 		w.wantStates(got, 30, 40)
-		if _, _, err := got.State(t.Context(), w.time(25), ^uint64(0), noCheck); !errors.Is(err, store.ErrNotFound) {
+		if _, _, err := got.State(t.Context(), w.time(25), ^uint64(0), nil, noCheck); !errors.Is(err, store.ErrNotFound) {
 			t.Errorf("within the gap: %v", err)
 		}
 	})
@@ -251,14 +251,14 @@ func TestArchive_ReportsCorruptSegment(t *testing.T) {
 	if err := os.WriteFile(path, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, _, err = open(t, dir).State(t.Context(), w.time(19), ^uint64(0), noCheck)
+	_, _, err = open(t, dir).State(t.Context(), w.time(19), ^uint64(0), nil, noCheck)
 	if !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), path) {
 		t.Errorf("a flipped bit: got %v", err)
 	}
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err = open(t, dir).State(t.Context(), w.time(19), ^uint64(0), noCheck); !errors.Is(err, store.ErrNotFound) {
+	if _, _, err = open(t, dir).State(t.Context(), w.time(19), ^uint64(0), nil, noCheck); !errors.Is(err, store.ErrNotFound) {
 		t.Errorf("a missing file: got %v", err)
 	}
 }
@@ -276,7 +276,7 @@ func TestArchive_ReportsCorruptLiveState(t *testing.T) {
 	if err := os.WriteFile(onlySegment(t, dir), b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := open(t, dir).State(t.Context(), w.time(10), ^uint64(0), noCheck); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), onlySegment(t, dir)) {
+	if _, _, err := open(t, dir).State(t.Context(), w.time(10), ^uint64(0), nil, noCheck); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), onlySegment(t, dir)) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -440,7 +440,7 @@ func FuzzOpen(f *testing.F) {
 		if err := os.WriteFile(filepath.Join(dir, filepath.Base(files[0])), data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, _, _ = open(t, dir).State(t.Context(), time.Now(), ^uint64(0), noCheck) // it may fail, and must not panic
+		_, _, _ = open(t, dir).State(t.Context(), time.Now(), ^uint64(0), nil, noCheck) // it may fail, and must not panic
 		if w, err := archive.Resume(dir, "a"); err == nil {
 			_ = w.Close()
 		}
@@ -454,7 +454,7 @@ func TestFormat1_ReplaysToFrozenDigest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	state, _, err := open(t, "testdata").State(t.Context(), time.Now(), ^uint64(0), noCheck)
+	state, _, err := open(t, "testdata").State(t.Context(), time.Now(), ^uint64(0), nil, noCheck)
 	if err != nil {
 		t.Fatal(err)
 	}

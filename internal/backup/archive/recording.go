@@ -3,6 +3,7 @@ package archive
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/binary"
@@ -11,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -69,6 +71,9 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 		}
 		if f := state.TakeFlush(); f != nil { // discard the history
 			state.Flushed(f)
+			for more := true; more; {
+				more = state.Evict(f)
+			}
 		}
 	}
 	digest := binary.LittleEndian.AppendUint64(nil, state.Digest())
@@ -89,10 +94,6 @@ func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segment
 		return nil, err
 	}
 
-	var live bytes.Buffer
-	if err := frames.WriteLive(&live, v.image(img)); err != nil {
-		return nil, err
-	}
 	data, err := json.Marshal(h)
 	if err != nil {
 		return nil, err
@@ -101,17 +102,39 @@ func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segment
 	if err != nil {
 		return nil, err
 	}
-	for _, part := range [][]byte{begin, live.Bytes()} {
-		if _, err := w.Write(part); err != nil {
-			return nil, err
-		}
+	if _, err := w.Write(begin); err != nil {
+		return nil, err
 	}
-	again, err := newFrames(io.MultiReader(bytes.NewReader([]byte(magic)), &live), segmentBufferSize)
+
+	// The state may be too large to buffer, so it is loaded as it is written.
+	live, pipe := io.Pipe()
+	var writer sync.WaitGroup
+	writer.Go(func() { pipe.CloseWithError(frames.WriteLive(pipe, v.image(img))) })
+	defer writer.Wait()
+	defer live.Close() //nolint:errcheck // never fails
+
+	source := &errorRecorder{r: io.TeeReader(live, w)}
+	again, err := newFrames(io.MultiReader(bytes.NewReader([]byte(magic)), source), segmentBufferSize)
 	if err != nil {
 		return nil, err
 	}
-	again.Rest = f.Rest
-	return frames.ReadLive(again)
+	state, err := frames.ReadEvicting(again, &store.Eviction{CacheBytes: store.DefaultCacheBytes}) // redacted runs have no payloads
+	return state, cmp.Or(source.err, err)
+}
+
+// An errorRecorder retains the first read error, which a frame reader may report
+// as corruption.
+type errorRecorder struct {
+	r   io.Reader
+	err error
+}
+
+func (e *errorRecorder) Read(b []byte) (int, error) {
+	n, err := e.r.Read(b)
+	if e.err == nil && err != io.EOF {
+		e.err = err
+	}
+	return n, err
 }
 
 // image returns a view of the stored state that redacts records as they are read.

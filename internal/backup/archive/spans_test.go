@@ -68,7 +68,7 @@ func TestArchive_ReportsLostMiddleSegment(t *testing.T) {
 			}
 			w.wantStates(got, 10, 20)
 			w.wantStates(got, 30, 40)
-			_, _, err := got.State(t.Context(), w.time(25), ^uint64(0), noCheck)
+			_, _, err := got.State(t.Context(), w.time(25), ^uint64(0), nil, noCheck)
 			if !errors.Is(err, test.want) || strings.Contains(err.Error(), paths[1]) != test.names || strings.Contains(err.Error(), paths[0]) {
 				t.Errorf("within the gap: %v", err)
 			}

@@ -39,13 +39,13 @@ func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 	if next == nil {
 		return fmt.Errorf("archive segment %s has no successor: %w", p.Path, store.ErrNotFound)
 	}
-	state, err := next.live(ctx)
+	state, err := next.live(ctx, nil)
 	if err != nil {
 		return err
 	}
 	want := state.Digest() // hold only one state in memory at a time
 
-	if state, err = p.live(ctx); err != nil {
+	if state, err = p.live(ctx, nil); err != nil {
 		return err
 	}
 	for e, err := range p.entries(p.Index) {
@@ -73,7 +73,7 @@ func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 
 // Check reads a segment's state and entries and verifies their checksums.
 func (p *Segment) Check(ctx context.Context) error {
-	if _, err := p.live(ctx); err != nil {
+	if _, err := p.live(ctx, &store.Eviction{Source: noRuns{}}); err != nil {
 		return err
 	}
 	for _, err := range p.entries(p.Index) {
@@ -84,15 +84,22 @@ func (p *Segment) Check(ctx context.Context) error {
 	return nil
 }
 
+// noRuns is the empty [store.RunSource] of a state whose payloads are never read.
+type noRuns struct{}
+
+func (noRuns) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
+	return make([]*store.Run, len(ids)), nil
+}
+
 // live loads the segment's initial state.
-func (p *Segment) live(ctx context.Context) (*store.State, error) {
+func (p *Segment) live(ctx context.Context, eviction *store.Eviction) (*store.State, error) {
 	r, file, err := p.open()
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close() //nolint:errcheck // read-only
 	r.Rest = pauser(ctx)
-	state, err := frames.ReadLive(r)
+	state, err := frames.ReadEvicting(r, eviction)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", p.Path, err)
 	}

@@ -50,6 +50,9 @@ var Echo = scheduler.NewTask[string, string]("echo")
 
 func Echoes(_ context.Context, in string) (string, error) { return in, nil }
 
+// TinyRunCache makes a node with storage evict every pending run that it flushes.
+var TinyRunCache = scheduler.WithRunCache(255)
+
 // Quiet discards the scheduler's log output.
 var Quiet = scheduler.WithLogger(slog.New(slog.DiscardHandler))
 

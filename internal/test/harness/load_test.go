@@ -87,6 +87,7 @@ func nodeRole(c *harness.ParentConn) (err error) {
 	does := func(k crashtest.WorkKind, n int) scheduler.Call { return job.With(crashtest.RunInput{N: n, Kind: k}) }
 	n.s, err = scheduler.New(
 		scheduler.WithDataDir(n.Dir),
+		scheduler.WithRunCache(255), // evict every pending run
 		scheduler.WithCluster(cfg),
 		scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, nil))),
 		scheduler.WithConcurrency(8),

@@ -38,7 +38,7 @@ func forEachRelease(t *testing.T, name, kind string, test func(t *testing.T, dir
 func TestSingleNode_OpensWholeAndFinishesWork(t *testing.T) {
 	for _, kind := range []string{"clean", "killed", "killed-bolt", "killed-early", "backup"} {
 		forEachRelease(t, kind, kind, func(t *testing.T, dir string, a *app) {
-			opts := append(a.options(time.Second), scheduler.WithDataDir(filepath.Join(dir, "data")))
+			opts := append(a.options(time.Second), scheduler.WithDataDir(filepath.Join(dir, "data")), apitest.TinyRunCache)
 			if kind == "killed-bolt" {
 				opts = append(opts, scheduler.WithLog(boltlog.Open))
 			}
@@ -63,7 +63,7 @@ func TestSingleNode_FinishesWorkOnAnyDate(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	for name, age := range map[string]time.Duration{"earlier": -year, "later": 10 * year} {
 		forEachRelease(t, name, "killed", func(t *testing.T, dir string, a *app) {
-			a.finishWork(t, apitest.Start(t, append(a.options(age), scheduler.WithDataDir(filepath.Join(dir, "data")))...))
+			a.finishWork(t, apitest.Start(t, append(a.options(age), scheduler.WithDataDir(filepath.Join(dir, "data")), apitest.TinyRunCache)...))
 		})
 	}
 }

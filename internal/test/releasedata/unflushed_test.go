@@ -61,7 +61,7 @@ func TestMigration_ResumesAfterKill(t *testing.T) {
 		killed := apitest.CrashCopy(t, dir)
 		apitest.Shutdown(t, s)
 
-		s = apitest.Start(t, append(a.options(time.Second), scheduler.WithDataDir(killed))...)
+		s = apitest.Start(t, append(a.options(time.Second), scheduler.WithDataDir(killed), apitest.TinyRunCache)...)
 		a.checkContent(t, s)
 		a.finishWork(t, s)
 	})

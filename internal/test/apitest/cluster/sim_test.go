@@ -25,6 +25,7 @@ func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 	opts := append([]scheduler.Option{
 		scheduler.WithNodeID(l.ID),
 		scheduler.WithLogger(l.Logger),
+		apitest.TinyRunCache,
 		apitest.Root.Override(bridge.Overrides{
 			Clock: l.Clock, OpenLog: l.OpenLog, Storage: func() (node.Storage, error) { return l.OpenStorage(), nil }, TrailingBytes: l.Trailing,
 		}),

@@ -1,0 +1,113 @@
+package cluster
+
+import (
+	"runtime"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A commit holds all its payloads in memory, including evicted ones, so its size
+// must be limited in bytes as well as rows. These thresholds apply to
+// [store.State.DirtyBytes], as multiples of [store.Eviction].CacheBytes.
+const (
+	flushNowAt    = 2 // flush without delay
+	blockIntakeAt = 4 // block calls that add work
+	blockApplyAt  = 6 // stop applying entries; see awaitCapacity
+)
+
+// LoadPayloads replaces each evicted run in runs with a complete record; see
+// [Setup].Eviction. If a payload has been replaced since the record was read, the
+// result is the run's current record, or nil if the run was pruned. It reads
+// Storage, so it must not be called under the state's lock.
+//
+// It fails with [store.ErrCorrupt], [ErrClosed] or an error from Storage.
+func (n *Node) LoadPayloads(runs []*store.Run) error {
+	eviction := n.cfg.Eviction
+	err := eviction.Load(runs)
+	if err == nil || n.ctx.Err() != nil {
+		return err
+	}
+
+	// Tell an outdated record from corruption: the current record must match
+	// Storage while no commit or snapshot installation is in progress.
+	if n.flusher.busy.lock(n.ctx) != nil {
+		return ErrClosed
+	}
+	defer n.flusher.unlock()
+	for i, r := range runs {
+		if !r.Evicted() {
+			continue
+		}
+		var current *store.Run
+		if n.View(func(st *store.State) { current = st.Run(r.ID) }); current == nil {
+			stored, err := eviction.Source.StoredRuns([]store.RunID{r.ID})
+			if err != nil {
+				return err
+			}
+			current = stored[0]
+		}
+		runs[i] = current
+	}
+	return eviction.Load(runs)
+}
+
+// exceeds reports whether bytes has reached one of the thresholds above.
+func (f *flusher) exceeds(bytes, threshold int64) bool {
+	e := f.node.cfg.Eviction
+	return e != nil && bytes/threshold > int64(e.CacheBytes)
+}
+
+// setDirtyBytes records the payload size of the next flush, and wakes the
+// goroutines that are waiting for it to cross a threshold.
+func (f *flusher) setDirtyBytes(bytes int64) {
+	before := f.dirtyBytes.Swap(bytes)
+	if f.exceeds(bytes, flushNowAt) && !f.exceeds(before, flushNowAt) {
+		f.wakeup.wake()
+	}
+	if bytes < before && f.exceeds(before, blockIntakeAt) {
+		f.capacityFreed.send()
+		f.node.batcher.wakeup.wake()
+	}
+}
+
+// awaitCapacity blocks the apply goroutine while the next flush is too large.
+// Blocking calls is not enough: followers and log replay have no callers, and a
+// small entry can lease or expire many evicted runs. It does not block while
+// Storage is failing, so that the node can still transfer leadership.
+func (f *flusher) awaitCapacity() {
+	blocked := func() bool { return f.exceeds(f.dirtyBytes.Load(), blockApplyAt) && f.fault.Load() == nil }
+	for blocked() {
+		freed := f.capacityFreed.wait()
+		if !blocked() {
+			return
+		}
+		select {
+		case <-freed:
+		case <-f.quit:
+			return
+		case <-f.node.parking.parked:
+			return
+		}
+	}
+}
+
+// writeLocked commits the pending flush with its evicted payloads.
+func (f *flusher) writeLocked() (err error) {
+	if f.loaded == nil {
+		if f.loaded, err = f.node.cfg.Eviction.LoadFlush(f.pending); err != nil {
+			return err
+		}
+	}
+	return f.node.cfg.Storage.Commit(f.loaded, f.config)
+}
+
+// evictLocked evicts the runs of the committed flush, a few at a time so that
+// entries are applied meanwhile.
+func (f *flusher) evictLocked() {
+	r := f.node.replica
+	for more := f.node.cfg.Eviction != nil; more; runtime.Gosched() {
+		r.mu.Lock()
+		more = r.state.Evict(f.pending)
+		r.mu.Unlock()
+	}
+}

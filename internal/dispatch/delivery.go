@@ -1,0 +1,216 @@
+package dispatch
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A deliveryQueue holds leased runs until their evicted payloads are loaded, which
+// happens outside all locks. Runs are leased before they are due and before a slot
+// is free, so loading overlaps with that wait.
+//
+// While the queue is not empty, runs that need no loading also pass through it, so
+// that workers receive runs in lease order.
+type deliveryQueue struct {
+	wake chan struct{} // capacity 1: wake-ups coalesce
+
+	pending []delivery // including the batch being loaded
+	failed  []delivery // to retry after loadRetryDelay
+	resets  int        // invalidates the batch being loaded
+
+	// unstarted holds the leases that ended before they were delivered. Their
+	// workers will not report them, so workflow cleanup must not wait for that.
+	unstarted []store.RevokedLease
+}
+
+// A delivery is a leased run on its way to a worker, or a barrier.
+type delivery struct {
+	run     *store.Run
+	first   bool          // the worker cannot have received it before
+	barrier chan struct{} // if not nil, closed in place of a delivery
+}
+
+const (
+	// maxLoadedBytes limits the evicted payloads leased to one worker. Beyond it
+	// the worker gets runs only for its free slots. It also limits the payloads of
+	// the runs that one entry expires, which the next flush has to load.
+	maxLoadedBytes = 8 << 20
+
+	maxLoadBatch   = 256
+	loadRetryDelay = 5 * time.Second
+)
+
+// reset drops all deliveries. A rebuilt dispatcher delivers every lease again.
+func (q *deliveryQueue) reset() {
+	for _, x := range q.pending {
+		if x.barrier != nil {
+			close(x.barrier)
+		}
+	}
+	q.pending, q.failed, q.unstarted = nil, nil, nil
+	q.resets++
+}
+
+func (q *deliveryQueue) push(x delivery) {
+	if q.pending = append(q.pending, x); len(q.pending) == 1 {
+		select {
+		case q.wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// deliver assigns grants to w, now or once their payloads are loaded. It is the
+// only way for a run to reach a worker, and takes ownership of grants.
+func (r *leaseTracker) deliver(w *worker, grants []Grant, first bool) {
+	direct := grants[:0]
+	for _, g := range grants {
+		// A lock is never delayed, because recallLock must find it at the worker.
+		if g.Run.Evicted() || len(r.deliveries.pending) > 0 && g.Run.Spec.Task != store.Locks {
+			r.countLoaded(w, g.Run)
+			r.deliveries.push(delivery{run: g.Run, first: first})
+		} else {
+			direct = append(direct, g)
+		}
+	}
+	if len(direct) > 0 {
+		w.Assign(direct)
+	}
+}
+
+// countLoaded counts an evicted run toward its worker's maxLoadedBytes, once per lease.
+func (r *leaseTracker) countLoaded(w *worker, run *store.Run) {
+	if !run.Evicted() {
+		return
+	}
+	if l, ok := r.leases[run.ID]; ok && l.loadedBytes == 0 {
+		l.loadedBytes = int32(run.PayloadBytes())
+		w.loadedBytes += int(l.loadedBytes)
+		r.leases[run.ID] = l
+	}
+}
+
+// RunLoader delivers the leased runs whose payloads are evicted, until ctx is done.
+// load must replace them with complete records, like cluster.Node.LoadPayloads. A
+// run that cannot be loaded keeps its lease, and is retried without using an attempt.
+func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) error) {
+	retry := time.NewTimer(loadRetryDelay)
+	retry.Stop()
+	defer retry.Stop()
+
+	q := &d.tracker.deliveries
+	for retrying := false; ctx.Err() == nil; {
+		d.mu.Lock()
+		batch, resets := slices.Clone(q.pending[:min(len(q.pending), maxLoadBatch)]), q.resets
+		d.mu.Unlock()
+
+		if len(batch) > 0 {
+			runs, err := loadBatch(batch, load)
+			if err != nil && !retrying {
+				d.cfg.Logger.Error("run cannot start because its input is unreadable", keyError, err)
+				retrying = true
+				retry.Reset(loadRetryDelay)
+			}
+			d.deliverLoaded(batch, runs, resets)
+			continue
+		}
+
+		select {
+		case <-ctx.Done():
+		case <-q.wake:
+		case <-retry.C:
+			retrying = false
+			d.mu.Lock()
+			q.pending, q.failed = append(q.pending, q.failed...), nil
+			d.mu.Unlock()
+		}
+	}
+}
+
+// loadBatch returns the records of a batch. Those that fail to load stay evicted.
+func loadBatch(batch []delivery, load func([]*store.Run) error) (runs []*store.Run, err error) {
+	runs = make([]*store.Run, len(batch))
+	for i := range batch {
+		runs[i] = batch[i].run
+	}
+	if err = load(runs); err != nil {
+		for i := range runs {
+			_ = load(runs[i : i+1]) // one corrupt run must not block the others
+		}
+	}
+	return runs, err
+}
+
+// deliverLoaded removes batch from the queue, and assigns the runs whose leases are
+// still valid.
+func (d *Dispatcher) deliverLoaded(batch []delivery, runs []*store.Run, resets int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	q := &d.tracker.deliveries
+	if q.resets != resets {
+		return
+	}
+	q.pending = slices.Delete(q.pending, 0, len(batch))
+
+	grants, now := make(map[*worker][]Grant), d.cfg.now()
+	for i, x := range batch {
+		if x.barrier != nil {
+			continue
+		}
+		switch w := d.tracker.workers[x.run.Session]; {
+		case runs[i] == nil || d.tracker.leases[x.run.ID].fence != x.run.Fence:
+			if x.first && ofWorkflow(x.run) {
+				q.unstarted = append(q.unstarted, store.RevokedLease{Run: x.run.ID, Fence: x.run.Fence, Session: x.run.Session})
+				d.wakeUp()
+			}
+		case w == nil: // delivered again if it reattaches
+		case runs[i].Evicted():
+			q.failed = append(q.failed, delivery{run: x.run})
+		default:
+			grants[w] = append(grants[w], Grant{Run: runs[i], In: now.until(runs[i])})
+		}
+	}
+
+	for w, list := range grants {
+		w.Assign(list)
+	}
+	for _, x := range batch {
+		if x.barrier != nil {
+			close(x.barrier)
+		}
+	}
+}
+
+// AwaitDeliveries waits until the runs leased so far have been passed to their
+// workers, or have failed to load. It returns the cause of ctx if that is done first.
+func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
+	barrier := make(chan struct{})
+	d.mu.Lock()
+	q := &d.tracker.deliveries
+	empty := len(q.pending) == 0
+	if !empty {
+		q.push(delivery{barrier: barrier})
+	}
+	d.mu.Unlock()
+	if empty {
+		return nil
+	}
+
+	select {
+	case <-barrier:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// takeUnstarted returns the undelivered leases that workflow cleanup is waiting for.
+func (q *deliveryQueue) takeUnstarted(st *store.State) []store.RevokedLease {
+	n := min(len(q.unstarted), maxOrphans)
+	leases := q.unstarted[:n:n]
+	q.unstarted = q.unstarted[n:]
+	return slices.DeleteFunc(leases, func(l store.RevokedLease) bool { return !st.Revoked(l) })
+}

@@ -1,0 +1,57 @@
+package node
+
+import (
+	"cmp"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// eviction returns the settings for evicting runs to source. It returns nil for an
+// in-memory node, which would gain nothing.
+func (c *Config) eviction(source store.RunSource) *store.Eviction {
+	if c.Dir == "" && c.Storage == nil {
+		return nil
+	}
+	return &store.Eviction{CacheBytes: cmp.Or(c.RunCache, store.DefaultCacheBytes), Source: source}
+}
+
+// load returns a record from the state with its input and checkpoint. The result
+// may be a newer version of the run. Errors: [store.ErrNotFound], [ErrCorrupt].
+func (r *Runs) load(run *store.Run) (*store.Run, error) {
+	run, err := loadRun(r.replica.raft.LoadPayloads, run)
+	if err == nil && run == nil {
+		err = store.ErrNotFound
+	}
+	return run, callError(StorageError(err))
+}
+
+// A payloadLoader is cluster.Node.LoadPayloads or [store.Eviction.Load].
+type payloadLoader func([]*store.Run) error
+
+// loadRun applies load to one run.
+func loadRun(load payloadLoader, r *store.Run) (*store.Run, error) {
+	if !r.Evicted() {
+		return r, nil
+	}
+	one := []*store.Run{r}
+	if err := load(one); err != nil {
+		return nil, err
+	}
+	return one[0], nil
+}
+
+// matchRun returns a record from the state if it matches q, and otherwise nil. An
+// evicted run is loaded if the query searches inputs, or if whole is set.
+func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *store.Run, err error) {
+	if r.Evicted() && (whole || q.Text != "") {
+		withoutText := *q
+		if withoutText.Text = ""; !withoutText.Matches(r) {
+			return nil, nil
+		}
+		r, err = loadRun(load, r)
+	}
+	if r == nil || !q.Matches(r) {
+		return nil, err
+	}
+	return r, nil
+}

@@ -1,0 +1,239 @@
+package runs_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// flushAndWantEvicted flushes s and checks that this evicted a run's payload.
+func flushAndWantEvicted(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) {
+	t.Helper()
+	replica := apitest.Root.Node(s).Replica
+	apitest.WantErr(t, "Flush", replica.Raft().Flush(t.Context()), nil)
+	synctest.Wait()
+	replica.View(func(st *store.State) {
+		if !st.LiveRun(store.RunID(id)).Evicted() {
+			t.Errorf("run %v is not evicted", id)
+		}
+	})
+}
+
+// wantInputVisible checks that lookups and searches see a run's input.
+func wantInputVisible(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, input string) {
+	t.Helper()
+	filter := scheduler.RunFilter{Text: input}
+	runs := append(apitest.Collect(t, s.Runs(t.Context(), filter)), apitest.Get(t, s, id))
+	if len(runs) != 2 || slices.ContainsFunc(runs, func(r scheduler.Run) bool { return string(r.Input) != strconv.Quote(input) }) {
+		t.Errorf("search found %d runs and Get returned %.40s, want one run with input %.40q", len(runs)-1, runs[len(runs)-1].Input, input)
+	}
+	if counts, err := s.Count(t.Context(), filter); err != nil || len(counts) != 1 || counts[0].N != 1 {
+		t.Errorf("Count: got %+v, %v, want one run", counts, err)
+	}
+}
+
+func TestBacklog_EvictedPayloadsSurviveEveryTransition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var seen apitest.LineRecorder
+		opts := []scheduler.Option{
+			scheduler.WithDataDir(t.TempDir()), apitest.TinyRunCache,
+			scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) { seen.Add("alert %s", r.Input) }),
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+				x, progress := scheduler.Current(ctx), 0
+				x.Resume(&progress)
+				seen.Add("%s at %d", in, progress)
+				return "", errors.Join(x.Checkpoint(progress+1), io.ErrUnexpectedEOF)
+			}),
+		}
+		s := apitest.Start(t, opts...)
+		id := apitest.Enqueue(t, s, apitest.Echo, "payroll", scheduler.In(time.Minute), apitest.ExactBackoff(time.Minute, 3)).ID()
+		canceled := apitest.Enqueue(t, s, apitest.Echo, "mistake", scheduler.In(time.Minute)).ID()
+		flushAndWantEvicted(t, s, id)
+		wantInputVisible(t, s, id, "payroll")
+
+		apitest.WantErr(t, "Cancel", s.Cancel(t.Context(), canceled), nil)
+		wantInputVisible(t, s, canceled, "mistake") // finished, evicted and not yet flushed
+		time.Sleep(90 * time.Second)
+		apitest.Shutdown(t, s)
+
+		s = apitest.Start(t, opts...)
+		flushAndWantEvicted(t, s, id)
+		if r, _ := s.Await(t.Context(), id); string(r.Input) != `"payroll"` || r.State != scheduler.Failed {
+			t.Errorf("Await: got a %v run with input %s", r.State, r.Input)
+		}
+		time.Sleep(5 * time.Second)
+		apitest.WantLines(t, "calls", seen.Take(), "payroll at 0", "payroll at 1", "payroll at 2", `alert "payroll"`)
+		wantInputVisible(t, s, id, "payroll")
+		wantInputVisible(t, s, canceled, "mistake")
+	})
+}
+
+func TestBacklog_ViewsAndRestoresHaveEvictedInputs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(backups, time.Hour, 1), apitest.TinyRunCache, scheduler.WithTasks("echo"))
+		time.Sleep(2 * time.Second)
+		began, inputs := time.Now(), make(map[scheduler.RunID]string)
+		for i := range 7 { // enough to need the view's temporary file
+			input := strings.Repeat(strconv.Itoa(i), 200_000)
+			inputs[apitest.Enqueue(t, s, apitest.Echo, input).ID()] = input
+		}
+		time.Sleep(2 * time.Second)
+
+		view, err := s.At(t.Context(), time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		apitest.WantErr(t, "Export", s.Export(t.Context(), io.Discard, began, time.Now()), nil)
+		dir := t.TempDir()
+		apitest.WantErr(t, "RestoreAt", scheduler.RestoreAt(dir, backups, time.Time{}, ""), nil)
+		restored := apitest.Start(t, scheduler.WithDataDir(dir), apitest.TinyRunCache)
+		for id, input := range inputs {
+			for _, s := range []*scheduler.Scheduler{view, restored} {
+				flushAndWantEvicted(t, s, id)
+				wantInputVisible(t, s, id, input)
+			}
+		}
+	})
+}
+
+func TestBacklog_CorruptInputNeverReachesHandler(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var seen apitest.LineRecorder
+		dir := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(dir), apitest.TinyRunCache,
+			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { seen.Add("%s", in); return "", nil }))
+		id := apitest.Enqueue(t, s, apitest.Echo, "pay 100", scheduler.In(time.Minute)).ID()
+		flushAndWantEvicted(t, s, id)
+
+		overwrite := func(from, to string) {
+			f, err := os.OpenFile(filepath.Join(dir, "state.db"), os.O_RDWR, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer f.Close()
+			data, err := io.ReadAll(f)
+			if err == nil {
+				_, err = f.WriteAt([]byte(to), int64(bytes.Index(data, []byte(from))))
+			}
+			apitest.WantErr(t, "overwrite", err, nil)
+		}
+		overwrite("pay 100", "pay 900")
+		time.Sleep(2 * time.Minute)
+		synctest.Wait()
+
+		_, err := s.Get(t.Context(), id)
+		apitest.WantErr(t, "Get", err, scheduler.ErrCorrupt)
+		apitest.WantLines(t, "calls", seen.Take())
+		if h := s.Health(t.Context()); h.OK || !strings.Contains(fmt.Sprint(h.Reasons), id.String()) {
+			t.Errorf("Health does not report the run: %+v", h)
+		}
+
+		// Nothing is lost if the fault was transient.
+		overwrite("pay 900", "pay 100")
+		if r, err := s.Await(t.Context(), id); err != nil || r.State != scheduler.Succeeded || r.Attempt != 1 {
+			t.Errorf("Await: got %v after %d attempts, %v", r.State, r.Attempt, err)
+		}
+		apitest.WantLines(t, "calls", seen.Take(), "pay 100")
+	})
+}
+
+// slowReads is storage that takes a second to read evicted runs.
+type slowReads struct {
+	node.Storage
+	largestFlush atomic.Int64 // payload bytes
+}
+
+func (s *slowReads) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
+	time.Sleep(time.Second)
+	return s.Storage.StoredRuns(ids)
+}
+
+func (s *slowReads) Commit(f *store.Flush, configuration []byte) error {
+	var size int64
+	for _, c := range f.Runs {
+		size += int64(c.Run.PayloadBytes())
+	}
+	s.largestFlush.Store(max(s.largestFlush.Load(), size))
+	return s.Storage.Commit(f, configuration)
+}
+
+func withSlowReads() (scheduler.Option, *slowReads) {
+	mount := sim.NewDisk(1, time.Millisecond, 2*time.Millisecond).Mount()
+	storage := &slowReads{Storage: mount.OpenStorage(nil)}
+	return apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return storage, nil }), storage
+}
+
+func TestBacklog_SlowLoadKeepsOrderAndCancellation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var seen apitest.LineRecorder
+		disk, _ := withSlowReads()
+		s := apitest.Start(t, disk, apitest.TinyRunCache, scheduler.WithConcurrency(4),
+			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { seen.Add("%s", in); return "", nil }))
+		id := apitest.Enqueue(t, s, apitest.Echo, "canceled", scheduler.In(time.Minute)).ID()
+		apitest.Enqueue(t, s, apitest.Echo, "evicted", scheduler.In(time.Minute))
+
+		time.Sleep(time.Minute + 100*time.Millisecond) // both are leased and being loaded
+		apitest.Enqueue(t, s, apitest.Echo, "new")
+		cancel := store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: store.RunID(id)}}
+		apitest.WantErr(t, "cancel", apitest.Root.Node(s).Replica.Call(t.Context(), cancel), nil)
+		synctest.Wait()
+		apitest.WantLines(t, "calls during the load", seen.Take())
+
+		time.Sleep(5 * time.Second)
+		apitest.WantLines(t, "calls", slices.Sorted(slices.Values(seen.Take())), "evicted", "new")
+	})
+}
+
+func TestBacklog_ShutdownWaitsForRunsBeingLoaded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk, storage := withSlowReads()
+		s := apitest.Start(t, disk, apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		id := apitest.Enqueue(t, s, apitest.Echo, "in", scheduler.In(time.Minute)).ID()
+		time.Sleep(time.Minute + 100*time.Millisecond)
+		apitest.Shutdown(t, s)
+
+		runs, err := storage.StoredRuns([]store.RunID{store.RunID(id)})
+		if err != nil || runs[0].State == store.Running {
+			t.Errorf("the run is still leased after shutdown (%v)", err)
+		}
+	})
+}
+
+func TestBacklog_ExpiryIsFlushedInBoundedCommits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk, storage := withSlowReads()
+		s := apitest.Start(t, disk, apitest.TinyRunCache, scheduler.WithTasks("echo"))
+		for i := range 40 {
+			apitest.Enqueue(t, s, apitest.Echo, strings.Repeat("x", 1000), scheduler.ExpireAfter(time.Minute+time.Duration(i)*150*time.Millisecond))
+		}
+		time.Sleep(time.Minute + 2*time.Second)
+
+		apitest.Root.Node(s).Replica.View(func(st *store.State) {
+			if got := max(storage.largestFlush.Load(), int64(st.DirtyBytes())); got > 3000 {
+				t.Errorf("a flush has %d bytes of inputs, want at most two inputs", got)
+			}
+		})
+		time.Sleep(time.Minute)
+		if got := apitest.Live(t, s); got != 0 {
+			t.Errorf("%d runs did not expire", got)
+		}
+	})
+}

@@ -1,0 +1,59 @@
+package boltstore
+
+import (
+	"slices"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// StoredRuns implements [store.RunSource]. It is fastest for consecutive IDs.
+// Errors: [ErrCorrupt], [ErrClosed].
+func (s *Store) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
+	runs := make([]*store.Run, 0, len(ids))
+	for chunk := range slices.Chunk(ids, chunkRows) {
+		err := s.view(func(tx *bbolt.Tx) error {
+			f := runFinder{tx: tx, live: tx.Bucket([]byte(runsBucket)).Cursor()}
+			for i := range chunk {
+				r, err := f.find(&chunk[i])
+				if err != nil {
+					return err
+				}
+				runs = append(runs, r)
+			}
+			return nil
+		})
+		if err != nil {
+			return runs, err
+		}
+	}
+	return runs, nil
+}
+
+// A runFinder looks up runs within one transaction, so it cannot miss a run that a
+// commit moves to the history.
+type runFinder struct {
+	tx     *bbolt.Tx
+	live   *bbolt.Cursor
+	block  []packedRun // the last block of live runs read
+	reader runReader
+}
+
+// find returns a live run, or else its latest history row, or nil.
+func (f *runFinder) find(id *store.RunID) (r *store.Run, err error) {
+	at, found := searchRun(f.block, id[:])
+	if !found {
+		if key, row := floor(f.live, id[:]); key != nil {
+			if f.block, err = openBlock(f.block[:0], runsBucket, key, row); err != nil {
+				return nil, err
+			}
+			at, found = searchRun(f.block, id[:])
+		}
+	}
+	if found {
+		return f.reader.read(runsBucket, &f.block[at])
+	}
+	r, _, err = finalRun(f.tx, *id)
+	return r, err
+}

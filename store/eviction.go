@@ -1,0 +1,186 @@
+package store
+
+import "math"
+
+// A RunSource reads committed runs. It must be safe for concurrent use, including
+// during a commit.
+type RunSource interface {
+	// StoredRuns returns, for each ID, the live run, or else its latest history
+	// row, or nil. On error it returns the results for the preceding IDs.
+	StoredRuns(ids []RunID) ([]*Run, error)
+}
+
+// Eviction limits the memory that pending runs take in a [State]. Beyond the
+// limit, flushed runs are packed into a compact form, and their inputs and
+// checkpoints are replaced by placeholders; see [Run.Evicted].
+//
+// Eviction is local to a node. It changes neither the results of [State.Apply],
+// nor the digest, nor what is stored.
+type Eviction struct {
+	// CacheBytes is the approximate memory for pending runs that stay decoded.
+	CacheBytes int
+
+	// Source is the backend that the state is flushed to. If it is nil, runs are
+	// packed but keep their payloads.
+	Source RunSource
+
+	// Spill is set for a state that is never flushed. It adds a run to Source
+	// before its payloads are evicted; see [State.Spill].
+	Spill func(*Run) error
+}
+
+// DefaultCacheBytes is the scheduler's default for [Eviction].CacheBytes.
+const DefaultCacheBytes = 8 << 20
+
+const (
+	decodedRunBytes = 256 // approximate size of a Run and its map entry
+	maxInlineBytes  = 64  // see inlineBytes
+
+	// evictStepBytes limits the work of one call to Evict to about a millisecond.
+	evictStepBytes = 1 << 20
+)
+
+// NewEvictingState is like [NewState], but the state evicts runs as e specifies.
+// Its owner passes each flush through [Eviction.LoadFlush] before the commit, and
+// to [State.Evict] afterward. A nil e disables eviction.
+func NewEvictingState(e *Eviction) *State {
+	s := NewState()
+	s.runTable.eviction = e
+	return s
+}
+
+// inlineBytes returns the size up to which a payload is not worth a disk read.
+func (e *Eviction) inlineBytes() int {
+	if e.Source == nil {
+		return math.MaxInt
+	}
+	return min(maxInlineBytes, e.CacheBytes>>10)
+}
+
+// evictableBytes returns the length of a payload that can be evicted, or 0.
+func (e *Eviction) evictableBytes(payload []byte) int {
+	if len(payload) <= e.inlineBytes() || isPlaceholder(payload) {
+		return 0
+	}
+	return len(payload)
+}
+
+// savings returns the approximate memory freed by evicting a decoded run. It is 0
+// if the run must stay as it is.
+func (e *Eviction) savings(r *Run) int {
+	if e == nil || r.State != Scheduled || r.Spec.Task == Locks {
+		return 0
+	}
+	n := e.evictableBytes(r.Input) + e.evictableBytes(r.checkpoint())
+	if r.packable() {
+		n += decodedRunBytes
+	}
+	return n
+}
+
+// flushBytes returns what a changed run adds to [State.DirtyBytes]. Small
+// payloads are ignored, because the row count already limits them.
+func (e *Eviction) flushBytes(r *Run) int {
+	if e == nil || r == nil || r.PayloadBytes() <= e.inlineBytes() {
+		return 0
+	}
+	return r.PayloadBytes()
+}
+
+// spill passes r to e.Spill if Source may lack one of its payloads.
+func (e *Eviction) spill(r *Run) error {
+	if e.Spill == nil || e.evictableBytes(r.Input)+e.evictableBytes(r.checkpoint()) == 0 {
+		return nil
+	}
+	whole := []*Run{r}
+	if err := e.Load(whole); err != nil {
+		return err
+	}
+	return e.Spill(whole[0])
+}
+
+// DirtyBytes returns the approximate size of the payloads that the next flush will
+// write, including evicted ones. It is 0 unless the state evicts runs.
+func (s *runTable) DirtyBytes() int { return s.dirty.payloadBytes }
+
+// Evict evicts pending runs of the durable flush f while the cache is over its
+// limit. It does a bounded amount of work, and reports whether to call it again.
+// Entries may be applied between calls.
+func (s *runTable) Evict(f *Flush) (more bool) {
+	for work := 0; s.eviction != nil && s.cachedBytes > s.eviction.CacheBytes && f.evictNext < len(f.Runs); f.evictNext++ {
+		if work >= evictStepBytes {
+			return true
+		}
+		r := f.Runs[f.evictNext].Run
+		if r == nil {
+			continue
+		}
+		saved := s.eviction.savings(r)
+		if saved > 0 && s.decoded[r.ID] == r { // otherwise the stored row is outdated
+			s.evict(r)
+		}
+		work += max(saved, decodedRunBytes)
+	}
+	return false
+}
+
+// Spill takes the place of flushing and [State.Evict] for a state with
+// [Eviction].Spill. Call it after each entry, before the state is shared. Runs
+// that are live may no longer be listed by [State.UnflushedRuns] afterward.
+func (s *runTable) Spill() error {
+	// The last term amortizes the pass over the finished runs, which accumulate.
+	if s.eviction == nil || s.cachedBytes/2 <= s.eviction.CacheBytes+8*len(s.dirty.Runs) {
+		return nil
+	}
+
+	changed := s.dirty.Runs
+	s.dirty.Runs = nil
+	s.dirty.finished = finishedRunIndex{}
+	for _, c := range changed {
+		// A revived run stays listed, to hide its row in the history.
+		if _, revived := c.Before(); c.Run != nil && !revived && s.eviction.savings(c.Run) > 0 {
+			if err := s.eviction.spill(c.Run); err != nil {
+				return err
+			}
+			s.evict(c.Run)
+			continue
+		}
+
+		slot := s.dirty.addRun()
+		if s.dirty.Runs[slot] = c; c.Run != nil {
+			c.Run.slot = slot
+		}
+		if c.Final {
+			s.dirty.finished.add(s.dirty.Runs, slot)
+		}
+	}
+	return nil
+}
+
+// evict replaces the decoded run r with its evicted form.
+func (s *runTable) evict(r *Run) {
+	s.cachedBytes -= s.eviction.savings(r)
+	if s.putEvicted(r); r.packable() {
+		delete(s.decoded, r.ID)
+	}
+}
+
+// putEvicted stores r without its large payloads, packed if possible.
+func (s *runTable) putEvicted(r *Run) {
+	n := *r
+	n.listed = 0
+	if s.eviction.evictableBytes(r.Input) > 0 {
+		n.Input, n.inputRef = placeholder, refOf(r.Input)
+	}
+	if s.eviction.evictableBytes(r.checkpoint()) > 0 {
+		n.More = r.more()
+		n.More.Checkpoint, n.checkpointRef = placeholder, refOf(r.checkpoint())
+	}
+
+	if r.packable() {
+		s.packed.put(&n)
+		s.onlyPacked++
+	} else {
+		s.decoded[r.ID] = new(n)
+	}
+}

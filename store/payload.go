@@ -1,0 +1,143 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+)
+
+// A run's payloads are its input and checkpoint. Apply carries them but needs
+// only their sizes, so a state with an [Eviction] can leave them in the backend.
+
+// placeholder stands in for an evicted payload. It is recognized by its address,
+// so no real payload can be mistaken for it, and assigning a new payload needs no
+// bookkeeping. It is deliberately neither empty nor valid JSON.
+var placeholder = slices.Clip([]byte("<evicted payload: not loaded>"))
+
+func isPlaceholder(b []byte) bool { return len(b) > 0 && &b[0] == &placeholder[0] }
+
+// ErrEvicted reports an attempt to store a run without loading its evicted
+// payloads; see [Eviction.Load].
+var ErrEvicted = errors.New("input or checkpoint is evicted")
+
+// A payloadRef identifies the content of an evicted payload.
+type payloadRef struct{ size, checksum uint32 }
+
+func refOf(payload []byte) payloadRef {
+	return payloadRef{uint32(len(payload)), uint32(xxhash.Sum64(payload))}
+}
+
+// sizeOf returns the length of payload, or of the content that it stands in for.
+func (p payloadRef) sizeOf(payload []byte) int {
+	if isPlaceholder(payload) {
+		return int(p.size)
+	}
+	return len(payload)
+}
+
+func (r *Run) checkpoint() []byte {
+	if r.More == nil {
+		return nil
+	}
+	return r.More.Checkpoint
+}
+
+// Evicted reports whether the run's input or checkpoint is a placeholder. Such a
+// record must pass through [Eviction.Load] before it is executed, shown or
+// encoded. Evicted is false for a nil run.
+func (r *Run) Evicted() bool {
+	return r != nil && (isPlaceholder(r.Input) || isPlaceholder(r.checkpoint()))
+}
+
+// PayloadBytes returns the size of the run's input and checkpoint, even if they
+// are evicted.
+func (r *Run) PayloadBytes() int {
+	return r.inputRef.sizeOf(r.Input) + r.checkpointRef.sizeOf(r.checkpoint())
+}
+
+// withPayloadsOf returns a copy of r with its placeholders replaced by the
+// payloads of stored, which may be another version of the run.
+func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
+	if stored == nil {
+		return nil, &CorruptError{Reason: "the run is missing"}
+	}
+
+	n := *r
+	if isPlaceholder(r.Input) {
+		if n.Input = stored.Input; refOf(n.Input) != r.inputRef {
+			return nil, &CorruptError{Reason: "input does not match its checksum"}
+		}
+	}
+	if isPlaceholder(r.checkpoint()) {
+		n.More = r.more()
+		if n.More.Checkpoint = stored.checkpoint(); refOf(n.More.Checkpoint) != r.checkpointRef {
+			return nil, &CorruptError{Reason: "checkpoint does not match its checksum"}
+		}
+	}
+	return &n, nil
+}
+
+// Load replaces each evicted run in runs with a complete copy read from e.Source.
+// It does not use the state, so it needs no lock. e may be nil if no run is evicted.
+//
+// Load stops at the first error, which names the run. It returns [ErrCorrupt] if
+// a stored payload differs from the evicted one. That also happens to an outdated
+// record whose payload has since been replaced or pruned.
+func (e *Eviction) Load(runs []*Run) error {
+	var ids []RunID
+	for _, r := range runs {
+		if r.Evicted() {
+			ids = append(ids, r.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+
+	stored, readErr := e.Source.StoredRuns(ids)
+	for i, r := range runs {
+		if !r.Evicted() {
+			continue
+		}
+		whole, err := r, readErr
+		if len(stored) > 0 || readErr == nil {
+			whole, err = r.withPayloadsOf(stored[0])
+		}
+		if err != nil {
+			return fmt.Errorf("load input of run %v: %w", r.ID, err)
+		}
+		runs[i], stored = whole, stored[1:]
+	}
+	return nil
+}
+
+// LoadFlush returns the equivalent of f without evicted runs, for a backend to
+// commit. Retry a failed commit with the same result, because the attempt may
+// have overwritten the payloads. e may be nil if no run is evicted.
+func (e *Eviction) LoadFlush(f *Flush) (*Flush, error) {
+	if !f.Evicted() {
+		return f, nil
+	}
+
+	runs := make([]*Run, len(f.Runs))
+	for i := range f.Runs {
+		runs[i] = f.Runs[i].Run
+	}
+	if err := e.Load(runs); err != nil {
+		return nil, err
+	}
+
+	whole := *f // readers of the state still use f
+	whole.Runs = slices.Clone(f.Runs)
+	for i, r := range runs {
+		whole.Runs[i].Run = r
+	}
+	return &whole, nil
+}
+
+// Evicted reports whether any run in the flush is evicted.
+func (f *Flush) Evicted() bool {
+	return slices.ContainsFunc(f.Runs, func(c ChangedRun) bool { return c.Run.Evicted() })
+}

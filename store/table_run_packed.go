@@ -1,0 +1,261 @@
+package store
+
+import (
+	"encoding/binary"
+	"slices"
+	"sort"
+
+	"github.com/tinylib/msgp/msgp"
+)
+
+// packedRuns holds evicted runs without a pointer per run, so the garbage
+// collector does not scan them. It is a two-level B-tree ordered by ID. IDs ascend
+// with time, so loading and enqueueing append, and draining frees whole pages.
+type packedRuns struct {
+	pages []*runPage // sorted and disjoint; none is empty
+	buf   []byte     // scratch space of put
+}
+
+// A runPage holds up to packedPageRuns runs with consecutive IDs.
+type runPage struct {
+	runs    []packedRun // sorted by ID
+	specs   []*Spec
+	extra   []byte // append-only, because unpacked inputs alias it
+	garbage int    // runs removed or overwritten since specs and extra were built
+}
+
+// packedPageRuns makes a full page exactly one of the allocator's size classes.
+const packedPageRuns = 256
+
+// A packedRun holds the fields that every pending run has. Any others are in its
+// page's extra bytes, as one msgp binary with these contents:
+//
+//	input, unless evicted     msgp binary
+//	key                       msgp string
+//	checkpoint's payloadRef   8 bytes   ┐ omitted if
+//	remaining fields          msgp Run  ┘ all are zero
+type packedRun struct {
+	id           RunID
+	due, created int64
+	input        payloadRef // zero unless the input is evicted
+	extra        uint32     // 1 + offset in runPage.extra, or 0
+	spec         uint16     // index in runPage.specs
+	clock        Clock
+}
+
+// zeroRunBytes is the encoded length of a run that has no optional fields.
+var zeroRunBytes = len(appendRun(nil, new(Run)))
+
+// packable reports whether a pending run survives encoding. Workflows and steps do
+// not, because they are linked to the [stepIndex].
+func (r *Run) packable() bool { return r.Step == nil && r.Steps() == nil }
+
+// search returns the position of a run, or where to insert it.
+func (t *packedRuns) search(id RunID) (page, at int, found bool) {
+	if len(t.pages) == 0 {
+		return 0, 0, false
+	}
+	page = len(t.pages) - 1
+	runs := t.pages[page].runs
+	if runs[len(runs)-1].id.Compare(id) < 0 { // fast path for new runs
+		return page, len(runs), false
+	}
+
+	page = sort.Search(page, func(i int) bool { return t.pages[i+1].runs[0].id.Compare(id) > 0 })
+	runs = t.pages[page].runs
+	at, found = sort.Find(len(runs), func(i int) int { return id.Compare(runs[i].id) })
+	return page, at, found
+}
+
+// get returns a new copy of a run, or nil.
+func (t *packedRuns) get(id RunID) *Run {
+	page, at, found := t.search(id)
+	if !found {
+		return nil
+	}
+	r := new(Run)
+	t.pages[page].unpack(at, r)
+	return r
+}
+
+// put adds or overwrites a run. It does not retain r.
+func (t *packedRuns) put(r *Run) {
+	page, at, found := t.search(r.ID)
+	switch {
+	case found:
+	case len(t.pages) == 0 || at == packedPageRuns && page == len(t.pages)-1:
+		page, at = len(t.pages), 0
+		t.pages = append(t.pages, &runPage{runs: make([]packedRun, 0, packedPageRuns)})
+	case len(t.pages[page].runs) == packedPageRuns:
+		full := t.pages[page]
+		t.pages = slices.Replace(t.pages, page, page+1, full.copyRange(0, packedPageRuns/2), full.copyRange(packedPageRuns/2, packedPageRuns))
+		page, at, _ = t.search(r.ID)
+	}
+
+	c := packedRun{id: r.ID, due: r.Due, created: r.Created, clock: r.Clock}
+	if isPlaceholder(r.Input) {
+		c.input = r.inputRef
+	}
+	p := t.pages[page]
+	p.link(&c, r.Spec, t.encodeExtra(r))
+	if found {
+		p.runs[at] = c
+		t.collect(page)
+	} else {
+		p.runs = slices.Insert(p.runs, at, c)
+	}
+}
+
+// encodeExtra encodes the fields that a packedRun lacks, or returns nil if they are
+// all zero. The result is valid until the next call.
+func (t *packedRuns) encodeExtra(r *Run) []byte {
+	input := r.Input
+	if isPlaceholder(input) {
+		input = nil
+	}
+	b := msgp.AppendString(msgp.AppendBytes(t.buf[:0], input), r.Key)
+	head := len(b)
+
+	rest, checkpoint := *r, payloadRef{}
+	rest.Spec, rest.Input, rest.Key, rest.Due, rest.Created, rest.Clock = nil, nil, "", 0, 0, 0
+	if isPlaceholder(r.checkpoint()) {
+		rest.More, checkpoint = r.more(), r.checkpointRef
+		rest.More.Checkpoint = nil
+	}
+	b = binary.LittleEndian.AppendUint32(b, checkpoint.size)
+	b = binary.LittleEndian.AppendUint32(b, checkpoint.checksum)
+	t.buf = appendRun(b, &rest)
+
+	switch {
+	case len(t.buf)-len(b) > zeroRunBytes:
+		return t.buf
+	case len(input)+len(r.Key) > 0:
+		return t.buf[:head]
+	}
+	return nil
+}
+
+// remove removes a run if it is present.
+func (t *packedRuns) remove(id RunID) {
+	if page, at, found := t.search(id); found {
+		p := t.pages[page]
+		p.runs = slices.Delete(p.runs, at, at+1)
+		t.collect(page)
+	}
+}
+
+// collect counts a removed or overwritten run, and frees the page's unused memory
+// once that is most of it.
+func (t *packedRuns) collect(page int) {
+	p := t.pages[page]
+	switch p.garbage++; {
+	case len(p.runs) == 0:
+		t.pages = slices.Delete(t.pages, page, page+1)
+	case p.garbage > len(p.runs):
+		t.pages[page] = p.copyRange(0, len(p.runs))
+	}
+}
+
+// appendAfter appends up to a page of the IDs that follow id in ascending order.
+func (t *packedRuns) appendAfter(ids []RunID, id RunID) []RunID {
+	page, at, found := t.search(id)
+	if found {
+		at++
+	}
+	if page < len(t.pages) && at == len(t.pages[page].runs) {
+		page, at = page+1, 0
+	}
+	for ; page < len(t.pages) && at < len(t.pages[page].runs); at++ {
+		ids = append(ids, t.pages[page].runs[at].id)
+	}
+	return ids
+}
+
+// appendBefore is like appendAfter for descending order.
+func (t *packedRuns) appendBefore(ids []RunID, id RunID) []RunID {
+	page, at, _ := t.search(id)
+	if at == 0 && page > 0 {
+		page, at = page-1, len(t.pages[page-1].runs)
+	}
+	for ; at > 0; at-- {
+		ids = append(ids, t.pages[page].runs[at-1].id)
+	}
+	return ids
+}
+
+// link stores a run's spec and extra fields in the page, and points c to them.
+func (p *runPage) link(c *packedRun, spec *Spec, extra []byte) {
+	at := slices.Index(p.specs, spec)
+	if at < 0 {
+		at, p.specs = len(p.specs), append(p.specs, spec)
+	}
+	c.spec, c.extra = uint16(at), 0
+	if len(extra) > 0 {
+		c.extra = uint32(len(p.extra)) + 1
+		p.extra = append(msgp.AppendBytesHeader(p.extra, uint32(len(extra))), extra...)
+	}
+}
+
+func (p *runPage) extraOf(c *packedRun) []byte {
+	if c.extra == 0 {
+		return nil
+	}
+	extra, _, err := msgp.ReadBytesZC(p.extra[c.extra-1:])
+	checkPacking(err)
+	return extra
+}
+
+// copyRange returns a page with the runs in [from, to) and no garbage.
+func (p *runPage) copyRange(from, to int) *runPage {
+	n := &runPage{runs: slices.Clone(p.runs[from:to])}
+	for i := range n.runs {
+		c := &n.runs[i]
+		n.link(c, p.specs[c.spec], p.extraOf(c))
+	}
+	return n
+}
+
+// unpack overwrites r with the run at an index.
+func (p *runPage) unpack(at int, r *Run) {
+	c := &p.runs[at]
+	*r = Run{}
+	if extra := p.extraOf(c); extra != nil {
+		decodeExtra(extra, r)
+	}
+	r.ID, r.Spec, r.Due, r.Created, r.Clock = c.id, p.specs[c.spec], c.due, c.created, c.clock
+	if c.input.size > 0 {
+		r.Input, r.inputRef = placeholder, c.input
+	}
+}
+
+// decodeExtra is the inverse of [packedRuns.encodeExtra].
+func decodeExtra(b []byte, r *Run) {
+	input, b, err := msgp.ReadBytesZC(b)
+	checkPacking(err)
+	key, b, err := msgp.ReadStringBytes(b)
+	checkPacking(err)
+
+	if len(b) > 0 {
+		_, err = r.UnmarshalMsg(b[8:])
+		checkPacking(err)
+		r.checkpointRef = payloadRef{binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])}
+		if r.checkpointRef.size > 0 {
+			r.More.Checkpoint = placeholder
+		}
+	}
+	r.Input, r.Key = nilIfEmpty(slices.Clip(input)), key
+}
+
+func appendRun(b []byte, r *Run) []byte {
+	b, err := r.MarshalMsg(b)
+	checkPacking(err)
+	return b
+}
+
+// checkPacking panics on an error, which is impossible because packed runs never
+// leave memory.
+func checkPacking(err error) {
+	if err != nil {
+		panic("store: packed run: " + err.Error())
+	}
+}

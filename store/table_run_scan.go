@@ -1,0 +1,95 @@
+package store
+
+import (
+	"bytes"
+	"iter"
+	"maps"
+	"slices"
+)
+
+// LiveRuns yields the live runs in no order.
+func (s *runTable) LiveRuns() iter.Seq[*Run] {
+	if s.eviction == nil {
+		return maps.Values(s.decoded)
+	}
+	return s.oldestRuns()
+}
+
+// NewestRuns yields the live runs by descending ID.
+func (s *runTable) NewestRuns() iter.Seq[*Run] {
+	highest := RunID(bytes.Repeat([]byte{0xff}, len(RunID{})))
+	return s.sortedRuns(highest, func(a, b RunID) int { return b.Compare(a) }, s.packed.appendBefore)
+}
+
+// oldestRuns yields the live runs by ascending ID.
+func (s *runTable) oldestRuns() iter.Seq[*Run] {
+	return s.sortedRuns(RunID{}, RunID.Compare, s.packed.appendAfter)
+}
+
+// sortedRuns merges the decoded runs with the packed ones that follow start.
+//
+// Runs may change form during the iteration. None is missed, because the decoded
+// IDs are collected up front, and a packed ID stays until its run finishes.
+func (s *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
+	return func(yield func(*Run) bool) {
+		visit := func(id RunID) bool {
+			r := s.LiveRun(id)
+			return r == nil || yield(r)
+		}
+
+		decoded := slices.SortedFunc(maps.Keys(s.decoded), compare)
+		for page := nextPage(nil, start); len(page) > 0; page = nextPage(page[:0], page[len(page)-1]) {
+			for _, id := range page {
+				for ; len(decoded) > 0 && compare(decoded[0], id) <= 0; decoded = decoded[1:] {
+					if decoded[0] != id && !visit(decoded[0]) {
+						return
+					}
+				}
+				if !visit(id) {
+					return
+				}
+			}
+		}
+		for _, id := range decoded {
+			if !visit(id) {
+				return
+			}
+		}
+	}
+}
+
+// LeasedRuns yields the assigned and running runs in no order. It does not visit
+// packed runs.
+func (s *runTable) LeasedRuns() iter.Seq[*Run] {
+	return func(yield func(*Run) bool) {
+		for _, r := range s.decoded {
+			if r.State == Running && !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+// ScanRuns is a faster [State.LiveRuns] for a caller that holds the lock
+// throughout. The record of a pending run is valid only until the next one.
+func (s *runTable) ScanRuns() iter.Seq[*Run] {
+	return func(yield func(*Run) bool) {
+		for _, r := range s.decoded {
+			if !yield(r) {
+				return
+			}
+		}
+
+		var r Run
+		for _, p := range s.packed.pages {
+			for at := range p.runs {
+				if s.decoded[p.runs[at].id] != nil {
+					continue
+				}
+				if p.unpack(at, &r); !yield(&r) {
+					return
+				}
+			}
+		}
+	}
+}
