@@ -1,0 +1,76 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/test/harness"
+)
+
+// An experiment drives the node processes of one case. After the first error its
+// methods do nothing.
+type experiment struct {
+	ctx   context.Context
+	nodes []*nodeProcess
+	err   error
+}
+
+type nodeProcess struct {
+	*harness.Process
+	replies chan reply
+}
+
+// start starts a node, and returns how long it took to become ready.
+func (x *experiment) start(cfg nodeConfig) (*nodeProcess, time.Duration) {
+	if x.err != nil {
+		return nil, 0
+	}
+	n := &nodeProcess{replies: make(chan reply, 1)}
+	n.Process, x.err = harness.Spawn("", "node", cfg, func(line []byte) {
+		var r reply
+		if json.Unmarshal(line, &r) == nil {
+			n.replies <- r
+		}
+	})
+	if x.err != nil {
+		return nil, 0
+	}
+	x.nodes = append(x.nodes, n)
+	return n, x.call(n, "start").Took
+}
+
+// call performs one of the operations of [serve] on a node.
+func (x *experiment) call(n *nodeProcess, op string) (r reply) {
+	if x.err != nil {
+		return r
+	}
+	if x.err = n.Send(op); x.err != nil {
+		return r
+	}
+	select {
+	case r = <-n.replies:
+	case <-n.Done():
+		x.err = fmt.Errorf("%s: node exited:\n%s", op, n.Log())
+	case <-x.ctx.Done():
+		x.err = context.Cause(x.ctx)
+	}
+	return r
+}
+
+// report performs operations, and prints the time and memory of each.
+func (x *experiment) report(n *nodeProcess, ops ...string) {
+	for _, op := range ops {
+		r := x.call(n, op)
+		x.printf("%s %v; peak heap %d MB", op, r.Took, r.PeakHeap/1e6)
+	}
+}
+
+func (x *experiment) printf(format string, args ...any) {
+	if x.err == nil {
+		fmt.Printf("  "+format+"\n", args...)
+	}
+}
