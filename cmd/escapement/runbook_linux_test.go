@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/test/s3test"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
@@ -52,6 +53,10 @@ func TestRunbook_Drills(t *testing.T) {
 			runDrill(t, bin, drill)
 		})
 	}
+	t.Run("lose_every_disk_s3", func(t *testing.T) {
+		t.Parallel()
+		runDrill(t, bin, "lose_every_disk", "S3_URL="+s3test.Start(t), "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)
+	})
 }
 
 // runbookBlock returns the last shell block under a heading of the runbook.
@@ -75,6 +80,7 @@ func runDrill(t *testing.T, bin, drill string, env ...string) {
 	t.Helper()
 	const script = `set -Eeuo pipefail
 trap 'echo "FAILED: $BASH_COMMAND" >&2' ERR
+trap 'kill -KILL -- -$$' TERM # sent if the test process dies
 . testdata/hosts.sh
 . testdata/drills.sh
 cd "$WORK"
@@ -87,7 +93,7 @@ procedure() {
 	defer cancel()
 	work := t.TempDir()
 	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(script, runbookBlock(t, "Setup"), runbookBlock(t, drills[drill]), drill))
-	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	cmd.Env = append(env, "PATH="+bin+":"+os.Getenv("PATH"), "SERVICE="+bin+"/service", "WORK="+work, "TMPDIR="+work)
 	for _, host := range []string{"a", "b", "c"} {
 		cmd.Env = append(cmd.Env, "HTTP_"+host+"="+harness.FreeAddress(), "RAFT_"+host+"="+harness.FreeAddress())

@@ -24,6 +24,7 @@ type apiCommand struct {
 	example    string
 	argFields  []string
 	hidden     []string // fields that get no flag
+	required   []string // flags that must be given
 	idempotent bool     // adds --idempotency-key
 	confirm    string   // confirmation prompt, with a verb for the first argument
 	view       view     // default: all fields
@@ -66,6 +67,9 @@ func (a *app) build(c apiCommand) *cobra.Command {
 		if !slices.Contains(c.argFields, f.field) && !slices.Contains(c.hidden, f.field) {
 			f.register(cmd)
 		}
+	}
+	for _, name := range c.required {
+		_ = cmd.MarkFlagRequired(name) // the flag exists
 	}
 	if c.idempotent {
 		cmd.Flags().Func("idempotency-key", "unique `string` that makes the command safe to repeat", func(key string) error {

@@ -104,6 +104,7 @@ func TestUsage_RejectsBadInput(t *testing.T) {
 			"queues set default --rate 10/m":          `key=value`,
 			"schedules set a --zone UTC --unset zone": `both`,
 			"health --url ''":                         `empty`,
+			"schedules backfill a -y --to now":        `required.*from`,
 			"health --url example":                    `--url`,
 		} {
 			sh.run(line, 2, pattern)

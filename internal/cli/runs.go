@@ -43,6 +43,7 @@ func (a *app) runsCommand() *cobra.Command {
 			run: func(ctx context.Context, r *request, _ []string) error { return a.waitForRun(ctx, r) },
 		}),
 		a.bulkCommand("Retry"),
+		a.build(apiCommand{use: "retry-steps RUN", route: "POST runs/{id}/retry-steps", required: []string{"steps"}, view: table("", runColumns...)}),
 		a.bulkCommand("Cancel", "first"),
 		a.build(apiCommand{use: "pause RUN", route: "POST runs/{id}/pause", view: table("", "id", "task", "state", "paused")}),
 		a.build(apiCommand{use: "resume RUN", route: "POST runs/{id}/resume", view: table("", "id", "task", "state", "paused")}),

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/escapement-go/scheduler"
 )
 
 func TestRuns_Lifecycle(t *testing.T) {
@@ -25,6 +27,8 @@ func TestRuns_Lifecycle(t *testing.T) {
 		pending := sh.run(`runs enqueue echo "x" --in 1h`, 0)
 		sh.run("runs cancel -y "+id+" "+pending, 4, pending+` +echo +canceled`, `Error: .*`+id)
 		sh.run(`runs enqueue fail "boom" --wait`, 1, `error: +boom`, `Error: run failed`)
+
+		sh.run("runs retry-steps "+id+" --steps "+scheduler.NewRunID().String(), 3, `not found`)
 
 		id = sh.run(`runs enqueue await ""`, 0)
 		sh.stdin = "\ufeff\"yes\"\r\n"

@@ -24,12 +24,12 @@ func (a *app) schedulesCommand() *cobra.Command {
 		a.buildEnqueue(apiCommand{use: "run SCHEDULE", route: "POST schedules/{id}/run"}),
 		a.build(apiCommand{
 			use: "backfill SCHEDULE", route: "POST schedules/{id}/backfill", confirm: "Run all ticks of schedule %q in this range that have not run?",
-			example: "  escapement schedules backfill digest --from -48h --to now",
+			example: "  escapement schedules backfill digest --from -48h --to now", required: []string{"from", "to"},
 		}),
 		a.build(apiCommand{use: "ticks SCHEDULE", route: "GET schedules/{id}/ticks", view: table("ticks", "at", "until", "outcome", "run", "state", "reason")}),
 		a.build(apiCommand{
 			use: "explain SCHEDULE", route: "GET schedules/{id}/explain", view: details("run"),
-			example: "  escapement schedules explain digest --at 2026-01-05T09:00:00Z",
+			example: "  escapement schedules explain digest --at 2026-01-05T09:00:00Z", required: []string{"at"},
 		}),
 		a.build(apiCommand{
 			use: "versions SCHEDULE", route: "GET schedules/{id}/versions", view: table("versions", "version", "current", "at", "author", "trigger=says.en", "note"),

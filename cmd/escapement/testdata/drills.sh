@@ -66,14 +66,16 @@ load_succeeded() { ! grep -qvxFf <(online "$1" runs list --limit 0 --state succe
 check() {
   eventually has_voters "$@"
   for node; do
+    online "$node" health --wait 5m
     online "$node" runs enqueue echo '{}' --wait
     online "$node" runs list --limit 0 | cut -d ' ' -f 1 >stored
     if grep -vxFf stored acknowledged; then fail "node $node lacks these runs"; fi
   done
   [ ! -e load ] || eventually load_succeeded "$1"
 
-  online "$1" runs retry "$(head -n 1 acknowledged)"
-  online "$1" runs wait "$(head -n 1 acknowledged)"
+  pending=$(online "$1" runs list --state scheduled | grep -oFf acknowledged | tail -n 1)
+  online "$1" runs retry "$pending"
+  online "$1" runs wait "$pending"
 }
 
 replace_node() {
@@ -101,6 +103,13 @@ lose_every_disk() {
   eventually has_seed "$BACKUPS"
   lose_disks a b c
   procedure
+  check a b c
+
+  for node in a b c; do ssh $node signal_service KILL; done
+  for node in a b c; do
+    printf '%s\n' DATA_DIR=automatic RESTORE_IF_EMPTY=true >>$node/escapement.env
+    ssh $node systemctl restart escapement
+  done
   check a b c
 }
 
