@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -68,6 +69,10 @@ var (
 // cluster has been upgraded. The rejected call had no effect. It wraps
 // [ErrFormatLevel].
 type LevelError = store.LevelError
+
+// OptionConflictError reports two options that cannot be used together. Its fields
+// Option and Other name them, and Reason explains the conflict. It wraps [ErrInvalid].
+type OptionConflictError = runspec.OptionConflictError
 
 var errNoClient = fmt.Errorf("the Client is nil: %w", ErrInvalid)
 
