@@ -69,6 +69,12 @@ func (m *importer) readEvent(c *component) (e *event, err *Error) {
 	return e, err
 }
 
+// parseCost estimates the work of parsing an override, which is repeated for every
+// event that shares its UID.
+func (e *event) parseCost() int {
+	return len(e.props) + len(e.id.value) + len(e.get("DTSTART").value) + len(e.get("DTEND").value) + len(e.get("DURATION").value)
+}
+
 // firstPeriod parses an event's DTSTART, and its DTEND or DURATION.
 func (m *importer) firstPeriod(e *event) (period, *Error) {
 	start, end := e.get("DTSTART"), e.get("DTEND")

@@ -130,6 +130,7 @@ func TestImport_RejectsInvalidFiles(t *testing.T) {
 		"no event has a duration":  file("DTSTART:20310303T090000"),
 		"line 4: EXRULE":           file(holiday + "|EXRULE:FREQ=DAILY"),
 		"line 4: invalid RRULE":    file(holiday + "|RRULE:FREQ=OFTEN"),
+		"too many occurrences":     strings.Repeat(file("UID:w|"+holiday), 100) + file("UID:w|RECURRENCE-ID:20310303|"+holiday+"|DURATION:P"+strings.Repeat("0", 50_000)+"1D"),
 		"nested more than":         strings.Repeat("BEGIN:VCALENDAR\n", 20),
 		"limit of 4194304 bytes":   strings.Repeat(" ", MaxFile+1),
 		"VTIMEZONE rules":          file(strings.Replace(outlookZone, "YEARLY;BYDAY=-1SU;BYMONTH=10", "DAILY", 1), "DTSTART"+inOutlookZone+"20310330T000000"),

@@ -79,7 +79,7 @@ func (m *importer) readExceptions(s *series, overrides []*event) *Error {
 	for _, o := range overrides {
 		m.corrected = true
 		from, err := m.parseOccurrence(o.id, s.first.start)
-		if err = cmp.Or(err, m.charge(len(o.props))); err != nil {
+		if err = cmp.Or(err, m.charge(o.parseCost())); err != nil {
 			return err
 		}
 		s.removed[from.Unix()] = from

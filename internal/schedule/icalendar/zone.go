@@ -183,8 +183,8 @@ func parseOffset(p property) (int, *Error) {
 }
 
 // encodeTZif encodes sorted transitions in the TZif format (RFC 8536), the only way
-// to create a [time.Location] with transitions. It returns nil if there are none or
-// they have too many distinct offsets.
+// to create a [time.Location] with transitions. It returns nil if the list is empty
+// or has too many distinct offsets.
 func encodeTZif(all []transition) []byte {
 	if len(all) == 0 {
 		return nil
