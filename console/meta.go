@@ -28,6 +28,9 @@ func (h *metaHandler) get(q *request, _ noContent) (Meta, error) {
 		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
 		Zone: internals.Node(h.sched).Zone(), Now: h.now().UTC().Truncate(time.Millisecond), ReadOnly: h.config.ReadOnly, Allowed: []Action{}, Features: h.features,
 	}
+	if age := internals.Node(h.sched).RetentionPeriod(); age > 0 {
+		m.Retention = age.String()
+	}
 	if !q.scope.unrestricted() {
 		m.Features = slices.DeleteFunc(slices.Clone(h.features), func(f string) bool { return slices.Contains(globalFeatures, f) })
 	}

@@ -122,7 +122,7 @@ func TestRuns_FilterByTimeRange(t *testing.T) {
 	p.press("Last 6 hours")
 	p.waitForRuns(2)
 	p.press("Time range")
-	p.press("Last 7 days")
+	p.press("Retention period (3 d)")
 	p.waitForRuns(3)
 
 	p.addFilter("from:yesterdy")
@@ -170,7 +170,7 @@ func TestPalette_TextSearchLeadsToRunAndWorker(t *testing.T) {
 	p.waitForRuns(1)
 
 	eval[any](p, "document.querySelector('.runs a.go').click()")
-	p.waitFor("document.querySelector('.timeline')?.textContent.includes('on pod-7')", "the attempt's worker")
+	p.waitFor("document.querySelector('.timeline')?.textContent.includes('Worker pod-7')", "the attempt's worker")
 	p.press("pod-7")
 	p.waitForRuns(2)
 	p.addFilter("worker:pod-8")

@@ -105,7 +105,7 @@ func (h *shop) capture(ctx context.Context, p payment) (string, error) {
 	if inPastOutage(p.Order) && run.Attempt() == 1 {
 		return "", fmt.Errorf("capture order %d: 503 Service Unavailable", p.Order)
 	}
-	if h.provider.expired() {
+	if p.Order >= firstLiveOrder && h.provider.expired() {
 		run.Logger().Error("TLS handshake failed", "host", "api.paylane.example")
 		return "", fmt.Errorf(`capture order %d: Post "https://api.paylane.example/v2/captures": tls: failed to verify certificate: x509: certificate has expired`, p.Order)
 	}

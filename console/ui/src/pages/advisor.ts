@@ -7,7 +7,7 @@ import { sentence } from '../reasons';
 import { to } from '../router';
 import { can } from '../session';
 import { ms } from '../time';
-import { type Key, num, t, tx } from '../words';
+import { type Key, num, t, tx, word } from '../words';
 import { Ask } from './ask';
 import { diff } from './versions';
 
@@ -97,7 +97,7 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
       !!p.evidence?.length &&
         h(
           'dl.facts',
-          p.evidence.flatMap(e => [h('dt', { key: e.name }, e.name), h('dd', { key: `${e.name}=` }, e.value)]),
+          p.evidence.flatMap(e => [h('dt', { key: e.name }, word(evidenceLabels.get(e.name) ?? e.name)), h('dd', { key: `${e.name}=` }, e.value)]),
         ),
       p.state === 'open' && facts(!!next?.length && !!p.changes && ['Upcoming ticks', next.slice(0, 3).map((at, i) => [i > 0 && ', ', when(ms(at), true)])]),
       p.why && h('p.muted', tx('Rationale from {author}: {why}', { author: p.author, why: p.why })),
@@ -125,3 +125,8 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
     ),
   );
 }
+
+const evidenceLabels = new Map([
+  ['also update the code', 'Update in code'],
+  ['or the schedule file', 'Or in a schedule file'],
+]);

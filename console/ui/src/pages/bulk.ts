@@ -106,7 +106,7 @@ const leftWords: Record<string, Key> = {
 const leftWord = (reason: string) => word(leftWords[reason] ?? reason);
 
 const outcomes = ({ outcomes: x }: Operation) =>
-  x && [t('{n} succeeded', { n: x.succeeded }), x.failed && t('{n} failed', { n: x.failed }), x.pending && t('{n} pending', { n: x.pending })].filter(Boolean).map(text => ` · ${text}`);
+  x && [t('{n} succeeded', { n: x.succeeded }), x.failed && t('{n} failed', { n: x.failed }), x.pending && t('{n} pending', { n: x.pending })].filter(Boolean).map(text => [' · ', h('span.nowrap', text)]);
 
 // resultFilter returns an operation's filter without the conditions that its runs no longer meet.
 function resultFilter(o: Operation): URLSearchParams {

@@ -1,6 +1,6 @@
 import { pauseQueue } from '../actions';
 import { barLegend } from '../bars';
-import { causeText, filterOf } from '../filter';
+import { causeText, chips, filterOf } from '../filter';
 import { type Kids, h } from '../h';
 import { useData } from '../live';
 import { mark, spark } from '../marks';
@@ -31,7 +31,7 @@ export function Overview() {
     h(
       'div.page-head',
       h('div.stack.tight', h('h1', headline(o)), h('p.lead', o.needs[0] ? startWith(o.needs[0]) : calm(o))),
-      h('div.row.wrap.loose', h('div.legend', barLegend(), !ranged && h('span', h('i.sw.bg-line'), t('upcoming ticks'))), rangePicker()),
+      h('div.row.wrap.loose', h('div.legend', barLegend(), !ranged && h('span', h('i.sw.bg-line'), t('upcoming ticks'))), chips(query).map(c => h('span.chip', { key: c.name }, h('span.faint', c.name), h('b.clip', c.text))), rangePicker()),
     ),
     h('section.track.wide', { 'aria-label': t('Runs by creation time') }, ranged ? h(RangeChart, { query, size: 118 }) : h(Pulsing, { size: 118, pulse })),
     o.needs.length > 0 && h('ol.needs', { 'aria-label': t('Issues that need attention') }, o.needs.map(need)),

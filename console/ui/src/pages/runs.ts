@@ -147,6 +147,7 @@ function useRuns(filter: string): List {
 function head(query: URLSearchParams, list: List, causes: Cause[]) {
   const task = query.get('task');
   const title = query.get('cause') ? t('Failures with the same cause') : task ? tx('Runs of {task}', { task }) : t('Runs');
+  const noMatches = list.rows?.length === 0 && !list.more;
   const one = !!query.get('cause');
   const chosen = values(query, 'state');
   const bad = one || chosen.some(s => ['failed', 'retrying', 'expired'].includes(s));
@@ -161,8 +162,8 @@ function head(query: URLSearchParams, list: List, causes: Cause[]) {
         h('button.link', { type: 'button', onclick: () => list.again() }, t('Show {n} newer', { n: list.newer < 50 ? list.newer : '50+' })),
       ],
     ),
-    bad && list.total !== 0 && can('bulk') && can('retry') && button(t('Retry all …'), () => openBulk('retry', query, causes), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
-    live && list.total !== 0 && can('bulk') && can('cancel') && button(t('Cancel all …'), () => openBulk('cancel', query, causes), { icon: 'x' }),
+    bad && !noMatches && can('bulk') && can('retry') && button(t('Retry all …'), () => openBulk('retry', query, causes), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+    live && !noMatches && can('bulk') && can('cancel') && button(t('Cancel all …'), () => openBulk('cancel', query, causes), { icon: 'x' }),
     can('enqueue') && button(t('New run'), () => openEnqueue(task ?? ''), { icon: 'plus', kind: bad ? '' : 'primary' }),
   );
 }

@@ -105,7 +105,7 @@ function concern(s: Schedule): Kids {
 
 function Row({ schedule: s, reload }: { schedule: Schedule; reload: () => void }) {
   const narrow = screenWidth.value < 860;
-  const room = screenWidth.value < 1180 ? 16 : 40;
+  const room = screenWidth.value < 1180 ? 16 : screenWidth.value < 1400 ? 26 : 40;
   const next = ms(s.next);
   const kinds = (s.last ?? []).map(tickKind);
   const soon = s.soon?.length ?? 0;

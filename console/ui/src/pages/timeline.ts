@@ -75,7 +75,7 @@ export function Timeline({ run, attempts, end: expected }: { run: Run; attempts:
           !outcome(a) && expected > present && h('rect.rest', { x: x2, y: y + 6.5, width: Math.max(x(expected) - x2, 3), height: 15, rx: 3 }),
           outcome(a) === 'crashed' && h('path', { d: `M${x2 - 5} ${y + 3}l4 6-5 4 5 4-4 6`, stroke: 'var(--bg)', fill: 'none', 'stroke-width': 2 }),
           h('text.who', { x: 0, y: y + (a.worker ? 12 : 18) }, `${t('Attempt')} ${a.number}`),
-          a.worker && h('text', { x: 0, y: y + 26, 'data-tip': `${t('Worker')} ${a.worker}` }, t('on {worker}', { worker: tail(a.worker, narrow ? 11 : 24) })),
+          a.worker && h('text', { x: 0, y: y + 26, 'data-tip': `${t('Worker')} ${a.worker}` }, tail(`${t('Worker')} ${a.worker}`, narrow ? 14 : 26)),
           !narrow && h('text.said', { x: width - right + 14, y: y + 18 }, fate(a, end(a))),
         );
       }),
