@@ -221,4 +221,8 @@ type Image struct {
 	Arrivals  func(yield func(*Arrivals) error) error
 
 	NumSchedules int // including tombstones
+
+	// ScanRuns is an optional, faster form of Runs, used by a state that evicts
+	// runs. It may reuse the Run and its Input once yield returns.
+	ScanRuns func(yield func(*Run) error) error
 }

@@ -88,7 +88,7 @@ func (s *State) Load(img *Image) error {
 	err := cmp.Or(
 		img.Queues(func(q *Queue) error { s.queueTable.setConfig(s.queueTable.ensure(q.Name), *q); return nil }),
 		img.Paces(func(r *Rated) error { s.queueTable.meters.load(r); return nil }),
-		img.Runs(func(r *Run) error { s.uniqueTable.loadRun(r); return s.runTable.load(r) }),
+		s.loadRuns(img),
 		img.Schedules(func(row []byte) error { return s.scheduleTable.load(row, &pack) }),
 		img.Sessions(func(rec *Session) error { s.sessionTable.load(rec); return nil }),
 		img.Uniques(func(u *Unique) error { s.uniqueTable.load(u); return nil }),
@@ -107,4 +107,15 @@ func (s *State) Load(img *Image) error {
 	s.stepIndex.load()
 	s.audit.sort()
 	return err
+}
+
+func (s *State) loadRuns(img *Image) error {
+	runs, reused := img.Runs, img.ScanRuns != nil && s.runTable.eviction != nil && s.runTable.eviction.Spill == nil
+	if reused {
+		runs = img.ScanRuns
+	}
+	return runs(func(r *Run) error {
+		s.uniqueTable.loadRun(r)
+		return s.runTable.load(r, reused)
+	})
 }

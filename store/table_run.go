@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"iter"
 )
 
@@ -33,12 +34,19 @@ func newRunTable(b *base, q *queueTable) *runTable {
 	}
 }
 
-// load adds a stored run, evicted if the cache is full.
-func (s *runTable) load(r *Run) error {
+// load adds a stored run, evicted if the cache is full. If reused is set, it
+// retains neither r nor r.Input.
+func (s *runTable) load(r *Run, reused bool) error {
 	r.Spec = s.specs.share(r.Spec)
 	s.count(r, +1)
 	saved := s.eviction.savings(r)
-	if saved > 0 && s.cachedBytes+saved > s.eviction.CacheBytes {
+	evict := saved > 0 && s.cachedBytes+saved > s.eviction.CacheBytes
+	if reused && (!evict || !r.packable()) { // packing copies the run
+		r = new(*r)
+		r.Input = bytes.Clone(r.Input)
+	}
+
+	if evict {
 		s.putEvicted(r)
 		return s.eviction.spill(r)
 	}

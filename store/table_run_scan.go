@@ -74,7 +74,11 @@ func (s *runTable) LeasedRuns() iter.Seq[*Run] {
 // throughout. The record of a pending run is valid only until the next one.
 func (s *runTable) ScanRuns() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
-		for _, r := range s.decoded {
+		shadowed := make(map[RunID]bool) // much smaller than decoded, and so faster
+		for id, r := range s.decoded {
+			if _, _, found := s.packed.search(id); found {
+				shadowed[id] = true
+			}
 			if !yield(r) {
 				return
 			}
@@ -83,7 +87,7 @@ func (s *runTable) ScanRuns() iter.Seq[*Run] {
 		var r Run
 		for _, p := range s.packed.pages {
 			for at := range p.runs {
-				if s.decoded[p.runs[at].id] != nil {
+				if shadowed[p.runs[at].id] {
 					continue
 				}
 				if p.unpack(at, &r); !yield(&r) {

@@ -288,6 +288,14 @@ type runReader struct {
 // read decodes a run without aliasing p. Errors: [ErrCorrupt].
 func (d *runReader) read(path string, p *packedRun) (*store.Run, error) {
 	r := new(store.Run)
+	if err := d.readInto(r, path, p); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// readInto is like read, but decodes into the empty record r.
+func (d *runReader) readInto(r *store.Run, path string, p *packedRun) error {
 	spec, err := p.shared, error(nil)
 	if spec == nil {
 		spec, err = d.decodeSpec(p.spec)
@@ -301,10 +309,10 @@ func (d *runReader) read(path string, p *packedRun) (*store.Run, error) {
 	}
 
 	if err != nil {
-		return nil, &CorruptError{Bucket: pathText(path), Key: keyText(p.id), Reason: err.Error()}
+		return &CorruptError{Bucket: pathText(path), Key: keyText(p.id), Reason: err.Error()}
 	}
 	r.Spec = spec
-	return r, nil
+	return nil
 }
 
 // shareSpecs decodes each spec of a block once. A corrupt spec is left nil, and

@@ -29,6 +29,7 @@ func (s *Store) Image() (*store.Image, error) {
 	return &store.Image{
 		Meta:      meta,
 		Runs:      runsOf(s, meta.Index),
+		ScanRuns:  scanRunsOf(s, meta.Index),
 		Schedules: bodiesOf(s, meta.Index, schedulesBucket), NumSchedules: int(s.header.sums[schedulesBucket].rows),
 		Queues:    recordsOf[store.Queue](s, meta.Index, queuesBucket),
 		Sessions:  recordsOf[store.Session](s, meta.Index, sessionsBucket),
@@ -68,29 +69,11 @@ func bodiesOf(s *Store, index uint64, bucket string) func(func([]byte) error) er
 
 // runsOf returns a function that yields all live runs.
 func runsOf(s *Store, index uint64) func(func(*store.Run) error) error {
-	runs := new(runReader)
-	var block []packedRun
-	blocks := rowsOf(s, index, runsBucket, func(key, row []byte) (recs []*store.Run, err error) {
-		if block, err = openBlock(block[:0], runsBucket, key, row); err != nil {
-			return nil, err
-		}
-		recs = make([]*store.Run, len(block))
-		for i := range block {
-			if recs[i], err = runs.read(runsBucket, &block[i]); err != nil {
-				return nil, err
-			}
-		}
-		return recs, nil
-	})
-
 	return func(yield func(*store.Run) error) error {
-		return blocks(func(recs []*store.Run) error {
-			for _, r := range recs {
-				if err := yield(r); err != nil {
-					return err
-				}
-			}
-			return nil
+		return scanRunsOf(s, index)(func(r *store.Run) error {
+			own := *r
+			own.Input = bytes.Clone(r.Input)
+			return yield(&own)
 		})
 	}
 }

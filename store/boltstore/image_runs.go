@@ -1,0 +1,88 @@
+package boltstore
+
+import (
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A runBatch is reusable memory for the decoded runs of consecutive blocks.
+type runBatch struct {
+	runs   []store.Run
+	inputs []byte // backs the runs' inputs
+}
+
+var errScanStopped = errors.New("scan stopped")
+
+// scanRunsOf returns [store.Image].ScanRuns. Decoding dominates a restart with a
+// large backlog, so it runs one batch ahead of the caller and reuses its memory.
+func scanRunsOf(s *Store, index uint64) func(func(*store.Run) error) error {
+	return func(yield func(*store.Run) error) error {
+		batches, stop := make(chan *runBatch), make(chan struct{})
+		var decoder sync.WaitGroup
+		var decodeErr error
+		decoder.Go(func() {
+			defer close(batches)
+			decodeErr = decodeRuns(s, index, batches, stop)
+		})
+		defer decoder.Wait()
+		defer close(stop)
+
+		for b := range batches {
+			for i := range b.runs {
+				if err := yield(&b.runs[i]); err != nil {
+					return err
+				}
+			}
+		}
+		return decodeErr
+	}
+}
+
+// decodeRuns sends the live runs to the unbuffered channel out, one batch per
+// transaction, until stop is closed. A batch is valid until the next is received.
+func decodeRuns(s *Store, index uint64, out chan<- *runBatch, stop <-chan struct{}) error {
+	var reader runReader
+	var block []packedRun
+	current, previous := new(runBatch), new(runBatch)
+	blocks := rowsOf(s, index, runsBucket, func(key, row []byte) (_ struct{}, err error) {
+		if block, err = openBlock(block[:0], runsBucket, key, row); err == nil {
+			err = current.add(&reader, block)
+		}
+		return struct{}{}, err
+	})
+
+	return blocks(func(struct{}) error {
+		if len(current.runs) == 0 { // this transaction's blocks were already sent
+			return nil
+		}
+		select {
+		case out <- current:
+		case <-stop:
+			return errScanStopped
+		}
+		current, previous = previous, current
+		current.runs, current.inputs = current.runs[:0], current.inputs[:0]
+		return nil
+	})
+}
+
+// add decodes a block into the batch.
+func (b *runBatch) add(reader *runReader, block []packedRun) error {
+	reader.shareSpecs(block)
+	for i := range block {
+		// The decoder copies an input into the spare capacity of Run.Input.
+		b.inputs = slices.Grow(b.inputs, len(block[i].body))
+		b.runs = append(b.runs, store.Run{Input: b.inputs[len(b.inputs):]})
+		r := &b.runs[len(b.runs)-1]
+		if err := reader.readInto(r, runsBucket, &block[i]); err != nil {
+			return err
+		}
+		if b.inputs = b.inputs[:len(b.inputs)+len(r.Input)]; len(r.Input) == 0 {
+			r.Input = nil
+		}
+	}
+	return nil
+}
