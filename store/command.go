@@ -129,6 +129,7 @@ const (
 	QueuePause             // only Paused; CodeNotFound for an unknown queue unless Known is set
 	QueueDeclare           // like QueueConfig, if it differs from the last declaration
 	QueueShut              // only Shut, the circuit breaker state
+	QueueKeyShut           // like QueueShut, for the key whose [KeyID.Name] is in Name; level 2
 )
 
 // Enqueue atomically adds runs. Runs refer to encoded specs ([Spec.Encode]) by

@@ -1,8 +1,12 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/tinylib/msgp/msgp"
 )
 
 // Format levels. Every state starts at Level1, and the leader raises the level
@@ -59,6 +63,30 @@ var features = []levelGatedFeature{
 	{"SendOrStart", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.Signal != nil }},
 	{"adding steps to a canceled run", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Late != nil }},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
+	{"Queue.Ordered", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.Ordered }},
+	{"limiting active runs", Level2, func(c *Command) bool { return c.Queue != nil && (c.Queue.MaxActive > 0 || c.Queue.KeyMaxActive > 0) }},
+	{"Queue.KeyBreaker", Level2, func(c *Command) bool {
+		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
+	}},
+	{"Cost", Level2, usesSpec("co", func(s *Spec) bool { return s.Cost > 0 })},
+}
+
+// usesSpec returns a predicate for commands that contain a matching spec. It
+// decodes only the specs that contain tag, the msg tag of the field in question.
+func usesSpec(tag string, matches func(*Spec) bool) func(*Command) bool {
+	encodedTag := msgp.AppendString(nil, tag)
+	matchesEncoded := func(raw []byte) bool {
+		if !bytes.Contains(raw, encodedTag) {
+			return false
+		}
+		spec := new(Spec)
+		return spec.decode(raw) == nil && matches(spec)
+	}
+	return func(c *Command) bool {
+		return c.Enqueue != nil && slices.ContainsFunc(c.Enqueue.Specs, matchesEncoded) ||
+			c.Steps != nil && slices.ContainsFunc(c.Steps.Specs, matchesEncoded) ||
+			c.Schedule != nil && c.Schedule.Schedule.Spec != nil && matches(c.Schedule.Schedule.Spec)
+	}
 }
 
 // addsStep returns a predicate for commands that add a matching step.

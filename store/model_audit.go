@@ -190,6 +190,10 @@ func (q *Queue) difference(is *Queue) string {
 	differs("max schedules", limitText(q.MaxSchedules), limitText(is.MaxSchedules))
 	differs("calls", q.Calls.text(), is.Calls.text())
 	differs("breaker", q.Breaker.text(), is.Breaker.text())
+	differs("key breaker", q.KeyBreaker.text(), is.KeyBreaker.text())
+	differs("ordered", strconv.FormatBool(q.Ordered), strconv.FormatBool(is.Ordered))
+	differs("max active", limitText(q.MaxActive), limitText(is.MaxActive))
+	differs("key max active", limitText(q.KeyMaxActive), limitText(is.KeyMaxActive))
 	differs("routing", cmp.Or(q.Routing, "least_loaded"), cmp.Or(is.Routing, "least_loaded"))
 	return strings.Join(parts, "; ")
 }

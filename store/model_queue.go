@@ -27,6 +27,12 @@ type Queue struct {
 	Breaker Breaker `msg:"b,omitzero"`
 	Shut    Shut    `msg:"s,omitzero"` // circuit breaker state
 
+	// These settings require format level 2.
+	Ordered      bool    `msg:"or,omitempty"` // runs with the same key execute one at a time, in log order
+	MaxActive    uint32  `msg:"ma,omitempty"` // maximum runs that have started and not finished
+	KeyMaxActive uint32  `msg:"ka,omitempty"` // the same per key
+	KeyBreaker   Breaker `msg:"kb,omitzero"`  // circuit breaker per key
+
 	// Tenants only.
 	Like   string `msg:"lk,omitempty"` // tenant from which zero limits are inherited
 	Weight uint32 `msg:"w,omitempty"`  // fair-share weight; 0 means 1
@@ -108,6 +114,7 @@ func (q *Queue) configure(as *Queue) {
 	q.Limit, q.KeyLimit, q.Rate, q.KeyRate, q.Breaker = as.Limit, as.KeyLimit, as.Rate, as.KeyRate, as.Breaker
 	q.Like, q.Weight, q.Routing = as.Like, as.Weight, as.Routing
 	q.MaxWaiting, q.MaxSchedules, q.Calls = as.MaxWaiting, as.MaxSchedules, as.Calls
+	q.Ordered, q.MaxActive, q.KeyMaxActive, q.KeyBreaker = as.Ordered, as.MaxActive, as.KeyMaxActive, as.KeyBreaker
 }
 
 // sum returns a nonzero hash of the user settings.
@@ -122,7 +129,9 @@ func (q *Queue) sum() uint64 {
 }
 
 // Keyed reports whether the queue has per-key limits or routes by key.
-func (q *Queue) Keyed() bool { return q.KeyLimit > 0 || q.KeyRate.N > 0 || q.Routing == RouteByKey }
+func (q *Queue) Keyed() bool {
+	return q.KeyLimit > 0 || q.KeyRate.N > 0 || q.KeyMaxActive > 0 || q.KeyBreaker.Min > 0 || q.Routing == RouteByKey
+}
 
 // The values of [Queue].Routing.
 const (

@@ -107,8 +107,8 @@ func (z Breaker) Msgsize() (s int) {
 func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(18)
-	var zb0001Mask uint32 /* 18 bits */
+	zb0001Len := uint32(22)
+	var zb0001Mask uint32 /* 22 bits */
 	_ = zb0001Mask
 	if z.Limit == 0 {
 		zb0001Len--
@@ -146,37 +146,53 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.Like == "" {
+	if z.Ordered == false {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Weight == 0 {
+	if z.MaxActive == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.MaxWaiting == 0 {
+	if z.KeyMaxActive == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.MaxSchedules == 0 {
+	if z.KeyBreaker.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Calls.IsZero() {
+	if z.Like == "" {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.App == "" {
+	if z.Weight == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Gen == 0 {
+	if z.MaxWaiting == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Declared == 0 {
+	if z.MaxSchedules == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
+	}
+	if z.Calls.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x40000
+	}
+	if z.App == "" {
+		zb0001Len--
+		zb0001Mask |= 0x80000
+	}
+	if z.Gen == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x100000
+	}
+	if z.Declared == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x200000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -344,41 +360,36 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x400) == 0 { // if not omitted
-			// string "lk"
-			o = append(o, 0xa2, 0x6c, 0x6b)
-			o = msgp.AppendString(o, z.Like)
+			// string "or"
+			o = append(o, 0xa2, 0x6f, 0x72)
+			o = msgp.AppendBool(o, z.Ordered)
 		}
 		if (zb0001Mask & 0x800) == 0 { // if not omitted
-			// string "w"
-			o = append(o, 0xa1, 0x77)
-			o = msgp.AppendUint32(o, z.Weight)
+			// string "ma"
+			o = append(o, 0xa2, 0x6d, 0x61)
+			o = msgp.AppendUint32(o, z.MaxActive)
 		}
 		if (zb0001Mask & 0x1000) == 0 { // if not omitted
-			// string "mw"
-			o = append(o, 0xa2, 0x6d, 0x77)
-			o = msgp.AppendUint32(o, z.MaxWaiting)
+			// string "ka"
+			o = append(o, 0xa2, 0x6b, 0x61)
+			o = msgp.AppendUint32(o, z.KeyMaxActive)
 		}
 		if (zb0001Mask & 0x2000) == 0 { // if not omitted
-			// string "ms"
-			o = append(o, 0xa2, 0x6d, 0x73)
-			o = msgp.AppendUint32(o, z.MaxSchedules)
-		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
-			// string "cl"
-			o = append(o, 0xa2, 0x63, 0x6c)
+			// string "kb"
+			o = append(o, 0xa2, 0x6b, 0x62)
 			// check for omitted fields
 			zb0005Len := uint32(3)
 			var zb0005Mask uint8 /* 3 bits */
 			_ = zb0005Mask
-			if z.Calls.N == 0 {
+			if z.KeyBreaker.Share == 0 {
 				zb0005Len--
 				zb0005Mask |= 0x1
 			}
-			if z.Calls.Per == 0 {
+			if z.KeyBreaker.Min == 0 {
 				zb0005Len--
 				zb0005Mask |= 0x2
 			}
-			if z.Calls.Burst == 0 {
+			if z.KeyBreaker.Within == 0 {
 				zb0005Len--
 				zb0005Mask |= 0x4
 			}
@@ -388,33 +399,94 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 			// skip if no fields are to be emitted
 			if zb0005Len != 0 {
 				if (zb0005Mask & 0x1) == 0 { // if not omitted
+					// string "s"
+					o = append(o, 0xa1, 0x73)
+					o = msgp.AppendFloat64(o, z.KeyBreaker.Share)
+				}
+				if (zb0005Mask & 0x2) == 0 { // if not omitted
+					// string "m"
+					o = append(o, 0xa1, 0x6d)
+					o = msgp.AppendUint32(o, z.KeyBreaker.Min)
+				}
+				if (zb0005Mask & 0x4) == 0 { // if not omitted
+					// string "w"
+					o = append(o, 0xa1, 0x77)
+					o = msgp.AppendInt64(o, z.KeyBreaker.Within)
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "lk"
+			o = append(o, 0xa2, 0x6c, 0x6b)
+			o = msgp.AppendString(o, z.Like)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendUint32(o, z.Weight)
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "mw"
+			o = append(o, 0xa2, 0x6d, 0x77)
+			o = msgp.AppendUint32(o, z.MaxWaiting)
+		}
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+			// string "ms"
+			o = append(o, 0xa2, 0x6d, 0x73)
+			o = msgp.AppendUint32(o, z.MaxSchedules)
+		}
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+			// string "cl"
+			o = append(o, 0xa2, 0x63, 0x6c)
+			// check for omitted fields
+			zb0006Len := uint32(3)
+			var zb0006Mask uint8 /* 3 bits */
+			_ = zb0006Mask
+			if z.Calls.N == 0 {
+				zb0006Len--
+				zb0006Mask |= 0x1
+			}
+			if z.Calls.Per == 0 {
+				zb0006Len--
+				zb0006Mask |= 0x2
+			}
+			if z.Calls.Burst == 0 {
+				zb0006Len--
+				zb0006Mask |= 0x4
+			}
+			// variable map header, size zb0006Len
+			o = append(o, 0x80|uint8(zb0006Len))
+
+			// skip if no fields are to be emitted
+			if zb0006Len != 0 {
+				if (zb0006Mask & 0x1) == 0 { // if not omitted
 					// string "n"
 					o = append(o, 0xa1, 0x6e)
 					o = msgp.AppendUint32(o, z.Calls.N)
 				}
-				if (zb0005Mask & 0x2) == 0 { // if not omitted
+				if (zb0006Mask & 0x2) == 0 { // if not omitted
 					// string "p"
 					o = append(o, 0xa1, 0x70)
 					o = msgp.AppendInt64(o, z.Calls.Per)
 				}
-				if (zb0005Mask & 0x4) == 0 { // if not omitted
+				if (zb0006Mask & 0x4) == 0 { // if not omitted
 					// string "b"
 					o = append(o, 0xa1, 0x62)
 					o = msgp.AppendUint32(o, z.Calls.Burst)
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendString(o, z.App)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendUint64(o, z.Gen)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			o = msgp.AppendUint64(o, z.Declared)
@@ -606,6 +678,65 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Shut")
 				return
 			}
+		case "or":
+			z.Ordered, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Ordered")
+				return
+			}
+		case "ma":
+			z.MaxActive, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MaxActive")
+				return
+			}
+		case "ka":
+			z.KeyMaxActive, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeyMaxActive")
+				return
+			}
+		case "kb":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeyBreaker")
+				return
+			}
+			for zb0005 > 0 {
+				zb0005--
+				field, bts, err = msgp.ReadMapKeyZC(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "KeyBreaker")
+					return
+				}
+				switch msgp.UnsafeString(field) {
+				case "s":
+					z.KeyBreaker.Share, bts, err = msgp.ReadFloat64Bytes(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "KeyBreaker", "Share")
+						return
+					}
+				case "m":
+					z.KeyBreaker.Min, bts, err = msgp.ReadUint32Bytes(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "KeyBreaker", "Min")
+						return
+					}
+				case "w":
+					z.KeyBreaker.Within, bts, err = msgp.ReadInt64Bytes(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "KeyBreaker", "Within")
+						return
+					}
+				default:
+					bts, err = msgp.Skip(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "KeyBreaker")
+						return
+					}
+				}
+			}
 		case "lk":
 			z.Like, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
@@ -631,14 +762,14 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "cl":
-			var zb0005 uint32
-			zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Calls")
 				return
 			}
-			for zb0005 > 0 {
-				zb0005--
+			for zb0006 > 0 {
+				zb0006--
 				field, bts, err = msgp.ReadMapKeyZC(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Calls")
@@ -703,7 +834,7 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Queue) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Routing) + 2 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + z.Shut.Msgsize() + 3 + msgp.StringPrefixSize + len(z.Like) + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Routing) + 2 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + z.Shut.Msgsize() + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Like) + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	return
 }
 

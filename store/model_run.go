@@ -143,6 +143,11 @@ type RunMore struct {
 	// Run.Failures, it is never reset. Level 2.
 	FailedAttempts uint32 `msg:"fa,omitempty"`
 
+	// State for [Queue].Ordered, MaxActive and KeyMaxActive. Level 2.
+	OwnAdmission bool   `msg:"oa,omitempty"` // they apply to this step; see [State.StepNeedsAdmission]
+	OrderOffset  int64  `msg:"oo,omitempty"` // added to Run.Created, orders the runs of a key
+	ActiveFrom   uint64 `msg:"af,omitempty"` // leases with a lower fence do not make the run active
+
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
 }

@@ -690,8 +690,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(24)
-	var zb0001Mask uint32 /* 24 bits */
+	zb0001Len := uint32(27)
+	var zb0001Mask uint32 /* 27 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -781,13 +781,25 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Attempts == nil {
+	if z.OwnAdmission == false {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Steps == nil {
+	if z.OrderOffset == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x800000
+	}
+	if z.ActiveFrom == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1000000
+	}
+	if z.Attempts == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000000
+	}
+	if z.Steps == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -912,6 +924,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint32(o, z.FailedAttempts)
 		}
 		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+			// string "oa"
+			o = append(o, 0xa2, 0x6f, 0x61)
+			o = msgp.AppendBool(o, z.OwnAdmission)
+		}
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+			// string "oo"
+			o = append(o, 0xa2, 0x6f, 0x6f)
+			o = msgp.AppendInt64(o, z.OrderOffset)
+		}
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+			// string "af"
+			o = append(o, 0xa2, 0x61, 0x66)
+			o = msgp.AppendUint64(o, z.ActiveFrom)
+		}
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -923,7 +950,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1103,6 +1130,24 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "FailedAttempts")
 				return
 			}
+		case "oa":
+			z.OwnAdmission, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "OwnAdmission")
+				return
+			}
+		case "oo":
+			z.OrderOffset, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "OrderOffset")
+				return
+			}
+		case "af":
+			z.ActiveFrom, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ActiveFrom")
+				return
+			}
 		case "a":
 			var zb0003 uint32
 			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1157,7 +1202,7 @@ func (z *RunMore) Msgsize() (s int) {
 	for za0001 := range z.Meta {
 		s += z.Meta[za0001].Msgsize()
 	}
-	s += 2 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
+	s += 2 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.BoolSize + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Attempts {
 		s += z.Attempts[za0002].Msgsize()
 	}

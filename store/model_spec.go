@@ -58,6 +58,8 @@ type Spec struct {
 	Exclusive   bool // a disconnected attempt stops before another may start
 	Preemptible bool // a Critical run may take its slot
 
+	Cost uint32 // units of its queue's Rate and KeyRate per start; 0 means 1; level 2
+
 	Timeout     int64 // ns an attempt may run; 0 = no limit, but see [RunMore].Limit; [NoTimeout]
 	ExpireAfter int64 // start deadline in ns from creation, nominal time or release; 0 = none
 	EndAfter    int64 // total timeout in ns from the due time, for all attempts and steps; 0 = none
@@ -83,6 +85,7 @@ type specBody struct {
 	Within      int64    `msg:"w,omitempty"`
 	Exclusive   bool     `msg:"v,omitempty"`
 	Preemptible bool     `msg:"g,omitempty"`
+	Cost        uint32   `msg:"co,omitempty"`
 	Timeout     int64    `msg:"o,omitempty"`
 	ExpireAfter int64    `msg:"x,omitempty"`
 	EndAfter    int64    `msg:"e,omitempty"`

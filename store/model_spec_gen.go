@@ -263,8 +263,8 @@ func (z Use) Msgsize() (s int) {
 func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(17)
-	var zb0001Mask uint32 /* 17 bits */
+	zb0001Len := uint32(18)
+	var zb0001Mask uint32 /* 18 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -286,33 +286,37 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Timeout == 0 {
+	if z.Cost == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.ExpireAfter == 0 {
+	if z.Timeout == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.EndAfter == 0 {
+	if z.ExpireAfter == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.UniqueFor == 0 {
+	if z.EndAfter == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Labels == nil {
+	if z.UniqueFor == 0 {
 		zb0001Len--
-		zb0001Mask |= 0x2000
+		zb0001Mask |= 0x1000
 	}
-	if z.Uses == nil {
+	if z.Labels == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Zone == "" {
+	if z.Uses == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.Zone == "" {
+		zb0001Len--
+		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -354,21 +358,26 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Preemptible)
 		}
 		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "co"
+			o = append(o, 0xa2, 0x63, 0x6f)
+			o = msgp.AppendUint32(o, z.Cost)
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o = msgp.AppendInt64(o, z.Timeout)
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendInt64(o, z.ExpireAfter)
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendInt64(o, z.EndAfter)
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendInt64(o, z.UniqueFor)
@@ -380,7 +389,7 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Retry")
 			return
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Labels)))
@@ -394,7 +403,7 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Labels[za0001].Value)
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Uses)))
@@ -408,7 +417,7 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint32(o, z.Uses[za0002].N)
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendString(o, z.Zone)
@@ -488,6 +497,12 @@ func (z *specBody) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Preemptible, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Preemptible")
+				return
+			}
+		case "co":
+			z.Cost, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Cost")
 				return
 			}
 		case "o":
@@ -642,7 +657,7 @@ func (z *specBody) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *specBody) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Labels {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Key) + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Value)
 	}
