@@ -96,6 +96,8 @@ func (s *State) execute(c *Command) Result {
 		return s.finisher.cancelRun(c.Run, c.By)
 	case KindRetryNow:
 		return s.enqueuer.retryNow(c.Run)
+	case KindReschedule:
+		return s.enqueuer.reschedule(c.Reschedule)
 	case KindExpire:
 		return s.finisher.expire(c.Expire)
 	case KindPutSchedule:

@@ -32,6 +32,9 @@ const maxUnread = 25
 // crashAdvice is appended to the error of a run that exhausts its crash budget.
 const crashAdvice = ": nobody knows how far it came; RetryNow runs it again, if that is safe"
 
+// outcomeUnknown is the error of an interrupted at-most-once run.
+const outcomeUnknown = "outcome unknown: the at-most-once run was interrupted; check its side effects before retrying it"
+
 // lease grants the eligible runs to a session.
 func (s *attemptRules) lease(l *Lease) Result {
 	ses := s.sessions.byID[l.Session]
@@ -53,7 +56,7 @@ func (s *attemptRules) grant(session uint64, id RunID) Code {
 		return CodeNotFound
 	case r.State != Scheduled:
 		return CodeConflict
-	case s.until(r) > maxAhead:
+	case s.until(r) > maxAhead, s.until(r) > 0 && r.Debouncing():
 		return CodeNotDue
 	case r.More != nil && r.More.expiredBy(s.meta.Elapsed):
 		return CodeConflict
@@ -166,6 +169,11 @@ func (s *attemptRules) fail(r, n *Run, rep *Report, final bool) {
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
 		n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
 	}
+	if r.Spec.AtMostOnce && rep.Outcome != OutcomeUnreadable { // the handler may have started
+		if final = true; rep.Outcome.abandoned() {
+			n.More.Error = outcomeUnknown
+		}
+	}
 	if s.AtLevel(Level2) && rep.Outcome != OutcomeInterrupted && rep.Outcome != OutcomeMisfit {
 		n.More.FailedAttempts++
 	}
@@ -223,10 +231,13 @@ func (s *attemptRules) reschedule(r, n *Run, outcome Outcome, delay int64) {
 	s.requeue(r, n, outcome)
 }
 
-// requeue makes a run pending, or cancels it if it is an orphaned step.
+// requeue makes a run pending, or cancels it if it is orphaned or superseded.
 func (s *attemptRules) requeue(r, n *Run, outcome Outcome) {
 	s.runs.requeue(r, n, outcome)
 	s.finisher.cancelIfOrphaned(n.ID)
+	if n.DebounceState() != nil {
+		s.finisher.cancelIfSuperseded(n.ID)
+	}
 }
 
 // maxFreeInterrupts is the number of interruptions after which losing a waiting

@@ -26,62 +26,32 @@ func (s *enqueuer) enqueue(e *Enqueue) Result {
 			return Result{Code: CodeUnknownTask, Text: spec.Task}
 		}
 	}
-	if res := s.mayEnqueue(e, specs); res.Code != OK {
+	res := s.plan(e, specs)
+	if res.Code != OK {
 		return res
 	}
 
-	if res := s.runs.queues.admit(specs, e.Runs, s.meta.Elapsed); res.Code != OK {
+	created := res.created(e.Runs)
+	if res := s.runs.queues.admit(specs, created, s.meta.Elapsed); res.Code != OK {
 		return res
 	}
 
-	s.runs.queues.chargeEnqueue(specs, e.Runs)
+	s.runs.queues.chargeEnqueue(specs, created)
 	for i := range e.Runs {
-		s.add(&e.Runs[i], specs[e.Runs[i].Spec])
+		n := &e.Runs[i]
+		if id, merged := res.Existing(i); id.IsZero() {
+			s.add(n, specs[n.Spec])
+		} else if merged {
+			s.merge(s.runs.LiveRun(id), n, specs[n.Spec])
+		}
+		if n.Debounce != nil && n.Debounce.Relayed {
+			s.uniques.raiseWatermark(specs[n.Spec], n)
+		}
 	}
 	if e.Named {
 		s.meta.Named = s.meta.Index
 	}
-	return Result{}
-}
-
-// mayEnqueue validates all runs before any is added, so no rollback is needed.
-//
-// A generated ID can only collide with a call that reuses it explicitly, so it is
-// checked against recent runs only if such a call was applied since AsOf.
-func (s *enqueuer) mayEnqueue(e *Enqueue, specs []*Spec) Result {
-	named := e.Named || e.AsOf < s.meta.Named
-	if named && e.AsOf < s.meta.Forgotten {
-		return Result{Code: CodeOutdated}
-	}
-
-	seen := duplicateChecker{ids: e.Runs}
-	for i := range e.Runs {
-		n := &e.Runs[i]
-		switch {
-		case int(n.Spec) >= len(specs):
-			return Result{Code: CodeInvalid, Run: n.ID, Text: "no such spec"}
-		case n.Clock > Wall:
-			return Result{Code: CodeInvalid, Run: n.ID, Text: "no such clock"}
-		case !n.ID.Valid():
-			return Result{Code: CodeInvalid, Run: n.ID, Text: "run ID is not a UUIDv7"}
-		case s.runs.LiveRun(n.ID) != nil || seen.id(i) || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf):
-			return Result{Code: CodeConflict, Run: n.ID}
-		}
-
-		if n.Unique == "" {
-			continue
-		}
-
-		task := specs[n.Spec].Task
-		holder, held := s.uniques.UniqueHolder(task, n.Unique, s.meta.Elapsed)
-		if !held {
-			holder, held = seen.holder(uniqueKey(task, n.Unique), n.ID)
-		}
-		if held {
-			return Result{Code: CodeUnique, Run: holder, Text: n.Unique}
-		}
-	}
-	return Result{}
+	return res
 }
 
 func (s *enqueuer) add(n *NewRun, spec *Spec) {
@@ -93,11 +63,16 @@ func (s *enqueuer) add(n *NewRun, spec *Spec) {
 		r.Due = s.after(n.Due)
 	}
 
-	if n.Unique != "" || len(n.Meta) > 0 || n.Trace != "" || spec.ExpireAfter > 0 {
+	if n.Unique != "" || len(n.Meta) > 0 || n.Trace != "" || spec.ExpireAfter > 0 || n.Debounce != nil {
 		r.More = &RunMore{Unique: n.Unique, Meta: n.Meta, Trace: n.Trace}
 		if spec.ExpireAfter > 0 {
 			r.More.ExpireAt = s.after(spec.ExpireAfter)
 		}
+	}
+
+	if n.Debounce != nil {
+		s.addDebounced(r, n.Debounce)
+		return
 	}
 
 	if spec.EndAfter > 0 {
@@ -127,7 +102,7 @@ func (s *enqueuer) retryNow(c *RunCommand) Result {
 }
 
 // expedite makes a live run and the retries of its steps due now. A run that is
-// blocked by steps or by its schedule keeps waiting.
+// blocked by steps, its schedule or its debounce key keeps waiting.
 func (s *enqueuer) expedite(r *Run) Result {
 	switch n, more := s.finisher.expedite(r, true); {
 	case more:
@@ -136,6 +111,8 @@ func (s *enqueuer) expedite(r *Run) Result {
 		return Result{}
 	case r.State != Scheduled:
 		return Result{Code: CodeConflict, Run: r.ID, Text: "run has started"}
+	case r.Debouncing():
+		return s.reschedule(&Reschedule{ID: r.ID, SetDue: true})
 	case r.Due == Never && (r.Step != nil || r.Steps() != nil): // blocked by steps
 		return Result{}
 	}
@@ -184,9 +161,12 @@ func (s *enqueuer) mayRevive(c *RunCommand) Result {
 		return Result{Code: CodeFull, Run: c.ID, Text: fmt.Sprintf("%d starts of its schedule wait for their turn already", len(sc.Waiting))}
 	}
 	if m := c.Row.More; m != nil && m.Unique != "" {
-		if holder, held := s.uniques.UniqueHolder(c.Row.Spec.Task, m.Unique, s.meta.Elapsed); held && holder != c.ID {
+		if holder, held := s.uniques.UniqueHolder(c.Row.Spec.Task, c.Row.Spec.ScopeUnique(m.Unique), s.meta.Elapsed); held && holder != c.ID {
 			return Result{Code: CodeUnique, Run: holder, Text: m.Unique}
 		}
+	}
+	if d := c.Row.DebounceState(); d != nil && !s.uniques.debounced.get(c.Row.Spec, d.Key).current.IsZero() {
+		return Result{Code: CodeConflict, Run: c.ID, Text: "another run with its debounce key is unfinished"}
 	}
 
 	// Replay needs the step rows to skip completed work.
@@ -222,6 +202,10 @@ func (s *enqueuer) revive(c *RunCommand) {
 	if n.More.Unique != "" {
 		s.uniques.hold(&n)
 	}
+	if d := n.More.Debounce; d != nil {
+		s.uniques.debounced.add(n.Spec, d.Key, n.ID)
+		n.setDebounce(DebounceState{Key: d.Key, Calls: d.Calls, Since: n.Due, Due: n.Due})
+	}
 
 	// The next flush deletes its history row.
 	n.More.Home = c.Segment.Part + 1
@@ -240,12 +224,13 @@ func (s *enqueuer) revive(c *RunCommand) {
 	s.runs.publish(nil, &n, EventRescheduled)
 }
 
-// duplicateChecker detects repeated IDs and unique keys within a command. It does
+// duplicateChecker detects repeated IDs and keys within a command. It does
 // not allocate for IDs in ascending order, as generated IDs are.
 type duplicateChecker struct {
-	ids     []NewRun
-	known   map[RunID]struct{}
-	holders map[string]RunID
+	ids       []NewRun
+	known     map[RunID]struct{}
+	holders   map[string]RunID
+	debounced map[debounceHash]earlierCalls
 }
 
 // id reports whether run i repeats an earlier ID. Call it for each i in order.

@@ -210,6 +210,9 @@ func (s *finisher) finalize(r, n *Run, outcome Outcome) {
 		ev.Session, ev.Fence = r.Session, r.Fence
 	}
 	s.emit(ev)
+	if r.DebounceState() != nil {
+		s.releaseDebounceKey(r, next)
+	}
 	if next != nil {
 		s.startSuccessor(next)
 	}

@@ -54,6 +54,9 @@ func (s *queueTable) admit(specs []*Spec, runs []NewRun, now int64) Result {
 		return Result{}
 	}
 	for _, d := range s.demands(specs, runs) {
+		if d.runs == 0 && s.AtLevel(Level2) { // all its calls were skipped or merged
+			continue
+		}
 		if limit := s.limits(d.q).MaxWaiting; limit > 0 && d.runs > int(limit) { // retrying cannot help
 			return Result{Code: CodeInvalid, Text: fmt.Sprintf("a call for %d runs, and %s may have %d waiting: split it", d.runs, d.q.title(), limit)}
 		}
@@ -150,7 +153,7 @@ func (q *Queue) title() string {
 // It is read-only, so rejected calls stay out of the log. The caller passes now, in
 // ns elapsed, because the state's clock only advances with entries.
 func (s *State) Admits(e *Enqueue, now int64) Result {
-	if !s.queueTable.quotas {
+	if !s.queueTable.quotas || e.MayReuseRuns() { // only Apply determines which calls add runs
 		return Result{}
 	}
 	specs, err := e.ReadSpecs()

@@ -100,7 +100,7 @@ func (s *stepRules) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no such spec"}
 		case n.Run.ID.millis() != r.ID.millis():
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "the ID of a step has the time of its run"}
-		case !n.Run.ID.Valid() || n.Step.Name == "" || n.Run.Unique != "" || n.Step.When != StepNow && n.Step.Kind != StepTask:
+		case !n.Run.ID.Valid() || n.Step.Name == "" || n.Run.Unique != "" || n.Run.Debounce != nil || n.Step.When != StepNow && n.Step.Kind != StepTask:
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
 		case n.Step.Kind == StepTask && known != specs[n.Run.Spec] && !s.sessions.KnownTask(specs[n.Run.Spec].Task):
 			return Result{Code: CodeUnknownTask, Text: specs[n.Run.Spec].Task}

@@ -192,7 +192,7 @@ func (c *clockJumpAdjuster) run(r *Run, now int64) *Run {
 // runs it is when they are unblocked, offset ns before t.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
-	case !c.old(r.Created) || m != nil && m.Revived > 0:
+	case !c.old(r.Created) || m != nil && (m.Revived > 0 || !c.old(m.Rescheduled)):
 		return false
 	case r.Step != nil:
 		return t-offset-r.Step.Delay < c.Over[0].To

@@ -70,6 +70,7 @@ const (
 	KindResumeRun
 	KindPutRecord
 	KindRefused // records a denied request in the audit log
+	KindReschedule
 	kindEnd
 )
 
@@ -116,6 +117,7 @@ type Command struct {
 	Signal     *SendSignal     `msg:"sg,omitempty"`
 	Record     *PutRecord      `msg:"rc,omitempty"`
 	Refused    *Change         `msg:"rf,omitempty"` // supplies Action, Target and Count
+	Reschedule *Reschedule     `msg:"rs,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -145,6 +147,10 @@ type Enqueue struct {
 
 	// Signal is placed in the inbox of the first run. It requires format level 2.
 	Signal *Signal `msg:"ws,omitempty"`
+
+	// SkipDuplicates skips the runs whose ID or unique key is in use, instead of
+	// rejecting the command. It requires format level 2.
+	SkipDuplicates bool `msg:"sd,omitempty"`
 }
 
 // NewRun is a run to enqueue. The client generates the ID, so it can look up the
@@ -153,6 +159,7 @@ type NewRun struct {
 	ID     RunID  `msg:"i"`
 	Spec   uint32 `msg:"p,omitempty"` // index into Enqueue.Specs
 	Clock  Clock  `msg:"k,omitempty"`
+	Exists bool   `msg:"x,omitempty"` // with SkipDuplicates: the node found a run with this ID
 	Due    int64  `msg:"d,omitempty"` // ns wall on the Wall clock; a delay in ns on the Elapsed clock
 	Input  []byte `msg:"n,omitempty"`
 	Unique string `msg:"u,omitempty"`
@@ -164,6 +171,34 @@ type NewRun struct {
 	// or 0. The receiving node rejects the run if the history no longer covers that
 	// time. Apply ignores it.
 	Tried int64 `msg:"t,omitempty"`
+
+	// Debounce, if set, takes the place of Clock and Due. It requires format level 2.
+	Debounce *Debounce `msg:"db,omitempty"`
+}
+
+// Debounce makes a call update the unstarted run that has the same task, queue,
+// tenant and Key, if there is one.
+type Debounce struct {
+	Key      string `msg:"k"`
+	Delay    int64  `msg:"d,omitempty"` // ns from this call until the run is due
+	MaxDelay int64  `msg:"m,omitempty"` // upper limit in ns from the run's first call; 0 = none
+
+	Relayed     bool `msg:"o,omitempty"` // the call comes from an outbox, whose calls are ordered by ID
+	Redelivered bool `msg:"r,omitempty"` // the outbox has tried to deliver it before
+}
+
+// Reschedule changes a pending run. It requires format level 2.
+type Reschedule struct {
+	ID RunID `msg:"i"`
+
+	SetDue bool  `msg:"sd,omitempty"` // apply Clock and Due, which are as in [NewRun]
+	Clock  Clock `msg:"k,omitempty"`
+	Due    int64 `msg:"d,omitempty"`
+
+	SetPriority bool     `msg:"sp,omitempty"`
+	Priority    Priority `msg:"p,omitempty"`
+
+	Queue string `msg:"q,omitempty"` // "" keeps the queue
 }
 
 // Lease grants runs to a session. Each run that is still eligible gets the next
@@ -464,7 +499,7 @@ func (c *Command) complete() bool {
 		KindEnqueue: c.Enqueue != nil, KindLease: c.Lease != nil, KindComplete: c.Complete != nil, KindEndLease: c.EndLease != nil,
 		KindCheckpoint: c.Checkpoint != nil, KindYield: c.Yield != nil, KindExpire: c.Expire != nil,
 		KindCancel: c.Run != nil, KindRetryNow: c.Run != nil, KindPauseRun: c.Run != nil, KindResumeRun: c.Run != nil,
-		KindAddSteps: c.Steps != nil, KindSignal: c.Signal != nil,
+		KindAddSteps: c.Steps != nil, KindSignal: c.Signal != nil, KindReschedule: c.Reschedule != nil,
 
 		KindPutSchedule: c.Schedule != nil && c.Schedule.Schedule.Spec != nil, KindPauseSchedule: c.Pause != nil, KindDeleteSchedule: c.Delete != nil,
 		KindTick: c.Tick != nil, KindRearm: c.Rearm != nil, KindStart: c.Start != nil, KindRunNow: c.RunNow != nil, KindBackfill: c.Backfill != nil,

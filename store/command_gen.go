@@ -378,8 +378,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(34)
-	var zb0001Mask uint64 /* 34 bits */
+	zb0001Len := uint32(35)
+	var zb0001Mask uint64 /* 35 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -512,6 +512,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Refused == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
+	}
+	if z.Reschedule == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1058,6 +1062,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Refused.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Refused")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+			// string "rs"
+			o = append(o, 0xa2, 0x72, 0x73)
+			if z.Reschedule == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Reschedule.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Reschedule")
 					return
 				}
 			}
@@ -1981,6 +1998,23 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "rs":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Reschedule = nil
+			} else {
+				if z.Reschedule == nil {
+					z.Reschedule = new(Reschedule)
+				}
+				bts, err = z.Reschedule.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Reschedule")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2175,6 +2209,12 @@ func (z *Command) Msgsize() (s int) {
 	} else {
 		s += z.Refused.Msgsize()
 	}
+	s += 3
+	if z.Reschedule == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Reschedule.Msgsize()
+	}
 	return
 }
 
@@ -2259,6 +2299,127 @@ func (z *Complete) Msgsize() (s int) {
 	for za0001 := range z.Reports {
 		s += z.Reports[za0001].Msgsize()
 	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Debounce) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
+	_ = zb0001Mask
+	if z.Delay == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.MaxDelay == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Relayed == false {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.Redelivered == false {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "k"
+		o = append(o, 0xa1, 0x6b)
+		o = msgp.AppendString(o, z.Key)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			o = msgp.AppendInt64(o, z.Delay)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendInt64(o, z.MaxDelay)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o = msgp.AppendBool(o, z.Relayed)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendBool(o, z.Redelivered)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Debounce) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "k":
+			z.Key, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Key")
+				return
+			}
+		case "d":
+			z.Delay, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Delay")
+				return
+			}
+		case "m":
+			z.MaxDelay, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MaxDelay")
+				return
+			}
+		case "o":
+			z.Relayed, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Relayed")
+				return
+			}
+		case "r":
+			z.Redelivered, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Redelivered")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Debounce) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize
 	return
 }
 
@@ -2702,8 +2863,8 @@ func (z EndSession) Msgsize() (s int) {
 func (z *Enqueue) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.AsOf == 0 {
 		zb0001Len--
@@ -2716,6 +2877,10 @@ func (z *Enqueue) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Signal == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.SkipDuplicates == false {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -2760,6 +2925,11 @@ func (z *Enqueue) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "sd"
+			o = append(o, 0xa2, 0x73, 0x64)
+			o = msgp.AppendBool(o, z.SkipDuplicates)
 		}
 	}
 	return
@@ -2850,6 +3020,12 @@ func (z *Enqueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "sd":
+			z.SkipDuplicates, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SkipDuplicates")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2878,6 +3054,7 @@ func (z *Enqueue) Msgsize() (s int) {
 	} else {
 		s += z.Signal.Msgsize()
 	}
+	s += 3 + msgp.BoolSize
 	return
 }
 
@@ -3100,40 +3277,48 @@ func (z *Lease) Msgsize() (s int) {
 func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(12)
+	var zb0001Mask uint16 /* 12 bits */
 	_ = zb0001Mask
 	if z.Spec == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2
 	}
-	if z.Due == 0 {
+	if z.Exists == false {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
-	if z.Input == nil {
+	if z.Due == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
-	if z.Unique == "" {
+	if z.Input == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Key == "" {
+	if z.Unique == "" {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Meta == nil {
+	if z.Key == "" {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Trace == "" {
+	if z.Meta == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Tried == 0 {
+	if z.Trace == "" {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.Tried == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x400
+	}
+	if z.Debounce == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -3160,26 +3345,31 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 			return
 		}
 		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "x"
+			o = append(o, 0xa1, 0x78)
+			o = msgp.AppendBool(o, z.Exists)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			o = msgp.AppendInt64(o, z.Due)
 		}
-		if (zb0001Mask & 0x10) == 0 { // if not omitted
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendBytes(o, z.Input)
 		}
-		if (zb0001Mask & 0x20) == 0 { // if not omitted
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendString(o, z.Unique)
 		}
-		if (zb0001Mask & 0x40) == 0 { // if not omitted
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "y"
 			o = append(o, 0xa1, 0x79)
 			o = msgp.AppendString(o, z.Key)
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Meta)))
@@ -3191,15 +3381,28 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendString(o, z.Trace)
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			o = msgp.AppendInt64(o, z.Tried)
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "db"
+			o = append(o, 0xa2, 0x64, 0x62)
+			if z.Debounce == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Debounce.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Debounce")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -3239,6 +3442,12 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			bts, err = z.Clock.UnmarshalMsg(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Clock")
+				return
+			}
+		case "x":
+			z.Exists, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Exists")
 				return
 			}
 		case "d":
@@ -3296,6 +3505,23 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Tried")
 				return
 			}
+		case "db":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Debounce = nil
+			} else {
+				if z.Debounce == nil {
+					z.Debounce = new(Debounce)
+				}
+				bts, err = z.Debounce.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Debounce")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3310,11 +3536,16 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *NewRun) Msgsize() (s int) {
-	s = 1 + 2 + z.ID.Msgsize() + 2 + msgp.Uint32Size + 2 + z.Clock.Msgsize() + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.StringPrefixSize + len(z.Unique) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.ArrayHeaderSize
+	s = 1 + 2 + z.ID.Msgsize() + 2 + msgp.Uint32Size + 2 + z.Clock.Msgsize() + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.StringPrefixSize + len(z.Unique) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Meta {
 		s += z.Meta[za0001].Msgsize()
 	}
-	s += 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.Int64Size
+	s += 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.Int64Size + 3
+	if z.Debounce == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Debounce.Msgsize()
+	}
 	return
 }
 
@@ -4676,6 +4907,157 @@ func (z *Report) Msgsize() (s int) {
 		s += z.Awaits[za0001].Msgsize()
 	}
 	s += 3 + msgp.BoolSize + 2 + z.Follow.Msgsize() + 2 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Reschedule) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
+	_ = zb0001Mask
+	if z.SetDue == false {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Due == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.SetPriority == false {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	if z.Queue == "" {
+		zb0001Len--
+		zb0001Mask |= 0x40
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o, err = z.ID.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "ID")
+			return
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "sd"
+			o = append(o, 0xa2, 0x73, 0x64)
+			o = msgp.AppendBool(o, z.SetDue)
+		}
+		// string "k"
+		o = append(o, 0xa1, 0x6b)
+		o, err = z.Clock.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Clock")
+			return
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			o = msgp.AppendInt64(o, z.Due)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "sp"
+			o = append(o, 0xa2, 0x73, 0x70)
+			o = msgp.AppendBool(o, z.SetPriority)
+		}
+		// string "p"
+		o = append(o, 0xa1, 0x70)
+		o, err = z.Priority.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Priority")
+			return
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "q"
+			o = append(o, 0xa1, 0x71)
+			o = msgp.AppendString(o, z.Queue)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Reschedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "i":
+			bts, err = z.ID.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ID")
+				return
+			}
+		case "sd":
+			z.SetDue, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SetDue")
+				return
+			}
+		case "k":
+			bts, err = z.Clock.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Clock")
+				return
+			}
+		case "d":
+			z.Due, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Due")
+				return
+			}
+		case "sp":
+			z.SetPriority, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SetPriority")
+				return
+			}
+		case "p":
+			bts, err = z.Priority.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Priority")
+				return
+			}
+		case "q":
+			z.Queue, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Queue")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Reschedule) Msgsize() (s int) {
+	s = 1 + 2 + z.ID.Msgsize() + 3 + msgp.BoolSize + 2 + z.Clock.Msgsize() + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 2 + z.Priority.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Queue)
 	return
 }
 

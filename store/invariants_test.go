@@ -92,6 +92,9 @@ func (m *invariantChecker) enqueues(index uint64, e *store.Enqueue, res store.Re
 		return
 	}
 	for i := range e.Runs {
+		if existing, _ := res.Existing(i); !existing.IsZero() {
+			continue
+		}
 		id := e.Runs[i].ID
 		if last := m.created[id]; last.index > e.AsOf && (e.Named || last.named) {
 			m.t.Errorf("run %v: enqueued at index %d, and again at %d with AsOf %d", id, last.index, index, e.AsOf)

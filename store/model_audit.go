@@ -130,6 +130,8 @@ func (c *Command) change() Change {
 		one("cancel", c.Run.ID.String(), "")
 	case KindRetryNow:
 		one("retry", c.Run.ID.String(), "")
+	case KindReschedule:
+		one("reschedule", c.Reschedule.ID.String(), c.Reschedule.describe())
 	case KindPauseRun, KindResumeRun:
 		one(paused(c.Kind == KindPauseRun, "run"), c.Run.ID.String(), "")
 	case KindSignal:

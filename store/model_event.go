@@ -36,6 +36,7 @@ type Event struct {
 	Kind     EventKind
 	Outcome  Outcome // EventRescheduled, EventFinished: how the attempt ended, if one did
 	Run      *Run
+	Previous *Run // EventRescheduled by a [Reschedule] or debounced call: the replaced record
 	Schedule *Schedule
 	Tick     *Tick
 	Queue    *Queue

@@ -148,8 +148,20 @@ type RunMore struct {
 	OrderOffset  int64  `msg:"oo,omitempty"` // added to Run.Created, orders the runs of a key
 	ActiveFrom   uint64 `msg:"af,omitempty"` // leases with a lower fence do not make the run active
 
+	Debounce    *DebounceState `msg:"db,omitempty"` // level 2
+	Rescheduled int64          `msg:"rs,omitempty"` // ns wall at which a caller last changed Due; level 2
+
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
+}
+
+// DebounceState is the state of a run that was enqueued with a [Debounce].
+type DebounceState struct {
+	Key    string `msg:"k"`
+	Calls  uint32 `msg:"c"`          // calls that the run serves, including the first
+	Since  int64  `msg:"s"`          // time of the first call, ns elapsed
+	Due    int64  `msg:"d"`          // end of the delay, ns elapsed
+	Behind RunID  `msg:"b,omitzero"` // the key's started run; while it is set, Run.Due is [Never]
 }
 
 // maxAttemptsKept bounds the attempts recorded on a run's row.
@@ -211,6 +223,16 @@ func (o Outcome) ReturnsStart() bool {
 	return o == OutcomeReleased || o == OutcomeInterrupted || o == OutcomeCrashed || o == OutcomeUnreadable || o == OutcomeMisfit
 }
 
+// abandoned reports whether the attempt was cut short by a crash or shutdown.
+func (o Outcome) abandoned() bool { return o == OutcomeInterrupted || o == OutcomeCrashed }
+
+// OutcomeUnknown reports whether r is an at-most-once run that failed because its
+// attempt was interrupted.
+func (r *Run) OutcomeUnknown() bool {
+	last := r.lastAttempt()
+	return r.Spec.AtMostOnce && r.State == Failed && last != nil && last.Fence == r.Fence && last.Outcome.abandoned()
+}
+
 // Timeout returns the attempt timeout in ns, or 0 for none. set is false if it is
 // the schedule's default rather than the spec's.
 func (r *Run) Timeout() (ns int64, set bool) {
@@ -268,6 +290,9 @@ func (r *Run) weight() int64 {
 		for i := range m.Meta {
 			n += len(m.Meta[i].Key) + len(m.Meta[i].Value)
 		}
+	}
+	if d := r.DebounceState(); d != nil {
+		n += 32 + len(d.Key)
 	}
 	if p := r.Published(); p != nil {
 		n += len(p.Value)

@@ -58,6 +58,9 @@ type Spec struct {
 	Exclusive   bool // a disconnected attempt stops before another may start
 	Preemptible bool // a Critical run may take its slot
 
+	AtMostOnce      bool // any unsuccessful attempt fails the run, even an interrupted one; level 2
+	UniquePerTenant bool // its unique key is scoped to the tenant as well as the task; level 2
+
 	Cost uint32 // units of its queue's Rate and KeyRate per start; 0 means 1; level 2
 
 	Timeout     int64 // ns an attempt may run; 0 = no limit, but see [RunMore].Limit; [NoTimeout]
@@ -77,24 +80,26 @@ type Spec struct {
 // specBody is the encoded form of a Spec's fields. It is a type of its own so
 // that a Spec can be written as one opaque, comparable blob.
 type specBody struct {
-	Task        string   `msg:"t"`
-	Queue       string   `msg:"q"`
-	Tenant      string   `msg:"n,omitempty"`
-	Key         string   `msg:"k,omitempty"`
-	Priority    Priority `msg:"p"`
-	Within      int64    `msg:"w,omitempty"`
-	Exclusive   bool     `msg:"v,omitempty"`
-	Preemptible bool     `msg:"g,omitempty"`
-	Cost        uint32   `msg:"co,omitempty"`
-	Timeout     int64    `msg:"o,omitempty"`
-	ExpireAfter int64    `msg:"x,omitempty"`
-	EndAfter    int64    `msg:"e,omitempty"`
-	UniqueFor   int64    `msg:"u,omitempty"`
-	Retry       Retry    `msg:"r"`
-	Labels      []Pair   `msg:"l,omitempty"`
-	Uses        []Use    `msg:"us,omitempty"`
-	Zone        string   `msg:"z,omitempty"`
-	raw         []byte
+	Task            string   `msg:"t"`
+	Queue           string   `msg:"q"`
+	Tenant          string   `msg:"n,omitempty"`
+	Key             string   `msg:"k,omitempty"`
+	Priority        Priority `msg:"p"`
+	Within          int64    `msg:"w,omitempty"`
+	Exclusive       bool     `msg:"v,omitempty"`
+	Preemptible     bool     `msg:"g,omitempty"`
+	AtMostOnce      bool     `msg:"ao,omitempty"`
+	UniquePerTenant bool     `msg:"ut,omitempty"`
+	Cost            uint32   `msg:"co,omitempty"`
+	Timeout         int64    `msg:"o,omitempty"`
+	ExpireAfter     int64    `msg:"x,omitempty"`
+	EndAfter        int64    `msg:"e,omitempty"`
+	UniqueFor       int64    `msg:"u,omitempty"`
+	Retry           Retry    `msg:"r"`
+	Labels          []Pair   `msg:"l,omitempty"`
+	Uses            []Use    `msg:"us,omitempty"`
+	Zone            string   `msg:"z,omitempty"`
+	raw             []byte
 }
 
 // Pair is a key-value pair. Lists are sorted by key wherever order is observable.

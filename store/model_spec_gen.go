@@ -263,8 +263,8 @@ func (z Use) Msgsize() (s int) {
 func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(18)
-	var zb0001Mask uint32 /* 18 bits */
+	zb0001Len := uint32(20)
+	var zb0001Mask uint32 /* 20 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -286,37 +286,45 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Cost == 0 {
+	if z.AtMostOnce == false {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Timeout == 0 {
+	if z.UniquePerTenant == false {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.ExpireAfter == 0 {
+	if z.Cost == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.EndAfter == 0 {
+	if z.Timeout == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.UniqueFor == 0 {
+	if z.ExpireAfter == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Labels == nil {
+	if z.EndAfter == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2000
+	}
+	if z.UniqueFor == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Labels == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000
+	}
 	if z.Uses == nil {
 		zb0001Len--
-		zb0001Mask |= 0x8000
+		zb0001Mask |= 0x20000
 	}
 	if z.Zone == "" {
 		zb0001Len--
-		zb0001Mask |= 0x10000
+		zb0001Mask |= 0x40000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -358,26 +366,36 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Preemptible)
 		}
 		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "ao"
+			o = append(o, 0xa2, 0x61, 0x6f)
+			o = msgp.AppendBool(o, z.AtMostOnce)
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "ut"
+			o = append(o, 0xa2, 0x75, 0x74)
+			o = msgp.AppendBool(o, z.UniquePerTenant)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "co"
 			o = append(o, 0xa2, 0x63, 0x6f)
 			o = msgp.AppendUint32(o, z.Cost)
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o = msgp.AppendInt64(o, z.Timeout)
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendInt64(o, z.ExpireAfter)
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendInt64(o, z.EndAfter)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendInt64(o, z.UniqueFor)
@@ -389,7 +407,7 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Retry")
 			return
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Labels)))
@@ -403,7 +421,7 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Labels[za0001].Value)
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Uses)))
@@ -417,7 +435,7 @@ func (z *specBody) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint32(o, z.Uses[za0002].N)
 			}
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendString(o, z.Zone)
@@ -497,6 +515,18 @@ func (z *specBody) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Preemptible, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Preemptible")
+				return
+			}
+		case "ao":
+			z.AtMostOnce, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AtMostOnce")
+				return
+			}
+		case "ut":
+			z.UniquePerTenant, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "UniquePerTenant")
 				return
 			}
 		case "co":
@@ -657,7 +687,7 @@ func (z *specBody) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *specBody) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Labels {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Key) + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Value)
 	}

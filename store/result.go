@@ -33,9 +33,13 @@ type Result struct {
 	N    uint64 `msg:"n,omitempty"`
 	Of   string `msg:"o,omitempty"`
 
-	// Each holds one code per run of a Lease or report of a Complete, nil if all
-	// are OK.
+	// Each holds one code per run of a Lease or Enqueue, or per report of a
+	// Complete. It is nil if all are OK.
 	Each []Code `msg:"e,omitempty"`
+
+	// Runs holds one ID per call of an Enqueue, or is nil if every call created a run.
+	// See [Result.Existing].
+	Runs []RunID `msg:"rs,omitempty"`
 }
 
 // setItem records the code for item i of n.

@@ -38,8 +38,8 @@ func (z Code) Msgsize() (s int) {
 func (z *Result) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Code == 0 {
 		zb0001Len--
@@ -64,6 +64,10 @@ func (z *Result) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Each == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Runs == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -105,6 +109,18 @@ func (z *Result) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Each)))
 			for za0001 := range z.Each {
 				o = msgp.AppendUint16(o, uint16(z.Each[za0001]))
+			}
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "rs"
+			o = append(o, 0xa2, 0x72, 0x73)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
+			for za0002 := range z.Runs {
+				o, err = z.Runs[za0002].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Runs", za0002)
+					return
+				}
 			}
 		}
 	}
@@ -186,6 +202,25 @@ func (z *Result) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					z.Each[za0001] = Code(zb0004)
 				}
 			}
+		case "rs":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Runs")
+				return
+			}
+			if cap(z.Runs) >= int(zb0005) {
+				z.Runs = (z.Runs)[:zb0005]
+			} else {
+				z.Runs = make([]RunID, zb0005)
+			}
+			for za0002 := range z.Runs {
+				bts, err = z.Runs[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Runs", za0002)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -200,6 +235,9 @@ func (z *Result) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Result) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint16Size + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Text) + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Of) + 2 + msgp.ArrayHeaderSize + (len(z.Each) * (msgp.Uint16Size))
+	s = 1 + 2 + msgp.Uint16Size + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Text) + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Of) + 2 + msgp.ArrayHeaderSize + (len(z.Each) * (msgp.Uint16Size)) + 3 + msgp.ArrayHeaderSize
+	for za0002 := range z.Runs {
+		s += z.Runs[za0002].Msgsize()
+	}
 	return
 }

@@ -83,6 +83,8 @@ func (s *State) applyAudited(c *Command) Result {
 	}
 
 	switch {
+	case c.Kind == KindEnqueue && res.Runs != nil:
+		n.Target = cmp.Or(res.Runs[0], c.Enqueue.Runs[0].ID).String()
 	case c.Kind == KindSignal:
 		n.setSignal(&c.Signal.Signal, recipient)
 	case c.Kind == KindEnqueue && c.Enqueue.Signal != nil:
@@ -97,7 +99,7 @@ func (s *State) applyAudited(c *Command) Result {
 // isRoutine reports whether c acts on single runs and shows no sign of an operator:
 // no note, client address or bulk operation.
 func (c *Command) isRoutine() bool {
-	onRuns := c.Run != nil || c.Enqueue != nil || c.Signal != nil || c.RunNow != nil
+	onRuns := c.Run != nil || c.Enqueue != nil || c.Signal != nil || c.RunNow != nil || c.Reschedule != nil
 	return onRuns && *c.By == Author{Name: c.By.Name}
 }
 

@@ -10,10 +10,12 @@ type uniqueTable struct {
 
 	byKey map[string]*Unique
 	held  expiryHeap // keys of finished runs
+
+	debounced debounceIndex
 }
 
 func newUniqueTable(b *base, r *runTable) *uniqueTable {
-	return &uniqueTable{base: b, runs: r, byKey: make(map[string]*Unique)}
+	return &uniqueTable{base: b, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
 }
 
 // load adds the key of a finished run.
@@ -24,14 +26,17 @@ func (s *uniqueTable) load(u *Unique) {
 
 // loadRun adds the key of a live run, if any.
 func (s *uniqueTable) loadRun(r *Run) {
+	if r.DebounceState() != nil {
+		s.debounced.load(r)
+	}
 	if m := r.More; m != nil && m.Unique != "" {
-		key := uniqueKey(r.Spec.Task, m.Unique)
+		key := r.uniqueKey()
 		s.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: m.UniqueUntil}
 	}
 }
 
 // UniqueHolder returns the run that holds a task's unique key at the given
-// elapsed time.
+// elapsed time. key is the result of [Spec.ScopeUnique].
 func (s *uniqueTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
 	u := s.byKey[uniqueKey(task, key)]
 	if u == nil || s.runs.LiveRun(u.Holder) == nil && u.Until <= elapsed && !s.meta.Leap.Passed(u.Until) {
@@ -42,7 +47,7 @@ func (s *uniqueTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool
 
 // hold assigns r its unique key. r must not be published yet.
 func (s *uniqueTable) hold(r *Run) {
-	key := uniqueKey(r.Spec.Task, r.More.Unique)
+	key := r.uniqueKey()
 	if r.Spec.UniqueFor > 0 && r.More.UniqueUntil == 0 {
 		r.More.UniqueUntil = s.after(r.Spec.UniqueFor)
 	}
@@ -57,7 +62,7 @@ func (s *uniqueTable) release(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
 	}
-	key := uniqueKey(r.Spec.Task, r.More.Unique)
+	key := r.uniqueKey()
 	u := s.byKey[key]
 	if u == nil || u.Holder != r.ID {
 		return
@@ -125,3 +130,13 @@ func (l *expiryHeap) Pop() any {
 }
 
 func uniqueKey(task, key string) string { return task + "\x00" + key }
+
+func (r *Run) uniqueKey() string { return uniqueKey(r.Spec.Task, r.Spec.ScopeUnique(r.More.Unique)) }
+
+// ScopeUnique returns the form of a unique key that identifies it within the task.
+func (s *Spec) ScopeUnique(key string) string {
+	if s.UniquePerTenant && key != "" {
+		return s.Tenant + "\x00" + key
+	}
+	return key
+}

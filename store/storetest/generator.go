@@ -203,6 +203,9 @@ func (g *Generator) command(s *store.State) store.Command {
 	if g.Steps && g.oneIn(6) {
 		return g.addSteps(s)
 	}
+	if s.AtLevel(store.Level2) && g.oneIn(12) {
+		return g.debounceOrReschedule(s)
+	}
 	switch n := g.rng.IntN(100); {
 	case n < 30:
 		return g.enqueue()

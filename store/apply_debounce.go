@@ -1,0 +1,116 @@
+package store
+
+// A debounce key has at most two live runs, the current one and its follow-up:
+//
+//	key has                 a debounced call
+//	no run                  creates the current run
+//	an unstarted run        updates that run
+//	only a started run      creates the follow-up, which is blocked until that run finishes
+//
+// Leases and calls are ordered by the log, so every call reaches a run that starts after it.
+
+// Debouncing reports whether r is a debounced run whose input can still be replaced.
+func (r *Run) Debouncing() bool {
+	return r.DebounceState() != nil && r.State == Scheduled && !r.begun() && r.Waits().Origin.IsZero()
+}
+
+// DebounceState returns the run's debounce state, or nil if it is not debounced.
+func (r *Run) DebounceState() *DebounceState {
+	if r.More == nil {
+		return nil
+	}
+	return r.More.Debounce
+}
+
+// DebouncedBehind returns the run that must finish before r can start, or the zero ID.
+func (r *Run) DebouncedBehind() RunID {
+	if d := r.DebounceState(); d != nil {
+		return d.Behind
+	}
+	return RunID{}
+}
+
+// setDebounce stores d in the unpublished record r and derives r's due time from it.
+func (r *Run) setDebounce(d DebounceState) {
+	r.More.Debounce, r.Clock, r.Due = &d, Elapsed, d.Due
+	if !d.Behind.IsZero() {
+		r.Due = Never
+	}
+	r.setDeadline(r.Due)
+}
+
+// debounceDue returns the elapsed time at which call c makes a run due, given the
+// time of the run's first call.
+func (s *base) debounceDue(c *Debounce, since int64) int64 {
+	due := s.after(c.Delay)
+	if c.MaxDelay > 0 && c.MaxDelay < due-since {
+		return since + c.MaxDelay
+	}
+	return due
+}
+
+// addDebounced stores the new run r as its key's current run or follow-up.
+func (s *enqueuer) addDebounced(r *Run, c *Debounce) {
+	now := s.meta.Elapsed
+	behind := s.uniques.debounced.add(r.Spec, c.Key, r.ID)
+	r.setDebounce(DebounceState{Key: c.Key, Calls: 1, Since: now, Due: s.debounceDue(c, now), Behind: behind})
+	s.runs.publish(nil, r, EventEnqueued)
+	if !behind.IsZero() {
+		s.finisher.cancelIfSuperseded(behind)
+	}
+}
+
+// merge updates the unstarted run r with the input and options of a later call.
+func (s *enqueuer) merge(r *Run, call *NewRun, spec *Spec) {
+	n := *r
+	n.Spec, n.Input, n.More = spec, nilIfEmpty(call.Input), r.more()
+	n.More.Meta, n.More.Trace, n.More.Rescheduled = call.Meta, call.Trace, s.meta.Wall
+	n.More.expireAfter(spec, s.meta.Elapsed)
+
+	// A run that stays due keeps its queue position, or steady calls would starve it.
+	d := *r.More.Debounce
+	if due := s.debounceDue(call.Debounce, d.Since); max(due, d.Due) > s.meta.Elapsed {
+		d.Due = due
+	}
+	d.Calls++
+	n.setDebounce(d)
+
+	s.runs.recent.add(call.ID) // a delayed copy of the call must not overwrite newer input
+	s.runs.publishMoved(r, &n)
+}
+
+// cancelIfSuperseded cancels a run that is waiting to retry after an error, if it has
+// a follow-up. Otherwise a bad input would block its correction until the retries
+// are exhausted. A workflow with steps continues, since canceling would compensate it.
+func (s *finisher) cancelIfSuperseded(id RunID) {
+	r := s.runs.LiveRun(id)
+	if r == nil || r.State != Scheduled || r.Failures+r.More.Unread == 0 || r.hasSteps() {
+		return
+	}
+	if next := s.uniques.debounced.get(r.Spec, r.More.Debounce.Key).followUp; !next.IsZero() {
+		s.cancel(r, "canceled: superseded by run "+next.String())
+	}
+}
+
+// hasSteps reports whether the run has declared any steps.
+func (r *Run) hasSteps() bool { return r.Steps() != nil && r.Steps().Added > 0 }
+
+// releaseDebounceKey removes the finished run r from its key. The key passes to
+// continuation, r's unpublished continue-as-new run, or if that is nil to the follow-up.
+func (s *finisher) releaseDebounceKey(r, continuation *Run) {
+	var heir RunID
+	if continuation != nil {
+		heir, continuation.More.Debounce = continuation.ID, r.More.Debounce
+	}
+	id := s.uniques.debounced.remove(r, heir)
+	if id.IsZero() {
+		return
+	}
+
+	followUp := s.runs.LiveRun(id)
+	n, d := *followUp, *followUp.More.Debounce
+	n.More = followUp.more()
+	d.Behind, d.Due = heir, max(d.Due, s.meta.Elapsed)
+	n.setDebounce(d)
+	s.runs.publish(followUp, &n, EventRescheduled)
+}

@@ -1,0 +1,141 @@
+package store
+
+import "cmp"
+
+// MayReuseRuns reports whether some of e's calls may resolve to an existing run
+// instead of creating one.
+func (e *Enqueue) MayReuseRuns() bool { return e.SkipDuplicates || e.debounces() }
+
+func (e *Enqueue) debounces() bool {
+	for i := range e.Runs {
+		if e.Runs[i].Debounce != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// plan validates all calls before any is applied, so no rollback is needed. An OK
+// result lists the calls that create no run; see [Result].Runs.
+//
+// A generated ID can only collide with a call that reuses it explicitly, so it is
+// checked against recent runs only if such a call was applied since AsOf.
+func (s *enqueuer) plan(e *Enqueue, specs []*Spec) (res Result) {
+	named := e.Named || e.AsOf < s.meta.Named
+	if named && e.AsOf < s.meta.Forgotten {
+		return Result{Code: CodeOutdated}
+	}
+
+	seen := duplicateChecker{ids: e.Runs}
+	for i := range e.Runs {
+		n := &e.Runs[i]
+		switch {
+		case int(n.Spec) >= len(specs):
+			return Result{Code: CodeInvalid, Run: n.ID, Text: "no such spec"}
+		case n.Clock > Wall:
+			return Result{Code: CodeInvalid, Run: n.ID, Text: "no such clock"}
+		case !n.ID.Valid():
+			return Result{Code: CodeInvalid, Run: n.ID, Text: "run ID is not a UUIDv7"}
+		case n.Debounce != nil && (n.Unique != "" || e.Signal != nil), e.SkipDuplicates && e.Signal != nil:
+			return Result{Code: CodeInvalid, Run: n.ID, Text: "contradictory enqueue options"}
+
+		case seen.id(i) || e.SkipDuplicates && n.Exists || s.runs.LiveRun(n.ID) != nil || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf):
+			if !e.SkipDuplicates {
+				return Result{Code: CodeConflict, Run: n.ID}
+			}
+			res.setExisting(i, len(e.Runs), n.ID, CodeConflict)
+		case n.Debounce != nil:
+			if id, code := s.debounceTarget(n, specs[n.Spec], &seen); !id.IsZero() {
+				res.setExisting(i, len(e.Runs), id, code)
+			}
+		case n.Unique != "":
+			holder, held := s.uniqueHolder(n, specs[n.Spec], &seen)
+			if held && !e.SkipDuplicates {
+				return Result{Code: CodeUnique, Run: holder, Text: n.Unique}
+			}
+			if held {
+				res.setExisting(i, len(e.Runs), holder, CodeUnique)
+			}
+		}
+	}
+	return res
+}
+
+// uniqueHolder returns the run or earlier call that holds n's unique key.
+func (s *enqueuer) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, bool) {
+	key := spec.ScopeUnique(n.Unique)
+	if holder, held := s.uniques.UniqueHolder(spec.Task, key, s.meta.Elapsed); held {
+		return holder, true
+	}
+	return seen.holder(uniqueKey(spec.Task, key), n.ID)
+}
+
+// earlierCalls summarizes a command's preceding calls with one debounce key.
+type earlierCalls struct {
+	run     RunID // the run that they create or update
+	relayed RunID // the highest ID among those from an outbox
+}
+
+// debounceTarget returns the run that a debounced call updates, or the zero ID if it
+// needs a new run. With [CodeStale], the call is outdated and has no effect.
+func (s *enqueuer) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
+	h := s.uniques.debounced.hash(spec, n.Debounce.Key)
+	earlier := seen.debounced[h]
+	target := earlier.run
+	if runs, ok := s.uniques.debounced.byKey[h]; ok && target.IsZero() {
+		if last := cmp.Or(runs.followUp, runs.current); s.runs.LiveRun(last).Debouncing() {
+			target = last
+		}
+	}
+
+	// An outdated call's first delivery still needs a run that starts after it: its
+	// transaction may have been the last to commit.
+	if n.Debounce.Relayed {
+		outdated := n.ID.Compare(earlier.relayed) < 0 || s.uniques.belowWatermark(spec, n)
+		if outdated && (n.Debounce.Redelivered || !target.IsZero()) {
+			return cmp.Or(target, n.ID), CodeStale
+		}
+		earlier.relayed = n.ID
+	}
+
+	if len(seen.ids) > 1 {
+		if seen.debounced == nil {
+			seen.debounced = make(map[debounceHash]earlierCalls, len(seen.ids))
+		}
+		seen.debounced[h] = earlierCalls{cmp.Or(target, n.ID), earlier.relayed}
+	}
+	return target, OK
+}
+
+// setExisting records that call i of n resolved to an existing run.
+func (r *Result) setExisting(i, n int, id RunID, code Code) {
+	if r.Runs == nil {
+		r.Runs = make([]RunID, n)
+	}
+	r.Runs[i] = id
+	r.setItem(i, n, code)
+}
+
+// Existing returns the run that call i of an [Enqueue] resolved to, or the zero ID if
+// the call created its own. merged is true if the call updated that run, and false
+// if it was skipped.
+func (r *Result) Existing(i int) (id RunID, merged bool) {
+	if r.Runs == nil || r.Runs[i].IsZero() {
+		return RunID{}, false
+	}
+	return r.Runs[i], r.Each == nil || r.Each[i] == OK
+}
+
+// created returns the calls that create a run.
+func (r *Result) created(calls []NewRun) []NewRun {
+	if r.Runs == nil {
+		return calls
+	}
+	var created []NewRun
+	for i, id := range r.Runs {
+		if id.IsZero() {
+			created = append(created, calls[i])
+		}
+	}
+	return created
+}

@@ -1,0 +1,121 @@
+package store
+
+import (
+	"hash/maphash"
+	"time"
+)
+
+// debounceIndex maps debounce keys to their live runs. It holds no pointers, so the
+// garbage collector does not scan it.
+type debounceIndex struct {
+	seeds [2]maphash.Seed
+	byKey map[debounceHash]debouncedRuns
+}
+
+// A debounceHash identifies a debounce key within its task, queue and tenant. With
+// 128 randomly seeded bits, collisions are negligible.
+type debounceHash [2]uint64
+
+// debouncedRuns are the live runs of a debounce key. Absent ones are zero.
+type debouncedRuns struct{ current, followUp RunID }
+
+func newDebounceIndex() debounceIndex {
+	return debounceIndex{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, make(map[debounceHash]debouncedRuns)}
+}
+
+// appendDebounceKey appends the fully scoped form of key, which equals no [uniqueKey].
+func appendDebounceKey(b []byte, spec *Spec, key string) []byte {
+	b = append(append(b, spec.Task...), 2)
+	b = append(append(b, spec.Queue...), 0)
+	b = append(append(b, spec.Tenant...), 0)
+	return append(b, key...)
+}
+
+func (x *debounceIndex) hash(spec *Spec, key string) debounceHash {
+	b := appendDebounceKey(make([]byte, 0, 128), spec, key)
+	return debounceHash{maphash.Bytes(x.seeds[0], b), maphash.Bytes(x.seeds[1], b)}
+}
+
+func (x *debounceIndex) get(spec *Spec, key string) debouncedRuns { return x.byKey[x.hash(spec, key)] }
+
+// load adds a stored run. Runs may be loaded in any order.
+func (x *debounceIndex) load(r *Run) {
+	d := r.More.Debounce
+	h := x.hash(r.Spec, d.Key)
+	if d.Behind.IsZero() {
+		x.byKey[h] = debouncedRuns{r.ID, x.byKey[h].followUp}
+	} else {
+		x.byKey[h] = debouncedRuns{d.Behind, r.ID}
+	}
+}
+
+// add adds a run to a key that has no follow-up, and returns the run that it is
+// behind, if any.
+func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
+	h := x.hash(spec, key)
+	if behind = x.byKey[h].current; behind.IsZero() {
+		x.byKey[h] = debouncedRuns{current: id}
+	} else {
+		x.byKey[h] = debouncedRuns{behind, id}
+	}
+	return behind
+}
+
+// remove removes r, and returns the follow-up that was behind it, if any. heir, if
+// not zero, replaces r as the current run.
+func (x *debounceIndex) remove(r *Run, heir RunID) (followUp RunID) {
+	h := x.hash(r.Spec, r.More.Debounce.Key)
+	runs := x.byKey[h]
+	switch {
+	case r.ID == runs.followUp:
+		x.byKey[h] = debouncedRuns{current: runs.current}
+		return RunID{}
+	case !heir.IsZero():
+		x.byKey[h] = debouncedRuns{heir, runs.followUp}
+	case !runs.followUp.IsZero():
+		x.byKey[h] = debouncedRuns{current: runs.followUp}
+	default:
+		delete(x.byKey, h)
+	}
+	return runs.followUp
+}
+
+// An outbox can deliver a call late or twice, and a merged call leaves no run whose
+// ID would reveal that. So each debounce key has a watermark: the highest ID relayed
+// for it. It is stored as the holder of an expiring unique key.
+const (
+	watermarkLifetime = int64(24 * time.Hour) // minimum, since the key's last call
+	watermarkSlack    = int64(time.Hour)      // added so that few calls have to move the expiry
+
+	// maxCallSkew keeps a writer whose clock is far ahead from outranking all others.
+	maxCallSkew = int64(time.Minute)
+)
+
+// watermarkOf clears an ID's version bits. The result sorts like id but matches no
+// run, so the unique key expires on time.
+func watermarkOf(id RunID) RunID {
+	id[6] &= 0x0f
+	return id
+}
+
+// belowWatermark reports whether the relayed call n, or a later one, was applied.
+func (s *uniqueTable) belowWatermark(spec *Spec, n *NewRun) bool {
+	u := s.byKey[string(appendDebounceKey(nil, spec, n.Debounce.Key))]
+	return u != nil && watermarkOf(n.ID).Compare(u.Holder) <= 0
+}
+
+// raiseWatermark records that the relayed call n was applied.
+func (s *uniqueTable) raiseWatermark(spec *Spec, n *NewRun) {
+	if s.belowWatermark(spec, n) || n.ID.Time().After(time.Unix(0, s.meta.Wall+maxCallSkew)) {
+		return
+	}
+
+	u := &Unique{Key: string(appendDebounceKey(nil, spec, n.Debounce.Key)), Holder: watermarkOf(n.ID)}
+	if old := s.byKey[u.Key]; old != nil && old.Until >= s.after(watermarkLifetime) {
+		u.Until = old.Until
+	} else {
+		u.Until = s.after(watermarkLifetime + watermarkSlack)
+		s.scheduleExpiry(u)
+	}
+	s.byKey[u.Key], s.dirty.Uniques[u.Key] = u, u
+}
