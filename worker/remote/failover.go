@@ -61,7 +61,7 @@ const (
 
 func checkPatience(d time.Duration) error {
 	if d != 0 && (d < minPatience || d > MaxPatience) {
-		return fmt.Errorf("patience %v must be between %v and %v: %w", d, minPatience, MaxPatience, scheduler.ErrInvalid)
+		return fmt.Errorf("Config.Patience %v must be between %v and %v: %w", d, minPatience, MaxPatience, scheduler.ErrInvalid)
 	}
 	return nil
 }
