@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -32,10 +33,18 @@ func (b *builder) build(ctx context.Context) error {
 		return fmt.Errorf("the new directory %s must be outside the source: %w", b.dir, store.ErrInvalid)
 	}
 
+	build := b.buildFromBackup
 	if isDataDir(b.source) {
-		return b.buildFromDataDir(ctx)
+		build = b.buildFromDataDir
 	}
-	return b.buildFromBackup(ctx)
+	if err := build(ctx); err != nil {
+		return err
+	}
+
+	if r := &b.report; b.opts.NodeID == "" && len(r.Members) > 1 && !slices.Contains(r.Members, r.Node) {
+		r.warnf("the new node's ID is not in the old peer list; to keep that list, specify one of its IDs with --node")
+	}
+	return nil
 }
 
 func (b *builder) buildFromBackup(ctx context.Context) error {
@@ -56,9 +65,6 @@ func (b *builder) buildFromBackup(ctx context.Context) error {
 	}
 
 	b.report.warnOfLoss()
-	if b.opts.NodeID == "" && len(b.report.Members) > 1 {
-		b.report.warnf("a restored node gets a random ID unless one is specified; to use it with the old peer list, restore with --node %s", b.report.Members[0])
-	}
 	return nil
 }
 

@@ -57,6 +57,7 @@ func TestRecover_AfterLosingTwoOfThree(t *testing.T) {
 		noError(t, err)
 		_, err = apitest.Echo.Enqueue(ctx, survivor, "rejected")
 		apitest.WantErr(t, "enqueue", err, scheduler.ErrClosed)
+		wantText(t, "Health reports", err.Error())
 		var snapshot bytes.Buffer
 		noError(t, survivor.Backup(ctx, &snapshot))
 		restored := t.TempDir()

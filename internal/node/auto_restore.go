@@ -42,8 +42,12 @@ func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error 
 		return nil
 	}
 	source, err := n.awaitQuietBackups(ctx)
-	if err != nil || source == nil {
+	if err != nil {
 		return err
+	}
+	if source == nil { // expected on the first start, but also the result of a mistyped location
+		n.log.Warn("found no backup to restore; starting empty")
+		return nil
 	}
 
 	n.lifecycle.setStep(message.RestoringBackup)

@@ -36,6 +36,7 @@ type closedError string
 
 const (
 	errNotStarted   closedError = "the scheduler has not started: call Start or Run first, and wait for Ready"
+	errStarting     closedError = "the scheduler has not started yet: wait for Ready; Health reports what startup is waiting for"
 	errStartedTwice closedError = "already started: create another scheduler with New"
 	errShutDown     closedError = "the scheduler is shut down"
 )
@@ -90,7 +91,7 @@ func (e callTooLargeError) Unwrap() []error { return []error{store.ErrPayloadToo
 // callError converts a cluster error to the form that callers see.
 func callError(err error) error {
 	if errors.Is(err, cluster.ErrNoSession) { // a write while startup waits for a leader
-		return errNotStarted
+		return errStarting
 	}
 	if busy, ok := errors.AsType[*cluster.OverloadedError](err); ok {
 		return &OverloadedError{"", busy.What, busy.RetryAfter}

@@ -44,6 +44,9 @@ func (l *lifecycle) Check() error {
 	select {
 	case <-l.ready:
 	default:
+		if phase, _ := l.status(); phase == starting {
+			return errStarting
+		}
 		return errNotStarted
 	}
 	l.mu.Lock()
