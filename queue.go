@@ -22,10 +22,13 @@ type Queue struct {
 	// KeyLimit is the maximum number of concurrent runs per [Key]. A workflow
 	// also counts for up to ten minutes of its [Undo] and [Finally] steps, unless
 	// its steps have keys of their own or wait for other runs.
+	//
+	// KeyLimit does not preserve order: another run may start while one waits for a
+	// retry or a step. Use Ordered for that.
 	KeyLimit int
 
 	// Rate limits starts, including retries, and KeyRate does so per key. A start
-	// interrupted by a shutdown is refunded.
+	// interrupted by a shutdown is refunded. With [Cost], a start counts more than once.
 	Rate, KeyRate Rate
 
 	// MaxWaiting is the maximum number of pending runs. Beyond it, enqueueing
@@ -37,6 +40,29 @@ type Queue struct {
 
 	// Routing chooses among workers with capacity. The default is [LeastLoaded].
 	Routing Routing
+
+	// Ordered executes the runs of each [Key] one at a time, in the order in which
+	// they were enqueued. A run starts only after the previous one has finished,
+	// including its delay, retries, steps and cleanup. Priorities do not change the
+	// order, and runs without a key are not ordered.
+	//
+	// A run that fails permanently, expires or is canceled lets the next one start;
+	// [Scheduler.RetryNow] then puts it at the back. To block the key until a run
+	// succeeds, give it [Unlimited] attempts. A handler must not wait for a later
+	// run of its own key, but its steps are exempt, as for MaxActive.
+	Ordered bool
+
+	// MaxActive is the maximum number of runs that have started and not finished,
+	// and KeyMaxActive the maximum per key. Unlike Limit, they count runs that are
+	// waiting for a step, signal, timer or retry.
+	//
+	// To prevent deadlock, the steps of this queue's runs, at any depth, are exempt
+	// from Ordered, MaxActive and KeyMaxActive in every queue.
+	MaxActive, KeyMaxActive int
+
+	// KeyBreaker is a separate circuit breaker for each key. When it trips, only
+	// that key's runs are suspended.
+	KeyBreaker Breaker
 }
 
 // A Routing is a strategy for distributing a queue's runs among workers.
@@ -64,9 +90,9 @@ func (r Routing) record() (string, error) {
 	return "", fmt.Errorf("routing %.40q: want %s, %s, %s or %s: %w", string(r), LeastLoaded, RoundRobin, Weighted, ByKey, ErrInvalid)
 }
 
-// A Breaker is a circuit breaker that stops a queue when most attempts fail, so
+// A Breaker is a circuit breaker that stops a queue or key when most attempts fail, so
 // that a downstream outage does not exhaust the retries of pending runs. Ten
-// seconds after tripping it starts one probe run. Success resumes the queue;
+// seconds after tripping it starts one probe run. Success resumes the runs;
 // failure doubles the delay, up to 10 minutes. [Scheduler.ResumeQueue] resets it.
 //
 // The zero Breaker is disabled. If any field is set, the others use their defaults.
@@ -122,16 +148,16 @@ func durationOf(field, text string) (time.Duration, error) {
 func breakerOf(b store.Breaker) Breaker { return Breaker{b.Share, int(b.Min), time.Duration(b.Within)} }
 
 // record validates b and returns its stored form.
-func (b Breaker) record() (store.Breaker, error) {
+func (b Breaker) record(field string) (store.Breaker, error) {
 	switch {
 	case b == Breaker{}:
 		return store.Breaker{}, nil
 	case !(b.Share >= 0 && b.Share <= 1): // also rejects NaN
-		return store.Breaker{}, fmt.Errorf("Breaker.Share must be between 0 and 1, got %v: %w", b.Share, ErrInvalid)
+		return store.Breaker{}, fmt.Errorf("%s.Share must be between 0 and 1, got %v: %w", field, b.Share, ErrInvalid)
 	case b.Min < 0 || b.Min > math.MaxInt32:
-		return store.Breaker{}, fmt.Errorf("Breaker.Min must be between 0 and 2147483647, got %d: %w", b.Min, ErrInvalid)
+		return store.Breaker{}, fmt.Errorf("%s.Min must be between 0 and 2147483647, got %d: %w", field, b.Min, ErrInvalid)
 	case b.Within < 0:
-		return store.Breaker{}, fmt.Errorf("Breaker.Within must not be negative, got %v: %w", b.Within, ErrInvalid)
+		return store.Breaker{}, fmt.Errorf("%s.Within must not be negative, got %v: %w", field, b.Within, ErrInvalid)
 	}
 	return store.Breaker{Share: cmp.Or(b.Share, 0.8), Min: uint32(cmp.Or(b.Min, 20)), Within: int64(cmp.Or(b.Within, time.Minute))}, nil
 }
@@ -187,23 +213,57 @@ func (q Queue) record(name string) (store.Queue, error) {
 	if err := runspec.CheckName("queue name", name); err != nil {
 		return store.Queue{}, err
 	}
-	if q.Limit < 0 || q.Limit > math.MaxInt32 {
-		return store.Queue{}, fmt.Errorf("limit must be between 0 and 2147483647, got %d: %w", q.Limit, ErrInvalid)
-	}
-	if q.KeyLimit < 0 || q.KeyLimit > math.MaxInt32 {
-		return store.Queue{}, fmt.Errorf("KeyLimit must be between 0 and 2147483647, got %d: %w", q.KeyLimit, ErrInvalid)
-	}
-	if q.MaxWaiting < 0 || q.MaxWaiting > math.MaxInt32 {
-		return store.Queue{}, fmt.Errorf("MaxWaiting must be between 0 and 2147483647, got %d: %w", q.MaxWaiting, ErrInvalid)
+	if err := q.checkLimits(); err != nil {
+		return store.Queue{}, err
 	}
 	rate, err := q.Rate.record("rate")
 	keyRate, keyErr := q.KeyRate.record("key rate")
-	breaker, breakerErr := q.Breaker.record()
+	breaker, breakerErr := q.Breaker.record("Breaker")
+	keyBreaker, keyBreakerErr := q.KeyBreaker.record("KeyBreaker")
 	routing, routeErr := q.Routing.record()
 	return store.Queue{
 		Name: name, Limit: uint32(q.Limit), KeyLimit: uint32(q.KeyLimit), Rate: rate, KeyRate: keyRate, MaxWaiting: uint32(q.MaxWaiting),
 		Breaker: breaker, Routing: routing,
-	}, cmp.Or(err, keyErr, breakerErr, routeErr)
+		Ordered: q.Ordered, MaxActive: uint32(q.MaxActive), KeyMaxActive: uint32(q.KeyMaxActive), KeyBreaker: keyBreaker,
+	}, cmp.Or(err, keyErr, breakerErr, keyBreakerErr, routeErr)
+}
+
+func (q Queue) checkLimits() error {
+	for _, limit := range []struct {
+		name   string
+		n      int
+		perKey bool
+	}{
+		{"limit", q.Limit, false},
+		{"KeyLimit", q.KeyLimit, true},
+		{"MaxWaiting", q.MaxWaiting, false},
+		{"MaxActive", q.MaxActive, false},
+		{"KeyMaxActive", q.KeyMaxActive, true},
+	} {
+		switch {
+		case limit.n < 0 || limit.n > math.MaxInt32:
+			return fmt.Errorf("%s must be between 0 and 2147483647, got %d: %w", limit.name, limit.n, ErrInvalid)
+		case q.Ordered && limit.perKey && limit.n > 1:
+			return &OptionConflictError{Option: "Ordered", Other: limit.name, Reason: fmt.Sprintf("an ordered key executes one run at a time, not %d", limit.n)}
+		}
+	}
+	return nil
+}
+
+// Cost makes each start of the run consume n units of its queue's Rate and KeyRate,
+// such as n model tokens. The default is 1. A tenant's Rate still counts starts.
+//
+// The run starts once n units are available, and cheaper runs cannot starve it. If
+// n exceeds the rate's Burst, it waits for Burst units and the excess delays later
+// runs. Retries and resumed workflows pay again, so set Cost on a step rather than
+// on its workflow.
+func Cost(n int) RunOption {
+	return runOption(func(s *runSettings) {
+		if n < 1 || n > math.MaxInt32 {
+			s.check(fmt.Errorf("cost must be between 1 and 2147483647, got %d: %w", n, ErrInvalid))
+		}
+		s.spec.Cost = uint32(n)
+	})
 }
 
 // SetQueue replaces a queue's configuration. It does not resume a paused queue or
@@ -228,7 +288,7 @@ func (s *Scheduler) PauseQueue(ctx context.Context, name string) (err error) {
 	return pauseQueue(ctx, s, name, true)
 }
 
-// ResumeQueue resumes a paused queue and resets its [Breaker].
+// ResumeQueue resumes a paused queue and resets its [Breaker] and those of its keys.
 func (s *Scheduler) ResumeQueue(ctx context.Context, name string) (err error) {
 	defer annotate(&err, "resume queue %q", name)
 	return pauseQueue(ctx, s, name, false)

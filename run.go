@@ -115,7 +115,8 @@ type Run struct {
 	Task     string        `json:"task"`
 	Queue    string        `json:"queue,omitzero"`
 	Tenant   string        `json:"tenant,omitzero"`
-	Key      string        `json:"key,omitzero"` // see [Key]
+	Key      string        `json:"key,omitzero"`  // see [Key]
+	Cost     int           `json:"cost,omitzero"` // see [Cost]; 0 if it was not set
 	Priority PriorityClass `json:"priority"`
 	State    RunState      `json:"state"`
 
@@ -257,7 +258,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		State: RunState(r.Phase(wall, elapsed)), Due: instantOn(r.Clock, r.Due, wall, elapsed), Created: instant(r.Created),
 		Started: instant(r.Started), Finished: instant(r.Finished),
 		Attempt: int(r.Attempt), Fence: r.Fence, Failures: int(r.Failures), Crashes: int(r.Crashes),
-		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Worker: r.Worker,
+		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Cost: int(r.Spec.Cost), Worker: r.Worker,
 	}
 
 	if r.Step != nil {

@@ -181,7 +181,7 @@ func InQueue(name string) RunOption {
 }
 
 // Key sets the run's concurrency key, such as a customer or account ID, for
-// [Queue].KeyLimit and [Queue].KeyRate. Keys are scoped to a queue and tenant.
+// [Queue].Ordered and the per-key limits. Keys are scoped to a queue and tenant.
 func Key(key string) RunOption {
 	return keyOption(key)
 }

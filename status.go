@@ -67,6 +67,7 @@ type Explanation struct {
 	Gates []Gate `json:"gates,omitempty"`
 
 	// Ahead is the number of runs before a due run in its queue, capped at 1,000.
+	// If the order gate is closed, it is the exact number before the run in its key.
 	Ahead int `json:"ahead,omitzero"`
 
 	// Question is the step that is waiting for a signal, if any. Pass it to
@@ -89,8 +90,10 @@ type Explanation struct {
 //
 //	needs                     a dependency of the step has not succeeded
 //	overlap                   an earlier run of the schedule is unfinished
+//	order                     an earlier run of the key is unfinished; see [Queue].Ordered
 //	paused, tenant_paused     the run, queue or tenant is paused
-//	breaker                   the queue's circuit breaker has tripped
+//	breaker, key_breaker      the circuit breaker of the queue or key has tripped
+//	queue_active, key_active  the queue or key is at its limit of active runs
 //	tenant_limit              the tenant is at its concurrency limit
 //	queue_limit, key_limit    the queue or key is at its concurrency limit
 //	tenant_rate               the tenant is rate limited
@@ -109,7 +112,7 @@ type Gate struct {
 	// The remaining fields are set for a closed concurrency gate.
 	Have int   `json:"have,omitzero"` // current concurrency
 	Most int   `json:"most,omitzero"` // the limit
-	By   RunID `json:"by,omitzero"`   // for a key limit, the most recently started run
+	By   RunID `json:"by,omitzero"`   // for a key limit, the most recently started run; for order, the run that blocks the key
 }
 
 // Explain reports why a run has not started, its progress, or how it finished. For
@@ -326,12 +329,21 @@ type QueueStats struct {
 	Closed  bool    `json:"closed,omitzero"` // the circuit breaker has tripped
 
 	Routing Routing `json:"routing,omitzero"` // empty means LeastLoaded
+
+	Ordered      bool `json:"ordered,omitzero"`
+	MaxActive    int  `json:"max_active,omitzero"`
+	KeyMaxActive int  `json:"key_max_active,omitzero"`
+	Active       int  `json:"active,omitzero"` // started and unfinished runs; counted only with Ordered, MaxActive or KeyMaxActive
+
+	KeyBreaker  Breaker `json:"key_breaker,omitzero"`
+	TrippedKeys int     `json:"tripped_keys,omitzero"` // keys whose circuit breaker has tripped
 }
 
 // Queue returns the configuration, to modify and pass to [Scheduler.SetQueue].
 func (q *QueueStats) Queue() Queue {
 	return Queue{
 		Limit: q.Limit, KeyLimit: q.KeyLimit, Rate: q.Rate, KeyRate: q.KeyRate, MaxWaiting: q.MaxWaiting, Breaker: q.Breaker, Routing: q.Routing,
+		Ordered: q.Ordered, MaxActive: q.MaxActive, KeyMaxActive: q.KeyMaxActive, KeyBreaker: q.KeyBreaker,
 	}
 }
 
@@ -389,6 +401,8 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 			Name: q.Name, Limit: int(q.Limit), Paused: q.Paused, Waiting: q.Waiting, Leased: q.Leased,
 			KeyLimit: int(q.KeyLimit), Rate: rateOf(q.Rate), KeyRate: rateOf(q.KeyRate), MaxWaiting: int(q.MaxWaiting),
 			Breaker: breakerOf(q.Breaker), Closed: q.Shut.Pause > 0, Routing: Routing(q.Routing),
+			Ordered: q.Ordered, MaxActive: int(q.MaxActive), KeyMaxActive: int(q.KeyMaxActive), Active: q.Active,
+			KeyBreaker: breakerOf(q.KeyBreaker), TrippedKeys: q.TrippedKeys,
 		})
 	}
 	slices.SortFunc(stats.Queues, func(a, b QueueStats) int { return cmp.Compare(a.Name, b.Name) })

@@ -75,6 +75,11 @@ type queueLimitsPatch struct {
 	MaxWaiting *int               `json:"max_waiting,omitempty"` // enqueues beyond this backlog are rejected
 	Breaker    *scheduler.Breaker `json:"breaker,omitempty"`     // circuit breaker: {"share": 0.8, "min": 20, "within": "1m"}
 	Routing    *scheduler.Routing `json:"routing,omitempty"`     // least_loaded, round_robin, weighted, key
+
+	Ordered      *bool              `json:"ordered,omitempty"`        // execute each key's runs one at a time, in enqueue order
+	MaxActive    *int               `json:"max_active,omitempty"`     // limit on started and unfinished runs, including waiting workflows
+	KeyMaxActive *int               `json:"key_max_active,omitempty"` // limit on started and unfinished runs per key
+	KeyBreaker   *scheduler.Breaker `json:"key_breaker,omitempty"`    // circuit breaker per key
 }
 
 type tenantInput struct {

@@ -92,6 +92,8 @@ type enqueueRequest struct {
 	ExpireIn  string            `json:"expire_after,omitempty"` // expire the run if it has not started within this duration
 	Queue     string            `json:"queue,omitempty"`        // overrides the task's queue
 	Tenant    string            `json:"tenant,omitempty"`       // overrides the task's tenant
+	Key       string            `json:"key,omitempty"`          // key for the queue's ordering and per-key limits
+	Cost      int               `json:"cost,omitempty"`         // units of the queue's rate limits per start; default 1
 	Priority  string            `json:"priority,omitempty"`     // low, normal, high, critical
 	Attempts  int               `json:"attempts,omitempty"`     // maximum attempts, including the first
 	Unique    string            `json:"unique,omitempty"`       // allows one unfinished run of the task per key

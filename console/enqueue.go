@@ -270,6 +270,8 @@ func (s *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 	add(!s.At.IsZero(), scheduler.At(s.At))
 	add(s.Queue != "", scheduler.InQueue(s.Queue))
 	add(s.Tenant != "", scheduler.ForTenant(s.Tenant))
+	add(s.Key != "", scheduler.Key(s.Key))
+	add(s.Cost != 0, scheduler.Cost(s.Cost))
 	add(s.Attempts > 0, scheduler.Retry(scheduler.Backoff{Attempts: uint32(s.Attempts)}))
 	add(s.Unique != "", scheduler.Unique(s.Unique))
 	add(!s.ID.IsZero(), scheduler.WithID(s.ID))

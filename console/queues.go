@@ -76,6 +76,7 @@ func (h *queueHandler) addStateCounts(q *request, queues []Queue) error {
 		row.Ready, row.Retrying, row.Later = is["ready"], is["retrying"], is["scheduled"]
 		if len(q.scope.Tenants) > 0 {
 			row.Waiting, row.Leased = row.Ready+row.Retrying+row.Later, is["assigned"]+is["running"]
+			row.Active, row.TrippedKeys = 0, 0 // they include other tenants
 		}
 	}
 	return q.allowPartial(err)
@@ -261,6 +262,10 @@ func (h *queueHandler) update(q *request, in queueInput) (Queue, error) {
 	setIfPresent(&next.MaxWaiting, to.MaxWaiting)
 	setIfPresent(&next.Breaker, to.Breaker)
 	setIfPresent(&next.Routing, to.Routing)
+	setIfPresent(&next.Ordered, to.Ordered)
+	setIfPresent(&next.MaxActive, to.MaxActive)
+	setIfPresent(&next.KeyMaxActive, to.KeyMaxActive)
+	setIfPresent(&next.KeyBreaker, to.KeyBreaker)
 	if err := h.sched.SetQueue(q.ctx(), in.Name, next); err != nil {
 		return Queue{}, err
 	}

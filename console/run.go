@@ -50,7 +50,7 @@ func (h *runHandler) explain(q *request, in runPath) (Explanation, error) {
 // scopedGateReasons replaces the gate reasons that would reveal other tenants' runs.
 var scopedGateReasons = map[string]string{
 	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
-	"worker": message.RedactedWorkersBusy,
+	"worker": message.RedactedWorkersBusy, "queue_active": message.RedactedMaxActive,
 }
 
 // explainRun explains a run, omitting secrets and out-of-scope runs.

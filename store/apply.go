@@ -20,6 +20,7 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	s.queueTable.meters.sweep()
 	clear(s.events)
 	s.events = s.events[:0]
+	s.admission.changes = s.admission.changes[:0]
 	s.finisher.batched = 0
 	if s.meta.Legacy != nil && b.Level >= Level2 {
 		legacyRules{s}.finishMigration()
@@ -111,7 +112,9 @@ func (s *State) execute(c *Command) Result {
 	case KindRearm:
 		return s.scheduleRules.rearm(c.Rearm)
 	case KindPutQueue:
-		return s.queueTable.put(c.Queue, c.QueuePart)
+		res := s.queueTable.put(c.Queue, c.QueuePart)
+		s.admission.rebuildIfStale(s.ScanRuns())
+		return res
 	case KindOpenSession:
 		return s.sessionTable.open(c.Open)
 	case KindEndSession:

@@ -62,6 +62,8 @@ func (s *attemptRules) grant(session uint64, id RunID) Code {
 		return CodeConflict
 	case s.runs.PausedBy(r) != nil:
 		return CodePaused
+	case s.queues.admissionQueues > 0 && !s.runs.admission.admits(r):
+		return CodeFull
 	case len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && !s.queues.resources.fits(&s.sessions.byID[session].Session, r):
 		return CodeFull
 	}

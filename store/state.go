@@ -94,6 +94,9 @@ func (s *State) Load(img *Image) error {
 		img.Uniques(func(u *Unique) error { s.uniqueTable.load(u); return nil }),
 		img.Calendars(func(c *Calendar) error { s.calendarTable.byName[c.Name] = c; return nil }),
 		img.Records(func(r *Record) error {
+			if r.Space == keyBreakerSpace {
+				return s.queueTable.loadKeyBreaker(r)
+			}
 			if !s.audit.load(r) {
 				s.recordTable.load(r)
 			}
@@ -106,6 +109,8 @@ func (s *State) Load(img *Image) error {
 	s.segmentTable.reorder()
 	s.stepIndex.load()
 	s.audit.sort()
+	s.admissionStale = s.admissionQueues > 0
+	s.admission.rebuildIfStale(s.ScanRuns())
 	return err
 }
 

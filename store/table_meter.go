@@ -86,9 +86,9 @@ func (s *meterTable) evict(m *usageMeter) {
 	s.byKey.Delete(m)
 }
 
-// allows reports whether the rate limit permits another run to start now.
-func (s *meterTable) allows(r Rate, m *usageMeter) bool {
-	return m.next <= s.meta.Elapsed || r.Opens(m.next) <= s.meta.Elapsed
+// allows reports whether the rate limit permits a run of the given cost to start now.
+func (s *meterTable) allows(r Rate, m *usageMeter, cost uint32) bool {
+	return m.next <= s.meta.Elapsed || r.OpensFor(m.next, cost) <= s.meta.Elapsed
 }
 
 // charge counts one start against the rate limit r.

@@ -19,6 +19,9 @@ type queueTable struct {
 	resources resourceUsage
 	slots     uint64 // see Slots
 
+	admissionQueues int  // queues for which [Queue.ControlsAdmission] is true
+	admissionStale  bool // the [admissionTable] must be rebuilt; false between commands
+
 	quotas      bool            // a quota may be configured
 	any         *queueState     // the [AnyTenant] queue
 	hasDefaults bool            // AnyTenant may have limits
@@ -46,6 +49,9 @@ type queueState struct {
 	critical  int           // leased runs with Critical priority
 	yielded   int           // leased runs without a permit
 	resuming  []resumingRun // yielded runs waiting for a permit, sorted by fence
+
+	admission   AdmissionCounts
+	trippedKeys map[KeyID]Shut // see [Queue].KeyBreaker
 }
 
 // resumingRun is a leased run that is waiting to reacquire its permit.
@@ -119,15 +125,15 @@ func (s *queueTable) meter(q *queueState) *usageMeter {
 // mayStart checks a run against pauses, concurrency limits and rate limits.
 func (s *queueTable) mayStart(r *Run) Code {
 	in := s.of(r.Spec)
-	for _, q := range in {
+	for i, q := range in {
 		switch {
-		case q.Paused || q.Shut.Until > s.meta.Elapsed:
+		case q.Paused || q.Shut.Until > s.meta.Elapsed || q.keyBreaker(r).Until > s.meta.Elapsed:
 			return CodePaused
-		case s.limits(q).Rate.N > 0 && !s.meters.allows(s.limits(q).Rate, s.meter(q)):
+		case s.limits(q).Rate.N > 0 && !s.meters.allows(s.limits(q).Rate, s.meter(q), costsOf(r)[i]):
 			return CodeFull
 		}
 	}
-	if !s.fits(in, r) || r.Key != "" && in[0].KeyRate.N > 0 && !s.meters.allows(in[0].KeyRate, s.meters.ofRun(r)) {
+	if !s.fits(in, r) || r.Key != "" && in[0].KeyRate.N > 0 && !s.meters.allows(in[0].KeyRate, s.meters.ofRun(r), r.Spec.Cost) {
 		return CodeFull
 	}
 	return OK
@@ -135,7 +141,11 @@ func (s *queueTable) mayStart(r *Run) Code {
 
 // chargeStart counts a start against rate limits and a tripped breaker.
 func (s *queueTable) chargeStart(r *Run) {
-	if own := s.of(r.Spec)[0]; own.Shut.Pause > 0 {
+	own := s.of(r.Spec)[0]
+	if state := own.keyBreaker(r); state.Pause > 0 {
+		s.setKeyBreaker(own, r.KeyID(), state.After(s.meta.Elapsed))
+	}
+	if own.Shut.Pause > 0 {
 		own.Shut = own.Shut.After(s.meta.Elapsed)
 		rec := own.Queue
 		s.dirty.Queues[rec.Name] = &rec
@@ -146,16 +156,21 @@ func (s *queueTable) chargeStart(r *Run) {
 // refundStart undoes the rate limit charges for starting r.
 func (s *queueTable) refundStart(r *Run) { s.eachRate(r, s.meters.refund) }
 
-// eachRate calls f for each rate limit that applies to r.
+// costsOf returns the units that starting r consumes in each element of a
+// queueAndTenant. A tenant's rate counts starts, because its queues may use
+// different units.
+func costsOf(r *Run) [2]uint32 { return [2]uint32{r.Spec.Cost, 1} }
+
+// eachRate calls f for each rate limit that applies to r, scaled by its cost.
 func (s *queueTable) eachRate(r *Run, f func(Rate, *usageMeter)) {
 	in := s.of(r.Spec)
-	for _, q := range in {
+	for i, q := range in {
 		if rate := s.limits(q).Rate; rate.N > 0 {
-			f(rate, s.meter(q))
+			f(rate.Scaled(costsOf(r)[i]), s.meter(q))
 		}
 	}
 	if r.Key != "" && in[0].KeyRate.N > 0 {
-		f(in[0].KeyRate, s.meters.ofRun(r))
+		f(in[0].KeyRate.Scaled(r.Spec.Cost), s.meters.ofRun(r))
 	}
 }
 
@@ -163,6 +178,11 @@ func (s *queueTable) eachRate(r *Run, f func(Rate, *usageMeter)) {
 func (s *queueTable) put(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
+	}
+
+	if part == QueueKeyShut && s.AtLevel(Level2) {
+		s.putKeyBreaker(KeyNamed(q.Name), q.Shut)
+		return Result{}
 	}
 
 	have := s.peek(q.Name) // a rejected command must not create the queue
@@ -205,7 +225,8 @@ func (s *queueTable) put(q *Queue, part QueuePart) Result {
 	if rec.Name == Locks {
 		rec.KeyLimit = 1
 	}
-	if have.Queue == rec {
+	resetKeys := len(have.trippedKeys) > 0 && (have.KeyBreaker != rec.KeyBreaker || part == QueuePause && !q.Paused)
+	if have.Queue == rec && !resetKeys {
 		return Result{}
 	}
 
@@ -217,6 +238,9 @@ func (s *queueTable) put(q *Queue, part QueuePart) Result {
 		}
 	}
 
+	if resetKeys {
+		s.resetKeyBreakers(have)
+	}
 	s.set(s.ensure(q.Name), rec)
 	return Result{}
 }
@@ -275,6 +299,7 @@ func (s *queueTable) affectedMeters(q *queueState, shared bool) iter.Seq[KeyID] 
 }
 
 func (s *queueTable) setConfig(have *queueState, rec Queue) {
+	s.configureAdmission(have, &rec)
 	have.Queue = rec
 	s.revision++
 	s.hasDefaults = s.hasDefaults || have == s.any
@@ -386,6 +411,9 @@ type QueueStats struct {
 	Yielded int // leased runs that have released their concurrency permit
 
 	Left uint64 // departures from the pending state since the process started
+
+	Active      int // see [AdmissionCounts]
+	TrippedKeys int // keys whose circuit breaker has tripped
 }
 
 // Queue returns a queue's configuration and counts. Unknown queues have no limits.
@@ -398,7 +426,7 @@ func (s *queueTable) Queue(name string) QueueStats {
 }
 
 func (q *queueState) stats() QueueStats {
-	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued}
+	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued, q.admission.Active, len(q.trippedKeys)}
 }
 
 // KeyAtWork returns the number of runs that count against a key's limit.

@@ -67,9 +67,10 @@ func (s *recordTable) load(r *Record) {
 	s.bytes += r.size()
 }
 
-// sortedRecords returns all records, including audit rows, ordered by ID.
+// sortedRecords returns all records, including the reserved spaces, ordered by ID.
 func (s *State) sortedRecords() []*Record {
 	all := slices.AppendSeq(slices.Concat(s.audit.rows[:]...), s.Records())
+	all = append(all, s.keyBreakerRecords()...)
 	slices.SortFunc(all, func(a, b *Record) int { return cmp.Compare(a.ID(), b.ID()) })
 	return all
 }

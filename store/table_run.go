@@ -25,12 +25,13 @@ type runTable struct {
 	paused  int                // number of directly paused runs
 
 	successors map[RunID]RunID // by [Waits].Origin
+	admission  admissionTable
 }
 
 func newRunTable(b *base, q *queueTable) *runTable {
 	return &runTable{
 		base: b, queues: q, recent: &recentRuns{base: b}, decoded: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
-		successors: make(map[RunID]RunID),
+		successors: make(map[RunID]RunID), admission: admissionTable{queues: q, keys: newKeyIndex()},
 	}
 }
 
@@ -71,6 +72,9 @@ func (s *runTable) count(r *Run, by int) {
 
 // replace stores n as the new version of the live run r, which is nil for a new run.
 func (s *runTable) replace(r, n *Run) {
+	if s.queues.admissionQueues > 0 {
+		s.updateAdmission(r, n)
+	}
 	if r != nil {
 		s.count(r, -1)
 	} else {
@@ -122,6 +126,9 @@ func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 
 // archive removes the live run r and writes n to a history segment.
 func (s *runTable) archive(r, n *Run, seg SegmentKey) {
+	if s.queues.admissionQueues > 0 {
+		s.updateAdmission(r, nil)
+	}
 	s.count(r, -1)
 	before := len(s.decoded)
 	delete(s.decoded, r.ID)

@@ -47,6 +47,11 @@ func TestSchedules_Lifecycle(t *testing.T) {
 func TestQueues_SetChangesOnlyGivenSettings(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		sh.enqueuePending(2)
+		sh.run("queues set events --ordered --max-active 3 --key-max-active 1 --key-breaker min=5", 0, `ordered: +true`, `\nmax_active: +3`, `key_max_active: +1`, `key_breaker.min: +5`)
+		sh.run(`runs enqueue echo '"x"' --queue events --key k --cost 7 --json`, 0, `"key": ?"k"`, `"cost": ?7`)
+		if strings.Contains(sh.run("queues set events --ordered=false", 0, `\nmax_active: +3`), "ordered") {
+			sh.Error("--ordered=false had no effect")
+		}
 		sh.run("queues set default --limit 5 --rate n=10,per=1m", 0)
 		sh.run(`queues set default --key-rate '{"n": 2, "per": "1s"}'`, 0, `limit: +5`, `\nrate.n: +10`, `key_rate.n: +2`)
 		if out := sh.run("queues set default --rate {} --key-rate {}", 0); strings.Contains(out, "rate") {

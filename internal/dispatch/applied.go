@@ -19,6 +19,7 @@ func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Re
 	for i := range events {
 		d.handleEvent(st, &events[i], now)
 	}
+	d.followAdmissions(st, now)
 	d.tracker.assign()
 	d.tracker.followRevoked(st, now.elapsed)
 	d.limits.setSlots(st.Slots())
@@ -41,7 +42,7 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 	case c.Lease != nil && (res.Code != store.OK || res.Each != nil):
 		for _, id := range d.tracker.rejected(st, c.Lease, res) {
 			if r := st.LiveRun(id); r != nil && r.State == store.Scheduled {
-				d.timers.arm(r, appliedAt(st))
+				d.timers.arm(st, r, appliedAt(st))
 			}
 			d.tracker.keep(st, id)
 		}
@@ -55,6 +56,10 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 		d.timers.tickRejected(st, c.Tick, res)
 	case c.Start != nil && res.Code != store.OK:
 		d.timers.startRejected(st, c.Start, res)
+	case c.QueuePart == store.QueueKeyShut && c.Queue != nil:
+		if k := d.limits.key(store.KeyNamed(c.Queue.Name)); k != nil {
+			k.syncBreaker(st)
+		}
 	case c.Rearm != nil:
 		d.timers.rearmRejected(st, c.Rearm)
 	case c.Record != nil && c.Record.Record.Space == Canaries:
@@ -74,7 +79,7 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now instant) {
 		d.runPending(st, e, now)
 	case store.EventSteps:
 		if e.Run.State == store.Scheduled && st.Newest(e.Run) {
-			d.timers.arm(e.Run, now) // it may have been released earlier in the entry
+			d.timers.arm(st, e.Run, now) // it may have been released earlier in the entry
 		}
 	case store.EventLeased:
 		d.timers.watch(e.Run)
@@ -122,7 +127,7 @@ func (d *Dispatcher) runPending(st *store.State, e *store.Event, now instant) {
 		d.timers.stale++ // it may have a timer for its old due time
 	}
 	if st.Newest(e.Run) { // otherwise a later event in the entry supersedes this one
-		d.timers.arm(e.Run, now)
+		d.timers.arm(st, e.Run, now)
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// breaker counts a queue's recent attempts for its circuit breaker
-// ([store.Breaker]). Tripping pauses the queue for ten seconds, and each failed
+// breaker counts the recent attempts of a queue or key for its circuit breaker
+// ([store.Breaker]). Tripping pauses its runs for ten seconds, and each failed
 // probe doubles the pause. A slow probe delays the next one by at most one pause.
 //
 // Only trips and resets are replicated. A new leader restarts the counts, but a
@@ -25,13 +25,23 @@ const (
 	lastPause  = int64(10 * time.Minute)
 )
 
-// recordAttempt counts a finished attempt and trips or resets the breaker.
-// Inconclusive outcomes, such as cancellation or a lost worker, are not counted.
+// recordAttempt counts a finished attempt and trips or resets the breakers of its
+// queue and key.
 func (lim *limiter) recordAttempt(l *lease, outcome store.Outcome) {
 	q := l.queue
-	if q.Breaker.Min == 0 {
-		return
+	if q.Breaker.Min > 0 {
+		if next := q.record(q.Breaker, q.Shut, l.probe, outcome, lim.elapsed); next != q.Shut {
+			lim.setBreaker(q, next)
+		}
 	}
+	if q.KeyBreaker.Min > 0 && l.key != nil {
+		lim.recordKeyAttempt(l, outcome)
+	}
+}
+
+// record counts a finished attempt and returns the breaker's next state.
+// Inconclusive outcomes, such as cancellation or a lost worker, are not counted.
+func (k *breaker) record(cfg store.Breaker, state store.Shut, probe bool, outcome store.Outcome, elapsed int64) store.Shut {
 	var failed uint32
 	switch outcome {
 	case store.OutcomeSucceeded:
@@ -40,33 +50,27 @@ func (lim *limiter) recordAttempt(l *lease, outcome store.Outcome) {
 	default:
 		// Allow the next probe immediately. Otherwise a thousand workflows that
 		// merely suspend would each cost a pause and block the queue for days.
-		if l.probe && q.Shut.Pause > 0 {
-			next := q.Shut
-			next.Until = 0
-			lim.setBreaker(q, next)
+		if probe {
+			state.Until = min(state.Until, elapsed)
 		}
-		return
+		return state
 	}
 
-	if q.Shut.Pause > 0 {
-		if !l.probe { // it started before the breaker tripped
-			return
+	switch {
+	case state.Pause == 0:
+		k.count(cfg.Within/2, elapsed, failed)
+		all, bad := k.of[0]+k.of[1], k.failed[0]+k.failed[1]
+		if all >= cfg.Min && float64(bad) >= cfg.Share*float64(all) {
+			state = store.Shut{Until: elapsed + firstPause, Pause: firstPause, Failed: bad, Of: all}
 		}
-		next := store.Shut{}
-		if failed > 0 {
-			next = q.Shut
-			next.Pause = min(2*next.Pause, lastPause)
-			next.Until = lim.elapsed + next.Pause
-		}
-		lim.setBreaker(q, next)
-		return
+	case !probe: // it started before the breaker tripped
+	case failed == 0:
+		state = store.Shut{}
+	default:
+		state.Pause = min(2*state.Pause, lastPause)
+		state.Until = elapsed + state.Pause
 	}
-
-	q.count(q.Breaker.Within/2, lim.elapsed, failed)
-	all, bad := q.of[0]+q.of[1], q.failed[0]+q.failed[1]
-	if all >= q.Breaker.Min && float64(bad) >= q.Breaker.Share*float64(all) {
-		lim.setBreaker(q, store.Shut{Until: lim.elapsed + firstPause, Pause: firstPause, Failed: bad, Of: all})
-	}
+	return state
 }
 
 // count slides the window and records an attempt.
@@ -94,7 +98,10 @@ func (lim *limiter) proposeBreakers(e *draftEntry) {
 	for _, q := range lim.changedBreakers {
 		e.add(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueueShut, Queue: &store.Queue{Name: q.Name, Shut: q.Shut}})
 	}
-	lim.changedBreakers = nil
+	for _, key := range lim.changedKeys {
+		e.add(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueueKeyShut, Queue: key})
+	}
+	lim.changedBreakers, lim.changedKeys = nil, nil
 }
 
 // breakerReason explains why the breaker blocks a run.

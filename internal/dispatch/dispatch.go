@@ -111,12 +111,15 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 		d.limits.restoreRate(r)
 	}
 	for r := range st.ScanRuns() {
+		if r.Key != "" && !r.NeedsAdmission() {
+			d.limits.syncKeyActive(st, d.limits.queue(r.Spec.Queue), r.KeyID())
+		}
 		if r.State == store.Running {
 			d.tracker.adopt(st, r, now.elapsed)
 			d.timers.watch(r)
 		} else {
 			d.tracker.followHeldKey(r)
-			d.timers.arm(r, now)
+			d.timers.arm(st, r, now)
 		}
 	}
 	d.tracker.followRevoked(st, now.elapsed)
@@ -146,7 +149,7 @@ func (d *Dispatcher) armRuns(st *store.State, now instant, which func(*store.Run
 		if _, leased := d.tracker.leases[r.ID]; leased || r.State != store.Scheduled {
 			d.timers.watch(r)
 		} else {
-			d.timers.arm(r, now)
+			d.timers.arm(st, r, now)
 		}
 	}
 }

@@ -22,6 +22,7 @@ type gateInput struct {
 	class        store.Priority
 	clock        store.Clock
 	due          int64
+	cost         uint32 // [store.Spec].Cost
 	avoidSession uint32 // low 32 bits of the session that could not decode the input, or 0
 	doubt        bool   // see [timerQueue.inDoubt]
 	awaitsSync   bool   // see [clockHold]
@@ -46,9 +47,9 @@ const (
 	numPrefetchPolicies
 )
 
-func prefetchPolicyOf(q *queue, t *tenant, lastChance bool) prefetchPolicy {
+func prefetchPolicyOf(q *queue, t *tenant, cost uint32, lastChance bool) prefetchPolicy {
 	switch {
-	case q.Rate.Slow() || q.KeyRate.Slow() || t.Rate.Slow():
+	case q.Rate.Scaled(cost).Slow() || q.KeyRate.Scaled(cost).Slow() || t.Rate.Slow():
 		return prefetchNone
 	case lastChance:
 		return prefetchLimited
@@ -57,7 +58,7 @@ func prefetchPolicyOf(q *queue, t *tenant, lastChance bool) prefetchPolicy {
 }
 
 func (w *runHeap) prefetch() prefetchPolicy {
-	return prefetchPolicyOf(w.lane.queue, w.lane.tenant, w.head().lastAttempt)
+	return prefetchPolicyOf(w.lane.queue, w.lane.tenant, w.head().cost, w.head().lastAttempt)
 }
 
 // inputFor returns the gate input for a run that is not queued. The caller sets its
@@ -65,8 +66,9 @@ func (w *runHeap) prefetch() prefetchPolicy {
 func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now instant) gateInput {
 	needs := b.index.requirementsOf(spec, id)
 	l := gateInput{instant: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
-	l.at = laneKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs}
-	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, spec.LastChance(crashes)), &b.reservation
+	l.at = laneKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
+	l.cost = spec.Cost
+	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, spec.Cost, spec.LastChance(crashes)), &b.reservation
 	l.setKey(b.limits, key)
 	return l
 }
@@ -85,7 +87,7 @@ func (b *readyQueue) headInput(w *runHeap, now instant) gateInput {
 	e := w.head()
 	return gateInput{
 		instant: now, slots: b.limits.slots, at: w.lane.at, queue: w.lane.queue, tenant: w.lane.tenant, key: w.lane.at.key, group: w.lane.group, class: w.class, clock: e.clock, due: e.due,
-		prefetch: w.prefetch(), avoidSession: e.avoidSession, reservation: &b.reservation,
+		prefetch: w.prefetch(), avoidSession: e.avoidSession, cost: e.cost, reservation: &b.reservation,
 	}
 }
 
@@ -114,6 +116,10 @@ type gate struct {
 	counts func(*gateInput, *Gate)
 	// opens, if set, returns when the gate opens, in elapsed ns.
 	opens func(*gateInput) int64
+	// reserve, if set, makes a [rateReservation] for a heap's blocked head.
+	reserve func(*limiter, *runHeap)
+	// listed, if set, reports whether Explain includes the gate for a queue.
+	listed func(*queue) bool
 }
 
 func queueBlocker(w *runHeap) blocker  { return w.lane.queue }
@@ -141,6 +147,35 @@ var gates = [...]gate{
 		blocker: tenantBlocker,
 		blocks:  func(l *gateInput) bool { return l.tenant.Paused },
 		reason:  func(l *gateInput) string { return fmt.Sprintf(message.TenantPaused, l.at.tenant) },
+	},
+	{
+		name:    "key_breaker",
+		blocker: keyBlocker,
+		blocks:  (*gateInput).keyTripped,
+		reason: func(l *gateInput) string {
+			s := l.key.breakerState()
+			return fmt.Sprintf(message.KeyBreakerTripped, l.key.Key, l.at.queue, s.Failed, s.Of, time.Duration(s.Until-l.elapsed).Round(time.Millisecond))
+		},
+		opens:  func(l *gateInput) int64 { return l.key.breakerState().Until },
+		listed: func(q *queue) bool { return q.KeyBreaker.Min > 0 },
+	},
+	{
+		name:    "queue_active",
+		blocker: queueBlocker,
+		blocks:  func(l *gateInput) bool { return l.at.activates && l.queue.active.free(l.queue.MaxActive) == 0 },
+		reason:  func(l *gateInput) string { return fmt.Sprintf(message.QueueAtMaxActive, l.at.queue, l.queue.MaxActive) },
+		counts:  func(l *gateInput, g *Gate) { g.Have, g.Most = l.queue.active.total(), int(l.queue.MaxActive) },
+		listed:  func(q *queue) bool { return q.MaxActive > 0 },
+	},
+	{
+		name:    "key_active",
+		blocker: keyBlocker,
+		blocks:  (*gateInput).keyAtMaxActive,
+		reason: func(l *gateInput) string {
+			return fmt.Sprintf(message.KeyAtMaxActive, l.key.Key, l.at.queue, l.queue.KeyMaxActive)
+		},
+		counts: func(l *gateInput, g *Gate) { g.Have, g.Most = l.key.active.total(), int(l.queue.KeyMaxActive) },
+		listed: func(q *queue) bool { return q.KeyMaxActive > 0 },
 	},
 	{
 		name:    "tenant_limit",
@@ -184,27 +219,29 @@ var gates = [...]gate{
 		blocker: tenantBlocker,
 		blocks:  func(l *gateInput) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
 		reason: func(l *gateInput) string {
-			return fmt.Sprintf(message.TenantRateLimited, l.at.tenant, l.describeRate(l.tenant.Rate, l.tenant.next))
+			return fmt.Sprintf(message.TenantRateLimited, l.at.tenant, l.describeRate(l.tenant.Rate, l.tenant.Rate.Opens(l.tenant.next)))
 		},
 		opens: func(l *gateInput) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
 	},
 	{
 		name:    "queue_rate",
 		blocker: queueBlocker,
-		blocks:  func(l *gateInput) bool { return l.queue.Rate.Opens(l.queue.next) > l.elapsed },
+		blocks:  func(l *gateInput) bool { return l.queue.Rate.N > 0 && l.queue.rateOpens(l.queue.Rate, l) > l.elapsed },
 		reason: func(l *gateInput) string {
-			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.describeRate(l.queue.Rate, l.queue.next))
+			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.describeRate(l.queue.Rate, l.queue.rateOpens(l.queue.Rate, l))) + l.describeCost()
 		},
-		opens: func(l *gateInput) int64 { return l.queue.Rate.Opens(l.queue.next) },
+		opens:   func(l *gateInput) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
+		reserve: func(lim *limiter, w *runHeap) { lim.reserveRate(w, &w.lane.queue.usage, w.lane.queue.Rate) },
 	},
 	{
 		name:    "key_rate",
 		blocker: keyBlocker,
-		blocks:  func(l *gateInput) bool { return l.key != nil && l.queue.KeyRate.Opens(l.key.next) > l.elapsed },
+		blocks:  (*gateInput).keyRateLimited,
 		reason: func(l *gateInput) string {
-			return fmt.Sprintf(message.KeyRateLimited, l.key.Key, l.at.queue, l.describeRate(l.queue.KeyRate, l.key.next))
+			return fmt.Sprintf(message.KeyRateLimited, l.key.Key, l.at.queue, l.describeRate(l.queue.KeyRate, l.key.rateOpens(l.queue.KeyRate, l))) + l.describeCost()
 		},
-		opens: func(l *gateInput) int64 { return l.queue.KeyRate.Opens(l.key.next) },
+		opens:   func(l *gateInput) int64 { return l.key.rateOpens(l.queue.KeyRate, l) },
+		reserve: func(lim *limiter, w *runHeap) { lim.reserveRate(w, &w.lane.at.key.usage, w.lane.queue.KeyRate) },
 	},
 	{
 		name:   "clock",
@@ -236,9 +273,27 @@ var gates = [...]gate{
 	},
 }
 
+func (l *gateInput) keyTripped() bool { return l.key != nil && l.key.breakerState().Until > l.elapsed }
+
+func (l *gateInput) keyAtMaxActive() bool {
+	return l.key != nil && l.at.activates && l.key.active.free(l.queue.KeyMaxActive) == 0
+}
+
+func (l *gateInput) keyRateLimited() bool {
+	return l.key != nil && l.key.rateOpens(l.queue.KeyRate, l) > l.elapsed
+}
+
+// describeCost returns a suffix for the reason of a rate limit, or "".
+func (l *gateInput) describeCost() string {
+	if l.cost <= 1 {
+		return ""
+	}
+	return fmt.Sprintf("; "+message.RunCosts, l.cost)
+}
+
 // describeRate describes a rate limit and its next start.
-func (l *gateInput) describeRate(r store.Rate, next int64) string {
-	wait := time.Duration(r.Opens(next) - l.elapsed).Round(time.Millisecond)
+func (l *gateInput) describeRate(r store.Rate, opens int64) string {
+	wait := time.Duration(opens - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
 }
 
@@ -334,8 +389,11 @@ func (d *Dispatcher) Explain(r *store.Run) (all []Gate, ok bool) {
 	l := d.ready.inputFor(r.ID, r.Spec, r.KeyID(), r.Crashes, now)
 	l.clock, l.due, l.doubt, l.leases = r.Clock, r.Due, d.timers.inDoubt(r), d.tracker.leases
 	l.awaitsSync = d.timers.hold.covers(r)
+	l.at.activates = l.queue.activates(r)
 	for i := range gates {
-		all = append(all, gates[i].evaluate(&l))
+		if g := &gates[i]; g.listed == nil || g.listed(l.queue) {
+			all = append(all, g.evaluate(&l))
+		}
 	}
 	return all, true
 }

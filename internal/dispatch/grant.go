@@ -57,6 +57,8 @@ type grantPass struct {
 	input gateInput // input of the previous fresh run, for reuse
 	last  draftRun
 	held  *store.Spec // last spec blocked regardless of key; gates never reopen within a pass
+
+	claimed map[store.KeyID]bool // see claimTurn
 }
 
 func (d *Dispatcher) newGrantPass(e *draftEntry) *grantPass {
@@ -99,7 +101,7 @@ func (g *grantPass) grantEnqueued(c *store.Enqueue) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Runs {
 		if r := &c.Runs[i]; r.Clock == store.Elapsed && r.Due <= 0 {
-			g.grantNew(r, c.Specs, specs, false)
+			g.grantNew(r, c.Specs, specs, store.RunID{})
 		}
 	}
 }
@@ -110,14 +112,14 @@ func (g *grantPass) grantSteps(c *store.AddSteps) {
 	for i := range c.Steps {
 		n := &c.Steps[i]
 		if n.Step.Kind == store.StepTask && n.Step.When == store.StepNow && len(n.Open()) == 0 && n.Step.Delay == 0 && n.Step.At == 0 && n.Skipped == "" {
-			g.grantNew(&n.Run, c.Specs, specs, true)
+			g.grantNew(&n.Run, c.Specs, specs, c.Run)
 		}
 	}
 }
 
 // grantNew grants a run created by a call; specs caches the call's decoded specs.
-// Invalid runs are skipped, since Apply rejects them.
-func (g *grantPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, flows bool) {
+// parent is zero except for a step. Invalid runs are skipped, since Apply rejects them.
+func (g *grantPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, parent store.RunID) {
 	if g.left == 0 || int(r.Spec) >= len(specs) {
 		return
 	}
@@ -132,11 +134,16 @@ func (g *grantPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.S
 	if spec == g.held {
 		return // fast path for large batches
 	}
+	flows := !parent.IsZero()
+	if flows && g.st.StepNeedsAdmission(parent, spec) {
+		return
+	}
 	g.grantFresh(draftRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
 }
 
 // grantFresh leases a run that the log entry creates or unblocks, unless a gate
-// blocks it or a queued run takes precedence.
+// blocks it or a queued run takes precedence. A step or resuming workflow must be
+// exempt from admission.
 func (g *grantPass) grantFresh(r draftRun) {
 	if r.spec == g.held {
 		return
@@ -153,6 +160,7 @@ func (g *grantPass) grantFresh(r draftRun) {
 	}
 	g.grantWaiting(grantOrder{g.fair.orderOf(g.input.tenant), int64(r.spec.Priority), since, r.id})
 	g.last, g.input.clock, g.input.due = r, r.clock, r.due
+	g.input.at.activates = !r.flows && g.input.queue.LimitsActive()
 	if _, leased := g.tracker.leases[r.id]; leased || g.left == 0 { // a retried call's run may just have been leased from the queue
 		return
 	}
@@ -164,7 +172,9 @@ func (g *grantPass) grantFresh(r draftRun) {
 		}
 		return
 	}
-	g.lease(&g.input, r.id)
+	if !g.input.queue.Ordered || r.flows || r.key.Key == "" || g.claimTurn(r.key) {
+		g.lease(&g.input, r.id)
+	}
 }
 
 // lease assigns the run to l.worker. The caller must have checked the run's limits
@@ -201,7 +211,11 @@ type grantCandidate struct {
 // grantWaiting grants queued runs that are more urgent than bound, most urgent first.
 func (g *grantPass) grantWaiting(bound grantOrder) {
 	for g.left > 0 && g.waiting.before(&bound) {
+		reservations := g.ready.limits.reservations
 		best := g.pick()
+		if g.ready.limits.reservations != reservations {
+			continue // a new reservation may block best
+		}
 		g.waiting = best.grantOrder // gates never reopen within a pass
 		if best.heap != nil && best.before(&bound) {
 			g.take(&best)
@@ -244,6 +258,13 @@ func (g *grantPass) take(c *grantCandidate) {
 	e, key := g.ready.pop(c.heap)
 	r := g.st.LiveRun(e.id)
 	if r == nil || r.State != store.Scheduled || r.Due != e.due || r.Clock != e.clock || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {
+		return
+	}
+	switch q := c.input.queue; {
+	case q.Ordered && g.st.AwaitsTurn(r): // see followAdmissions
+		return
+	case q.Name == r.Spec.Queue && (q.activates(r) != c.input.at.activates || r.Spec.Cost != e.cost): // the gates checked an outdated entry
+		g.ready.push(r, g.instant)
 		return
 	}
 	if _, out := g.tracker.leases[e.id]; !out && g.ready.admitKey(key, r, &c.input) {

@@ -15,6 +15,8 @@ type laneKey struct {
 	key      *keyUsage     // see [queue.laneKeyFor]
 	within   int64         // [store.Spec.Within]
 	requires *requirements // nil if only a handler is required
+
+	activates bool // see [queue.activates]
 }
 
 // uses returns the worker resources that each run of the lane needs.
@@ -59,6 +61,7 @@ type queuedRun struct {
 
 	loose        keyHandle // the run's key, if it waits in a keyless lane
 	avoidSession uint32
+	cost         uint32 // [store.Spec].Cost
 }
 
 // retain and release maintain the lane counts that keep a queue, tenant and key alive.

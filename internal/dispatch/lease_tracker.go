@@ -120,6 +120,8 @@ func (r *leaseTracker) take(run *store.Run) lease {
 	l.probe = l.queue.Shut.Pause > 0 && run.Fence > l.queue.Shut.Fence
 	if l.key = r.limits.keyOf(run); l.key != nil {
 		l.key.last = run.ID
+		state := l.key.breakerState()
+		l.keyProbe = state.Pause > 0 && run.Fence > state.Fence
 	}
 	r.limits.count(&l, +1)
 	return l
@@ -253,6 +255,7 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 func (r *leaseTracker) reserve(run store.RunID, input *gateInput) {
 	w := input.worker
 	l := lease{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.at.uses(), urgent: input.class == store.Critical}
+	l.activates, l.cost = input.at.activates, input.cost
 	r.limits.start(&l, run)
 	r.leases[run] = l
 	w.count(&l, +1)
@@ -276,8 +279,9 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 			w.count(&l, +1)
 		}
 	}
+	l.countProposed(-1)
 	l.fence = e.Fence
-	if !reserved || l.probe { // otherwise reserve has accounted for it
+	if !reserved || l.probe || l.keyProbe { // otherwise reserve has accounted for it
 		l.syncRates(st)
 	}
 	r.leases[e.Run.ID] = l

@@ -17,6 +17,8 @@ type limiter struct {
 	keysLeft        int                               // size after the last forgetKeys
 	reopenTimers    *engine.Wheel[blocker]            // blockers that open at a known time
 	changedBreakers []*queue                          // breaker changes not yet proposed
+	changedKeys     []*store.Queue                    // likewise for keys; see [store.QueueKeyShut]
+	reservations    int                               // calls of reserveRate
 	elapsed         int64                             // monotonic, ns
 	slots           uint64                            // [store.State.Slots]
 }
@@ -129,6 +131,9 @@ func (lim *limiter) keyOf(r *store.Run) *keyUsage {
 func (lim *limiter) block(w *runHeap, l *gateInput, g *gate) {
 	by := g.blocker(w)
 	by.block(w)
+	if l.cost > 1 && g.reserve != nil {
+		g.reserve(lim, w)
+	}
 	if g.opens != nil {
 		lim.reopenTimers.Set(g.opens(l), by)
 	}
@@ -159,6 +164,10 @@ type lease struct {
 	probe   bool        // probe for the queue's tripped circuit breaker
 	urgent  bool        // Critical priority
 
+	keyProbe  bool   // like probe, for the key
+	activates bool   // see [queue.activates]
+	cost      uint32 // [store.Spec].Cost
+
 	loadedBytes int32 // see maxLoadedBytes
 }
 
@@ -169,15 +178,18 @@ func (l *lease) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} 
 func (lim *limiter) start(l *lease, run store.RunID) {
 	l.tenant.used += shortRun / l.tenant.weight()
 	lim.count(l, +1)
+	l.countProposed(+1)
+	if state := l.key.breakerState(); state.Pause > 0 {
+		l.keyProbe, l.key.breaker.state = true, state.After(lim.elapsed)
+	}
 	if l.queue.Shut.Pause > 0 {
 		l.probe = true
 		l.queue.Shut = l.queue.Shut.After(lim.elapsed)
 	}
-	for _, q := range l.queues() {
-		q.next = q.Rate.After(q.next, lim.elapsed)
-	}
+	l.queue.next = l.queue.Rate.Scaled(l.cost).After(l.queue.next, lim.elapsed)
+	l.tenant.next = l.tenant.Rate.After(l.tenant.next, lim.elapsed)
 	if l.key != nil {
-		l.key.next = l.queue.KeyRate.After(l.key.next, lim.elapsed)
+		l.key.next = l.queue.KeyRate.Scaled(l.cost).After(l.key.next, lim.elapsed)
 		l.key.last = run
 	}
 }
@@ -201,6 +213,7 @@ func (lim *limiter) count(l *lease, n int) {
 // end releases a lease, refunding its rate budget if it was never applied.
 func (lim *limiter) end(l *lease) {
 	lim.count(l, -1)
+	l.countProposed(-1)
 	if l.fence == 0 {
 		l.refundRate()
 	}
@@ -212,11 +225,10 @@ func (lim *limiter) end(l *lease) {
 
 // refundRate returns the lease's token to the queue, tenant and key rate limiters.
 func (l *lease) refundRate() {
-	for _, q := range l.queues() {
-		q.next = q.Rate.Undo(q.next)
-	}
+	l.queue.next = l.queue.Rate.Scaled(l.cost).Undo(l.queue.next)
+	l.tenant.next = l.tenant.Rate.Undo(l.tenant.next)
 	if l.key != nil {
-		l.key.next = l.queue.KeyRate.Undo(l.key.next)
+		l.key.next = l.queue.KeyRate.Scaled(l.cost).Undo(l.key.next)
 	}
 }
 
@@ -224,7 +236,7 @@ func (l *lease) refundRate() {
 // is requeued, rather than when the worker reports, so that another run cannot take
 // the token first.
 func (lim *limiter) startReturned(st *store.State, r *store.Run) {
-	l := lease{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r)}
+	l := lease{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r), cost: r.Spec.Cost}
 	l.refundRate()
 	l.syncRates(st) // the refund may have expired, or the entry may contain other starts
 	l.unblock()
@@ -242,6 +254,9 @@ func (l *lease) unblock() {
 // syncRates catches up with the rate limiter state in st, which includes other
 // leaders' leases.
 func (l *lease) syncRates(st *store.State) {
+	if l.keyProbe {
+		l.key.syncBreaker(st)
+	}
 	if l.probe {
 		l.queue.Shut = st.Queue(l.queue.Name).Shut
 	}

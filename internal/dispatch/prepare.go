@@ -75,6 +75,7 @@ func (e *draftEntry) addUnblocked(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {
 		case e.st.PausedBy(r) != nil:
+		case r.Step != nil && r.Steps() == nil && e.st.StepNeedsAdmission(r.Step.Parent, r.Spec):
 		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates need more than a draftRun carries
 		case r.Step != nil && r.Due == store.Never && r.Steps() == nil:
 			if r.Step.Kind == store.StepTask && r.Step.At == 0 {
@@ -103,6 +104,7 @@ func reports(calls []store.Command) iter.Seq[*store.Report] {
 // prune drops expired history, ended sessions without leases, and idle queues.
 func (d *Dispatcher) prune(e *draftEntry) {
 	d.limits.forgetIdle(e.elapsed)
+	d.limits.expireKeyBreakers(e)
 	d.pruner.prune(e, d.timers.leap != nil)
 	d.tracker.forgetSessions(e)
 }

@@ -18,6 +18,8 @@ type queueGroup struct {
 	tier   *priorityTier
 	shares fairShareHeap[*tenantShare]
 	of     map[*tenant]*tenantShare
+
+	activates bool // see [queue.activates]
 }
 
 // A tenantShare holds one tenant's ready runs of one queue and priority.
@@ -147,7 +149,7 @@ func (w *runHeap) findShare() *tenantShare {
 	t := w.lane.group.tier(w)
 	g := t.free
 	if w.lane.queue.mayBlock() {
-		g = w.lane.queue.group(t)
+		g = w.lane.queue.group(t, w.lane.at.activates)
 	} else if g == nil {
 		g = newGroup(t)
 		t.free = g

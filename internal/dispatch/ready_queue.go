@@ -74,7 +74,7 @@ func (b *readyQueue) rankAll() {
 }
 
 // setQueue applies a queue's configuration. It reports whether the queue's runs
-// must be reinserted because its use of keys changed.
+// must be reinserted because its use of keys or its admission settings changed.
 func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 	q := b.limits.queue(set.Name)
 	was, held := q.Queue, q.mayBlock()
@@ -82,6 +82,11 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 		b.fair.joinAll(q)
 	}
 	q.Queue = *set
+	q.reserved = nil
+	q.syncAdmission(st)
+	for id := range st.TrippedKeys(q.Name) {
+		b.limits.key(id) // synchronized below
+	}
 	if was.Rate != set.Rate {
 		q.next = st.NextStart(store.KeyID{Queue: q.Name})
 	}
@@ -91,6 +96,8 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 			if was.KeyRate != set.KeyRate {
 				k.next = st.NextStart(k.KeyID)
 			}
+			k.reserved = nil
+			k.syncBreaker(st)
 			k.unblock()
 		}
 	}
@@ -102,7 +109,7 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 		}
 	}
 	q.unblock()
-	return was.Keyed() != set.Keyed() || lanePerKey(&was) != lanePerKey(set)
+	return was.Keyed() != set.Keyed() || lanePerKey(&was) != lanePerKey(set) || !was.SameAdmission(set)
 }
 
 func (b *readyQueue) lane(at laneKey) *runLane {
@@ -121,18 +128,21 @@ func (b *readyQueue) lane(at laneKey) *runLane {
 	return l
 }
 
-func (b *readyQueue) laneOf(r *store.Run, k *keyUsage) laneKey {
-	return laneKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID)}
+func (b *readyQueue) laneOf(r *store.Run, q *queue, k *keyUsage) laneKey {
+	return laneKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID), q.activates(r)}
 }
 
 // push adds a run that is due or nearly due.
 func (b *readyQueue) push(r *store.Run, now instant) {
-	e, k := entryOf(r, now), b.limits.keyOf(r)
-	at := b.limits.queue(r.Spec.Queue).laneKeyFor(k, now.elapsed)
+	e, q, k := entryOf(r, now), b.limits.queue(r.Spec.Queue), b.limits.keyOf(r)
+	at := q.laneKeyFor(k, now.elapsed)
+	if e.cost > 1 && q.KeyRate.N > 0 { // laneKeyFor assumes one unit per run
+		at = k
+	}
 	if k != at {
 		e.loose = b.looseKeys.retain(k)
 	}
-	l := b.lane(b.laneOf(r, at))
+	l := b.lane(b.laneOf(r, q, at))
 	l.heaps[r.Spec.Priority].push(e)
 	if l.group.locks && len(l.group.workers) == 0 {
 		b.strays = true // the process that requested the lock may be gone
@@ -140,16 +150,16 @@ func (b *readyQueue) push(r *store.Run, now instant) {
 }
 
 // admitKey checks the per-key limits of a run that was queued in a lane shared by
-// many keys. If they block the run, it is requeued and admitKey returns false.
+// many keys. If they block the run, it moves to its key's lane and the result is false.
 func (b *readyQueue) admitKey(key *keyUsage, r *store.Run, l *gateInput) bool {
 	if key == nil {
 		return true
 	}
 	l.key = key
-	if !l.key.full(l.queue.KeyLimit) && l.queue.KeyRate.Opens(l.key.next) <= l.elapsed {
+	if !l.key.full(l.queue.KeyLimit) && !l.keyRateLimited() && !l.keyAtMaxActive() && !l.keyTripped() {
 		return true
 	}
-	b.push(r, l.instant) // the limit or rate was lowered
+	b.lane(b.laneOf(r, l.queue, key)).heaps[r.Spec.Priority].push(entryOf(r, l.instant))
 	return false
 }
 
@@ -163,7 +173,7 @@ func entryOf(r *store.Run, now instant) queuedRun {
 	}
 	return queuedRun{
 		id: r.ID, due: r.Due, clock: r.Clock, since: since,
-		lastAttempt: r.Spec.LastChance(r.Crashes), avoidSession: uint32(r.UnreadableTo()),
+		lastAttempt: r.Spec.LastChance(r.Crashes), avoidSession: uint32(r.UnreadableTo()), cost: r.Spec.Cost,
 	}
 }
 
@@ -185,11 +195,14 @@ func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyUsage) {
 // top of the heap so that they are not reported as the oldest pending run; deeper
 // ones are dropped later.
 func (b *readyQueue) ended(st *store.State, r *store.Run) {
+	if r.Spec.Cost > 1 {
+		b.limits.cancelReservations(r)
+	}
 	if r.ID == b.reservation.run {
 		b.reservation = resourceReservation{}
 	}
 	for _, k := range [...]*keyUsage{nil, b.limits.keyOf(r)} {
-		if l := b.lanes[b.laneOf(r, k)]; l != nil {
+		if l := b.lanes[b.laneOf(r, b.limits.queue(r.Spec.Queue), k)]; l != nil {
 			for w := &l.heaps[r.Spec.Priority]; len(w.entries) > 0 && st.LiveRun(w.head().id) == nil; {
 				b.pop(w)
 			}

@@ -95,6 +95,16 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 		}
 		ready[key.queue] = r
 	}
+
+	for name, q := range d.limits.queues {
+		if r := ready[name]; q.behind > 0 {
+			if r.Gates == nil {
+				r.Gates = make(map[string]int)
+			}
+			r.Runs, r.Held, r.Gates["order"] = r.Runs+q.behind, r.Held+q.behind, q.behind
+			ready[name] = r
+		}
+	}
 	return ready
 }
 
@@ -119,8 +129,9 @@ const demandAhead = int64(time.Minute)
 // spareCapacity is the unused concurrency and rate budget of a queue or tenant.
 type spareCapacity struct {
 	permits int            // free permits, capped at starts
-	starts  int            // starts within demandAhead
-	demand  int            // runs competing for them
+	starts  int            // rate limit units within demandAhead
+	demand  int            // units that pending runs need
+	active  int            // runs that MaxActive still admits
 	taken   map[*queue]int // permits assigned, by queue; see startable
 }
 
@@ -134,7 +145,7 @@ func (q *queue) headroom(elapsed int64, slots uint64) *spareCapacity {
 		limit = min(limit, 1)
 	}
 	places := freePermits(q.Limit, q.executing(slots)+int(q.permits[store.PlaceResuming]))
-	return &spareCapacity{permits: min(places, limit), starts: limit, taken: make(map[*queue]int)}
+	return &spareCapacity{permits: min(places, limit), starts: limit, active: q.active.free(q.MaxActive), taken: make(map[*queue]int)}
 }
 
 // fraction returns the share of the pending runs that the rate limit allows to start.
@@ -151,9 +162,31 @@ func (l *runLane) demand(elapsed int64) (n int) {
 		n += len(l.heaps[c].entries)
 	}
 	if k := l.at.key; k != nil {
-		n = min(n, freePermits(l.queue.KeyLimit, k.busy()), l.queue.KeyRate.RoomUntil(k.next, elapsed, elapsed+demandAhead))
+		n = min(n, freePermits(l.queue.KeyLimit, k.busy()), l.runsFor(l.queue.KeyRate, l.queue.KeyRate.RoomUntil(k.next, elapsed, elapsed+demandAhead)))
+		if l.at.activates {
+			n = min(n, k.active.free(l.queue.KeyMaxActive))
+		}
+		if k.breakerState().Pause > 0 { // only a probe may start
+			n = min(n, 1)
+		}
 	}
 	return n
+}
+
+// cost estimates the units of rate that each run needs, from the first runs.
+func (l *runLane) cost(rate store.Rate) int {
+	units := 1
+	for c := range l.heaps {
+		if w := &l.heaps[c]; rate.N > 0 && len(w.entries) > 0 {
+			units = max(units, int(w.head().cost))
+		}
+	}
+	return units
+}
+
+// runsFor estimates how many runs can start with the given units of rate.
+func (l *runLane) runsFor(rate store.Rate, units int) int {
+	return max(units/l.cost(rate), min(units, 1))
 }
 
 // addDemand counts the lane's runs as demand on its queue and tenant.
@@ -168,9 +201,9 @@ func (l *runLane) addDemand(elapsed int64, slots uint64, open map[*queue]*spareC
 	if none {
 		return
 	}
-	for _, q := range l.queues() {
-		open[q].demand += l.demand(elapsed)
-	}
+	n := l.demand(elapsed)
+	open[l.queue].demand += n * l.cost(l.queue.Rate)
+	open[&l.tenant.queue].demand += n
 }
 
 // startable returns how many of the lane's runs could start immediately given
@@ -183,7 +216,12 @@ func (l *runLane) startable(elapsed int64, open map[*queue]*spareCapacity) (at i
 		return 0, 0
 	}
 	n := l.demand(elapsed)
-	at = min(n, own.permits-own.taken[l.queue], tenant.permits-tenant.taken[l.queue])
+	if l.at.activates {
+		n = min(n, own.active)
+		own.active -= n
+	}
+	permits := min(own.permits, l.runsFor(l.queue.Rate, own.starts))
+	at = min(n, max(permits-own.taken[l.queue], 0), tenant.permits-tenant.taken[l.queue])
 	own.taken[l.queue] += at
 	tenant.taken[l.queue] += at
 	return at, float64(n) * min(own.fraction(), tenant.fraction())

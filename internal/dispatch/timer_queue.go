@@ -113,13 +113,14 @@ func (a *timerQueue) inDoubt(r *store.Run) bool {
 }
 
 // arm sets the timers of a pending run, or adds it to the ready queue if it is due.
-func (a *timerQueue) arm(r *store.Run, now instant) {
+func (a *timerQueue) arm(st *store.State, r *store.Run, now instant) {
 	if a.inDoubt(r) {
 		return
 	}
 
 	switch {
 	case r.Due == store.Never: // a later event releases it
+	case st.AwaitsTurn(r): // see followAdmissions
 	case r.Due-now.on(r.Clock) <= releaseAhead:
 		a.ready.push(r, now)
 	default:
@@ -134,7 +135,7 @@ func (a *timerQueue) arm(r *store.Run, now instant) {
 func (a *timerQueue) resumed(st *store.State, id store.RunID, now instant) {
 	for r := range st.Tree(id) {
 		if r.State == store.Scheduled {
-			a.arm(r, now)
+			a.arm(st, r, now)
 		}
 	}
 }

@@ -19,6 +19,9 @@ type usage struct {
 	permits [store.PlaceResuming + 1]int32 // leases by permit state
 	lanes   int32
 	next    int64 // see [store.Rate.Opens]
+
+	active   activeCount
+	reserved *rateReservation // usually nil
 }
 
 // full reports whether the concurrency limit is reached, counting handlers that are
@@ -59,6 +62,7 @@ type queue struct {
 	breaker
 	critical int // leases of class Critical
 	urgent   int // pending Critical runs
+	behind   int // see [store.AdmissionCounts]
 	groups   []*queueGroup
 
 	turns map[uint64]float64 // see [queue.turn]; by session
@@ -66,22 +70,25 @@ type queue struct {
 }
 
 // mayBlock reports whether the queue has any setting that can block runs.
-func (q *queue) mayBlock() bool { return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 }
+func (q *queue) mayBlock() bool {
+	return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 || q.MaxActive > 0
+}
 
 // idle reports whether the queue's state can be dropped.
 func (q *queue) idle() bool {
-	return !q.mayBlock() && !q.Keyed() && q.Routing == "" && q.unused()
+	return !q.mayBlock() && !q.Keyed() && !q.Ordered && q.Routing == "" && q.unused()
 }
 
 // group returns the container for the queue's runs in a priority tier, creating it
 // if needed.
-func (q *queue) group(t *priorityTier) *queueGroup {
+func (q *queue) group(t *priorityTier, activates bool) *queueGroup {
 	for _, g := range q.groups {
-		if g.tier == t {
+		if g.tier == t && g.activates == activates {
 			return g
 		}
 	}
 	g := newGroup(t)
+	g.activates = activates
 	q.groups = append(q.groups, g)
 	return g
 }
@@ -104,10 +111,14 @@ type keyUsage struct {
 	store.Keyed
 	last  store.RunID // the last run that was leased
 	heaps []*runHeap  // blocked by this key
+
+	breaker *keyBreaker // nil unless the queue has a KeyBreaker
 }
 
 // idle reports whether the key's state can be dropped.
-func (k *keyUsage) idle(elapsed int64) bool { return k.unused() && k.loose == 0 && k.next <= elapsed }
+func (k *keyUsage) idle(elapsed int64) bool {
+	return k.unused() && k.loose == 0 && k.next <= elapsed && k.active.total() == 0 && k.breaker.idle(elapsed)
+}
 
 func (k *keyUsage) block(w *runHeap) {
 	w.blockedBy = k
@@ -128,10 +139,26 @@ func (k *keyUsage) unblock() {
 // [runLane] of their own. Otherwise it returns nil and the runs share one, so that
 // many keys with a run or two each cost almost nothing.
 func (q *queue) laneKeyFor(k *keyUsage, elapsed int64) *keyUsage {
-	if k == nil || !lanePerKey(&q.Queue) && k.lanes == 0 && min(freePermits(q.KeyLimit, k.busy()), q.KeyRate.Room(k.next, elapsed)) > int(k.loose) {
+	if k == nil || !lanePerKey(&q.Queue) && k.lanes == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
 		return nil
 	}
 	return k
+}
+
+// maxLooseWithBreaker limits the runs that must move to their key's lane when its
+// breaker trips.
+const maxLooseWithBreaker = 16
+
+// keyCapacity estimates how many runs of k can start before its limits block one.
+func (q *queue) keyCapacity(k *keyUsage, elapsed int64) int {
+	n := min(freePermits(q.KeyLimit, k.busy()), k.active.free(q.KeyMaxActive), q.KeyRate.Room(k.next, elapsed))
+	switch {
+	case q.KeyBreaker.Min == 0:
+		return n
+	case k.breakerState().Pause > 0:
+		return 0
+	}
+	return min(n, maxLooseWithBreaker)
 }
 
 // lanePerKey reports whether the queue's runs must always be grouped by concurrency key.

@@ -51,6 +51,10 @@ const (
 	AuditMaxSchedules = "max schedules"
 	AuditWeight       = "weight"
 	AuditBreaker      = "breaker"
+	AuditKeyBreaker   = "key breaker"
+	AuditOrdered      = "ordered"
+	AuditMaxActive    = "max active"
+	AuditKeyMaxActive = "key max active"
 	AuditCalls        = "calls"
 	AuditUnlimited    = "unlimited"
 )

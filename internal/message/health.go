@@ -67,6 +67,7 @@ const (
 	InputUndecodable        = "no worker can decode the input of task %[2]q (%[1]d pending): %[3]s"
 	TaskUnschedulable       = "task %[2]q cannot run (%[1]d pending): %[3]s"
 	TaskNoHandler           = "no live worker has a handler"
+	KeyBreakersTripped      = "keys with a tripped circuit breaker in queue %q: %d"
 	BreakerProbing          = "circuit breaker of queue %q tripped after %d of %d attempts failed: one probe run starts every %v"
 	CanaryStopped           = "canary version %q of task %q was stopped (failed attempts: %d), last error: %s"
 	HandlerStuck            = "handler of task %q is ignoring context cancellation (run %v, since %s); see the log for its stack trace"

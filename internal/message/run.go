@@ -11,6 +11,11 @@ const (
 	LockHeld           = "lock %q is held by run %v"
 	KeyHeld            = "key %q in queue %q is at its concurrency limit of %d (held by run %v)"
 	KeyAtLimit         = "key %q in queue %q is at its concurrency limit of %d"
+	KeyBreakerTripped  = "circuit breaker of key %q in queue %q tripped after %d of %d attempts failed: next probe run in %v"
+	QueueAtMaxActive   = "queue %q is at its limit of %d active runs, including waiting workflows and retries"
+	KeyAtMaxActive     = "key %q in queue %q is at its limit of %d active runs, including waiting workflows and retries"
+	KeyOrdered         = "key %q in ordered queue %q is waiting for run %v to finish"
+	RunCosts           = "the run costs %d units"
 	TenantRateLimited  = "tenant %q is rate limited to %s"
 	QueueRateLimited   = "queue %q is rate limited to %s"
 	KeyRateLimited     = "key %q in queue %q is rate limited to %s"
@@ -34,6 +39,7 @@ const (
 const (
 	RedactedBreaker     = "the queue's circuit breaker has tripped"
 	RedactedQueueLimit  = "the queue is at its concurrency limit"
+	RedactedMaxActive   = "the queue is at its limit of active runs"
 	RedactedTenantLimit = "the tenant is at its concurrency limit"
 	RedactedWorkersBusy = "all workers are busy"
 )

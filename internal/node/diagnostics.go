@@ -46,6 +46,9 @@ func (d *diagnostics) stalled() []string {
 		unread = append(unread, fmt.Sprintf(message.InputUndecodable, u.Runs, u.Task, FirstLine(u.Error)))
 	}
 	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
+		if q.TrippedKeys > 0 {
+			tripped = append(tripped, fmt.Sprintf(message.KeyBreakersTripped, q.Name, q.TrippedKeys))
+		}
 		if q.Shut.Pause > 0 {
 			tripped = append(tripped, fmt.Sprintf(message.BreakerProbing,
 				q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Pause)))

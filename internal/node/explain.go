@@ -91,6 +91,9 @@ func (r *Runs) explainPending(ctx context.Context, e *Explanation) error {
 		e.block("overlap", reason)
 		return nil
 	}
+	if r.explainOrder(e) {
+		return nil
+	}
 	all, ahead, err := r.peers.gates(ctx, run)
 	if err != nil {
 		return err
@@ -116,6 +119,20 @@ func (r *Runs) explainPending(ctx context.Context, e *Explanation) error {
 		e.Reason = message.RunChangingState
 	}
 	return nil
+}
+
+// explainOrder reports whether the run awaits its turn in an ordered queue, and if
+// so completes e.
+func (r *Runs) explainOrder(e *Explanation) (blocked bool) {
+	r.replica.View(func(st *store.State) {
+		run := st.LiveRun(e.Run.ID)
+		if blocked = run != nil && st.AwaitsTurn(run); blocked {
+			by, ahead := st.OrderedBehind(run)
+			e.block("order", fmt.Sprintf(message.KeyOrdered, run.Key, run.Spec.Queue, by))
+			e.Gates[0].By, e.Ahead = by, ahead
+		}
+	})
+	return blocked
 }
 
 // pauseReason names the paused run that blocks run, or returns "".

@@ -72,10 +72,21 @@ func delayCodec(field func(*Template) *int64) optionCodec {
 
 // durationCodec is like delayCodec, but zero selects the task's default.
 func durationCodec(field func(*Template) *int64) optionCodec {
-	c := delayCodec(field)
+	return withTaskDefault(delayCodec(field), field)
+}
+
+// countCodec returns a codec for a non-negative integer. Zero selects the task's default.
+func countCodec(field func(*Template) *uint32) optionCodec {
+	c := scalarCodec("integer", field, func(d Decoder) uint32 { return uint32(d.Count()) })
+	c.schema["minimum"] = 0
+	return withTaskDefault(c, field)
+}
+
+// withTaskDefault makes the zero value select the task's default.
+func withTaskDefault[T comparable](c optionCodec, field func(*Template) *T) optionCodec {
 	c.apply = func(t, defaults *Template, value any) error {
-		ns, _ := value.(int64)
-		*field(t) = cmp.Or(ns, *field(defaults))
+		own, _ := value.(T)
+		*field(t) = cmp.Or(own, *field(defaults))
 		return nil
 	}
 	return c

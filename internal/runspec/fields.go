@@ -71,6 +71,10 @@ var Fields = []Field{
 		metaCodec(),
 		"Searchable key-value pairs, merged with those of the task.",
 	},
+	{
+		"cost", 500, countCodec(func(t *Template) *uint32 { return &t.Cost }),
+		"Units of the queue's rate limits that each start consumes. Defaults to the task's cost, or 1.",
+	},
 }
 
 // Parse decodes the field's value for use in [Values].

@@ -245,7 +245,7 @@ func (g *Generator) rearm(s *store.State) store.Command {
 	return store.Command{Kind: store.KindRearm, Rearm: m}
 }
 
-func (g *Generator) putQueue() store.Command {
+func (g *Generator) putQueue(s *store.State) store.Command {
 	q := &store.Queue{Name: queues[g.rng.IntN(len(queues))], Paused: g.oneIn(6)}
 	if q.Name == "limited" {
 		q.Limit = uint32(1 + g.rng.IntN(3))
@@ -258,6 +258,16 @@ func (g *Generator) putQueue() store.Command {
 	}
 	if g.oneIn(3) {
 		q.KeyRate = store.Rate{N: 1, Per: int64(time.Second)}
+	}
+
+	if s.AtLevel(store.Level2) && g.oneIn(2) {
+		q.Ordered, q.MaxActive, q.KeyMaxActive = g.oneIn(2), uint32(4*g.rng.IntN(3)), uint32(g.rng.IntN(3))
+		q.KeyBreaker = store.Breaker{Share: 0.5, Min: 2, Within: int64(time.Minute)}
+		if g.oneIn(3) {
+			key := store.KeyID{Queue: q.Name, Key: pickOf(g.rng, "a", "b")}
+			q = &store.Queue{Name: key.Name(), Shut: store.Shut{Until: s.Meta().Elapsed, Pause: g.rng.Int64N(3) * int64(time.Second)}}
+			return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueKeyShut}
+		}
 	}
 
 	if g.oneIn(3) {

@@ -248,7 +248,7 @@ func (g *Generator) command(s *store.State) store.Command {
 		}
 		return g.runNow()
 	case n < 95:
-		return g.putQueue()
+		return g.putQueue(s)
 	case n < 96:
 		return g.openSession()
 	case n < 97:

@@ -197,6 +197,7 @@ export type Fields = {
   catch_up_age?: string;
   catch_up_count?: number;
   catch_up_pace?: string;
+  cost?: number;
   cron?: string;
   custom?: {
     name: string;
@@ -259,6 +260,7 @@ export type FieldsPatch = {
   catch_up_age?: unknown;
   catch_up_count?: unknown;
   catch_up_pace?: unknown;
+  cost?: unknown;
   cron?: unknown;
   custom?: unknown;
   dialect?: unknown;
@@ -518,49 +520,65 @@ export type Pulse = {
 };
 
 export type Queue = {
+  active?: number;
   breaker?: Record<string, unknown>;
   closed?: boolean;
   ended?: Array<number>;
   gates?: Record<string, number>;
+  key_breaker?: Record<string, unknown>;
   key_limit?: number;
+  key_max_active?: number;
   key_rate?: Rate;
   later?: number;
   leased: number;
   limit?: number;
   longest?: string;
+  max_active?: number;
   max_waiting?: number;
   name: string;
   oldest?: Run;
+  ordered?: boolean;
   paused?: boolean;
   rate?: Rate;
   ready?: number;
   retrying?: number;
   routing?: string;
+  tripped_keys?: number;
   waiting: number;
 };
 
 export type QueueBounds = {
   breaker?: Record<string, unknown>;
+  key_breaker?: Record<string, unknown>;
   key_limit?: number;
+  key_max_active?: number;
   key_rate?: Record<string, unknown>;
   limit?: number;
+  max_active?: number;
   max_waiting?: number;
+  ordered?: boolean;
   rate?: Record<string, unknown>;
   routing?: string;
 };
 
 export type QueueStats = {
+  active?: number;
   breaker?: Record<string, unknown>;
   closed?: boolean;
+  key_breaker?: Record<string, unknown>;
   key_limit?: number;
+  key_max_active?: number;
   key_rate?: Rate;
   leased: number;
   limit?: number;
+  max_active?: number;
   max_waiting?: number;
   name: string;
+  ordered?: boolean;
   paused?: boolean;
   rate?: Rate;
   routing?: string;
+  tripped_keys?: number;
   waiting: number;
 };
 
@@ -595,6 +613,7 @@ export type Run = {
   canceled?: boolean;
   cause?: string;
   continued_as?: string;
+  cost?: number;
   crashes?: number;
   created?: string;
   due?: string;
@@ -711,6 +730,7 @@ export type Step = {
   cause?: string;
   column: number;
   continued_as?: string;
+  cost?: number;
   crashes?: number;
   created?: string;
   due?: string;
@@ -767,6 +787,7 @@ export type StepFields = {
   backoff?: Fields['backoff'];
   backoff_factor?: Fields['backoff_factor'];
   backoff_jitter?: Fields['backoff_jitter'];
+  cost?: Fields['cost'];
   exclusive?: Fields['exclusive'];
   expire_after?: Fields['expire_after'];
   finally?: boolean;
@@ -791,10 +812,12 @@ export type StepFields = {
 export type Submission = {
   at?: string;
   attempts?: number;
+  cost?: number;
   expire_after?: string;
   id?: string;
   in?: string;
   input?: unknown;
+  key?: string;
   meta?: Record<string, string>;
   name?: string;
   payload?: unknown;

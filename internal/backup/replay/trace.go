@@ -164,7 +164,7 @@ func isExternal(c *store.Command) bool {
 		store.KindPutCalendar, store.KindOpenSession, store.KindStopSession:
 		return true
 	case store.KindPutQueue:
-		return c.QueuePart != store.QueueShut // the leader trips circuit breakers
+		return c.QueuePart != store.QueueShut && c.QueuePart != store.QueueKeyShut // the leader trips circuit breakers
 	default:
 		return false
 	}

@@ -25,6 +25,8 @@ func Checkers() []Checker {
 		{"unique keys", checkUniques},
 		{"queues", checkQueues},
 		{"prefetch limit", checkPrefetchLimit},
+		{"order", checkOrder},
+		{"max active", checkMaxActive},
 		{"permits", checkPermits},
 		{"rates", checkRates},
 		{"resources", checkResources},

@@ -106,6 +106,9 @@ func (w *gateModel) blocks(s *Trace, c *GateReport) bool {
 	full := func(name string, limit uint32) bool { return limit > 0 && w.busy[name] >= int(limit) }
 	soon := func(name string, rate store.Rate) bool {
 		last, known := w.began[name]
+		if r.Spec.Queue == weightedQueue {
+			rate = rate.Scaled(maxCost)
+		}
 		return known && rate.N > 0 && time.Duration(s.elapsedAt(w.term, c.At)-last) < time.Duration(rate.Per/int64(rate.N))+clockTolerance
 	}
 

@@ -85,12 +85,12 @@ func couldResume(wants map[store.RunID]*store.Run, queues limitModel, name strin
 func checkRates(s *Trace) (b Violations) {
 	queues := make(limitModel)
 	starts, returned := make(map[string][]int64), make(map[string][]int64) // ns elapsed, by queue and by key
-	start := func(a *AppliedEntry, r *store.Run, key string, rate store.Rate) {
+	start := func(a *AppliedEntry, r *store.Run, key string, rate store.Rate, cost uint32) {
 		if rate.N == 0 || key == "" {
 			return
 		}
 		old := func(at int64) bool { return at <= a.Elapsed-rate.Per }
-		starts[key] = append(slices.DeleteFunc(starts[key], old), a.Elapsed)
+		starts[key] = append(slices.DeleteFunc(starts[key], old), perUnit(a, cost)...)
 		returned[key] = slices.DeleteFunc(returned[key], old)
 		if maximum := int(rate.N+max(rate.Burst, 1)-1) + len(returned[key]); len(starts[key]) > maximum {
 			b.add("entry %d leases run %v of %q: %d starts within %v, want %d at most", a.Index, r.ID, key, len(starts[key]), time.Duration(rate.Per), maximum)
@@ -110,14 +110,14 @@ func checkRates(s *Trace) (b Violations) {
 				queues.follow(e)
 			case store.EventLeased:
 				q := queues[e.Run.Spec.Queue]
-				start(a, e.Run, q.Name, q.Rate)
-				start(a, e.Run, e.Run.KeyID().Name(), q.KeyRate)
+				start(a, e.Run, q.Name, q.Rate, e.Run.Spec.Cost)
+				start(a, e.Run, e.Run.KeyID().Name(), q.KeyRate, e.Run.Spec.Cost)
 				tenant := store.TenantQueue(e.Run.Spec.Tenant)
-				start(a, e.Run, tenant, queues.of(tenant).Rate)
+				start(a, e.Run, tenant, queues.of(tenant).Rate, 1)
 			case store.EventRescheduled:
 				if e.Outcome.ReturnsStart() {
 					for _, key := range limitScopes(e.Run) {
-						returned[key] = append(returned[key], a.Elapsed)
+						returned[key] = append(returned[key], perUnit(a, e.Run.Spec.Cost)...)
 					}
 				}
 			default:
@@ -125,6 +125,11 @@ func checkRates(s *Trace) (b Violations) {
 		}
 	}
 	return b
+}
+
+// perUnit repeats an entry's elapsed time for each unit of a run's cost.
+func perUnit(a *AppliedEntry, cost uint32) []int64 {
+	return slices.Repeat([]int64{a.Elapsed}, int(max(cost, 1)))
 }
 
 // checkPermits verifies that a handler that released its concurrency permit resumes

@@ -155,7 +155,7 @@ func (u *tenantUsage) follow(r *store.Run, now int64, set limitModel) {
 	}
 
 	own := set[r.Spec.Queue]
-	bound := own.Limit > 0 || own.KeyLimit > 0 || own.Rate.N > 0 || own.KeyRate.N > 0 || own.Paused || own.Breaker.Min > 0 || len(r.Spec.Uses) > 0
+	bound := own.Limit > 0 || own.KeyLimit > 0 || own.Rate.N > 0 || own.KeyRate.N > 0 || own.Paused || own.Breaker.Min > 0 || own.ControlsAdmission() || len(r.Spec.Uses) > 0
 	shares := r.Spec.Priority < store.Critical // Critical runs bypass fair sharing
 	if r.State == store.Scheduled && r.Clock == store.Elapsed && r.Due <= now && shares && !bound {
 		u.ready[r.ID] = true

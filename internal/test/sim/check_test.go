@@ -276,6 +276,9 @@ func mutations() []mutation {
 			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.RunInput{Kind: sim.Plain}), State: store.Failed}
 		}},
 		{"unique keys", "which run", func(s *sim.Trace) { drop(s, store.EventFinished, 2) }},
+		{"order", "before run", neverFinishFirstRun(store.Queue{Ordered: true})},
+		{"max active", "2 active in queue", neverFinishFirstRun(store.Queue{MaxActive: 1})},
+		{"max active", "2 active for key", neverFinishFirstRun(store.Queue{KeyMaxActive: 1})},
 		{"queues", "running, limit 1", func(s *sim.Trace) { drop(s, store.EventFinished, 0) }},
 		{"prefetch limit", "2 handlers", func(s *sim.Trace) {
 			_, e := event(s, store.EventQueueSet, 0)

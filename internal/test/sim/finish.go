@@ -67,8 +67,10 @@ func (w *simulation) drain(ctx context.Context, l *process) {
 	if err := l.s.ResumeQueue(within, narrow); err != nil && !w.o.Overload { // that workload has no such queue
 		w.rec.failf(l.node.id, "resume queue: %v", err)
 	}
-	if err := l.s.SetQueue(within, breakerQueue, scheduler.Queue{}); err != nil { // resets the circuit breaker
-		w.rec.failf(l.node.id, "set queue: %v", err)
+	for _, name := range []string{breakerQueue, weightedQueue} {
+		if err := l.s.SetQueue(within, name, scheduler.Queue{}); err != nil { // resets the circuit breakers
+			w.rec.failf(l.node.id, "set queue: %v", err)
+		}
 	}
 	if err := l.s.ResumeTenant(within, bronze); err != nil && !errors.Is(err, scheduler.ErrNotFound) {
 		w.rec.failf(l.node.id, "resume tenant: %v", err)

@@ -256,6 +256,9 @@ func (c *client) work() RunInput {
 
 func (c *client) enqueue(ctx context.Context, n int, opts ...scheduler.RunOption) {
 	call := Call{Op: OpEnqueue, Work: c.work()}
+	if c.proc.sim.o.Admission && len(opts) == 0 {
+		opts = inAdmissionQueue(c.rng.Int())
+	}
 	if call.Work.N%8 == 0 {
 		opts = append(slices.Clip(opts), scheduler.Uses(gpu, 1+call.Work.N/8%2))
 	}

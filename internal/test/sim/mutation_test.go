@@ -54,12 +54,10 @@ var mutants = []struct {
 		{"internal/dispatch/starts.go", `Run: a.mint(sc.ID, at), Limit: limit}`, `Run: a.mint(sc.ID, at), Limit: min(limit, 0)}`},
 	}},
 	{"unique keys are ignored", singleNode, []patch{
-		{"store/apply_enqueue.go", `		if held {
-			return`, `		if held && seen.known != nil {
-			return`},
+		{"store/apply_enqueue_plan.go", `case n.Unique != "":`, `case n.Unique != "" && seen.known != nil:`},
 	}},
 	{"lagging node recreates a finished run", threeNodes, []patch{
-		{"store/apply_enqueue.go", ` || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf)`, ``},
+		{"store/apply_enqueue_plan.go", ` || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf)`, ``},
 	}},
 	{"queue limit is off by one", singleNode, []patch{
 		{"store/table_queue.go", `q.leased-q.yielded < int(limit)`, `q.leased-q.yielded <= int(limit)`},
@@ -68,6 +66,12 @@ var mutants = []struct {
 	{"key limit is off by one", singleNode, []patch{
 		{"store/table_queue.go", `s.meters.ofRun(r).busy < own.KeyLimit`, `s.meters.ofRun(r).busy <= own.KeyLimit`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
+	}},
+	{"ordered run overtakes an older one", admission, []patch{
+		{"store/table_admission_keys.go", `k.active == 0 && k.first.id == run`, `k.first.id == run || k.length == 2`},
+	}},
+	{"retried run bypasses the limits on active runs", admission, []patch{
+		{"store/table_admission.go", `n.More != nil && n.More.Revived > 0`, `false`},
 	}},
 	{"tenant limit is ignored", singleNode, []patch{
 		{"store/table_queue.go", `s.hasCapacity(own, class) && s.hasCapacity(in[1], class)`, `s.hasCapacity(own, class)`},
@@ -164,7 +168,7 @@ var mutants = []struct {
 		g.latch(err)`},
 	}},
 	{"replaced run is not canceled", singleNode, []patch{
-		{"store/apply_start.go", `r := s.runs.live[id]; r != nil {`, `r := s.runs.live[id]; r != nil && len(n.Live) == 0 {`},
+		{"store/apply_start.go", `r := s.runs.LiveRun(id); r != nil {`, `r := s.runs.LiveRun(id); r != nil && len(n.Live) == 0 {`},
 	}},
 	{"overlap queue is off by one", singleNode, []patch{
 		{"store/apply_overlap.go", `sc.queued() < int(sc.QueueMax)`, `sc.queued() <= int(sc.QueueMax)`},
@@ -302,7 +306,7 @@ var mutants = []struct {
 		if err := to.Send(f); err != nil {`},
 	}},
 	{"step of a paused run starts", singleNode, []patch{
-		{"store/table_run.go", `r = s.live[r.Step.Owner()]`, `r = nil`},
+		{"store/table_run.go", `r = s.LiveRun(r.Step.Owner())`, `r = nil`},
 	}},
 	{"log is compacted before it is archived", "./cluster TestEntries_RetainedUntilArchived", []patch{
 		{"cluster/archive.go", `return min(durable, archived+minTrailing)`, `return durable`},
@@ -339,6 +343,7 @@ const (
 	lostWorkers = "TestSim_LostWorkers"
 	snapshots   = "TestSim_Snapshots"
 	members     = "TestSim_MembershipChanges"
+	admission   = "TestSim_Admission"
 	retention   = "TestSim_Retention"
 
 	historicalViews = "TestSim_HistoricalViews"

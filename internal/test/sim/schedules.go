@@ -108,6 +108,11 @@ func (l *process) options() []scheduler.Option {
 		scheduler.WithTenant(acme, acmeSettings(2+l.node.starts%narrowLimit)),
 		scheduler.WithQueue(breakerQueue, scheduler.Queue{Breaker: scheduler.Breaker{Share: 0.5, Min: 4, Within: 10 * time.Second}}))
 
+	if l.sim.o.Admission {
+		for _, q := range admissionQueues {
+			opts = append(opts, scheduler.WithQueue(q.name, q.settings))
+		}
+	}
 	if dir := l.sim.o.Backups; dir != "" {
 		opts = append(opts, scheduler.WithBackups(dir, time.Hour, 3))
 	}

@@ -36,6 +36,10 @@ type Options struct {
 
 	NoSchedules bool
 
+	// Admission moves plain runs and workflows to queues with ordering, limits on
+	// active runs, weighted rates and per-key circuit breakers.
+	Admission bool
+
 	// Overload replaces the workload with tenants that exceed worker capacity. It
 	// requires NoSchedules.
 	Overload bool

@@ -91,6 +91,11 @@ func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOu
 	all := make([]scheduler.Future[RunOutput], len(stages))
 	for i, s := range stages {
 		var opts []scheduler.StepOption
+		if scheduler.Current(ctx).Run().Key != "" { // see [Options].Admission
+			for _, o := range inAdmissionQueue(w.N + i) {
+				opts = append(opts, o)
+			}
+		}
 		for _, need := range s.Needs {
 			opts = append(opts, scheduler.Needs(all[need]))
 		}
@@ -194,6 +199,9 @@ func (c *client) startWorkflow(ctx context.Context) {
 	w := RunInput{Kind: c.kind(Flow, Graph), N: c.rng.IntN(1 << 20)}
 	id := c.newRunID()
 	opts := []scheduler.RunOption{scheduler.WithID(id)}
+	if c.proc.sim.o.Admission {
+		opts = append(opts, inAdmissionQueue(c.rng.Int())...)
+	}
 	if c.rng.IntN(8) == 0 {
 		opts = append(opts, scheduler.TotalTimeout(time.Duration(1+c.rng.IntN(5))*time.Second))
 	}

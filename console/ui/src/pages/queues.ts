@@ -14,6 +14,7 @@ import { can } from '../session';
 import { goDuration, inGo, span } from '../time';
 import type { Queue, Rate, Tally, TenantStats as Tenant } from '../types';
 import { type Key, num, percent, t, tn, tx } from '../words';
+import { useQueueControls } from './queuecontrols';
 
 const ready = (q: Queue) => q.ready ?? 0;
 const waits = (q: Queue) => ready(q) + (q.retrying ?? 0) + (q.later ?? 0);
@@ -21,12 +22,16 @@ const stands = (q: Queue) => !!(q.paused || q.closed);
 const full = (q: Queue) => !!q.limit && q.leased >= q.limit;
 
 // bounds says what else than the limit bounds a queue or a tenant.
-function bounds(q: { key_limit?: number; rate?: Rate; key_rate?: Rate; max_waiting?: number }): string {
+function bounds(q: Partial<Queue>): string {
   const rate = (r: Rate) => ({ n: num(r.n ?? 0), d: span(goDuration(r.per)) });
   return [
     q.rate && t('rate limit {n} per {d}', rate(q.rate)),
     q.key_limit && t('concurrency {n} per key', { n: num(q.key_limit) }),
     q.key_rate && t('key rate limit {n} per {d}', rate(q.key_rate)),
+    q.ordered && t('ordered by key'),
+    q.max_active && t('{n} of {m} active', { n: num(q.active ?? 0), m: num(q.max_active) }),
+    q.key_max_active && t('max {n} active per key', { n: num(q.key_max_active) }),
+    q.key_breaker && t('circuit breaker per key'),
     q.max_waiting && t('max {n} waiting', { n: num(q.max_waiting) }),
   ]
     .filter(Boolean)
@@ -109,7 +114,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
   return h(
     'tr',
     { key: q.name },
-    h('td', h('a.go.row', { href: to('runs', { queue: q.name }) }, h('b.id.clip', q.name), q.paused && h('span.chip', t('Paused')), q.closed && h('span.chip', { 'data-tip': t('Too many attempts failed, so the circuit breaker is holding back new runs') }, t('Breaker tripped'))), h('div.faint.small', bounds(q))),
+    h('td', h('a.go.row', { href: to('runs', { queue: q.name }) }, h('b.id.clip', q.name), q.paused && h('span.chip', t('Paused')), q.closed && h('span.chip', { 'data-tip': t('Too many attempts failed, so the circuit breaker is holding back new runs') }, t('Breaker tripped')), !!q.tripped_keys && h('span.chip', tn('{n} key tripped', '{n} keys tripped', q.tripped_keys))), h('div.faint.small', bounds(q))),
     h(
       'td',
       h(
@@ -148,7 +153,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
     ),
     h('td.num.end.nowrap', { class: longest > 6e4 ? 'c-amber' : '' }, longest ? span(longest) : h('span.faint', '–')),
     ended && h('td.hide-s', q.ended && h('div.row', spark(q.ended.slice(-30), { H: 22 }), h('span.num', num(q.ended.reduce((a, b) => a + b, 0))))),
-    h('td.end', can('change_queue') && pauser(stands(q), paused => pauseQueue(q.name, paused).then(reload))),
+    h('td.end', can('change_queue') && pauser(stands(q), paused => pauseQueue(q.name, paused).then(reload)), can('change_queue') && !!q.tripped_keys && !stands(q) && h('span.row.over.acts', button(t('Reset breakers'), () => pauseQueue(q.name, false).then(reload), { kind: 'tiny' }))),
   );
 }
 
@@ -167,10 +172,11 @@ function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; r
   const r = Number(starts.value || 0);
   const whole = (n: number) => Number.isInteger(n) && n >= 0;
   const inTime = goDuration(per.value) > 0;
-  const right = whole(n) && whole(r) && (!r || inTime);
+  const controls = useQueueControls(q);
+  const right = controls.valid && whole(n) && whole(r) && (!r || inTime);
   const rate = r ? { n: r, per: per.value, burst: q.rate?.burst } : {};
-  const body = { limit: n, ...(had !== `${starts.value} ${per.value}` && { rate }) }; // somebody else may have set another rate meanwhile
-  const go = `Limit: ${n}${r ? `, Rate: scheduler.Rate{N: ${r}, Per: ${inGo(per.value)}}` : ''}`;
+  const body = { limit: n, ...controls.patch, ...(had !== `${starts.value} ${per.value}` && { rate }) }; // somebody else may have set another rate meanwhile
+  const go = `Limit: ${n}${r ? `, Rate: scheduler.Rate{N: ${r}, Per: ${inGo(per.value)}}` : ''}${controls.go}`;
   const save = async () => {
     close();
     try {
@@ -193,6 +199,7 @@ function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; r
           h('span.field', input(per, { 'aria-label': t('Period, such as 1m'), 'aria-invalid': String(!inTime) })),
         ),
       ),
+      controls.fields,
       faster(q, n),
       n > 0 && n < q.leased && note('', 'note', t('{n} runs are in progress and will continue. New runs start once the count drops below {m}.', { n: q.leased, m: n })),
       snippet(`// SetQueue replaces all limits; omitted ones are removed\nerr := s.SetQueue(ctx, ${JSON.stringify(q.name)}, scheduler.Queue{${go}})`, `PATCH ${mount}api/v1/queues/${encodeURIComponent(q.name)}\n\n${JSON.stringify(body)}`),

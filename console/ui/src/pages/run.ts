@@ -258,6 +258,8 @@ const details = (r: Answer) =>
       ['Queue', link(to('runs', { queue: r.queue ?? 'default' }), r.queue ?? 'default')],
       !!r.tenant && ['Tenant', link(to('runs', { tenant: r.tenant }), r.tenant)],
       ['Priority', word(r.priority)],
+      !!r.key && ['Concurrency key', h('span.id.break', r.key)],
+      !!r.cost && ['Rate limit cost', num(r.cost)],
       ['Created', when(ms(r.created), true)],
       !!r.due && r.due !== r.created && ['Due', when(ms(r.due), true)],
       !!r.started && ['Started', when(ms(r.started), true)],

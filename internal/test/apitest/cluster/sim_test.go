@@ -127,6 +127,13 @@ func TestSim_ThreeNodes(t *testing.T) {
 	}
 }
 
+func TestSim_Admission(t *testing.T) {
+	inCI(t)
+	for _, seed := range seeds(t) {
+		simulate(t, brief(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Admission: true, NoSchedules: true}))
+	}
+}
+
 // Despite faults, every point since archiving began can be opened and matches the
 // state at that time.
 func TestSim_HistoricalViews(t *testing.T) {

@@ -1,0 +1,64 @@
+import { type Signal, useSignal } from '@preact/signals';
+import { type Kids, h } from '../h';
+import { input } from '../parts';
+import { inGo } from '../time';
+import type { Queue } from '../types';
+import { t } from '../words';
+
+interface QueueControls {
+  fields: Kids;
+  valid: boolean;
+  /** The changed settings only, so that concurrent edits of the others survive. */
+  patch: Record<string, unknown>;
+  /** The settings as fields of a Go struct literal, each preceded by a comma. */
+  go: string;
+}
+
+const defaultBreaker = { share: 0.8, min: 20, within: '1m' };
+
+const isLimit = (text: string): boolean => /^\d*$/.test(text.trim());
+
+function limitField(label: string, value: Signal<string>): Kids {
+  const attributes = { inputmode: 'numeric', placeholder: t('no limit'), 'aria-invalid': String(!isLimit(value.value)) };
+  return h('label.block', label, h('span.field', input(value, attributes)));
+}
+
+function checkbox(label: string, value: Signal<boolean>): Kids {
+  const toggle = (): void => {
+    value.value = !value.value;
+  };
+  return h('label.row', h('input', { type: 'checkbox', checked: value.value, onchange: toggle }), label);
+}
+
+/** Returns the form fields for a queue's ordering, active run limits and key breaker. */
+export function useQueueControls(q: Queue): QueueControls {
+  const maxActive = useSignal(String(q.max_active ?? ''));
+  const keyMaxActive = useSignal(String(q.key_max_active ?? ''));
+  const ordered = useSignal(q.ordered ?? false);
+  const keyBreaker = useSignal(q.key_breaker !== undefined);
+
+  const perQueue = Number(maxActive.value);
+  const perKey = Number(keyMaxActive.value);
+  const breaker = { ...defaultBreaker, ...q.key_breaker };
+  return {
+    fields: [
+      limitField(t('Active run limit'), maxActive),
+      limitField(t('Active run limit per key'), keyMaxActive),
+      checkbox(t('Execute each key’s runs in order'), ordered),
+      checkbox(t('Suspend a key when most of its attempts fail'), keyBreaker),
+    ],
+    valid: isLimit(maxActive.value) && isLimit(keyMaxActive.value),
+    patch: {
+      ...(perQueue !== (q.max_active ?? 0) && { max_active: perQueue }),
+      ...(perKey !== (q.key_max_active ?? 0) && { key_max_active: perKey }),
+      ...(ordered.value !== (q.ordered ?? false) && { ordered: ordered.value }),
+      ...(keyBreaker.value !== (q.key_breaker !== undefined) && { key_breaker: keyBreaker.value ? breaker : {} }),
+    },
+    go: [
+      perQueue > 0 ? `, MaxActive: ${String(perQueue)}` : '',
+      perKey > 0 ? `, KeyMaxActive: ${String(perKey)}` : '',
+      ordered.value ? ', Ordered: true' : '',
+      keyBreaker.value ? `, KeyBreaker: scheduler.Breaker{Share: ${String(breaker.share)}, Min: ${String(breaker.min)}, Within: ${inGo(breaker.within)}}` : '',
+    ].join(''),
+  };
+}

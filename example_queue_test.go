@@ -1,0 +1,124 @@
+package scheduler_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// A retry does not let later changes to the same account overtake.
+func ExampleQueue_ordered() {
+	ctx := context.Background()
+	apply := scheduler.NewJob[string]("apply", scheduler.InQueue("accounts"))
+	s := begin(
+		scheduler.WithQueue("accounts", scheduler.Queue{Ordered: true}),
+		scheduler.WithFunc(apply, func(ctx context.Context, change string) error {
+			if change == "create" && scheduler.Current(ctx).Attempt() == 1 {
+				return scheduler.RetryAfter(errors.New("busy"), time.Millisecond)
+			}
+			fmt.Println(change)
+			return nil
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	if _, err := apply.EnqueueMany(ctx, s, []string{"create", "update"}, scheduler.Key("account-7")); err != nil {
+		log.Fatal(err)
+	}
+	runToEnd(ctx, s, apply.With("delete", scheduler.Key("account-7")))
+	// Output:
+	// create
+	// update
+	// delete
+}
+
+// A deployment occupies the staging environment even while it waits for a signal.
+func ExampleQueue_maxActive() {
+	ctx := context.Background()
+	deploy := scheduler.NewJob[string]("deploy", scheduler.InQueue("staging"))
+	tested := scheduler.NewSignal[bool]("tested")
+	s := begin(
+		scheduler.WithQueue("staging", scheduler.Queue{MaxActive: 1}),
+		scheduler.WithFunc(deploy, func(ctx context.Context, _ string) error {
+			_, err := tested.Next(ctx).Wait(ctx)
+			return err
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	first, err := s.Enqueue(ctx, deploy.With("v1"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(blockingGate(ctx, s, deploy.With("v2")))
+	fmt.Println(tested.Send(ctx, s, first, true))
+	// Output:
+	// queue_active
+	// <nil>
+}
+
+// One customer's failing endpoint does not delay the webhooks of the others.
+func ExampleQueue_keyBreaker() {
+	ctx := context.Background()
+	deliver := scheduler.NewJob[string]("deliver", scheduler.InQueue("webhooks"), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+	s := begin(
+		scheduler.WithQueue("webhooks", scheduler.Queue{KeyBreaker: scheduler.Breaker{Min: 3}}),
+		scheduler.WithFunc(deliver, func(_ context.Context, customer string) error {
+			if customer == "acme" {
+				return errors.New("connection refused")
+			}
+			return nil
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	failing := deliver.With("acme", scheduler.Key("acme"))
+	for range 3 {
+		runToEnd(ctx, s, failing)
+	}
+	fmt.Println(blockingGate(ctx, s, failing))
+	fmt.Println(runToEnd(ctx, s, deliver.With("globex", scheduler.Key("globex"))).State)
+	// Output:
+	// key_breaker
+	// succeeded
+}
+
+// The queue's rate limit counts model tokens instead of starts.
+func ExampleCost() {
+	ctx := context.Background()
+	summarize := scheduler.NewJob[string]("summarize", scheduler.InQueue("llm"))
+	s := begin(
+		scheduler.WithQueue("llm", scheduler.Queue{Rate: scheduler.Rate{N: 90_000, Per: time.Hour, Burst: 90_000}}),
+		scheduler.WithFunc(summarize, func(context.Context, string) error { return nil }),
+	)
+	defer s.Shutdown(ctx)
+
+	book := summarize.With("book.txt", scheduler.Cost(60_000))
+	fmt.Println(runToEnd(ctx, s, book).State)
+	fmt.Println(blockingGate(ctx, s, book))
+	// Output:
+	// succeeded
+	// queue_rate
+}
+
+// blockingGate enqueues a run and returns the name of its first closed gate.
+func blockingGate(ctx context.Context, s *scheduler.Scheduler, call scheduler.Call) string {
+	id, err := s.Enqueue(ctx, call)
+	if err != nil {
+		log.Fatal(err)
+	}
+	why, err := s.Explain(ctx, id)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, gate := range why.Gates {
+		if !gate.Open {
+			return gate.Name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,82 @@
+package dispatch
+
+import "github.com/escapement-go/scheduler/store"
+
+// The state tracks the order of keys and the active runs; see
+// [store.Queue.ControlsAdmission]. A run that awaits its turn is not queued here at
+// all. Runs that MaxActive or KeyMaxActive may block have lanes and groups of their
+// own, so that they never block active runs or their steps.
+
+// activeCount counts the runs of a queue or key toward its limit on active runs.
+type activeCount struct {
+	applied  int32 // copied from the state
+	proposed int32 // first leases that are not applied yet
+}
+
+func (a activeCount) total() int { return int(a.applied + a.proposed) }
+
+// free returns how many more runs may become active; a limit of 0 is unlimited.
+func (a activeCount) free(limit uint32) int { return freePermits(limit, a.total()) }
+
+// activates reports whether leasing r must be checked against a limit on active runs.
+func (q *queue) activates(r *store.Run) bool { return q.LimitsActive() && r.NeedsAdmission() }
+
+// countProposed adds n (+1 or -1) to the proposed first leases, if l is one.
+func (l *lease) countProposed(n int32) {
+	if !l.activates || l.fence != 0 {
+		return
+	}
+	l.queue.active.proposed += n
+	if l.key != nil {
+		l.key.active.proposed += n
+	}
+}
+
+// followAdmissions updates the counts that an entry changed, and queues the runs
+// whose turn has come.
+func (d *Dispatcher) followAdmissions(st *store.State, now instant) {
+	var q *queue
+	for _, c := range st.AdmissionChanges() {
+		if q == nil || q.Name != c.Queue {
+			q = d.limits.queue(c.Queue)
+			q.syncAdmission(st)
+		}
+		d.limits.syncKeyActive(st, q, c.KeyID)
+		if c.Next.IsZero() {
+			continue
+		}
+		if r := st.LiveRun(c.Next); r != nil && r.State == store.Scheduled {
+			d.timers.arm(st, r, now)
+		}
+	}
+}
+
+func (q *queue) syncAdmission(st *store.State) {
+	counts := st.Admission(q.Name)
+	q.active.applied, q.behind = int32(counts.Active), counts.Behind
+	q.unblock()
+}
+
+func (lim *limiter) syncKeyActive(st *store.State, q *queue, id store.KeyID) {
+	if q.KeyMaxActive == 0 || id.Key == "" {
+		return
+	}
+	if n := st.KeyActive(id); n > 0 || lim.keys.Get(id) != nil {
+		k := lim.key(id)
+		k.active.applied = int32(n)
+		k.unblock()
+	}
+}
+
+// claimTurn reports whether a run that the entry creates appears to be the first
+// of its ordered key. If an entry in flight has another, Apply rejects the lease.
+func (g *grantPass) claimTurn(key store.KeyID) bool {
+	if g.claimed[key] || g.st.OrderedRuns(key) > 0 {
+		return false
+	}
+	if g.claimed == nil {
+		g.claimed = make(map[store.KeyID]bool)
+	}
+	g.claimed[key] = true
+	return true
+}

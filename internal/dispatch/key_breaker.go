@@ -1,0 +1,75 @@
+package dispatch
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A keyBreaker is the circuit breaker of one key; see [breaker].
+type keyBreaker struct {
+	breaker
+	state       store.Shut
+	countsUntil int64 // when the counts have left the window, elapsed ns
+}
+
+// keyBreakerTTL is how long (ns) a key stays tripped without a probe. It bounds the
+// state of keys that are never used again.
+const keyBreakerTTL = int64(24 * time.Hour)
+
+// breakerState returns the state of k's breaker, which is zero if k is nil.
+func (k *keyUsage) breakerState() store.Shut {
+	if k == nil || k.breaker == nil {
+		return store.Shut{}
+	}
+	return k.breaker.state
+}
+
+// idle reports whether b, which may be nil, can be dropped.
+func (b *keyBreaker) idle(elapsed int64) bool {
+	return b == nil || b.state.Pause == 0 && b.countsUntil <= elapsed
+}
+
+// syncBreaker copies the breaker's state from st.
+func (k *keyUsage) syncBreaker(st *store.State) {
+	if state := st.KeyBreaker(k.KeyID); state != k.breakerState() {
+		k.breaker = &keyBreaker{state: state}
+		k.unblock()
+	}
+}
+
+func (lim *limiter) recordKeyAttempt(l *lease, outcome store.Outcome) {
+	if l.key.breaker == nil {
+		l.key.breaker = new(keyBreaker)
+	}
+	b, cfg := l.key.breaker, l.queue.KeyBreaker
+	b.countsUntil = lim.elapsed + min(cfg.Within, store.Never-lim.elapsed)
+	if next := b.record(cfg, b.state, l.keyProbe, outcome, lim.elapsed); next != b.state {
+		lim.setKeyBreaker(l.key, next)
+	}
+}
+
+// setKeyBreaker trips or resets a key's breaker; proposeBreakers replicates the change.
+func (lim *limiter) setKeyBreaker(k *keyUsage, next store.Shut) {
+	k.breaker = &keyBreaker{state: next}
+	lim.changedKeys = append(lim.changedKeys, &store.Queue{Name: k.Name(), Shut: next})
+}
+
+// expireKeyBreakers resets the breakers that had no probe for keyBreakerTTL.
+func (lim *limiter) expireKeyBreakers(e *draftEntry) {
+	var expired []store.KeyID
+	for name := range lim.queues {
+		for id := range e.st.TrippedKeys(name) {
+			if state := lim.key(id).breakerState(); state.Pause > 0 && e.elapsed-state.Until > keyBreakerTTL {
+				expired = append(expired, id)
+			}
+		}
+	}
+	slices.SortFunc(expired, func(a, b store.KeyID) int { return cmp.Compare(a.Name(), b.Name()) }) // sorted for determinism
+	for _, id := range expired[:min(len(expired), maxDecisions)] {
+		lim.setKeyBreaker(lim.key(id), store.Shut{})
+	}
+	lim.proposeBreakers(e)
+}

@@ -1,0 +1,45 @@
+package dispatch
+
+import "github.com/escapement-go/scheduler/store"
+
+// A rateReservation keeps cheap runs from consuming the units of a rate limit while
+// they accumulate for an expensive run ([store.Spec].Cost). It holds, per priority
+// class, the elapsed ns before which nothing starts. Then all runs compete in the
+// usual order, and the expensive run reserves again if it loses.
+//
+// A run waits for at most Burst units, so a reservation wastes none.
+type rateReservation [store.NumPriorities]int64
+
+// rateOpens returns when a rate limit allows the run to start, in elapsed ns.
+func (u *usage) rateOpens(rate store.Rate, l *gateInput) int64 {
+	at := rate.OpensFor(u.next, l.cost)
+	if u.reserved != nil {
+		return max(at, u.reserved[l.class])
+	}
+	return at
+}
+
+// reserveRate reserves a rate limit for the first run in w, against all classes up
+// to its aged priority.
+func (lim *limiter) reserveRate(w *runHeap, u *usage, rate store.Rate) {
+	if u.reserved == nil {
+		u.reserved = new(rateReservation)
+	}
+	head := w.head()
+	for class := range head.rank(w.class, w.lane.at.within, lim.elapsed) + 1 {
+		u.reserved[class] = max(u.reserved[class], rate.OpensFor(u.next, head.cost))
+	}
+	lim.reservations++
+}
+
+// cancelReservations drops the reservations that r may have made. Other expensive
+// runs renew theirs.
+func (lim *limiter) cancelReservations(r *store.Run) {
+	q := lim.queue(r.Spec.Queue)
+	q.reserved = nil
+	q.unblock()
+	if k := lim.keyOf(r); k != nil {
+		k.reserved = nil
+		k.unblock()
+	}
+}

@@ -1,0 +1,22 @@
+package store
+
+// These methods generalize those of [Rate] to a start that consumes cost units; see
+// [Spec].Cost. A cost of 0 means 1.
+
+// OpensFor is like [Rate.Opens], but waits until cost units are available, or Burst
+// units if that is less.
+func (r Rate) OpensFor(next int64, cost uint32) int64 {
+	if cost > 1 {
+		r.Burst -= min(r.Burst, cost-1)
+	}
+	return r.Opens(next)
+}
+
+// Scaled returns a rate whose [Rate.After], [Rate.Undo] and [Rate.Slow] treat one
+// start as cost units of r.
+func (r Rate) Scaled(cost uint32) Rate {
+	if cost <= 1 || r.N == 0 {
+		return r
+	}
+	return Rate{N: 1, Per: mulDivCeil(max(r.gap(), 0), int64(cost), 1)}
+}

@@ -1,0 +1,302 @@
+package store
+
+import (
+	"iter"
+	"slices"
+)
+
+// admissionTable enforces [Queue].Ordered, MaxActive and KeyMaxActive. Unlike the
+// limits on attempts, these decide once whether a run may begin:
+//
+//	waiting ── first lease ──▶ active ── final state ──▶ removed
+//
+// An active run is never blocked again, so retries and resumed workflows cannot
+// deadlock. The table is derived from the live runs and the queue settings.
+type admissionTable struct {
+	queues  *queueTable
+	keys    keyIndex
+	changes []AdmissionChange // made by the current entry
+}
+
+// An AdmissionChange reports that the counts of [State.Admission] or
+// [State.KeyActive] changed. Key is empty for a run without one.
+type AdmissionChange struct {
+	KeyID
+	Next RunID // the run of an ordered key that may have been unblocked, or zero
+}
+
+// AdmissionCounts counts the runs to which a queue's Ordered, MaxActive or
+// KeyMaxActive setting applies.
+type AdmissionCounts struct {
+	Active int // started and unfinished
+	Behind int // not the first of their key in an ordered queue
+}
+
+// An admissionEntry is a run's contribution to the table.
+type admissionEntry struct {
+	queue  *queueState // nil if the run is exempt
+	key    KeyID
+	order  orderEntry
+	active bool
+}
+
+// ControlsAdmission reports whether Ordered, MaxActive or KeyMaxActive is set.
+func (q *Queue) ControlsAdmission() bool { return q.Ordered || q.LimitsActive() }
+
+// LimitsActive reports whether MaxActive or KeyMaxActive is set.
+func (q *Queue) LimitsActive() bool { return q.MaxActive > 0 || q.KeyMaxActive > 0 }
+
+// SameAdmission reports whether the same of Ordered, MaxActive and KeyMaxActive are
+// set in both queues, regardless of the limits' values.
+func (q *Queue) SameAdmission(o *Queue) bool {
+	return q.Ordered == o.Ordered && (q.MaxActive > 0) == (o.MaxActive > 0) && (q.KeyMaxActive > 0) == (o.KeyMaxActive > 0)
+}
+
+// NeedsAdmission reports whether its queue's Ordered, MaxActive and KeyMaxActive
+// settings, if any, apply to the next lease of a pending run.
+func (r *Run) NeedsAdmission() bool { return !r.exemptStep() && !r.active() }
+
+func (r *Run) exemptStep() bool { return r.Step != nil && (r.More == nil || !r.More.OwnAdmission) }
+
+// active reports whether a live run has been admitted. A continue-as-new run
+// inherits its predecessor's admission.
+func (r *Run) active() bool {
+	return (r.begun() || !r.Waits().Origin.IsZero()) && (r.More == nil || r.Fence >= r.More.ActiveFrom)
+}
+
+// queued reports whether r has entered its queue, which it has not while blocked
+// by its dependencies or overlap policy. Otherwise it could be ordered ahead of a
+// run that it waits for.
+func (r *Run) queued() bool { return r.released() || r.Asked }
+
+// entryOf returns the entry of a live run. It is zero if r is nil or exempt.
+func (s *admissionTable) entryOf(r *Run) admissionEntry {
+	if r == nil || r.exemptStep() || !r.queued() {
+		return admissionEntry{}
+	}
+	q := s.queues.of(r.Spec)[0]
+	if !q.ControlsAdmission() {
+		return admissionEntry{}
+	}
+	return admissionEntry{q, KeyID{q.Name, r.Spec.Tenant, r.Key}, orderOf(r), r.active()}
+}
+
+func (e *admissionEntry) ordered() bool { return e.key.Key != "" && e.queue.Ordered }
+
+// updateAdmission follows the replacement of the live run r by n. r is nil for a
+// new run and n for a finished one. It sets the admission fields of n in place.
+func (s *runTable) updateAdmission(r, n *Run) {
+	if n != nil && n.Step != nil && n.queued() && (r == nil || !r.queued() || r.Spec.Queue != n.Spec.Queue) {
+		if own := n.Step.Kind == StepTask && s.StepNeedsAdmission(n.Step.Owner(), n.Spec); own == n.exemptStep() {
+			n.More = n.more()
+			n.More.OwnAdmission = own
+		}
+	}
+
+	t := &s.admission
+	switch from, to := t.entryOf(r), t.entryOf(n); {
+	case from == to:
+	case from.key == to.key:
+		if to.ordered() {
+			n.setPosition(from.order.position)
+		}
+		if from.active != to.active {
+			t.setActive(&to)
+		}
+	default:
+		if from.queue != nil {
+			t.remove(&from)
+		}
+		if to.queue == nil {
+			return
+		}
+		if to.active && (r != nil || n.More != nil && n.More.Revived > 0) { // moved here or retried
+			n.More = n.more()
+			n.More.ActiveFrom, to.active = n.Fence+1, false
+		}
+		t.add(&to)
+		n.setPosition(to.order.position)
+		t.changes = append(t.changes, AdmissionChange{KeyID: to.key})
+	}
+}
+
+// add inserts e, raising its position if necessary to make it the last of its key.
+func (s *admissionTable) add(e *admissionEntry) {
+	if e.active {
+		e.queue.admission.Active++
+	}
+	if !e.ordered() && (!e.active || e.key.Key == "") {
+		return
+	}
+
+	k := s.keys.get(e.key)
+	if e.active {
+		k.active++
+	}
+	if e.ordered() {
+		if e.order = s.keys.push(&k, e.order); k.length > 1 {
+			e.queue.admission.Behind++
+		}
+	}
+	s.keys.put(&k)
+}
+
+// setActive counts a run that became active, or whose first lease was returned.
+func (s *admissionTable) setActive(e *admissionEntry) {
+	by := -1
+	if e.active {
+		by = +1
+	}
+	e.queue.admission.Active += by
+
+	change := AdmissionChange{KeyID: e.key}
+	if e.key.Key != "" {
+		k := s.keys.get(e.key)
+		if k.active += int32(by); k.active == 0 && k.first.id != e.order.id {
+			change.Next = k.first.id
+		}
+		s.keys.put(&k)
+	}
+	s.changes = append(s.changes, change)
+}
+
+func (s *admissionTable) remove(e *admissionEntry) {
+	if e.active {
+		e.queue.admission.Active--
+	}
+
+	change := AdmissionChange{KeyID: e.key}
+	if e.key.Key != "" {
+		k := s.keys.get(e.key)
+		blocking := e.active || k.first.id == e.order.id
+		if e.active {
+			k.active--
+		}
+		if e.ordered() {
+			if s.keys.remove(&k, e.order); k.length > 0 {
+				e.queue.admission.Behind--
+			}
+		}
+		if blocking && k.active == 0 {
+			change.Next = k.first.id
+		}
+		s.keys.put(&k)
+	}
+	s.changes = append(s.changes, change)
+}
+
+// rebuildIfStale indexes all runs after a load, or after a setting was switched on
+// or off for a queue that has runs. It does not modify them.
+func (s *admissionTable) rebuildIfStale(runs iter.Seq[*Run]) {
+	if !s.queues.admissionStale {
+		return
+	}
+	s.queues.admissionStale, s.keys = false, newKeyIndex()
+	for _, q := range s.queues.byName { // order does not matter
+		q.admission = AdmissionCounts{}
+	}
+
+	var ordered []admissionEntry
+	for r := range runs {
+		if e := s.entryOf(r); e.ordered() {
+			ordered = append(ordered, e)
+		} else if e.active {
+			s.add(&e)
+		}
+	}
+	slices.SortFunc(ordered, func(a, b admissionEntry) int { return a.order.compare(b.order) })
+	for i := range ordered {
+		s.add(&ordered[i])
+	}
+}
+
+// admits reports whether the pending run r may be leased.
+func (s *admissionTable) admits(r *Run) bool {
+	e := s.entryOf(r)
+	switch q := e.queue; {
+	case q == nil || e.active:
+		return true
+	case q.MaxActive > 0 && q.admission.Active >= int(q.MaxActive):
+		return false
+	case r.Key == "":
+		return true
+	case q.Ordered:
+		return s.keys.isNext(e.key, r.ID)
+	default:
+		return q.KeyMaxActive == 0 || uint32(s.keys.get(e.key).active) < q.KeyMaxActive
+	}
+}
+
+// StepNeedsAdmission reports whether Ordered, MaxActive or KeyMaxActive applies to
+// a step of parent with the given spec. A step is exempt if an ancestor's queue
+// has one of them: an active run then never waits for a blocked step, which rules
+// out deadlocks, even across queues.
+func (s *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
+	if s.queues.admissionQueues == 0 || !s.queues.peek(spec.Queue).ControlsAdmission() {
+		return false
+	}
+	for r := s.LiveRun(parent); r != nil; r = s.LiveRun(r.Step.Owner()) {
+		if s.queues.peek(r.Spec.Queue).ControlsAdmission() {
+			return false
+		}
+		if r.Step == nil {
+			break
+		}
+	}
+	return true
+}
+
+// AwaitsTurn reports whether another run of its key blocks a pending run in an
+// ordered queue.
+func (s *runTable) AwaitsTurn(r *Run) bool {
+	return s.queues.admissionQueues > 0 && r.Key != "" && s.queues.peek(r.Spec.Queue).Ordered &&
+		r.queued() && r.NeedsAdmission() && !s.admission.keys.isNext(r.KeyID(), r.ID)
+}
+
+// OrderedBehind returns the run that blocks r, and the number of runs that must
+// finish before r starts. [State.AwaitsTurn] must be true for r. Cost: usually
+// logarithmic in the key's runs, and linear if the active one is not the oldest.
+func (s *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
+	k, own := s.admission.keys.get(r.KeyID()), orderOf(r)
+	rest := s.admission.keys.rest[k.hash]
+	if k.first != own {
+		at, _ := slices.BinarySearchFunc(rest, own, orderEntry.compare)
+		ahead = 1 + at
+	}
+	if k.active == 0 || s.LiveRun(k.first.id).active() {
+		return k.first.id, ahead
+	}
+
+	// It continued as new, or started before the queue was ordered.
+	active := rest[slices.IndexFunc(rest, func(e orderEntry) bool { return s.LiveRun(e.id).active() })]
+	if active.compare(own) > 0 {
+		ahead++
+	}
+	return active.id, ahead
+}
+
+// OrderedRuns returns the number of runs of a key in an ordered queue.
+func (s *runTable) OrderedRuns(key KeyID) int { return int(s.admission.keys.get(key).length) }
+
+// KeyActive returns the number of runs that count against a key's KeyMaxActive.
+func (s *runTable) KeyActive(key KeyID) int { return int(s.admission.keys.get(key).active) }
+
+// AdmissionChanges returns the changes made by the last entry, except those caused
+// by a queue's settings. They are valid until the next entry.
+func (s *runTable) AdmissionChanges() []AdmissionChange { return s.admission.changes }
+
+// Admission returns a queue's counts, which are zero unless [Queue.ControlsAdmission].
+func (s *queueTable) Admission(queue string) AdmissionCounts { return s.peek(queue).admission }
+
+// configureAdmission prepares for the replacement of a queue's settings by rec.
+func (s *queueTable) configureAdmission(have *queueState, rec *Queue) {
+	if have.ControlsAdmission() {
+		s.admissionQueues--
+	}
+	if rec.ControlsAdmission() {
+		s.admissionQueues++
+	}
+	if !have.SameAdmission(rec) && have.waiting+have.leased > 0 {
+		s.admissionStale = true
+	}
+}

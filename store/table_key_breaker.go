@@ -1,0 +1,93 @@
+package store
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+)
+
+// keyBreakerSpace is the reserved [Record] space of tripped per-key circuit
+// breakers. A record's key is [KeyID.Name] and its data a [Shut].
+const keyBreakerSpace = "\x01key-breakers"
+
+// putKeyBreaker applies the leader's decision to trip or reset a key's breaker.
+func (s *queueTable) putKeyBreaker(key KeyID, next Shut) {
+	q := s.peek(key.Queue)
+	if q.KeyBreaker.Min == 0 || key.Key == "" { // the breaker may have been removed
+		return
+	}
+	next.Fence = s.meta.Fence
+	if have, tripped := q.trippedKeys[key]; tripped {
+		next.Fence = have.Fence
+	}
+	s.setKeyBreaker(q, key, next)
+}
+
+func (s *queueTable) setKeyBreaker(q *queueState, key KeyID, next Shut) {
+	row := keyBreakerRecord(key, next)
+	if next.Pause == 0 {
+		delete(q.trippedKeys, key)
+		s.dirty.Records[row.ID()] = nil
+		return
+	}
+	q.trip(key, next)
+	s.dirty.Records[row.ID()] = row
+}
+
+func (q *queueState) trip(key KeyID, state Shut) {
+	if q.trippedKeys == nil {
+		q.trippedKeys = make(map[KeyID]Shut)
+	}
+	q.trippedKeys[key] = state
+}
+
+// keyBreaker returns the state of the breaker of r's key.
+func (q *queueState) keyBreaker(r *Run) Shut {
+	if len(q.trippedKeys) == 0 {
+		return Shut{}
+	}
+	return q.trippedKeys[r.KeyID()]
+}
+
+func (s *queueTable) resetKeyBreakers(q *queueState) {
+	for key := range q.trippedKeys { // order does not matter
+		s.setKeyBreaker(q, key, Shut{})
+	}
+}
+
+func (s *queueTable) loadKeyBreaker(r *Record) error {
+	var state Shut
+	if _, err := state.UnmarshalMsg(r.Data); err != nil {
+		return fmt.Errorf("%w: circuit breaker of key %q: %v", ErrFormat, r.Key, err)
+	}
+	key := KeyNamed(r.Key)
+	s.ensure(key.Queue).trip(key, state)
+	return nil
+}
+
+func keyBreakerRecord(key KeyID, state Shut) *Record {
+	data, err := state.MarshalMsg(nil)
+	if err != nil {
+		panic("store: encode circuit breaker: " + err.Error()) // encoding cannot fail
+	}
+	return &Record{Space: keyBreakerSpace, Key: key.Name(), Data: data}
+}
+
+// keyBreakerRecords returns the records of all tripped keys, in no order.
+func (s *queueTable) keyBreakerRecords() (all []*Record) {
+	for _, q := range s.byName { // order does not matter
+		for key, state := range q.trippedKeys { // order does not matter
+			all = append(all, keyBreakerRecord(key, state))
+		}
+	}
+	return all
+}
+
+// KeyBreaker returns the state of a key's circuit breaker, which is zero unless it
+// has tripped.
+func (s *queueTable) KeyBreaker(key KeyID) Shut { return s.peek(key.Queue).trippedKeys[key] }
+
+// TrippedKeys yields a queue's keys whose circuit breaker has tripped, in no order.
+func (s *queueTable) TrippedKeys(queue string) iter.Seq[KeyID] {
+	return maps.Keys(s.peek(queue).trippedKeys)
+}
