@@ -36,7 +36,8 @@ func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 
 // Cancel cancels a run. A pending run never starts. A running handler's context is
 // canceled with [ErrCanceled] and its result is discarded. Side effects are not
-// reverted, except by [Undo] steps.
+// reverted, except by [Undo] steps. A run that has called [Step] finishes only when
+// its handler returns, which Cancel awaits for up to two seconds.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or only its [Undo]
 // and [Finally] steps remain.

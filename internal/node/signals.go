@@ -119,6 +119,9 @@ func (r *Runs) liveSuccessor(origin store.RunID) (run *store.Run) {
 func (r *Runs) Cancel(ctx context.Context, id store.RunID) error {
 	for {
 		err := r.change(ctx, store.KindCancel, id)
+		if err == nil {
+			r.awaitCanceledHandler(ctx, id)
+		}
 		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
 			return err
 		}
@@ -127,6 +130,24 @@ func (r *Runs) Cancel(ctx context.Context, id store.RunID) error {
 			return err
 		}
 		id = run.ID
+	}
+}
+
+// canceledHandlerWait limits how long Cancel waits for a handler to return.
+const canceledHandlerWait = 2 * time.Second
+
+// awaitCanceledHandler waits briefly for a canceled run that is live only because
+// it uses inline steps; see [store.Waits].Inline. Callers expect a run without
+// cleanup steps to be finished, and its unique key free, when Cancel returns.
+func (r *Runs) awaitCanceledHandler(ctx context.Context, id store.RunID) {
+	var inline, cleanup bool
+	r.replica.View(func(st *store.State) {
+		for run := range st.Tree(id) {
+			inline, cleanup = inline || run.Waits().Inline, cleanup || st.LateSteps(run.ID) > 0
+		}
+	})
+	if inline && !cleanup {
+		_, _ = r.awaitUntil(ctx, id, time.After(canceledHandlerWait)) // the cancel is committed either way
 	}
 }
 

@@ -234,3 +234,23 @@ func TestUndo_DeclaredAfterCancelSurvivesCrash(t *testing.T) {
 		return "", err
 	}))
 }
+
+func TestCancel_FinishesRunWithInlineSteps(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.serve(func(ctx context.Context, _ string) (string, error) {
+			return scheduler.Step(ctx, "work", func(ctx context.Context) (string, error) {
+				<-ctx.Done()
+				time.Sleep(100 * time.Millisecond)
+				return "", ctx.Err()
+			})
+		})
+		for range 2 {
+			f.id = apitest.Enqueue(t, f.s, parent, "", scheduler.Unique("k")).ID()
+			time.Sleep(time.Second)
+			f.must(f.client.Cancel(t.Context(), f.id))
+			if got := f.explain().Run.State; got != scheduler.Canceled {
+				t.Fatalf("state after Cancel = %v, want canceled", got)
+			}
+		}
+	})
+}
