@@ -141,9 +141,12 @@ func (f *Flow) failInline(ctx context.Context, in *inlineScope, n store.NewStep,
 		f.batch.failedOn.add(goroutineName())
 		f.batch.failedOnHandler = f.batch.failedOnHandler || f.x.OnOwnGoroutine()
 		f.outcomes.observe(observedFailure{err: failed, steps: steps, original: true, scope: in.parent})
+		if f.level >= store.Level2 { // level 1 cannot store matches
+			failed = f.matches.track(failed, n.Run.ID, rec.Error)
+		}
 		return nil
 	})
-	return InlineOutcome{Err: f.matches.track(failed, n.Run.ID, rec.Error)}, err
+	return InlineOutcome{Err: failed}, err
 }
 
 func (f *Flow) replayInlineLocked(ctx context.Context, in *inlineScope, r *store.Run) (InlineOutcome, error) {

@@ -20,10 +20,13 @@ import (
 // An errorMatcher is an error with an Is method.
 type errorMatcher interface{ Is(target error) bool }
 
-// hasStandardTargets reports whether standardTargets and the wrapped errors cover
-// everything that the Is method of type t accepts.
+// hasStandardTargets reports whether the Is method of type t accepts nothing but
+// standardTargets, wrapped errors, and errors of the same type and message.
 func hasStandardTargets(t reflect.Type) bool {
-	return slices.Contains([]string{"syscall", "internal/poll", "net", "net/http", reflect.TypeFor[worker.Execution]().PkgPath()}, t.PkgPath())
+	return slices.Contains([]string{
+		"syscall", "internal/poll", "net", "net/http", "google.golang.org/grpc/internal/status",
+		reflect.TypeFor[worker.Execution]().PkgPath(),
+	}, t.PkgPath())
 }
 
 // A matchLog holds the successful errors.Is calls on a run's [trackedError]

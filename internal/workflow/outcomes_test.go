@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	grpcstatus "google.golang.org/grpc/status"
+
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
@@ -473,14 +476,22 @@ func TestRetry_RepeatsUnobservedFailures(t *testing.T) {
 }
 
 func TestStep_ReturnsOriginalError(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
-		f.run(func(ctx context.Context, _ string) (string, error) {
-			var want error = &fs.PathError{Err: syscall.ENOENT}
-			_, got := scheduler.Step(ctx, "card", func(context.Context) (int, error) { return 0, want })
-			return fmt.Sprint(got == want), nil //nolint:errorlint // identity is the point
+	for name, want := range map[string]error{
+		"errno": &fs.PathError{Err: syscall.ENOENT}, "gRPC": grpcstatus.Error(codes.NotFound, "no card"), "level 1": &statusError{500},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				if name == "level 1" {
+					f.node = append(f.node, apitest.WithMaxLevel(1))
+				}
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					_, got := scheduler.Step(ctx, "card", func(context.Context) (int, error) { return 0, want })
+					return fmt.Sprint(got == want), nil //nolint:errorlint // identity is the point
+				})
+				f.returns("true")
+			})
 		})
-		f.returns("true")
-	})
+	}
 }
 
 func TestStep_ReplaysIsMethodTestedAfterLaterSteps(t *testing.T) {
