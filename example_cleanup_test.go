@@ -103,7 +103,7 @@ func ExampleRepeatWithNeeds() {
 			return nil
 		}),
 		scheduler.WithFunc(build, func(ctx context.Context, _ string) error {
-			machine := do.Step(ctx, "create", "create")
+			machine := do.Step(ctx, "create", "create", scheduler.KeepDependents())
 			do.Step(ctx, "delete", "delete", scheduler.Needs(machine), scheduler.Finally())
 			paid := do.Step(ctx, "charge", "charge", scheduler.Needs(machine))
 			tools := do.Step(ctx, "install", "install", scheduler.Needs(paid), scheduler.RepeatWithNeeds())

@@ -24,8 +24,8 @@ import (
 // [Run].UnreadSignals. A value that does not decode as T is rejected with
 // [ErrInvalid] or set aside in that list, and the wait continues. It starts no step
 // that depends on the wait: if only the handler can decode a value, it is replayed
-// to do so, even if it has returned. Waits declared inside an inline [Step] skip
-// that check, because a replay may not reach them.
+// to do so. Only the JSON structure is checked if the wait was declared inside an
+// inline [Step], or if the handler has returned; see [ValidateAfterReturn].
 type Signal[T any] struct {
 	name  string
 	shape string
@@ -63,12 +63,28 @@ func (g Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption)
 	var id store.RunID
 	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(g.name).with(o.run)}, o)
 	if err == nil {
-		id, err = f.DeclareSignal(ctx, n, spec, g.decoder(f.client.Codec()))
+		decoder := g.decoder(f.client.Codec())
+		if o.validateAfterReturn {
+			decoder.Guard = store.GuardReplay
+		}
+		id, err = f.DeclareSignal(ctx, n, spec, decoder)
 	}
 	if err != nil {
 		return Future[T]{err: opError(err, "signal %q", g.name)}
 	}
 	return Future[T]{client: f.client, id: RunID(id)}
+}
+
+// ValidateAfterReturn is an option for a signal wait that other steps depend on.
+// If the signal arrives after the handler has returned, as is usual with
+// [WithWorkflow], the handler is called again to decode it before those steps
+// start. It must then declare the same steps and have no other side effects.
+//
+// Without it, such a signal is checked only against the JSON structure of its type,
+// which misses a malformed timestamp, for example. It has no effect on other
+// steps, or until format level 2 is active.
+func ValidateAfterReturn() StepOption {
+	return stepOption(func(s *stepSettings) { s.validateAfterReturn = true })
 }
 
 // decoder returns the validation for a wait whose handler uses the given codec.

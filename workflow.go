@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -32,7 +33,8 @@ type stepSettings struct {
 	step store.Step
 	err  error // first invalid option or need
 
-	repeatWithNeeds bool
+	repeat              workflow.RepeatPolicy
+	validateAfterReturn bool
 }
 
 func newStepSettings(opts []StepOption) *stepSettings {
@@ -81,8 +83,9 @@ func Undo() StepOption { return stepOption(func(s *stepSettings) { s.step.When =
 
 // Finally makes a step run at the end of its run, whatever the outcome, in
 // sequence with the [Undo] steps. The steps that it needs count as cleaned up
-// afterward, so [Scheduler.RetryNow] repeats them. It does not repeat their
-// successful dependents, except those with [RepeatWithNeeds].
+// afterward, so [Scheduler.RetryNow] repeats them. It also repeats their
+// dependents, with the original idempotency keys, and logs a warning for those that
+// had succeeded. [KeepDependents] and [RepeatWithNeeds] change that.
 //
 // It waits for handlers to stop as Undo does, and is skipped if a need has not
 // succeeded. When the run fails or is canceled, a need that has started gets ten
@@ -191,8 +194,8 @@ func Value[T any](v T) Future[T] { return Future[T]{given: &v} }
 
 // WithWorkflow registers a handler that only declares steps, and returns the one
 // whose result becomes the run's. The scheduler then starts each step when its
-// needs have succeeded, without calling the handler again except to validate a
-// [Signal]. The run succeeds if all steps do, except for [Optional] ones.
+// needs have succeeded, without calling the handler again. The run succeeds if
+// all steps do, except for [Optional] ones.
 func WithWorkflow[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Future[Out], error)) Option {
 	if f == nil {
 		return errorOption(fmt.Errorf("workflow of task %q is nil: %w", task.name, ErrInvalid))
@@ -239,7 +242,8 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 
 	declared := make(map[string]Future[json.RawMessage], len(steps.All))
 	for _, s := range steps.All {
-		o := &stepSettings{step: store.Step{When: s.When, Optional: s.Optional}, repeatWithNeeds: s.RepeatWithNeeds}
+		o := &stepSettings{step: store.Step{When: s.When, Optional: s.Optional}}
+		o.repeat = workflow.RepeatPolicy{KeepDependents: s.KeepDependents, WithNeeds: s.RepeatWithNeeds}
 		for _, need := range s.Needs {
 			o.step.Needs = append(o.step.Needs, store.RunID(declared[need].id))
 		}

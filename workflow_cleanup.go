@@ -21,14 +21,25 @@ func UndoWithParent() StepOption {
 	return stepOption(func(s *stepSettings) { s.step.UndoWithParent = true })
 }
 
+// KeepDependents marks a step, such as acquiring a lock, whose cleanup by a
+// [Finally] step leaves the work of its dependents intact. [Scheduler.RetryNow] then
+// repeats the step itself, but keeps the results of its direct and indirect
+// dependents. The remaining work waits until the step has succeeded again.
+//
+// Unlike most options, it also applies to steps that already exist.
+func KeepDependents() StepOption {
+	return stepOption(func(s *stepSettings) { s.repeat.KeepDependents = true })
+}
+
 // RepeatWithNeeds marks a step whose effect is lost when a [Finally] step cleans
 // up one of its direct or indirect needs, such as an installation on a temporary
 // machine. [Scheduler.RetryNow] then starts it over with a new idempotency key,
-// even if it had succeeded. Never use it for a step such as a payment.
+// even if it had succeeded or the need has [KeepDependents]. Never use it for a step
+// such as a payment. In a child workflow that starts over, it gives the step a new key.
 //
-// Unlike other options, it also applies to steps that already exist.
+// Unlike most options, it also applies to steps that already exist.
 func RepeatWithNeeds() StepOption {
-	return stepOption(func(s *stepSettings) { s.repeatWithNeeds = true })
+	return stepOption(func(s *stepSettings) { s.repeat.WithNeeds = true })
 }
 
 // A FailedCleanup is an [Undo] or [Finally] step that failed permanently or

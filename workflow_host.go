@@ -132,8 +132,8 @@ func (f *workflowHost) newStep(ctx context.Context, name string, call Call, o *s
 		return n, nil, err
 	}
 
-	if o.repeatWithNeeds {
-		f.RepeatWithNeeds(name)
+	if o.repeat != (workflow.RepeatPolicy{}) {
+		f.SetRepeatPolicy(name, o.repeat)
 	}
 	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
 	n.Step.Name, n.Step.Delay = name, int64(set.delay)

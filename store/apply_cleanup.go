@@ -68,7 +68,7 @@ func (s *stepIndex) insertCleanup(r *Run) {
 	f := s.ensure(r.Step.Owner())
 	f.join(r)
 	for i := len(f.cleanup) - 1; i > 0; i-- {
-		if prev := s.runs.LiveRun(f.cleanup[i-1]); prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
+		if prev := s.liveStep(f.cleanup[i-1]); prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
 			break
 		}
 		f.cleanup[i-1], f.cleanup[i] = f.cleanup[i], f.cleanup[i-1]
@@ -93,7 +93,7 @@ func (s *finisher) neededByCleanup(step *Run) bool {
 // parent, where they take the child's position.
 func (s *finisher) handOverUndo(child *Run, f *stepGroup) {
 	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool {
-		r := s.runs.LiveRun(id)
+		r := s.stepIndex.liveStep(id)
 		if r == nil || r.Step.When != StepUndo {
 			return r == nil
 		}
@@ -195,7 +195,7 @@ func (s *finisher) continueRetries(owner RunID) {
 
 	var next *Run
 	for _, id := range f.cleanup {
-		if r := s.runs.LiveRun(id); r != nil {
+		if r := s.stepIndex.liveStep(id); r != nil {
 			if r.released() {
 				return
 			}

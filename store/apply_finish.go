@@ -257,6 +257,7 @@ func (s *finisher) deferFinish(r, n *Run, outcome Outcome) bool {
 		s.cancelUnusedWaits(f.steps)
 	}
 	s.concluding = append(s.concluding, n.ID)
+	s.acceptHeld(n)
 	s.wakeForVerdict(n.ID)
 	return true
 }
@@ -265,7 +266,7 @@ func (s *finisher) deferFinish(r, n *Run, outcome Outcome) bool {
 // The handler has returned, so they could block the run forever.
 func (s *finisher) cancelUnusedWaits(steps []RunID) {
 	for _, id := range steps {
-		if r := s.runs.LiveRun(id); r != nil && r.Step.Kind == StepSignal && !s.stepIndex.needed(r) {
+		if r := s.stepIndex.liveStep(id); r != nil && r.Step.Kind == StepSignal && !s.stepIndex.needed(r) {
 			s.cancel(r, "canceled: its run's handler has returned without it")
 		}
 	}
@@ -278,7 +279,7 @@ func (s *finisher) cancelUnusedWaits(steps []RunID) {
 func (s *finisher) cancelSteps(f *stepGroup, limit int) (left int) {
 	blanketUndo := s.stepIndex.hasBlanketUndo(f)
 	for _, id := range f.steps {
-		r := s.runs.LiveRun(id)
+		r := s.stepIndex.liveStep(id)
 		switch {
 		case r == nil, s.cleaningUp(r):
 			continue

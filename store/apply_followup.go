@@ -182,7 +182,7 @@ func (s *finisher) conclude(id RunID) {
 		s.handOverUndo(r, f)
 	}
 	for _, last := range slices.Backward(f.cleanup) {
-		step := s.runs.LiveRun(last)
+		step := s.stepIndex.liveStep(last)
 		switch {
 		case step == nil:
 		case step.released():

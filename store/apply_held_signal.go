@@ -5,8 +5,9 @@ import "slices"
 // A signal releases the steps that depend on its wait without involving the
 // handler, but only the handler has the Go type and codec to decode it. If the
 // state cannot prove that a value decodes, the wait therefore holds the signal
-// until the handler sends a [SignalVerdict]. A handler that is suspended or has
-// returned is replayed for that purpose.
+// until the handler sends a [SignalVerdict]. A suspended handler is replayed for
+// that purpose. One that has returned may not expect another call, so it is
+// replayed only with [GuardReplay].
 
 // Guard returns how the signals for a wait are validated before it completes.
 func (s *Step) Guard() SignalGuard {
@@ -22,7 +23,7 @@ func (r *Run) needsVerdict(message *Signal) bool {
 	switch guard := r.Step.Guard(); {
 	case guard == GuardNone, r.Step.Nested: // a replay may skip a nested wait
 		return false
-	case guard == GuardHandler:
+	case guard == GuardHandler, guard == GuardReplay:
 		return true
 	case message.CheckedFor == r.ID:
 		return false
@@ -31,9 +32,25 @@ func (r *Run) needsVerdict(message *Signal) bool {
 	}
 }
 
+// canGetVerdict reports whether the handler that declared a wait is still
+// available to validate a signal.
+func (s *finisher) canGetVerdict(wait *Run) bool {
+	return wait.Step.Guard() == GuardReplay || s.runs.LiveRun(wait.Step.Parent).Steps().Ending != Succeeded
+}
+
+// acceptHeld accepts the held signals that can no longer get a verdict, because
+// they arrived just as the run's handler returned.
+func (s *finisher) acceptHeld(run *Run) {
+	for _, held := range run.Waits().Held {
+		if wait := s.stepIndex.liveStep(held.Step); wait == nil || !s.canGetVerdict(wait) {
+			s.applyVerdict(s.runs.LiveRun(run.ID), &SignalVerdict{Number: held.Number})
+		}
+	}
+}
+
 // receive completes a ready wait with a signal, or holds the signal for a verdict.
 func (s *finisher) receive(wait *Run, message Signal) {
-	if !wait.needsVerdict(&message) {
+	if !wait.needsVerdict(&message) || !s.canGetVerdict(wait) {
 		s.completeWait(wait, message)
 		return
 	}
@@ -85,7 +102,7 @@ func (s *finisher) applyVerdict(run *Run, v *SignalVerdict) {
 		return
 	}
 	held := run.Waits().Held[at]
-	wait := s.runs.LiveRun(held.Step)
+	wait := s.stepIndex.liveStep(held.Step)
 	s.updateSteps(run, func(st *Steps) {
 		w := st.waits()
 		w.Held = slices.Concat(w.Held[:at], w.Held[at+1:])

@@ -147,7 +147,7 @@ func (s *stepRules) findWait(run RunID, name string) (blocked *Run) {
 		return nil
 	}
 	for _, id := range f.steps {
-		step := s.runs.LiveRun(id)
+		step := s.stepIndex.liveStep(id)
 		if step == nil || step.Step.Kind != StepSignal || step.Spec.Task != name || step.Answer() != nil {
 			continue
 		}

@@ -164,7 +164,7 @@ func (s *stepRules) tooManyBlocked(r *Run, a *AddSteps) bool {
 	f.blocked = 0
 	for _, list := range [...][]RunID{f.steps, f.cleanup} {
 		for _, id := range list {
-			if step := s.runs.LiveRun(id); step != nil && step.Step.node.open > 0 && !step.released() {
+			if step := s.stepIndex.liveStep(id); step != nil && step.Step.node.open > 0 && !step.released() {
 				f.blocked++
 			}
 		}

@@ -746,3 +746,24 @@ func TestSteps_CompensateAfterCrashBudget(t *testing.T) {
 		t.Errorf("the run is %v, and %d are left", r.State, m.s.Live())
 	}
 }
+
+func TestSteps_IgnoreRunThatReusesStepID(t *testing.T) {
+	m := newMachine(t)
+	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.ok(lease(id(1)))
+	wait, undo := step(4, "wait"), step(3, "undo")
+	wait.Step.Kind, undo.Step.When = store.StepSignal, store.StepUndo
+	m.ok(m.addSteps(1, step(2, "work"), undo, wait))
+	for _, reused := range []store.RunID{id(2), id(3)} {
+		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: reused}})
+		m.ok(enqueue(mail, store.NewRun{ID: reused}))
+	}
+
+	m.ok(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(1), Signal: store.Signal{Name: "other"}}})
+	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
+	for n, want := range map[uint64]bool{1: false, 2: true, 3: true, 4: false} {
+		if got := m.s.LiveRun(id(n)) != nil; got != want {
+			t.Errorf("run %d: live = %v, want %v", n, got, want)
+		}
+	}
+}

@@ -163,7 +163,7 @@ func (s *finisher) resumeChild(n *Run) {
 	f := s.stepIndex.ensure(parent.ID)
 	f.join(n)
 	for i := len(f.steps) - 1; i > 0; i-- {
-		if prev := s.runs.LiveRun(f.steps[i-1]); prev != nil && prev.Step.Number < step.Number {
+		if prev := s.stepIndex.liveStep(f.steps[i-1]); prev != nil && prev.Step.Number < step.Number {
 			break
 		}
 		f.steps[i-1], f.steps[i] = f.steps[i], f.steps[i-1]
@@ -182,7 +182,7 @@ func (s *stepIndex) awaitSteps(r *Run) {
 // that they cannot wake the handler during a later wait.
 func (s *stepIndex) stopAwaiting(r *Run) {
 	for _, id := range r.Steps().Awaits {
-		if step := s.runs.LiveRun(id); step != nil {
+		if step := s.liveStep(id); step != nil {
 			t := step.Step.node
 			t.dependents = slices.DeleteFunc(t.dependents, func(other *stepNode) bool { return other.run == r.ID })
 		}

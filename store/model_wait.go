@@ -75,6 +75,7 @@ const (
 	GuardShape                      // the value must match [StepMore].Shape
 	GuardCodec                      // a node must decode the value and check its shape; see [Signal].CheckedFor
 	GuardHandler                    // the shape is only an approximation, so every signal is held
+	GuardReplay                     // like GuardHandler, and the only guard that applies after the handler has returned
 )
 
 // A WaitGuard sets the guard of an existing signal wait.

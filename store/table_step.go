@@ -115,10 +115,19 @@ func (s *stepIndex) ensure(parent RunID) *stepGroup {
 	return f
 }
 
+// liveStep returns the live step with the given ID, or nil. Lists of steps retain
+// the IDs of finished ones, which an unrelated run may have taken since.
+func (s *stepIndex) liveStep(id RunID) *Run {
+	if r := s.runs.LiveRun(id); r != nil && r.Step != nil {
+		return r
+	}
+	return nil
+}
+
 // waitFor registers t as a dependent of the live steps and returns their number.
 func (s *stepIndex) waitFor(t *stepNode, steps []RunID) (n int) {
 	for _, id := range steps {
-		if step := s.runs.LiveRun(id); step != nil && step.Step != nil {
+		if step := s.liveStep(id); step != nil {
 			step.Step.node.dependents = append(step.Step.node.dependents, t)
 			n++
 		}
@@ -169,21 +178,21 @@ func (s *stepIndex) compact(list []RunID, live int) []RunID {
 	if len(list) < 2*live+16 {
 		return list
 	}
-	return slices.DeleteFunc(list, func(id RunID) bool { return s.runs.LiveRun(id) == nil })
+	return slices.DeleteFunc(list, func(id RunID) bool { return s.liveStep(id) == nil })
 }
 
 // neededBy reports whether a live cleanup step of the given kind depends on step.
 func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
-		r := s.runs.LiveRun(other.run)
-		return r != nil && r.Step != nil && r.Step.When == when && (r.ID != step.Step.Parent || !s.runs.AtLevel(Level2))
+		r := s.liveStep(other.run)
+		return r != nil && r.Step.When == when && (r.ID != step.Step.Parent || !s.runs.AtLevel(Level2))
 	})
 }
 
 // needed reports whether a live step other than an undo step depends on step.
 func (s *stepIndex) needed(step *Run) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
-		r := s.runs.LiveRun(other.run)
+		r := s.liveStep(other.run)
 		return r != nil && r.ID != step.Step.Parent && r.Step.When != StepUndo
 	})
 }
@@ -197,7 +206,7 @@ func (s *stepIndex) hasBlanketUndo(f *stepGroup) bool {
 			return false
 		}
 		if f.liveCleanup > 0 && slices.ContainsFunc(f.cleanup, func(id RunID) bool {
-			r := s.runs.LiveRun(id)
+			r := s.liveStep(id)
 			return r != nil && r.Step.When == StepUndo && len(r.Step.Needs) == 0 && r.Step.Adoption == nil
 		}) {
 			return true
@@ -229,7 +238,7 @@ func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps in
 		// read the results of their siblings.
 		r, own := s.runs.LiveRun(id), f.live+f.liveCleanup
 		for _, late := range f.cleanup {
-			if step := s.runs.LiveRun(late); step != nil && (r == nil || step.Step.Adoption != nil) {
+			if step := s.liveStep(late); step != nil && (r == nil || step.Step.Adoption != nil) {
 				retain(step.Step.Parent, len(step.Step.Needs))
 				own--
 			}
@@ -259,7 +268,7 @@ func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 			return
 		}
 		for _, step := range f.steps {
-			if r := s.runs.LiveRun(step); r != nil && !yield(r) {
+			if r := s.liveStep(step); r != nil && !yield(r) {
 				return
 			}
 		}
@@ -282,7 +291,7 @@ func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	}
 
 	for _, id := range ids {
-		if other := s.runs.LiveRun(id); other != nil && other.Step != nil {
+		if other := s.liveStep(id); other != nil {
 			return other, max(more, 0)
 		}
 	}
@@ -304,7 +313,7 @@ func (s *stepIndex) Tree(id RunID) iter.Seq[*Run] {
 			last := left[len(left)-1]
 			left = left[:len(left)-1]
 			r := s.runs.LiveRun(last)
-			if r == nil {
+			if r == nil || r.Step == nil && last != id { // see liveStep
 				continue
 			}
 			if !yield(r) {

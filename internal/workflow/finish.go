@@ -166,6 +166,11 @@ func (f *Flow) succeedLocked(ctx context.Context, next *store.Continuation) erro
 	if err := f.releaseUnreadLocked(ctx); err != nil {
 		return err
 	}
+	if f.stopVerifier != nil { // signals that are still held would be accepted unchecked
+		if err := f.verifyHeldLocked(ctx); err != nil {
+			return err
+		}
+	}
 	if f.history.total == 0 && len(f.idleTimers) == 0 {
 		return nil
 	}

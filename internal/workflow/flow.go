@@ -131,7 +131,10 @@ func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.S
 		f.declared[found.id] = n.Step.Name
 		f.batch.addResume(found.previous, n.Step.Needs)
 	} else {
-		n.Run.ID, n.Step.First = found.id, found.first
+		n.Run.ID = found.id
+		if n.Step.First, err = f.idempotencyKeyLocked(ctx, &n.Step, found); err != nil {
+			return found, err
+		}
 		f.addLocked(n, spec)
 	}
 	if f.batch.full() {

@@ -20,9 +20,10 @@ type stepHistory struct {
 	total      uint32 // steps that the run had when it was leased
 	caughtUp   bool
 
-	causes    set[store.RunID] // see [store.Waits].Repeat
-	stale     set[store.RunID] // steps that were cleaned up or repeated, and their dependents
-	withNeeds set[string]      // see [Flow.RepeatWithNeeds]
+	causes   set[store.RunID]        // see [store.Waits].Repeat
+	stale    set[store.RunID]        // steps that were cleaned up or repeated, and their dependents
+	lost     set[store.RunID]        // the stale steps whose dependents are repeated by default
+	policies map[string]RepeatPolicy // by step name
 
 	replayProgress
 }
@@ -42,6 +43,7 @@ type stepLookup struct {
 	record   *store.Run  // nil if the step has to be executed
 	previous *store.Run  // the execution that is being repeated, if any
 	first    store.RunID // see [store.Step].First
+	lostNeed bool        // previous depended on a step that was cleaned up
 }
 
 func newHistory(run *store.Run, log StepLog) stepHistory {
@@ -82,7 +84,7 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 		return stepLookup{id: latest.ID, record: latest}, nil
 	}
 
-	found.previous = latest
+	found.previous, found.lostNeed = latest, h.hasLostNeed(latest)
 	if st := latest.Steps(); !h.cleanedUp(latest) && (st == nil || !st.Undone) {
 		found.first = cmp.Or(latest.Step.First, latest.ID)
 	}
@@ -108,6 +110,9 @@ func (h *stepHistory) latest(ctx context.Context, name string, order stepOrderin
 			h.stale.add(latest.ID)
 			order = inserted
 		}
+		if g != h.generation && !h.policies[name].KeepDependents && (slices.Contains(h.run.Steps().Tidied, r.ID) || h.hasLostNeed(r)) {
+			h.lost.add(r.ID)
+		}
 		h.advance(r.Step, order)
 		latest, generation = r, g
 	}
@@ -122,7 +127,7 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 		return false
 	case r.State == store.Succeeded:
 		// The marker of a failed wait is itself a successful step.
-		return h.cleanedUp(r) || r.Step.Kind == store.StepValue && h.causes[r.ID]
+		return h.cleanedUp(r) || h.hasLostNeed(r) || r.Step.Kind == store.StepValue && h.causes[r.ID]
 	default:
 		return h.causes[r.ID] || r.CanceledWithParent() || !waits.Handled.Has(r.Step.Number)
 	}
@@ -131,11 +136,15 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 // cleanedUp reports whether a retry has to start r over: it is a Finally step, a
 // Finally step has reverted it, or its effect ended with that of a step it needs.
 func (h *stepHistory) cleanedUp(r *store.Run) bool {
-	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.withNeeds[r.Step.Name] && h.hasStaleNeed(r)
+	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.policies[r.Step.Name].WithNeeds && h.hasStaleNeed(r)
 }
 
 func (h *stepHistory) hasStaleNeed(r *store.Run) bool {
 	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.stale[need] })
+}
+
+func (h *stepHistory) hasLostNeed(r *store.Run) bool {
+	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.lost[need] })
 }
 
 func (h *stepHistory) catchUp(ctx context.Context) error {
@@ -151,7 +160,7 @@ func (h *stepHistory) catchUp(ctx context.Context) error {
 // are still in effect, so that starting over would execute them twice.
 func (l *stepLookup) resumable(spec *store.Spec) bool {
 	r := l.previous
-	return !l.first.IsZero() && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
+	return !l.first.IsZero() && !l.lostNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
 }
 
 // stepID derives the ID of a step.

@@ -8,16 +8,45 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A retry repeats a step that was cleaned up, such as taking a lock, and keeps the
-// finished steps that needed it. Whatever follows a kept step still relies on the
-// lock, so it has to wait for the repeated step instead.
+// A retry repeats a step that a Finally step has cleaned up. The graph does not show
+// whether the effects of its dependents are gone too (an installation on a deleted
+// machine) or not (a payment under a released lock). By default they are therefore
+// repeated with their original idempotency keys, which suits both.
+//
+// If they are kept instead, whatever follows them still relies on the lock, so it
+// has to wait for the repeated step.
 
-// RepeatWithNeeds makes a retry repeat the named step if a step that it depends
-// on was cleaned up. Call it before declaring the step.
-func (f *Flow) RepeatWithNeeds(name string) {
+// A RepeatPolicy overrides which steps a retry repeats after a Finally step has run.
+type RepeatPolicy struct {
+	KeepDependents bool // repeating this step does not repeat its dependents
+	WithNeeds      bool // start over with a new idempotency key if a need was cleaned up
+}
+
+// SetRepeatPolicy sets the policy of the named step. Call it before declaring the step.
+func (f *Flow) SetRepeatPolicy(name string, p RepeatPolicy) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.history.withNeeds.add(name)
+	if f.history.policies == nil {
+		f.history.policies = make(map[string]RepeatPolicy)
+	}
+	f.history.policies[name] = p
+}
+
+// idempotencyKeyLocked returns the earlier key that a new step reuses, or zero. It
+// logs a warning if the step repeats completed work only by default.
+func (f *Flow) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookup) (store.RunID, error) {
+	switch r := found.previous; {
+	case step.Kind != store.StepTask || step.When != store.StepNow:
+	case r == nil && f.run.Step != nil && !f.run.Step.First.IsZero() && !f.history.policies[step.Name].WithNeeds:
+		// A child workflow that started over with its original key passes that on.
+		if ok, err := f.upgradedLocked(ctx); !ok {
+			return found.first, err
+		}
+		return stepID(f.run.Step.First, step.Name, 0), nil
+	case found.lostNeed && !found.first.IsZero() && (r.State == store.Succeeded || r.Steps() != nil):
+		f.x.Logger().WarnContext(ctx, "retry repeats completed work because its dependency was cleaned up; see KeepDependents", "step", step.Name)
+	}
+	return found.first, nil
 }
 
 // noteRepeatedNeedsLocked records which of the declared needs of a finished step

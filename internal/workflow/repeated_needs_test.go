@@ -4,6 +4,8 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,7 +15,7 @@ import (
 
 // lock declares a slow step that a Finally step cleans up.
 func lock(ctx context.Context) scheduler.StepOption {
-	locked := scheduler.Needs(effect.Step(ctx, "lock", "lock", scheduler.In(long)))
+	locked := scheduler.Needs(effect.Step(ctx, "lock", "lock", scheduler.In(long), scheduler.KeepDependents()))
 	effect.Step(ctx, "unlock", "unlock", locked, scheduler.Finally())
 	return locked
 }
@@ -77,7 +79,7 @@ schedules:
   - id: order
     cron: "0 9 * * *"
     steps:
-      - {name: lock, task: effect, input: lock}
+      - {name: lock, task: effect, input: lock, keep_dependents: true}
       - {name: unlock, task: effect, input: unlock, needs: [lock], finally: true}
       - {name: card, task: effect, input: card, needs: [lock]}
       - {name: install, task: effect, input: install, needs: [card], repeat_with_needs: true}
@@ -96,4 +98,48 @@ schedules:
 		f.finishes(scheduler.Succeeded)
 		f.wantEffects("lock", "card", "install", "unlock", "lock", "install", "ship", "unlock")
 	})
+}
+
+// Without options, a retry redoes the installation, and an idempotent charge
+// takes effect once.
+func TestRetry_RepeatsDependentsWithOriginalKeys(t *testing.T) {
+	charge := scheduler.NewTask[string, string]("charge")
+	work := func(ctx context.Context, opts ...scheduler.StepOption) scheduler.Future[string] {
+		return effect.Step(ctx, "install", "install", scheduler.Needs(charge.Step(ctx, "card", "card", opts...)))
+	}
+	for _, where := range []string{"parent", "successful child", "failed child"} {
+		t.Run(where, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				var keys sync.Map
+				f.breaks("ship")
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					locked := scheduler.Needs(effect.Step(ctx, "lock", "lock", scheduler.In(long)))
+					effect.Step(ctx, "unlock", "unlock", locked, scheduler.Finally())
+					switch where {
+					case "parent":
+						_, _ = work(ctx, locked).Wait(ctx)
+					case "successful child":
+						_, _ = child.Step(ctx, "order", "", locked).Wait(ctx)
+					default:
+						return child.Step(ctx, "order", "ship", locked).Wait(ctx)
+					}
+					return step(ctx, "ship")
+				}, scheduler.WithHandler(child, func(ctx context.Context, last string) (string, error) {
+					if _, err := work(ctx).Wait(ctx); err != nil || last == "" {
+						return "", err
+					}
+					return step(ctx, last)
+				}), scheduler.WithHandler(charge, func(ctx context.Context, card string) (string, error) {
+					if _, seen := keys.LoadOrStore(scheduler.Current(ctx).IdempotencyKey(), true); seen {
+						return card, nil
+					}
+					return f.do(ctx, card)
+				}))
+				f.retry(scheduler.Failed, "ship")
+				f.retry(scheduler.Failed)
+				f.returns("ship")
+				f.wantEffects(strings.Fields("lock card install unlock lock install unlock lock install ship unlock")...)
+			})
+		})
+	}
 }

@@ -55,7 +55,7 @@ func (f *Flow) guardLocked(ctx context.Context, id store.RunID) error {
 func (f *Flow) guardStoredLocked(ctx context.Context, w *signalWait, r *store.Run) (*store.Run, error) {
 	guard := store.WaitGuard{Step: r.ID, Guard: w.decoder.Guard}
 	if r.Step.More == nil || r.Step.More.Shape != w.template.Step.More.Shape { // declared by another release
-		guard.Guard = store.GuardHandler
+		guard.Guard = max(guard.Guard, store.GuardHandler)
 	}
 	if err := f.updateWaitsLocked(ctx, store.WaitUpdate{Guard: &guard}); err != nil {
 		return nil, err

@@ -75,12 +75,12 @@ func TestSignal_ValidatedInEveryHandlerState(t *testing.T) {
 						_ = scheduler.Sleep(ctx, "pause", 5*time.Second)
 						return effect.Step(ctx, "pay", "pay", scheduler.Needs(approval)).Wait(ctx)
 					case "returned":
-						payAfter[uint8](ctx)
+						payAfter[uint8](ctx, scheduler.ValidateAfterReturn())
 						return "pay", nil
 					}
 					return payAfter[uint8](ctx).Wait(ctx)
 				}, scheduler.WithWorkflow(child, func(ctx context.Context, _ string) (scheduler.Future[string], error) {
-					return payAfter[uint8](ctx), nil
+					return payAfter[uint8](ctx, scheduler.ValidateAfterReturn()), nil
 				}))
 
 				switch state {
@@ -114,6 +114,26 @@ func TestSignal_HeldPastExpiryCountsOnlyIfValid(t *testing.T) {
 				f.restart()
 				f.must(f.s.ResumeRun(t.Context(), f.id))
 				f.finishes(want)
+			})
+		})
+	}
+}
+
+func TestSignal_DoesNotReplayReturnedHandler(t *testing.T) {
+	for name, sendAfter := range map[string]time.Duration{"before return": 0, "after return": 10 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					time.Sleep(5 * time.Second)
+					payAfter[uint8](ctx)
+					return f.do(ctx, "announce")
+				})
+				f.rawReply("256")
+				time.Sleep(sendAfter)
+				f.rawReply("255")
+				f.returns("announce")
+				f.wantEffects("announce", "pay")
+				f.wantUnread("undecodable")
 			})
 		})
 	}

@@ -3,7 +3,6 @@ package storetest
 import (
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -98,11 +97,7 @@ func (g *Generator) newRun() store.NewRun {
 	}
 	switch g.rng.IntN(60) {
 	case 0:
-		// An existing ID. A node never proposes that of a step, which it finds in
-		// the history for as long as the parent is live.
-		if id := g.run(); !slices.Contains(g.steps, id) {
-			n.ID = id
-		}
+		n.ID = g.run() // an existing ID
 	case 1:
 		n.ID = store.RunID{} // no ID
 	}

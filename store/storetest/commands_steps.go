@@ -34,7 +34,7 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 	known := stepsOf(s, id)
 	for range 1 + g.rng.IntN(5) {
 		n := g.newStep(id, known)
-		a.Steps, g.steps = append(a.Steps, n), append(g.steps, n.Run.ID)
+		a.Steps = append(a.Steps, n)
 		if n.Step.When == store.StepNow && n.Step.Kind != store.StepValue {
 			known = append(known, n.Run.ID)
 		}

@@ -23,7 +23,7 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 		if r.IsSignalWait() && g.oneIn(2) {
 			u.Withdraw = append(u.Withdraw, store.Withdrawal{Step: r.ID, Number: r.Step.Number})
 		} else if r.IsSignalWait() {
-			u.Guard = &store.WaitGuard{Step: r.ID, Guard: store.GuardHandler}
+			u.Guard = &store.WaitGuard{Step: r.ID, Guard: store.GuardHandler + store.SignalGuard(r.Step.Number%2)}
 		}
 	}
 	return u

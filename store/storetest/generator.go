@@ -35,7 +35,6 @@ type Generator struct {
 	leapt         int64 // length of the unsettled leap
 
 	ids       []store.RunID // recent IDs, oldest first
-	steps     []store.RunID // the IDs used for steps
 	rows      map[store.RunID]finishedRunRow
 	schedules []string
 	sessions  []*clientSession

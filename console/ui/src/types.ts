@@ -793,6 +793,7 @@ export type StepFields = {
   finally?: boolean;
   from?: string;
   input?: Fields['input'];
+  keep_dependents?: boolean;
   key?: Fields['key'];
   max_backoff?: Fields['max_backoff'];
   meta?: Fields['meta'];

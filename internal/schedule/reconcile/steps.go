@@ -31,7 +31,7 @@ type Step struct {
 	Input      []byte
 	Meta       []store.Pair
 
-	RepeatWithNeeds bool
+	KeepDependents, RepeatWithNeeds bool
 
 	task schedfile.Pos // position of the task field
 }
@@ -109,7 +109,7 @@ func (c *Config) step(written *schedfile.Step) (*Step, error) {
 		return nil, written.FieldError("name", err)
 	}
 	s := &Step{Name: written.Name, From: written.From, Needs: written.Needs, Optional: written.Optional, task: written.At("task")}
-	s.RepeatWithNeeds = written.RepeatWithNeeds
+	s.KeepDependents, s.RepeatWithNeeds = written.KeepDependents, written.RepeatWithNeeds
 	switch {
 	case written.Undo && written.Finally:
 		return nil, written.FieldError("finally", fmt.Errorf("step %q: undo and finally are mutually exclusive: %w", s.Name, store.ErrInvalid))
@@ -143,6 +143,7 @@ type stepFields struct {
 	Finally  bool     `json:"finally,omitempty"`
 	Optional bool     `json:"optional,omitempty"`
 
+	KeepDependents  bool `json:"keep_dependents,omitempty"`
 	RepeatWithNeeds bool `json:"repeat_with_needs,omitempty"`
 }
 
@@ -161,7 +162,8 @@ func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
 	for _, w := range written {
 		step := all[w.Name]
 		f := stepFields{
-			Name: step.Name, From: step.From, Needs: step.Needs, Optional: step.Optional, RepeatWithNeeds: step.RepeatWithNeeds,
+			Name: step.Name, From: step.From, Needs: step.Needs, Optional: step.Optional,
+			KeepDependents: step.KeepDependents, RepeatWithNeeds: step.RepeatWithNeeds,
 			Undo: step.When == store.StepUndo, Finally: step.When == store.StepFinally,
 		}
 		run := runspec.Template{Spec: step.Spec, Meta: step.Meta}

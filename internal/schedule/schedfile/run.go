@@ -29,6 +29,7 @@ type Step struct {
 	From                    string   // step whose result is the input, if any
 	Needs                   []string // additional dependencies
 	Undo, Finally, Optional bool
+	KeepDependents          bool
 	RepeatWithNeeds         bool
 }
 
@@ -117,6 +118,7 @@ func (p *parser) step(n *yaml.Node) *Step {
 		"finally":  func(n *yaml.Node) { s.Finally = p.flag(n) },
 		"optional": func(n *yaml.Node) { s.Optional = p.flag(n) },
 
+		"keep_dependents":   func(n *yaml.Node) { s.KeepDependents = p.flag(n) },
 		"repeat_with_needs": func(n *yaml.Node) { s.RepeatWithNeeds = p.flag(n) },
 	})
 	if resolveAlias(n).Kind == yaml.MappingNode && (s.Name == "" || s.Task == "") {

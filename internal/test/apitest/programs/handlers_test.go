@@ -198,6 +198,9 @@ func (x *execution) perform(ctx context.Context, o *op, effect string) error {
 	}
 
 	key := scheduler.Current(ctx).IdempotencyKey().String() + effect
+	if o.needs != nil && !o.needs.keepDependents && x.repaired.Load() {
+		key += " after cleanup" // the earlier effect was lost with the resource
+	}
 	if _, repeated := x.inDoubt.LoadOrStore(key, true); !repeated {
 		x.emit(effect)
 	}

@@ -91,7 +91,7 @@ func (in *interpreter) workflow(f *frame, body []*op) outcome {
 		case o.kind == opTask:
 			delete(f.outcomes, o) // a retry repeats what Finally has cleaned up
 			maps.DeleteFunc(f.outcomes, func(other *op, end outcome) bool {
-				return other.needs == o && other.repeatWithNeeds && end == succeeded
+				return other.needs == o && (other.repeatWithNeeds || !o.keepDependents) && end == succeeded
 			})
 		}
 		if o.cleanupBroken && !in.repaired {

@@ -29,6 +29,8 @@ func TestPrograms_MatchInterpreter(t *testing.T) {
 					remotetest.StartWorker(t, s.Scheduler, b.handlers()...)
 					b.run(t, s)
 				}, quiet, scheduler.WithConcurrency(scheduler.NoWorkers))
+			case n%8 == 3:
+				b.runLocally(t, scheduler.WithDataDir(t.TempDir()), apitest.TinyRunCache)
 			case n%4 == 2:
 				b.runLocally(t, schedulertest.ForceReplay(t))
 			default:
@@ -55,14 +57,17 @@ func TestPrograms_DetectLevel1Violations(t *testing.T) {
 	}
 }
 
-func level2Options(o *op) []scheduler.StepOption {
+func level2Options(o *op) (opts []scheduler.StepOption) {
+	if o.keepDependents {
+		opts = append(opts, scheduler.KeepDependents())
+	}
 	if o.repeatWithNeeds {
-		return []scheduler.StepOption{scheduler.RepeatWithNeeds()}
+		opts = append(opts, scheduler.RepeatWithNeeds())
 	}
 	if o.undoWithParent {
-		return []scheduler.StepOption{scheduler.UndoWithParent()}
+		opts = append(opts, scheduler.UndoWithParent())
 	}
-	return nil
+	return opts
 }
 
 func receiveNamed(ctx context.Context, o *op) (int, error) {

@@ -73,6 +73,7 @@ type op struct {
 	// A task or child may need an earlier task that a Finally step cleans up.
 	needs           *op
 	repeatWithNeeds bool
+	keepDependents  bool
 
 	body           []*op // of a child
 	undoWithParent bool
@@ -167,6 +168,8 @@ func (g generator) maybeDepend(o *op, earlier []*op) {
 	for _, need := range earlier {
 		if (o.kind == opTask || o.kind == opChild) && need.kind == opTask && need.cleanup == finally && !need.handled {
 			o.needs, o.repeatWithNeeds = need, o.kind == opTask && g.chance(level2, 3)
+			// The interpreter does not model a child that starts over with its old keys.
+			need.keepDependents = need.keepDependents || o.kind == opChild || need.variant == 1
 		}
 	}
 }
@@ -203,8 +206,8 @@ func (p *program) String() string {
 func printOps(b *strings.Builder, ops []*op, indent string) {
 	for _, o := range ops {
 		fmt.Fprintf(b, "%s%s/%d %v %s", indent, o.name(), o.variant, o.takes, o.cleanup)
-		names := [...]string{"(broken)", "stubborn", "flaky", "broken", "UndoWithParent", "handled", "RepeatWithNeeds"}
-		for i, set := range [...]bool{o.cleanupBroken, o.stubborn, o.flaky, o.broken, o.undoWithParent, o.handled, o.repeatWithNeeds} {
+		names := [...]string{"(broken)", "stubborn", "flaky", "broken", "UndoWithParent", "handled", "RepeatWithNeeds", "KeepDependents"}
+		for i, set := range [...]bool{o.cleanupBroken, o.stubborn, o.flaky, o.broken, o.undoWithParent, o.handled, o.repeatWithNeeds, o.keepDependents} {
 			if set {
 				b.WriteString(" " + names[i])
 			}

@@ -509,7 +509,7 @@ func TestWorkflow_RetryRepeatsDependentsAfterSuspension(t *testing.T) {
 			if _, err := locked.Wait(ctx); err != nil {
 				return "", err
 			}
-			paid := charge.Step(ctx, "charge", "visa", scheduler.Needs(locked), scheduler.RepeatWithNeeds())
+			paid := charge.Step(ctx, "charge", "visa", scheduler.Needs(locked))
 			return ship.Step(ctx, "ship", parcel{paid}).Wait(ctx)
 		}))...)
 		run := apitest.Enqueue(t, s, site, "")
