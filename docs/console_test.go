@@ -38,7 +38,8 @@ func Example_console() {
 	// Output:
 }
 
-var shell = regexp.MustCompile("(?s)\n```sh\n(.*?)\n```")
+// shell matches the code blocks that define or call the api function.
+var shell = regexp.MustCompile("(?s)\n```sh\n(api.*?)\n```")
 
 // Runs the shell examples of console.md against a real server.
 func TestConsole_CommandsWork(t *testing.T) {
@@ -81,7 +82,7 @@ func TestConsole_CommandsWork(t *testing.T) {
 		command.Env = append(os.Environ(), "CONSOLE_TOKEN=secret", "ID="+waiting.ID().String())
 		out, err := command.CombinedOutput()
 		if err != nil {
-			t.Errorf("%s\n%v: %s", found[1], err, out)
+			t.Fatalf("%s\n%v: %s", found[1], err, out)
 		}
 	}
 	if by, err := waiting.Wait(t.Context()); by != "token" || err != nil {
