@@ -126,6 +126,9 @@ func (d *Dispatcher) runPending(st *store.State, e *store.Event, now instant) {
 	} else if e.Kind == store.EventRescheduled {
 		d.timers.stale++ // it may have a timer for its old due time
 	}
+	if e.Previous != nil {
+		d.ready.ended(st, e.Previous)
+	}
 	if st.Newest(e.Run) { // otherwise a later event in the entry supersedes this one
 		d.timers.arm(st, e.Run, now)
 	}

@@ -26,6 +26,7 @@ type gateInput struct {
 	avoidSession uint32 // low 32 bits of the session that could not decode the input, or 0
 	doubt        bool   // see [timerQueue.inDoubt]
 	awaitsSync   bool   // see [clockHold]
+	debouncing   bool   // calls can replace its input until it is due, so it is never leased early
 
 	prefetch prefetchPolicy
 
@@ -87,13 +88,13 @@ func (b *readyQueue) headInput(w *runHeap, now instant) gateInput {
 	e := w.head()
 	return gateInput{
 		instant: now, slots: b.limits.slots, at: w.lane.at, queue: w.lane.queue, tenant: w.lane.tenant, key: w.lane.at.key, group: w.lane.group, class: w.class, clock: e.clock, due: e.due,
-		prefetch: w.prefetch(), avoidSession: e.avoidSession, cost: e.cost, reservation: &b.reservation,
+		prefetch: w.prefetch(), avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }
 
 // ahead returns how early, in ns, the run may be sent to a worker.
 func (l *gateInput) ahead() int64 {
-	if l.prefetch != prefetchFull || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // rate limits are charged at grant time
+	if l.debouncing || l.prefetch != prefetchFull || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // rate limits are charged at grant time
 		return 0
 	}
 	return releaseAhead
@@ -388,7 +389,7 @@ func (d *Dispatcher) Explain(r *store.Run) (all []Gate, ok bool) {
 	}
 	l := d.ready.inputFor(r.ID, r.Spec, r.KeyID(), r.Crashes, now)
 	l.clock, l.due, l.doubt, l.leases = r.Clock, r.Due, d.timers.inDoubt(r), d.tracker.leases
-	l.awaitsSync = d.timers.hold.covers(r)
+	l.awaitsSync, l.debouncing = d.timers.hold.covers(r), r.Debouncing()
 	l.at.activates = l.queue.activates(r)
 	for i := range gates {
 		if g := &gates[i]; g.listed == nil || g.listed(l.queue) {

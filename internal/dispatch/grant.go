@@ -100,7 +100,7 @@ func (g *grantPass) finish() {
 func (g *grantPass) grantEnqueued(c *store.Enqueue) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Runs {
-		if r := &c.Runs[i]; r.Clock == store.Elapsed && r.Due <= 0 {
+		if r := &c.Runs[i]; r.Clock == store.Elapsed && r.Due <= 0 && !r.Exists && (r.Debounce == nil || r.Debounce.Delay <= 0) {
 			g.grantNew(r, c.Specs, specs, store.RunID{})
 		}
 	}
@@ -257,13 +257,13 @@ func (g *grantPass) front(t *priorityTier) (*runHeap, gateInput, *gate) {
 func (g *grantPass) take(c *grantCandidate) {
 	e, key := g.ready.pop(c.heap)
 	r := g.st.LiveRun(e.id)
-	if r == nil || r.State != store.Scheduled || r.Due != e.due || r.Clock != e.clock || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {
+	if !c.heap.isCurrent(&e, r) || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {
 		return
 	}
 	switch q := c.input.queue; {
 	case q.Ordered && g.st.AwaitsTurn(r): // see followAdmissions
 		return
-	case q.Name == r.Spec.Queue && (q.activates(r) != c.input.at.activates || r.Spec.Cost != e.cost): // the gates checked an outdated entry
+	case q.activates(r) != c.input.at.activates: // the gates checked an outdated entry
 		g.ready.push(r, g.instant)
 		return
 	}

@@ -58,10 +58,17 @@ type queuedRun struct {
 	clock store.Clock
 
 	lastAttempt bool // see prefetchLimited
+	debouncing  bool // see [gateInput]
 
 	loose        keyHandle // the run's key, if it waits in a keyless lane
 	avoidSession uint32
 	cost         uint32 // [store.Spec].Cost
+}
+
+// isCurrent reports whether e, an entry of w, still describes the live run r.
+func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
+	return r != nil && r.State == store.Scheduled && r.Due == e.due && r.Clock == e.clock &&
+		r.Spec.Priority == w.class && r.Spec.Queue == w.lane.at.queue && r.Spec.Cost == e.cost
 }
 
 // retain and release maintain the lane counts that keep a queue, tenant and key alive.

@@ -269,10 +269,11 @@ func (r *leaseTracker) reserve(run store.RunID, input *gateInput) {
 // delivery to its worker.
 func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 	l, known := r.leases[e.Run.ID]
-	reserved := known && l.session == e.Session
-	if !reserved { // granted by another leader
+	reserved := known && l.session == e.Session && l.reservedFor(e.Run.Spec)
+	if !reserved { // granted by another leader, or the run changed while the lease was in flight
 		if known {
 			r.release(e.Run.ID, l)
+			l.syncRates(st)
 		}
 		l = r.take(e.Run)
 		if w := r.workers[e.Session]; w != nil {
@@ -301,6 +302,11 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 		r.grants, r.at = make(map[*worker][]Grant), r.cfg.now()
 	}
 	r.grants[w] = append(r.grants[w], Grant{Run: e.Run, In: r.at.until(e.Run)})
+}
+
+// reservedFor reports whether l counts toward the limits that apply to spec.
+func (l *lease) reservedFor(spec *store.Spec) bool {
+	return l.queue.Name == spec.Queue && l.cost == spec.Cost && l.urgent == (spec.Priority == store.Critical) && slices.Equal(l.uses, spec.Uses)
 }
 
 // assign sends the newly leased runs to their workers.

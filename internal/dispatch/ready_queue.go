@@ -173,7 +173,7 @@ func entryOf(r *store.Run, now instant) queuedRun {
 	}
 	return queuedRun{
 		id: r.ID, due: r.Due, clock: r.Clock, since: since,
-		lastAttempt: r.Spec.LastChance(r.Crashes), avoidSession: uint32(r.UnreadableTo()), cost: r.Spec.Cost,
+		lastAttempt: r.Spec.LastChance(r.Crashes), debouncing: r.Debouncing(), avoidSession: uint32(r.UnreadableTo()), cost: r.Spec.Cost,
 	}
 }
 
@@ -191,8 +191,8 @@ func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyUsage) {
 	return e, key
 }
 
-// ended handles a run that finished without a lease. It pops finished runs from the
-// top of the heap so that they are not reported as the oldest pending run; deeper
+// ended handles a pending run that finished or left its position. It pops stale
+// entries from the top of the heap so that they are not reported as the oldest pending run; deeper
 // ones are dropped later.
 func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	if r.Spec.Cost > 1 {
@@ -203,7 +203,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	}
 	for _, k := range [...]*keyUsage{nil, b.limits.keyOf(r)} {
 		if l := b.lanes[b.laneOf(r, b.limits.queue(r.Spec.Queue), k)]; l != nil {
-			for w := &l.heaps[r.Spec.Priority]; len(w.entries) > 0 && st.LiveRun(w.head().id) == nil; {
+			for w := &l.heaps[r.Spec.Priority]; len(w.entries) > 0 && !w.isCurrent(w.head(), st.LiveRun(w.head().id)); {
 				b.pop(w)
 			}
 		}
