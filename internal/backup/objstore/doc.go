@@ -7,7 +7,7 @@
 //
 //	LINEAGE-STARTED-RANDOM/stream.json
 //	LINEAGE-STARTED-RANDOM/snapshots/CREATED-INDEX-WALL.zst
-//	LINEAGE-STARTED-RANDOM/log/ORDER-FIRST-LAST-WALL.zst
+//	LINEAGE-STARTED-RANDOM/log/ORDER-FIRST-LAST-WALL.s2
 //
 // A lineage is a cluster and all clusters restored from it. Times are Unix ns, and
 // WALL is the timestamp of the last entry included. ORDER is the complement of

@@ -1,12 +1,14 @@
 package objstore
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 
+	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
 	"github.com/tinylib/msgp/msgp"
 
@@ -119,7 +121,8 @@ func (r *errorRecorder) Read(p []byte) (int, error) {
 }
 
 // A chunk holds consecutive log entries, each as a MessagePack index, term and
-// data, in a checksummed Zstandard frame.
+// data, in a checksummed S2 stream. Every run passes through it, and S2 takes far
+// less CPU than Zstandard.
 type chunk struct {
 	stream string
 	first  uint64
@@ -132,7 +135,7 @@ const (
 )
 
 func (c chunk) key() string {
-	return fmt.Sprintf("%s-%d-%d-%d.zst", chunkKeyPrefix(c.stream, c.last.Index), c.first, c.last.Index, c.last.Wall)
+	return fmt.Sprintf("%s-%d-%d-%d.s2", chunkKeyPrefix(c.stream, c.last.Index), c.first, c.last.Index, c.last.Wall)
 }
 
 // chunkKeyPrefix sorts just before the keys of all chunks that end at or before last.
@@ -142,26 +145,39 @@ func chunkKeyPrefix(stream string, last uint64) string {
 
 func parseChunk(stream string, o Object) (chunk, bool) {
 	c := chunk{stream: stream}
-	_, err := fmt.Sscanf(o.Key, stream+chunksDir+"%x-%d-%d-%d.zst", new(uint64), &c.first, &c.last.Index, &c.last.Wall)
+	_, err := fmt.Sscanf(o.Key, stream+chunksDir+"%x-%d-%d-%d.s2", new(uint64), &c.first, &c.last.Index, &c.last.Wall)
 	return c, err == nil && c.key() == o.Key && c.first <= c.last.Index
 }
 
-// newEncoder returns a compressor that favors low CPU and memory use.
-func newEncoder(w io.Writer) *zstd.Encoder {
+// newSnapshotEncoder returns a compressor that favors low CPU and memory use.
+func newSnapshotEncoder(w io.Writer) *zstd.Encoder {
 	e, _ := zstd.NewWriter(w, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20)) // the options are valid
 	return e
 }
 
-func encodeEntries(encoder *zstd.Encoder, entries []store.Entry) []byte {
-	size := 0
+// A chunkEncoder encodes chunks, reusing its buffers.
+type chunkEncoder struct {
+	out        bytes.Buffer
+	compressor *s2.Writer
+}
+
+func newChunkEncoder() *chunkEncoder {
+	return &chunkEncoder{compressor: s2.NewWriter(nil, s2.WriterConcurrency(1), s2.WriterBlockSize(64<<10))}
+}
+
+// encode returns a chunk's contents, which are valid until the next call.
+func (c *chunkEncoder) encode(entries []store.Entry) ([]byte, error) {
+	c.out.Reset()
+	c.compressor.Reset(&c.out)
+	var header []byte
 	for _, e := range entries {
-		size += 2*msgp.Uint64Size + msgp.BytesPrefixSize + len(e.Data)
+		header = msgp.AppendUint64(msgp.AppendUint64(header[:0], e.Index), e.Term)
+		header = msgp.AppendBytesHeader(header, uint32(len(e.Data)))
+		_, _ = c.compressor.Write(header) // Close returns any error
+		_, _ = c.compressor.Write(e.Data)
 	}
-	b := make([]byte, 0, size)
-	for _, e := range entries {
-		b = msgp.AppendBytes(msgp.AppendUint64(msgp.AppendUint64(b, e.Index), e.Term), e.Data)
-	}
-	return encoder.EncodeAll(b, nil)
+	err := c.compressor.Close()
+	return c.out.Bytes(), err
 }
 
 // read downloads a chunk and checks that its entries match its key.
@@ -170,9 +186,8 @@ func (c chunk) read(ctx context.Context, b Bucket) (entries []store.Entry, err e
 	if err != nil {
 		return nil, err
 	}
-	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxChunkBytes)) // the options are valid
-	defer decoder.Close()
-	if data, err = decoder.DecodeAll(data, nil); err != nil {
+	decoder := s2.NewReader(bytes.NewReader(data), s2.ReaderAllocBlock(64<<10))
+	if data, err = io.ReadAll(io.LimitReader(decoder, maxChunkBytes)); err != nil {
 		return nil, corruptObject(c.key(), err)
 	}
 

@@ -90,7 +90,7 @@ func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
 	defer spool.Close()           //nolint:errcheck // temporary file
 
 	s := snapshot{stream: w.id, created: w.node.Clock.Now().UnixNano()}
-	logBytes, encoder := w.logBytes.Load(), newEncoder(spoolWriter{spool, w.node.DataDir})
+	logBytes, encoder := w.logBytes.Load(), newSnapshotEncoder(spoolWriter{spool, w.node.DataDir})
 	at, err := w.node.WriteSnapshot(ctx, encoder)
 	if err := errors.Join(err, encoder.Close()); err != nil || !w.leadsIn(w.term) { // the next leader takes over
 		return err

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/klauspost/compress/zstd"
-
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -25,7 +23,7 @@ type streamWriter struct {
 	term uint64
 
 	// Owned by the uploader's goroutine.
-	encoder *zstd.Encoder
+	encoder *chunkEncoder
 	head    position // end of the uploaded log
 	pending *encodedChunk
 
@@ -71,7 +69,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 		return nil, err
 	}
 
-	w := &streamWriter{Uploader: u, id: s.id, term: term, encoder: newEncoder(nil), head: s.Start, firstAttempt: make(chan struct{})}
+	w := &streamWriter{Uploader: u, id: s.id, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
 	if bases := s.bases(); len(bases) > 0 {
 		w.setBase(bases[0])
 	}
@@ -160,6 +158,9 @@ func (w *streamWriter) encodeNext() error {
 	for _, e := range entries {
 		c.last.advance(e)
 	}
-	w.pending = &encodedChunk{c, encodeEntries(w.encoder, entries)}
-	return nil
+	data, err := w.encoder.encode(entries)
+	if err == nil {
+		w.pending = &encodedChunk{c, data}
+	}
+	return err
 }
