@@ -129,8 +129,12 @@ func (c *autopilot) logContact(members raft.Configuration) {
 	}
 }
 
-// maxPromotionLag is how many entries a node may trail by and still be promoted.
-const maxPromotionLag = 1024
+// Limits on how far a node may trail and still be promoted. A voter that is busy
+// catching up answers heartbeats late, which can cost the leader its quorum.
+const (
+	maxPromotionLag   = 1024 // entries
+	maxPromotionBytes = 16 << 20
+)
 
 // promote turns caught-up non-voters into voters.
 func (c *autopilot) promote(ctx context.Context, meta *store.Meta, members raft.Configuration) error {
@@ -138,7 +142,7 @@ func (c *autopilot) promote(ctx context.Context, meta *store.Meta, members raft.
 		rec, known := meta.Node(string(s.ID))
 		reported, ok := c.contacts.recent(string(s.ID))
 		if s.Suffrage == raft.Voter || !known || rec.Observer || !ok || reported.Incarnation != rec.Incarnation ||
-			!c.contacts.caughtUp(rec.ID) {
+			!c.contacts.caughtUp(rec.ID, c.inst.guard.size) {
 			continue
 		}
 

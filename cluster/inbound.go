@@ -38,6 +38,7 @@ func (t *transport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 				}
 			case *raft.AppendEntriesRequest:
 				t.adjustAppend(req)
+				req.LeaderCommitIndex = t.window.limit(t.guard.inner, t.applied(), req.LeaderCommitIndex)
 			case *raft.RequestPreVoteRequest:
 				acceptPromotedCandidate(&req.RPCHeader, t.members())
 			case *raft.RequestVoteRequest:

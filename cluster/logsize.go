@@ -65,6 +65,18 @@ func (s *logSize) add(last uint64, bytes int64) {
 	s.chunks = append(s.chunks, logChunk{last, bytes})
 }
 
+// between estimates the size of the retained entries in (after, upTo].
+func (s *logSize) between(after, upTo uint64) (bytes int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range s.chunks {
+		if after < c.last && c.last <= upTo {
+			bytes += c.bytes
+		}
+	}
+	return bytes
+}
+
 // cut returns the last index to delete so that about keep bytes remain, or 0. It
 // counts those entries as deleted.
 func (s *logSize) cut() uint64 {

@@ -55,12 +55,13 @@ func (c *contactTracker) recent(id string) (peerStatus, bool) {
 	return last.status, ok && time.Since(last.at) < contactTimeout
 }
 
-// caughtUp reports whether a node was within maxPromotionLag entries of the
+// caughtUp reports whether a node was within the promotion limits of the
 // leader when it last reported. Comparing with the leader's current index would
 // never promote a node while the log grows quickly.
-func (c *contactTracker) caughtUp(id string) bool {
+func (c *contactTracker) caughtUp(id string, log *logSize) bool {
 	last, _ := c.last(id)
-	return last.status.Applied > 0 && last.status.Applied+maxPromotionLag >= last.leaderApplied
+	return last.status.Applied > 0 && last.status.Applied+maxPromotionLag >= last.leaderApplied &&
+		log.between(last.status.Applied, last.leaderApplied) <= maxPromotionBytes
 }
 
 // Member is one node's view of a cluster member.

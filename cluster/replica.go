@@ -33,14 +33,25 @@ type replica struct {
 	mu            sync.RWMutex
 	state         *store.State
 	configuration []byte // encoded membership at the applied index
+
+	metaMu   sync.Mutex
+	lastMeta store.Meta // copy of state.Meta(); written under mu too
 }
 
+// meta returns the state's metadata without taking its lock. Connection handshakes
+// need it, and a new leader holds that lock while it indexes the backlog, which can
+// take longer than its lease.
 func (r *replica) meta() *store.Meta {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
+	r.metaMu.Lock()
+	defer r.metaMu.Unlock()
+	return new(r.lastMeta)
+}
 
-	m := r.state.Meta()
-	return &m
+// publishMetaLocked updates the result of meta.
+func (r *replica) publishMetaLocked() {
+	r.metaMu.Lock()
+	defer r.metaMu.Unlock()
+	r.lastMeta = r.state.Meta()
 }
 
 // voters returns the voting status of each member in the applied configuration.
@@ -131,6 +142,7 @@ func (r *replica) apply(l *raft.Log, b *store.Batch) (results []store.Result, er
 	}()
 
 	results, events := r.state.Apply(l.Index, l.Term, b)
+	r.publishMetaLocked() // before OnApply wakes anyone
 	if r.cfg.OnApply != nil {
 		r.cfg.OnApply(r.state, l.Index, b, results, events)
 	}
@@ -180,6 +192,7 @@ func (r *replica) replace(state *store.State, configuration []byte) {
 }
 
 func (r *replica) setApplied(index uint64) {
+	r.publishMetaLocked()
 	r.applied.Store(index)
 	if r.watchers.Load() > 0 {
 		r.advanced.send()

@@ -28,6 +28,7 @@ type transport struct {
 	applied func() uint64
 	members func() raft.Configuration // latest configuration, committed or not
 	done    chan struct{}             // closed by Close
+	window  applyWindow               // owned by relay
 
 	mu          sync.Mutex
 	closed      bool

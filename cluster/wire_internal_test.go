@@ -189,6 +189,7 @@ func newTestConnManager(t *testing.T, peers ...Peer) *connManager {
 	n.replica.state.Apply(1, 1, &store.Batch{Level: 1, Commands: []store.Command{{Kind: store.KindSetCluster, Cluster: &store.SetCluster{
 		ID: "cluster", Put: []store.NodeRecord{{ID: "a", Address: "recorded:1", Incarnation: "right"}},
 	}}}})
+	n.replica.publishMetaLocked()
 	l := &connManager{
 		node: n, cfg: &Config{Peers: peers}, network: unreachableNetwork{},
 		advertised: make(map[string]string), failed: make(map[string]string), processes: make(map[string]peerIdentity),
@@ -256,6 +257,7 @@ func TestConnManager_AuthorizesRaftStreams(t *testing.T) {
 	}
 	l := newTestConnManager(t)
 	l.node.replica.state = store.NewState()
+	l.node.replica.publishMetaLocked()
 	if w := l.authorize(&hello{From: "b", Cluster: "cluster", Stream: uint8(streamRaft), Process: "p"}); w.Rejection != accepted {
 		t.Errorf("node without a cluster rejected a peer: %d %s", w.Rejection, w.Text)
 	}

@@ -28,6 +28,7 @@ var (
 	selected = flag.String("case", "large,limit,small,blocked,drain,queries,cluster", "cases to run; huge is small with 10 million runs")
 	runs     = flag.Int("n", 0, "pending runs (0: the case's default)")
 	size     = flag.Int("size", 0, "bytes per input (0: the case's default)")
+	verbose  = flag.Bool("v", false, "print each node's warnings and errors")
 	profile  = flag.String("cpuprofile", "", "write CPU profiles to PREFIX.OPERATION.pprof")
 )
 
@@ -70,6 +71,9 @@ func run(ctx context.Context, p *program.Program) error {
 		c.run(x, cfg)
 		for _, n := range x.nodes {
 			n.Kill()
+			if *verbose {
+				fmt.Println(n.Log())
+			}
 		}
 		if err := errors.Join(x.err, os.RemoveAll(cfg.Dir)); err != nil {
 			return fmt.Errorf("%s: %w", name, err)

@@ -157,7 +157,7 @@ func (n *node) measure(op string, do func(context.Context) error) (r reply, err 
 	r.Heap = conditions.ReadMemory().Heap
 	r.PeakHeap = max(<-peak, r.Heap)
 	if err == nil {
-		r.Term = internals.Node(n.s).Replica.Raft().Term()
+		r.Term = internals.Node(n.s).Replica.Raft().Status().Term
 	}
 	return r, err
 }

@@ -1,0 +1,43 @@
+package cluster
+
+import "github.com/hashicorp/raft"
+
+// An applyWindow limits the committed entries that a follower holds in memory.
+//
+// Raft reads entries as soon as it learns that they are committed, and queues
+// thousands regardless of their size. A follower that receives a backlog faster
+// than it can flush would hold all of it, so it learns the commit index gradually.
+// Replication is not delayed, and the leader repeats the index even when idle.
+type applyWindow struct {
+	last  uint64  // last index measured
+	sizes []int64 // of the unapplied entries that end at last
+	bytes int64   // sum of sizes
+}
+
+const (
+	applyWindowBytes = 16 << 20
+
+	// applyWindowEntries is the lag that needs no limit, and so no extra log reads.
+	applyWindowEntries = 16
+)
+
+// limit returns the commit index to report to Raft, which is at most commit.
+func (w *applyWindow) limit(log raft.LogStore, applied, commit uint64) uint64 {
+	if commit <= applied+applyWindowEntries {
+		return commit
+	}
+
+	w.last = max(w.last, applied)
+	for uint64(len(w.sizes)) > w.last-applied {
+		w.bytes, w.sizes = w.bytes-w.sizes[0], w.sizes[1:]
+	}
+	for w.last < commit && w.bytes < applyWindowBytes {
+		var l raft.Log
+		if log.GetLog(w.last+1, &l) != nil {
+			return commit // the rest is in the current request, or Raft gets the same error
+		}
+		size := int64(len(l.Data))
+		w.last, w.bytes, w.sizes = w.last+1, w.bytes+size, append(w.sizes, size)
+	}
+	return min(commit, w.last)
+}

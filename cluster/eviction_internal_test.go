@@ -1,0 +1,90 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/memstore"
+)
+
+// OnLead holds the state's lock for a time proportional to the backlog. If that
+// blocked handshakes, the new leader could not send heartbeats.
+func TestReplica_MetaIsReadableDuringOnLead(t *testing.T) {
+	n, _ := nodeWithRuns(t, 1)
+	r := n.replica
+	r.advance(7, 1)
+
+	var index uint64
+	r.cfg = &Setup{OnLead: func(*store.State, bool) { index = r.meta().Index }}
+	if r.lead(true, func() {}); index != 7 {
+		t.Errorf("got index %d, want 7", index)
+	}
+}
+
+func TestLoadPayloads_ReplacesOutdatedRecord(t *testing.T) {
+	storage := memstore.New(memstore.Options{})
+	cfg, err := Setup{ID: "a", Storage: storage, Eviction: &store.Eviction{Source: storage}}.withDefaults()
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := newNode(t.Context(), cfg)
+	defer n.cancel()
+	if err := n.flusher.load(); err != nil {
+		t.Fatal(err)
+	}
+	st, id := n.replica.state, testRunID(0)
+	applyAndFlush := func(commands ...store.Command) {
+		st.Apply(st.Meta().Index+1, 1, &store.Batch{Commands: commands})
+		if err := n.flusher.flush(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	attempt := func(fence uint64, checkpoint string, outcome store.Outcome) {
+		applyAndFlush(
+			store.Command{Kind: store.KindLease, Lease: &store.Lease{Session: 1, Runs: []store.RunID{id}}},
+			store.Command{Kind: store.KindCheckpoint, Checkpoint: &store.Checkpoint{Run: id, Fence: fence, Data: []byte(checkpoint)}},
+			store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{{Run: id, Fence: fence, Outcome: outcome}}}},
+		)
+	}
+
+	applyAndFlush(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Tasks: []string{"t"}}}, enqueueOf(0, 1))
+	attempt(1, "first", store.OutcomeSnoozed)
+	outdated := st.LiveRun(id)
+	for i, outcome := range []store.Outcome{store.OutcomeSnoozed, store.OutcomePermanent} {
+		attempt(uint64(i+2), outcome.String(), outcome)
+		runs := []*store.Run{outdated}
+		if err := n.LoadPayloads(runs); err != nil || string(runs[0].More.Checkpoint) != outcome.String() {
+			t.Errorf("got checkpoint %q, %v, want %q", runs[0].More.Checkpoint, err, outcome)
+		}
+	}
+}
+
+func TestApplyWindow_LimitsUnappliedBytes(t *testing.T) {
+	log, data := raft.NewInmemStore(), make([]byte, applyWindowBytes/4)
+	for index := uint64(1); index <= 100; index++ {
+		l := &raft.Log{Index: index}
+		if index <= 10 || index > 50 { // the others are no-ops
+			l.Data = data
+		}
+		if err := log.StoreLog(l); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	var w applyWindow
+	for _, step := range []struct{ applied, commit, want uint64 }{
+		{0, 100, 4},
+		{0, 100, 4},
+		{2, 100, 6},
+		{10, 100, 54},
+		{10, 40, 40},
+		{90, 100, 100},
+		{99, 116, 116},
+	} {
+		if got := w.limit(log, step.applied, step.commit); got != step.want {
+			t.Errorf("%+v: got %d", step, got)
+		}
+	}
+}
