@@ -101,6 +101,7 @@ type blockCursor struct {
 	runs     []packedRun // candidates from the open block, consumed from the end
 	bound    []byte      // exclusive upper bound of unopened blocks
 	index    []byte      // remaining filter index, or nil
+	ahead    readAhead
 }
 
 // next returns the next run's ID and true or, between blocks, an exclusive upper
@@ -343,6 +344,7 @@ func (w *runScan) step(p *blockCursor) {
 func (w *runScan) open(p *blockCursor) {
 	w.blocks++
 	key, row := p.key, p.row
+	p.ahead.visit(row)
 	if p.bound = key; w.filter.passes(key, row) {
 		runs, err := openBlock(p.runs, p.path, key, row)
 		if err != nil {

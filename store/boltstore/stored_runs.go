@@ -38,6 +38,7 @@ type runFinder struct {
 	live   *bbolt.Cursor
 	block  []packedRun // the last block of live runs read
 	reader runReader
+	ahead  readAhead
 }
 
 // find returns a live run, or else its latest history row, or nil.
@@ -45,6 +46,7 @@ func (f *runFinder) find(id *store.RunID) (r *store.Run, err error) {
 	at, found := searchRun(f.block, id[:])
 	if !found {
 		if key, row := floor(f.live, id[:]); key != nil {
+			f.ahead.visit(row)
 			if f.block, err = openBlock(f.block[:0], runsBucket, key, row); err != nil {
 				return nil, err
 			}

@@ -1,0 +1,30 @@
+package boltstore
+
+import "unsafe"
+
+// readAheadBytes is the size and alignment of the ranges that are prefetched.
+const readAheadBytes = 512 << 10
+
+// A readAhead prefetches the file around rows that are read in sequence, in either
+// direction. bbolt disables the kernel's read-ahead, so a backlog that is not in
+// the page cache would otherwise be read one page at a time.
+type readAhead struct {
+	start uintptr // of the range that holds the last row
+	rows  int     // consecutive rows in that range
+}
+
+// visit notes that a row of the mapped file is about to be read.
+func (a *readAhead) visit(row []byte) {
+	if start := uintptr(unsafe.Pointer(unsafe.SliceData(row))) &^ (readAheadBytes - 1); start != a.start {
+		a.start, a.rows = start, 0
+	}
+
+	// A leaf has at least two rows, so fewer than three do not show that the
+	// leaves are adjacent.
+	if a.rows++; a.rows == 3 {
+		prefetch(a.start, readAheadBytes)
+	}
+	if len(row) > readAheadBytes/8 {
+		prefetch(a.start, uintptr(readAheadBytes+len(row)))
+	}
+}
