@@ -114,6 +114,21 @@ func TestBacklog_ViewsAndRestoresHaveEvictedInputs(t *testing.T) {
 	})
 }
 
+// overwriteStored replaces text in the database of a running node.
+func overwriteStored(t *testing.T, dir, from, to string) {
+	t.Helper()
+	f, err := os.OpenFile(filepath.Join(dir, "state.db"), os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	data, err := io.ReadAll(f)
+	if err == nil {
+		_, err = f.WriteAt([]byte(to), int64(bytes.Index(data, []byte(from))))
+	}
+	apitest.WantErr(t, "overwrite", err, nil)
+}
+
 func TestBacklog_CorruptInputNeverReachesHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var seen apitest.LineRecorder
@@ -123,19 +138,7 @@ func TestBacklog_CorruptInputNeverReachesHandler(t *testing.T) {
 		id := apitest.Enqueue(t, s, apitest.Echo, "pay 100", scheduler.In(time.Minute)).ID()
 		flushAndWantEvicted(t, s, id)
 
-		overwrite := func(from, to string) {
-			f, err := os.OpenFile(filepath.Join(dir, "state.db"), os.O_RDWR, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer f.Close()
-			data, err := io.ReadAll(f)
-			if err == nil {
-				_, err = f.WriteAt([]byte(to), int64(bytes.Index(data, []byte(from))))
-			}
-			apitest.WantErr(t, "overwrite", err, nil)
-		}
-		overwrite("pay 100", "pay 900")
+		overwriteStored(t, dir, "pay 100", "pay 900")
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
 
@@ -147,11 +150,29 @@ func TestBacklog_CorruptInputNeverReachesHandler(t *testing.T) {
 		}
 
 		// Nothing is lost if the fault was transient.
-		overwrite("pay 900", "pay 100")
+		overwriteStored(t, dir, "pay 900", "pay 100")
 		if r, err := s.Await(t.Context(), id); err != nil || r.State != scheduler.Succeeded || r.Attempt != 1 {
 			t.Errorf("Await: got %v after %d attempts, %v", r.State, r.Attempt, err)
 		}
 		apitest.WantLines(t, "calls", seen.Take(), "pay 100")
+	})
+}
+
+func TestBacklog_HealthyNodeStartsRunThatIsCorruptOnLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
+			return []scheduler.Option{apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
+		})
+		leader := c.Leader()
+		follower := c.Nodes[map[string]string{"a": "b", "b": "c", "c": "a"}[leader]]
+		f := apitest.Enqueue(t, follower, apitest.Echo, "pay 100", scheduler.In(2*time.Second))
+		flushAndWantEvicted(t, c.Nodes[leader], f.ID())
+		overwriteStored(t, c.Dirs[leader], "pay 100", "pay 900")
+		defer overwriteStored(t, c.Dirs[leader], "pay 900", "pay 100") // for a clean shutdown
+
+		if got, err := f.Wait(apitest.Context(t)); got != "pay 100" || err != nil {
+			t.Errorf("Wait: got %q, %v", got, err)
+		}
 	})
 }
 
@@ -235,5 +256,51 @@ func TestBacklog_ExpiryIsFlushedInBoundedCommits(t *testing.T) {
 		if got := apitest.Live(t, s); got != 0 {
 			t.Errorf("%d runs did not expire", got)
 		}
+	})
+}
+
+func TestBacklog_LimitsInputsLoadedAhead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const runs, size = 12, 1_000_000
+		disk, _ := withSlowReads()
+		s := apitest.Start(t, disk, apitest.TinyRunCache, scheduler.WithMaxPayload(1<<20),
+			scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) { return "", nil }))
+		due := time.Now().Add(time.Minute)
+		for range runs {
+			apitest.Enqueue(t, s, apitest.Echo, strings.Repeat("x", size), scheduler.At(due))
+		}
+
+		time.Sleep(time.Until(due) - 10*time.Millisecond)
+		apitest.Root.Node(s).Replica.View(func(st *store.State) {
+			if got, want := len(slices.Collect(st.LeasedRuns())), 8<<20/size+1; got != want {
+				t.Errorf("%d runs were leased early, want %d", got, want)
+			}
+		})
+		time.Sleep(time.Minute)
+		if got := apitest.Live(t, s); got != 0 {
+			t.Errorf("%d runs did not finish", got)
+		}
+	})
+}
+
+func TestBacklog_CleanupDoesNotWaitForUndeliveredStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var seen apitest.LineRecorder
+		flow := scheduler.NewJob[int]("flow")
+		disk, _ := withSlowReads()
+		s := apitest.Start(t, disk, scheduler.WithRunCache(1),
+			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { seen.Add("%s", in); return "", nil }),
+			scheduler.WithFunc(flow, func(ctx context.Context, _ int) error {
+				apitest.Echo.Step(ctx, "work", "work", scheduler.In(time.Minute))
+				apitest.Echo.Step(ctx, "cleanup", "cleanup", scheduler.Finally())
+				return nil
+			}))
+		id := apitest.Enqueue(t, s, flow, 0).ID()
+
+		time.Sleep(time.Minute + 100*time.Millisecond) // the step is leased and being loaded
+		cancel := store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: store.RunID(id)}}
+		apitest.WantErr(t, "cancel", apitest.Root.Node(s).Replica.Call(t.Context(), cancel), nil)
+		time.Sleep(10 * time.Second)
+		apitest.WantLines(t, "calls", seen.Take(), "cleanup")
 	})
 }
