@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/store"
 )
 
 // clockCheck verifies a leader's wall clock against its peers.
@@ -64,7 +66,7 @@ func (c *clockCheck) settleLeap(term uint64) {
 
 	steady, ahead := time.Now(), n.clocks.wallAhead()
 	for n.Leading() && n.Term() == term {
-		meta := n.replica.meta()
+		meta := c.baseline()
 		leap := meta.Leap
 		if leap == nil && n.clocks.leapEnd.Load() == 0 {
 			return
@@ -87,6 +89,18 @@ func (c *clockCheck) settleLeap(term uint64) {
 			return
 		}
 	}
+}
+
+// baseline returns the timestamps from which to measure downtime. Only a sole voter
+// uses the last synchronized reading: in a larger cluster it may be from an old
+// leader, and peers have verified the later timestamps.
+func (c *clockCheck) baseline() *store.Meta {
+	n := c.node
+	meta := n.replica.meta()
+	if n.conns != nil && !soleVoter(c.inst.members(), n.cfg.ID) {
+		meta.Known = nil
+	}
+	return meta
 }
 
 // verified reports whether a quorum agrees with the local wall clock or, for a sole

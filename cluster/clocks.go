@@ -140,10 +140,11 @@ func (c *clusterClock) synchronized(b *store.Batch) bool {
 	return synced
 }
 
-// stamp sets b's timestamps. It also marks b with any unverified jump in elapsed
-// time, or the correction of such a jump, that m does not record yet.
+// stamp sets b's timestamps. It also marks b with what m does not record yet: a
+// synchronized clock, an unverified jump in elapsed time, or its correction.
 func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
+	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)
 
 	if leapt := c.leapEnd.Load(); leapt != 0 && (m.Leap == nil || m.Leap.To() < leapt) {
 		b.Leap = store.LeapInDoubt

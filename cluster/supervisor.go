@@ -229,11 +229,12 @@ func (s *supervisor) establishLeadership(inst *raftInstance) bool {
 		return false // LeaderCh also signals a reelection
 	}
 
+	baseline := check.baseline()
 	begin := func() {
 		now := time.Now()
 		n.term.Store(term)
 		n.leaderSince.Store(&now)
-		n.clocks.start(n.replica.state.Meta(), verified)
+		n.clocks.start(*baseline, verified)
 	}
 	if !n.replica.lead(true, begin) {
 		return false

@@ -6,11 +6,25 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
 func TestBootClock_HoldsDelayedRunsUntilSynchronized(t *testing.T) {
+	t.Run("single node", func(t *testing.T) { testBootClock(t, apitest.Start) })
+	t.Run("cluster of one", func(t *testing.T) {
+		testBootClock(t, func(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
+			return apitest.Start(t, append(opts, scheduler.WithCluster(cluster.Config{
+				ID: "a", Bind: "a:1", Peers: []cluster.Peer{{ID: "a", Address: "a:1"}},
+				Secret: apitest.Secret, Network: sim.NewNetwork(1, sim.LinkConfig{}).Host("a"),
+			}))...)
+		})
+	})
+}
+
+func testBootClock(t *testing.T, start func(*testing.T, ...scheduler.Option) *scheduler.Scheduler) {
 	const day = 24 * time.Hour
 	for name, tt := range map[string]struct {
 		syncedBefore, syncsAfter bool
@@ -27,7 +41,7 @@ func TestBootClock_HoldsDelayedRunsUntilSynchronized(t *testing.T) {
 				c := apitest.ClockAt(apitest.Epoch)
 				c.SetSynchronised(tt.syncedBefore)
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
-				s := apitest.Start(t, opts...)
+				s := start(t, opts...)
 				delayed := []scheduler.RunID{
 					apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(day)).ID(),
 					apitest.Enqueue(t, s, apitest.Echo, "", scheduler.At(c.Now().Add(day))).ID(),
@@ -36,7 +50,7 @@ func TestBootClock_HoldsDelayedRunsUntilSynchronized(t *testing.T) {
 
 				c.Step(3 * day)
 				c.SetSynchronised(false)
-				s = apitest.Start(t, opts...)
+				s = start(t, opts...)
 				fresh := apitest.Enqueue(t, s, apitest.Echo, "")
 				time.Sleep(time.Minute)
 				apitest.WantState(t, s, fresh.ID(), scheduler.Succeeded)

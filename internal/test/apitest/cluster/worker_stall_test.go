@@ -2,14 +2,17 @@ package cluster_test
 
 import (
 	"context"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
@@ -65,5 +68,44 @@ func TestHealth_ReportsUnstoredRunLogs(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		wantHealthReason(t, s, "stalled", false)
+	})
+}
+
+// An egressFirewall can reject a node's outgoing connections.
+type egressFirewall struct {
+	cluster.Network
+	blocking atomic.Bool
+}
+
+func (f *egressFirewall) Dial(ctx context.Context, address string) (net.Conn, error) {
+	if f.blocking.Load() {
+		return nil, os.ErrPermission
+	}
+	return f.Network.Dial(ctx, address)
+}
+
+// The leader opens the replication connection, so the follower otherwise looks healthy.
+func TestHealth_ReportsWorkerWithoutSession(t *testing.T) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option {
+		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
+	}, func(w *apitest.SimCluster) {
+		id := w.Followers()[0]
+		w.Stop(id)
+		firewall := &egressFirewall{Network: w.Net.Host(id)}
+		s := w.NewNode(id, cluster.Config{Peers: w.Peers(), Network: firewall})
+		if err := s.Start(w.T.Context()); err != nil {
+			w.T.Fatal(err)
+		}
+
+		firewall.blocking.Store(true)
+		w.Net.Reset(id, w.Leader())
+		time.Sleep(5 * time.Second)
+		wantHealthReason(w.T, s, "stalled", false)
+		time.Sleep(10 * time.Second)
+		wantHealthReason(w.T, s, "worker is stalled: no session with the leader", true)
+
+		firewall.blocking.Store(false)
+		time.Sleep(20 * time.Second)
+		wantHealthReason(w.T, s, "stalled", false)
 	})
 }
