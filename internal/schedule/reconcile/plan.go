@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -56,17 +57,15 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 
 	defs := proposed.Schedules
 	if files != nil {
-		for _, w := range files.Warnings {
-			f := forecast.Finding{Schedule: w.Schedule, Where: w.Pos.String()}
-			f.Severity, f.Rule, f.Text = cron.Warning, ruleScheduleFile, w.Text
-			p.Rejected = append(p.Rejected, f)
-		}
+		p.addWarnings(files.Warnings)
 		defs = append(slices.Clip(defs), files.Definitions...)
 		for _, f := range findUndeclared(p.records(), r.cfg.InCode(), files) {
 			if f.owner.Prune {
 				p.Schedules = slices.DeleteFunc(p.Schedules, func(sc forecast.Schedule) bool { return sc.ID == f.sc.ID })
 			}
 		}
+	} else if applied := r.fileWarnings.Load(); applied != nil && len(defs) == 0 {
+		p.addWarnings(*applied)
 	}
 
 	at := make(map[string]int)
@@ -94,6 +93,14 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 		p.History.Undeclared = *gone
 	}
 	return p, nil
+}
+
+func (p *Plan) addWarnings(warnings []schedfile.Warning) {
+	for _, w := range warnings {
+		f := forecast.Finding{Schedule: w.Schedule, Where: w.Pos.String()}
+		f.Severity, f.Rule, f.Text = cron.Warning, ruleScheduleFile, w.Text
+		p.Rejected = append(p.Rejected, f)
+	}
 }
 
 func byID(a, b forecast.Schedule) int { return cmp.Compare(a.ID, b.ID) }

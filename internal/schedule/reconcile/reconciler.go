@@ -29,10 +29,11 @@ type Reconciler struct {
 	node *node.Node
 	log  *slog.Logger
 
-	filesErr      atomic.Pointer[error]    // why the files were rejected
-	filesDeferred atomic.Pointer[error]    // why declarations in files are deferred
-	codeDeferred  atomic.Pointer[error]    // why declarations in code are deferred
-	undeclared    atomic.Pointer[[]string] // IDs of stored schedules that are no longer declared
+	filesErr      atomic.Pointer[error]               // why the files were rejected
+	fileWarnings  atomic.Pointer[[]schedfile.Warning] // of the files that were last applied
+	filesDeferred atomic.Pointer[error]               // why declarations in files are deferred
+	codeDeferred  atomic.Pointer[error]               // why declarations in code are deferred
+	undeclared    atomic.Pointer[[]string]            // IDs of stored schedules that are no longer declared
 
 	sourcesErr atomic.Pointer[error] // why sources are failing
 

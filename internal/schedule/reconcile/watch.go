@@ -109,6 +109,7 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 	for _, w := range set.Warnings[:min(len(set.Warnings), schedfile.MaxReported)] {
 		r.log.Warn("possible mistake in schedule file", keyPath, w.Pos.String(), keyError, w.Text)
 	}
+	r.fileWarnings.Store(new(set.Warnings))
 	r.filesErr.Store(nil)
 	r.log.Info("schedule files applied", keyPath, r.cfg.origins(), keySchedules, len(set.Definitions))
 	return handled

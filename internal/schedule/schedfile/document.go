@@ -28,22 +28,38 @@ const MaxEntries = 400_000
 
 var errTooManyEntries = fmt.Errorf("more than %d list items and fields: split the schedules into several files", MaxEntries)
 
-// countEntries estimates the entries of a document by its punctuation, because the
-// YAML library cannot be stopped while it builds the tree. Punctuation in strings
-// and comments counts too.
+// countEntries estimates the list items and mapping entries of a document without
+// building its tree.
 func countEntries(text []byte, isJSON bool) (n int) {
-	for i, c := range text {
-		switch c {
-		case ',', '[', '{':
+	if !isJSON {
+		return countYAMLEntries(text)
+	}
+	for i, quoted := 0, false; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case !quoted && (c == ',' || c == '[' || c == '{'):
 			n++
-		case ':', '?':
-			if !isJSON { // in YAML, a key starts a mapping even without braces
-				n++
-			}
-		case '-':
-			if !isJSON && (i+1 == len(text) || text[i+1] <= ' ' || text[i+1] >= utf8.RuneSelf) {
-				n++
-			}
+		}
+	}
+	return n
+}
+
+// countYAMLEntries counts punctuation, because the YAML library cannot be stopped
+// while it builds the tree. Punctuation in strings and comments counts too.
+func countYAMLEntries(text []byte) (n int) {
+	keyCounted := false // a comma or brace already accounts for the next colon
+	for i, c := range text {
+		beforeSpace := i+1 == len(text) || text[i+1] <= ' ' || text[i+1] >= utf8.RuneSelf
+		switch {
+		case c == ',', c == '{':
+			n, keyCounted = n+1, true
+		case c == ':' && keyCounted:
+			keyCounted = false
+		case c == '[', c == '?', beforeSpace && (c == ':' || c == '-'):
+			n++
 		}
 	}
 	return n

@@ -70,3 +70,14 @@ func TestParse_LimitsEntries(t *testing.T) {
 		}
 	}
 }
+
+func TestParse_DoesNotCountTextAsEntries(t *testing.T) {
+	for name, text := range map[string]string{
+		"JSON commas": `{"schedules": [{"id": "a", "task": "b", "input": "\"` + strings.Repeat(",", schedfile.MaxEntries) + `"}]}`,
+		"YAML colons": "schedules: [{id: a, task: b, input: '" + strings.Repeat(":0", schedfile.MaxEntries) + "'}]",
+	} {
+		if _, err := schedfile.Parse("x", []byte(text)); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

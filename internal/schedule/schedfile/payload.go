@@ -43,10 +43,12 @@ func (p *parser) payload(n *yaml.Node) any {
 	}
 }
 
+// payloadObject converts a mapping. Its warnings do not quote the input, because they
+// are logged and shown to users who may not read inputs.
 func (p *parser) payloadObject(n *yaml.Node) map[string]any {
 	duplicate := p.duplicateKey
 	if p.isJSON { // JSON permits duplicates
-		duplicate = func(key *yaml.Node) { p.warn(key, "duplicate key %.64q: only its last value is used", key.Value) }
+		duplicate = func(key *yaml.Node) { p.warn(key, "duplicate key: only its last value is used") }
 	}
 
 	object := make(map[string]any)
@@ -55,9 +57,9 @@ func (p *parser) payloadObject(n *yaml.Node) map[string]any {
 		case bare && (e.key.Tag == "!!int" || e.key.Tag == "!!float"): // {amount: 1,50}
 			p.fail(e.key, fmt.Errorf("key %.64q has no value: write numbers without commas", e.key.Value))
 		case bare:
-			p.warn(e.key, "key %.64q has no value: %s", e.key.Value, bareKeyHint)
+			p.warn(e.key, "this key has no value: %s", bareKeyHint)
 		case e.key.Style == yaml.DoubleQuotedStyle && e.value.Kind == yaml.ScalarNode && hasJSONComment(e.value):
-			p.warn(e.value, "%.64q is parsed as a string: start comments with #, or quote the value", e.value.Value)
+			p.warn(e.value, "this value is parsed as a string: start comments with #, or quote the value")
 		}
 		object[e.key.Value] = p.payload(e.value)
 	}
