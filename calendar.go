@@ -30,7 +30,12 @@ func (c Calendar) MarshalJSON() ([]byte, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	return reconcile.MarshalExclusions(c.except)
+	return reconcile.MarshalExclusions(c.withSources())
+}
+
+// withSources returns the exclusions, including the text of their iCalendar files.
+func (c Calendar) withSources() []store.Exclusion {
+	return reconcile.AttachICSSources(c.except, c.icsFiles)
 }
 
 // Except excludes the times in the calendars from a trigger. Excluded times are not
@@ -94,7 +99,7 @@ func BlackoutWindow(expr string, length time.Duration) Calendar {
 // and canceled occurrences applied. Dates and floating times use the trigger's zone.
 // Holiday feeds often list ordinary working days too; use [ICSEvents] to omit them.
 //
-// Only the times of the events are stored. The limits are 4 MiB for the file,
+// A schedule stores only the event times. The limits are 4 MiB for the file,
 // 256 KiB for its times, daily recurrence and 20,000 occurrences per year.
 func ICS(file []byte) Calendar { return ICSEvents(file, ICSFilter{}) }
 
@@ -144,7 +149,7 @@ func WithCalendar(name string, c Calendar) Option {
 		if o.calendars == nil {
 			o.calendars = make(map[string][]store.Exclusion)
 		}
-		o.calendars[name] = c.except
+		o.calendars[name] = c.withSources()
 	})
 }
 
@@ -163,7 +168,7 @@ func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (e
 		return err
 	}
 	return componentsOf(s).node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
-		Calendar: store.Calendar{Name: name, Except: c.except},
+		Calendar: store.Calendar{Name: name, Except: c.withSources()},
 	}})
 }
 

@@ -170,8 +170,15 @@ var timeProperties = map[string]bool{
 	"STATUS": true, "TRANSP": true, "TZID": true, "TZOFFSETFROM": true, "TZOFFSETTO": true,
 }
 
+// importedHeader starts a calendar that package icalendar wrote. Without it, the
+// calendar's VTIMEZONE components would be ignored.
+const importedHeader = "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:escapement\n"
+
 // onlyDates strips an iCalendar file down to its timeProperties.
 func onlyDates(file []byte) (kept []byte) {
+	if body, ok := bytes.CutPrefix(file, []byte(importedHeader)); ok {
+		kept, file = []byte(importedHeader), body
+	}
 	keeps := false
 	for line := range bytes.Lines(file) {
 		if line[0] != ' ' && line[0] != '\t' { // otherwise it is a continuation line

@@ -28,7 +28,7 @@ const maxCachedCalendars = 256
 
 var (
 	workdayLine   = regexp.MustCompile(`\n(SUMMARY|X-APPLE-SPECIAL-DAY).*(` + workdayText.String() + `)`)
-	unappliedLine = regexp.MustCompile(`\n(RECURRENCE-ID|STATUS:CANCELL?ED)`)
+	unappliedLine = regexp.MustCompile(`\n(RECURRENCE-ID|EXRULE|STATUS:CANCELL?ED)`)
 )
 
 // Load parses a stored calendar. Dates and floating times are in zone. The error is

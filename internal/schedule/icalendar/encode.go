@@ -10,6 +10,7 @@ import (
 
 const (
 	header = "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:escapement\n"
+	footer = "END:VCALENDAR\n"
 
 	// emptyEvent has no occurrences. A stored calendar needs at least one event.
 	emptyEvent = "DTSTART;VALUE=DATE:19700101\nEXDATE;VALUE=DATE:19700101\n"
@@ -97,7 +98,7 @@ func (w *encoder) bytes() []byte {
 	for _, props := range sortedSet(w.events) {
 		b = fmt.Appendf(b, "BEGIN:VEVENT\n%sEND:VEVENT\n", props)
 	}
-	return append(b, "END:VCALENDAR\n"...)
+	return append(b, footer...)
 }
 
 // encodeEnd returns a DURATION line, which is independent of the start, or a DTEND

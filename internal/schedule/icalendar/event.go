@@ -123,7 +123,7 @@ func (m *importer) parsePeriod(start, end property) (p period, err *Error) {
 // parseOccurrence parses an RDATE, EXDATE or RECURRENCE-ID of an event.
 func (m *importer) parseOccurrence(p property, start dateTime) (dateTime, *Error) {
 	t, err := m.zones.parse(p)
-	m.corrected = m.corrected || t.allDay != start.allDay
+	m.corrected = m.corrected || t.allDay != start.allDay || t.zone == nil && start.zone != nil
 	return t.like(start), err
 }
 

@@ -13,6 +13,7 @@ type series struct {
 	included bool
 	first    period
 	removed  map[int64]dateTime // excluded and overridden starts, by Unix time
+	ruledOut map[int64]bool     // starts that an EXRULE excludes, by Unix time
 	shifts   []shift            // sorted by from
 }
 
@@ -33,7 +34,7 @@ func (m *importer) addSeries(e *event, overrides []*event) (err *Error) {
 	if s.first, err = m.firstPeriod(e); err != nil {
 		return err
 	}
-	if err := m.readExceptions(s, overrides); err != nil {
+	if err := cmp.Or(m.readExceptions(s, overrides), m.readExclusionRules(s)); err != nil {
 		return err
 	}
 
@@ -65,9 +66,6 @@ func (m *importer) addSeries(e *event, overrides []*event) (err *Error) {
 
 // readExceptions fills s.removed and s.shifts, and writes the moved occurrences.
 func (m *importer) readExceptions(s *series, overrides []*event) *Error {
-	if p := s.get("EXRULE"); p.value != "" {
-		return &Error{Line: p.line, Msg: "EXRULE is obsolete and not supported: list the dates in EXDATE"}
-	}
 	for p := range s.items("EXDATE") {
 		t, err := m.parseOccurrence(p, s.first.start)
 		if err != nil {
@@ -99,8 +97,36 @@ func (m *importer) readExceptions(s *series, overrides []*event) *Error {
 	return nil
 }
 
+// readExclusionRules fills s.ruledOut. RFC 5545 deprecates EXRULE, but older files
+// still use it.
+func (m *importer) readExclusionRules(s *series) *Error {
+	s.ruledOut = make(map[int64]bool)
+	for p := range s.all("EXRULE") {
+		m.corrected = true
+		r, err := parseRule(p, s.first.start, new(expansionCost))
+		if err != nil {
+			return err
+		}
+		for t := range r.from(0) {
+			s.ruledOut[t.Unix()] = true
+		}
+		if err := m.charge(r.days.steps); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // addRule writes the occurrences of one RRULE.
 func (m *importer) addRule(s *series, r *rule) {
+	if len(s.ruledOut) > 0 { // the stored form supports only EXDATE
+		for t := range r.from(0) {
+			if s.ruledOut[t.Unix()] {
+				s.removed[t.Unix()] = t
+			}
+		}
+	}
+
 	switch {
 	case len(s.shifts) > 0: // a shifted rule is not always an RRULE, so list its occurrences
 		for t := range r.from(0) {
@@ -116,7 +142,7 @@ func (m *importer) addRule(s *series, r *rule) {
 
 // addOccurrence writes one occurrence, subject to the exceptions of its series.
 func (m *importer) addOccurrence(s *series, p period) {
-	if _, removed := s.removed[p.start.Unix()]; removed {
+	if _, removed := s.removed[p.start.Unix()]; removed || s.ruledOut[p.start.Unix()] {
 		return
 	}
 	included := s.included

@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
@@ -186,7 +187,7 @@ func exclusionFields(x *store.Exclusion) (list []exceptFields) {
 	if len(list) > 0 {
 		return list
 	}
-	f := exceptFields{Calendar: x.Calendar, Window: x.Expr, Length: duration(x.Length), ICS: string(x.ICS)}
+	f := exceptFields{Calendar: x.Calendar, Window: x.Expr, Length: duration(x.Length), ICS: string(icalendar.Source(x.ICS))}
 	for _, day := range x.Days {
 		f.Days = append(f.Days, time.Unix(int64(day)*86_400, 0).UTC().Format(time.DateOnly))
 	}

@@ -33,6 +33,19 @@ func (f ICSFile) Exclusion() store.Exclusion {
 	return store.Exclusion{ICS: f.Data, DefinesZones: f.DefinesZones}
 }
 
+// AttachICSSources returns a copy of list in which the exclusions imported from files
+// also hold the original text, so that it can be read back. It is for named
+// calendars; a copy in every schedule would be too large.
+func AttachICSSources(list []store.Exclusion, files []ICSFile) []store.Exclusion {
+	list = slices.Clone(list)
+	for i := range list {
+		if len(files) > 0 && bytes.Equal(list[i].ICS, files[0].Data) { // both are in the same order
+			list[i].ICS, files = icalendar.AttachSource(files[0].Data, files[0].verbatim), files[1:]
+		}
+	}
+	return list
+}
+
 // readICS imports the file that x refers to. The path is confined to dir, so that
 // schedule authors cannot read arbitrary files.
 func readICS(dir string, x *schedfile.Except) (ICSFile, error) {
