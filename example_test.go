@@ -216,6 +216,16 @@ func ExampleWithMaxPayload() {
 	// Output: true
 }
 
+func ExampleWithRunCache() {
+	dir, _ := os.MkdirTemp("", "example")
+	defer os.RemoveAll(dir)
+
+	// Hold up to 256 MiB of pending runs in memory, to spare a slow disk.
+	s := begin(scheduler.WithDataDir(dir), scheduler.WithRunCache(256<<20))
+	defer s.Shutdown(context.Background())
+	// Output:
+}
+
 func ExampleWithRetention() {
 	s := begin(scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour, MaxRuns: 1_000_000}))
 	defer s.Shutdown(context.Background())

@@ -38,6 +38,7 @@ func TestDefaults_MatchConstants(t *testing.T) {
 		"Schedule file nesting depth":           schedfile.MaxDepth,
 		"iCalendar file size":                   byteSize(icalendar.MaxFile),
 		"Stored times of an iCalendar file":     byteSize(icalendar.MaxStored),
+		"`WithRunCache`":                        byteSize(store.DefaultCacheBytes),
 		"Steps per run":                         store.MaxSteps,
 		"Dependencies per step":                 store.MaxNeeds,
 		"Cleanup's wait for a canceled handler": store.StopTimeout,
