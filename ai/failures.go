@@ -133,7 +133,8 @@ func newTraitExtractor(ctx context.Context, sched *scheduler.Scheduler) (traitEx
 func (s *traitExtractor) traits(ctx context.Context, r *scheduler.Run) []string {
 	const young = 10 * time.Minute
 	list := []string{"queue " + r.Queue, fmt.Sprintf("the hour from %02d:00 UTC", r.ID.Time().UTC().Hour())}
-	if w, known := s.workers[r.Worker]; known {
+	// A run from before the worker's last restart belongs to another process.
+	if w, known := s.workers[r.Worker]; known && !cmp.Or(r.Started, r.Created).Before(w.Since) {
 		if w.App != "" {
 			list = append(list, "release "+w.App)
 		}

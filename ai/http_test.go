@@ -69,7 +69,7 @@ func TestHandler(t *testing.T) {
 			{"bob", "POST", "/ask?right=raed", `{"text": "Hello"}`, 400, "raed"},
 			{"bob", "POST", "/proposals/" + p.ID + "/reject", `{"digest": "x"}`, 409, ""},
 			{"eve", "GET", "/findings", "", 403, "who are you?"},
-			{"viewer", "POST", "/proposals/" + p.ID + "/approve", string(approval), 403, "right"},
+			{"viewer", "POST", "/proposals/" + p.ID + "/approve", string(approval), 403, "permission"},
 			{"bob", "POST", "/proposals/" + p.ID + "/approve", `{"digest": "x"}`, 409, "digest does not match"},
 			{"bob", "POST", "/proposals/" + p.ID + "/drop", `{}`, 404, "want approve"},
 			{"bob", "POST", "/proposals/" + p.ID + "/approve", string(approval), 200, `"state":"watched"`},
