@@ -122,23 +122,27 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
-	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for _, w := range componentsOf(s).node.Peers.Workers(ctx) {
-		own := slices.DeleteFunc(slices.Sorted(slices.Values(w.Tasks)), isBuiltinTask)
-		one := Worker{
-			Node: w.Node, Remote: w.Worker, Connected: w.Attached, Runs: w.Runs, App: w.App, Generation: w.Gen, Slots: int(w.Slots),
-			Tasks: own, Stopping: w.Stops, Since: instant(w.Opened + wall - elapsed),
-			Health: w.Health,
-		}
-		for _, l := range w.Labels {
-			put(&one.Labels, l.Key, l.Value)
-		}
-		for _, r := range w.Resources {
-			put(&one.Resources, r.Name, int(r.N))
-		}
-		list = append(list, one)
+		list = append(list, s.workerView(&w))
 	}
 	return list, nil
+}
+
+func (s *Scheduler) workerView(w *node.Worker) Worker {
+	wall, elapsed := componentsOf(s).node.Replica.Now()
+	own := slices.DeleteFunc(slices.Sorted(slices.Values(w.Tasks)), isBuiltinTask)
+	one := Worker{
+		Node: w.Node, Remote: w.Worker, Connected: w.Attached, Runs: w.Runs, App: w.App, Generation: w.Gen, Slots: int(w.Slots),
+		Tasks: own, Stopping: w.Stops, Since: instant(w.Opened + wall - elapsed),
+		Health: w.Health,
+	}
+	for _, l := range runspec.ReplaceLabel(w.Labels, runspec.BroadcastLabel) {
+		put(&one.Labels, l.Key, l.Value)
+	}
+	for _, r := range w.Resources {
+		put(&one.Resources, r.Name, int(r.N))
+	}
+	return one
 }
 
 // RemoveNode permanently removes a node, running or not, from the cluster and

@@ -43,6 +43,8 @@ type config struct {
 	background   []func(ctx context.Context, s *Scheduler) error
 
 	errs []error
+
+	router Router
 }
 
 // Defaults for [New].
@@ -113,6 +115,12 @@ func (c *config) nodeConfig(s *Scheduler) node.Config {
 	p.Declare = func(ctx context.Context) error { return componentsOf(s).reconciler.Start(ctx) }
 	p.Undeclared = func() []string { return componentsOf(s).reconciler.Problems() }
 
+	if c.router != nil {
+		p.Background = append(p.Background, func(ctx context.Context) error {
+			componentsOf(s).node.RunRouter(ctx, func() node.Router { return c.router.forNode(s) })
+			return nil
+		})
+	}
 	for _, f := range c.background {
 		p.Background = append(p.Background, func(ctx context.Context) error { return f(ctx, s) })
 	}
@@ -156,6 +164,7 @@ func workerOf(opts []Option) (node.Config, error) {
 		{"WithOnRecovered", c.Recovered != nil},
 		{"WithOnMissed", c.Missed != nil},
 		{"WithBackground", len(c.background) > 0},
+		{"WithRouter", c.router != nil},
 	} {
 		if o.given {
 			errs = append(errs, fmt.Errorf("scheduler: %s is not supported on a remote worker: %w", o.name, ErrInvalid))

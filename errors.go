@@ -136,7 +136,8 @@ var (
 	ErrExpired = errors.New("run expired before it started")
 	// ErrSkipped means that a step never started because a dependency did not succeed.
 	ErrSkipped = errors.New("skipped")
-	// ErrWorkerLost means that a run failed after too many worker crashes.
+	// ErrWorkerLost means that a run failed after too many worker crashes, or that
+	// a shard of a [Broadcast] lost its worker.
 	ErrWorkerLost = errors.New("worker lost")
 )
 
@@ -204,6 +205,8 @@ func (e *RunError) Unwrap() error { return e.Err }
 func newRunError(r Run) *RunError {
 	e := &RunError{Run: r.ID, Attempt: r.Attempt}
 	switch {
+	case r.lostShard():
+		e.Err = ErrWorkerLost
 	case r.State == Canceled:
 		e.Err = ErrCanceled
 	case r.State == Expired && r.Signal != "":

@@ -41,8 +41,10 @@ func (c *config) addHandler(name string, base *runSettings, h worker.Handler, de
 		c.addError(fmt.Errorf("task %q: %w", name, base.err))
 	case c.Handlers[name] != nil || isBuiltinTask(name):
 		c.addError(fmt.Errorf("task %q: %w", name, ErrDuplicate))
+	case runspec.BroadcastPolicy(&base.spec) != "":
+		c.addError(fmt.Errorf("task %q: %w", name, &OptionConflictError{Option: "WithHandler", Other: "Broadcast", Reason: "register the handler for the original task"}))
 	default:
-		c.Handlers[name] = h
+		c.Handlers[name] = withBroadcast(h)
 		c.bases[name] = base
 		c.decodes[name] = decodes
 	}

@@ -22,17 +22,15 @@ import (
 // [Scheduler.Health] report why.
 func Requires(label string, anyOf ...string) RunOption {
 	return runOption(func(s *runSettings) {
-		s.check(runspec.CheckUnreservedName("label", label))
-		wanted := slices.DeleteFunc(slices.Clone(s.spec.Labels), func(l store.Pair) bool { return l.Key == label })
-		if len(anyOf) == 0 {
-			wanted = append(wanted, store.Pair{Key: label})
-		}
+		s.check(runspec.CheckLabel(label))
 		for _, value := range anyOf {
 			s.check(runspec.CheckName("value of label "+label, value))
-			wanted = append(wanted, store.Pair{Key: label, Value: value})
 		}
-		slices.SortFunc(wanted, func(a, b store.Pair) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value)) })
-		s.spec.Labels = slices.Compact(wanted)
+		values := anyOf
+		if len(values) == 0 {
+			values = []string{""} // matches any value
+		}
+		s.spec.Labels = runspec.ReplaceLabel(s.spec.Labels, label, values...)
 	})
 }
 
@@ -121,7 +119,7 @@ func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 // WithLabel sets a worker label, such as a zone or GPU model; see [Requires].
 func WithLabel(label, value string) Option {
 	return option(func(c *config) {
-		c.addError(cmp.Or(runspec.CheckUnreservedName("label", label), runspec.CheckName("value of label "+label, value)))
+		c.addError(cmp.Or(runspec.CheckLabel(label), runspec.CheckName("value of label "+label, value)))
 		at, twice := slices.BinarySearchFunc(c.Labels, label, func(l store.Pair, key string) int { return cmp.Compare(l.Key, key) })
 		if twice {
 			c.addError(fmt.Errorf("label %q: %w", label, ErrDuplicate))

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -163,6 +164,9 @@ type Run struct {
 	Undo    bool `json:"undo,omitzero"`
 	Finally bool `json:"finally,omitzero"`
 
+	// Broadcast is set if the run is a [Broadcast]. Its shards are its steps.
+	Broadcast BroadcastPolicy `json:"broadcast,omitzero"`
+
 	// UndoWithParent reports whether the step has the option of that name.
 	UndoWithParent bool `json:"undo_with_parent,omitzero"`
 
@@ -261,6 +265,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Cost: int(r.Spec.Cost), Worker: r.Worker,
 	}
 
+	v.Broadcast = BroadcastPolicy(runspec.BroadcastPolicy(r.Spec))
 	if r.Step != nil {
 		v.Parent, v.Step, v.StepNumber, v.Needs = RunID(r.Step.Parent), r.Step.Name, int(r.Step.Number), runIDs(r.Step.Needs)
 		v.Undo, v.Finally = r.Step.When == store.StepUndo, r.Step.When == store.StepFinally

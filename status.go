@@ -103,6 +103,9 @@ type Explanation struct {
 //	labels, resources         no live worker meets the run's requirements
 //	due                       the run is not due yet
 //	worker                    all eligible workers are busy
+//
+// With [WithRouter], a final gate named "router" may follow. It is always open, and
+// its Reason names the preferred worker or the router's error.
 type Gate struct {
 	Name   string    `json:"name"`
 	Open   bool      `json:"open"`

@@ -101,6 +101,8 @@ type enqueueRequest struct {
 	Meta      map[string]string `json:"meta,omitempty"`         // searchable key-value pairs
 	ID        scheduler.RunID   `json:"id,omitzero"`            // a UUIDv7; takes precedence over Idempotency-Key
 
+	Broadcast string `json:"broadcast,omitempty"` // run on every matching worker: fail_if_lost, skip_if_lost or reassign_if_lost
+
 	task scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
 }
 

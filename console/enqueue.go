@@ -222,6 +222,9 @@ func (s *enqueueRequest) call(scope Scope) (scheduler.Call, error) {
 	if err != nil {
 		return scheduler.Call{}, err
 	}
+	if s.Broadcast != "" {
+		return scheduler.Broadcast(s.task, scheduler.BroadcastPolicy(s.Broadcast)).With(firstJSON(s.Input, s.Payload), opts...), nil
+	}
 	return s.task.With(firstJSON(s.Input, s.Payload), opts...), nil
 }
 

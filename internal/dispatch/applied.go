@@ -73,6 +73,9 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now instant) {
 	if e.Run != nil && e.Run.Key != "" {
 		d.tracker.followHeldKey(e.Run)
 	}
+	if e.Run != nil && len(e.Run.Spec.Labels) > 0 {
+		d.shards.track(e.Run)
+	}
 
 	switch e.Kind {
 	case store.EventEnqueued, store.EventRescheduled:
@@ -113,6 +116,7 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now instant) {
 		d.timers.queries.retryNow()
 	case store.EventSessionEnded:
 		d.tracker.sessionForgotten(e.Session)
+		delete(d.shards.detachedAt, e.Session)
 	default: // irrelevant to dispatch
 	}
 }

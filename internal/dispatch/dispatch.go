@@ -43,8 +43,11 @@ type Dispatcher struct {
 	canaries     canaryTracker
 	tracker      leaseTracker
 	pruner       pruner
+	shards       shardTracker
 	cutting      bool // steps are awaiting cancellation
 	needsRebuild bool // the ready queue must be rebuilt
+
+	scores map[string]TaskScores // by task; see SetScores
 
 	until int64 // when the loop wakes, elapsed ns; 0 if it awaits a wake-up
 }
@@ -61,6 +64,7 @@ func New(cfg Config) *Dispatcher {
 		cfg: &d.cfg, ready: &d.ready, limits: &d.limits, fair: &d.fair, canaries: &d.canaries,
 		workers: make(map[uint64]*worker), deliveries: deliveryQueue{wake: make(chan struct{}, 1)},
 	}
+	d.shards = shardTracker{tracker: &d.tracker, detachedAt: make(map[uint64]int64)}
 	d.pruner.keep = cfg.Retention
 	d.reset()
 	return d
@@ -69,6 +73,7 @@ func New(cfg Config) *Dispatcher {
 // reset clears all state except the workers.
 func (d *Dispatcher) reset() {
 	d.cutting, d.needsRebuild = false, false
+	d.shards.bySession, d.shards.nextCheck = make(map[uint64]map[store.RunID]bool), 0
 	d.timers.reset()
 	d.tracker.reset()
 	d.limits.reset()
@@ -81,6 +86,10 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.lead(st, leading)
+	if leading {
+		d.shards.electedAt = d.cfg.now().elapsed
+		clear(d.shards.detachedAt)
+	}
 }
 
 func (d *Dispatcher) lead(st *store.State, leading bool) {
@@ -114,6 +123,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 		if r.Key != "" && !r.NeedsAdmission() {
 			d.limits.syncKeyActive(st, d.limits.queue(r.Spec.Queue), r.KeyID())
 		}
+		d.shards.track(r)
 		if r.State == store.Running {
 			d.tracker.adopt(st, r, now.elapsed)
 			d.timers.watch(r)
@@ -175,6 +185,9 @@ func (d *Dispatcher) Detach(session uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.tracker.detach(session)
+	if d.tracker.sessions[session] != nil {
+		d.shards.detachedAt[session] = d.cfg.now().elapsed
+	}
 	d.ready.setWorkers(d.tracker.workers)
 	d.wakeUp()
 }
@@ -282,6 +295,7 @@ func (d *Dispatcher) nextLocked(now instant) time.Duration {
 	}
 	sleep = d.timers.next(now, sleep)
 	sleep = d.tracker.next(now, sleep)
+	sleep = d.shards.next(now, sleep)
 	sleep = min(sleep, d.pruner.by-now.elapsed)
 	sleep = d.nextPreempt(now, sleep)
 	if s := &d.ready.reservation; s.lane != nil {

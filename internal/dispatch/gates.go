@@ -396,5 +396,5 @@ func (d *Dispatcher) Explain(r *store.Run) (all []Gate, ok bool) {
 			all = append(all, g.evaluate(&l))
 		}
 	}
-	return all, true
+	return d.explainRouter(all, &l), true
 }

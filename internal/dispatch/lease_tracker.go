@@ -37,6 +37,8 @@ type leaseTracker struct {
 
 	took map[string]time.Duration // moving average of attempt duration, by task
 
+	attemptStats map[uint64]map[string]AttemptStats // by session and task; nil without a router
+
 	deliveries deliveryQueue
 
 	grants map[*worker][]Grant // collected from the entry being applied
@@ -418,6 +420,9 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 		}
 		r.limits.recordAttempt(&l, rep.Outcome)
 		r.release(rep.Run, l)
+		if r.attemptStats != nil {
+			r.countAttempt(st.LiveRun(rep.Run), rep)
+		}
 		if len(r.canaries.byTask) > 0 {
 			if run := st.LiveRun(rep.Run); run != nil && r.canaries.byTask[run.Spec.Task] != nil {
 				r.recordCanaryFailure(run, l.session, r.canaries.byTask[run.Spec.Task].failure(rep))

@@ -40,6 +40,7 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	d.tracker.endRevoked(e)
 	d.timers.decide(e)
 	d.ready.dropLocks(e)
+	d.shards.cancelLost(e)
 	if st.Cutting() { // each entry cancels a bounded number of steps, so force one
 		e.add(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}

@@ -40,6 +40,15 @@ func (l *gateInput) prefers(w, other *worker) bool {
 			return b
 		}
 		return affinity(l.key.KeyID, w) > affinity(l.key.KeyID, other)
+	case q.Routing == store.RouteLeastLoaded:
+		a, aScored := w.score(l.at.task)
+		b, bScored := other.score(l.at.task)
+		if aScored != bScored {
+			return aScored
+		}
+		if a != b {
+			return a > b
+		}
 	}
 	return w.held*other.capacity*other.health < other.held*w.capacity*w.health
 }

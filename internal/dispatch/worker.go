@@ -31,6 +31,8 @@ type worker struct {
 
 	capabilities *store.Session // labels, resources and stable name
 	used         map[string]int // resources in use
+
+	scores map[string]float64 // from the application's router, by task
 }
 
 // expireEarly makes prefetched runs count toward the worker's capacity once they are due.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -232,7 +233,7 @@ func (l *gateInput) lacking() (gate, what string) {
 	case l.at.queue == store.Locks:
 		return "labels", message.LockRequesterLost
 	case len(labeled) == 0:
-		return "labels", fmt.Sprintf(message.NoMatchingWorker, labelText(n.labels))
+		return "labels", n.unmatchedReason(l.at.task)
 	}
 	for _, u := range n.uses {
 		limit := 0
@@ -244,6 +245,18 @@ func (l *gateInput) lacking() (gate, what string) {
 		}
 	}
 	return "resources", fmt.Sprintf(message.NoMatchingWorker, useText(n.uses))
+}
+
+// unmatchedReason explains why no worker of the task has the required labels.
+func (n *requirements) unmatchedReason(task string) string {
+	if _, pinned := runspec.PinnedSession(n.labels); pinned {
+		return message.ShardWorkerUnreachable
+	}
+	own := &requirements{labels: runspec.ReplaceLabel(n.labels, runspec.BroadcastLabel)}
+	if len(n.index.eligible(task, own, false)) > 0 {
+		return message.NoBroadcastSupport
+	}
+	return fmt.Sprintf(message.NoMatchingWorker, labelText(own.labels))
 }
 
 // lacks returns a predicate that reports whether no worker meets the named

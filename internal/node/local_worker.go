@@ -82,7 +82,7 @@ func (h *localWorker) sessionRequest() store.OpenSession {
 	requested := slices.Clone(h.cfg.Tasks)
 	if h.cfg.hasWorker() {
 		open.Tasks, open.Slots, open.Packs = handled, uint32(min(h.cfg.Slots, math.MaxInt32)), h.cfg.Batches
-		open.Labels, open.Resources = h.cfg.Labels, h.cfg.Resources
+		open.Labels, open.Resources = h.cfg.WorkerLabels(), h.cfg.Resources
 	} else {
 		requested = append(requested, handled...)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
@@ -25,6 +26,8 @@ type peerRequest struct {
 	Workers        bool                 `json:"workers,omitempty"` // attached workers
 	Log            *logRequest          `json:"log,omitempty"`     // run logs; any node
 	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
+
+	Broadcast *store.RunID `json:"broadcast,omitempty"` // workers that match this broadcast
 }
 
 // A progressRequest selects one run's handler, or all handlers if Run is zero.
@@ -45,6 +48,8 @@ type peerResponse struct {
 	Workers        map[uint64]dispatch.AttachedWorker `json:"workers,omitempty"` // by session
 	Log            runlog.Page                        `json:"log,omitzero"`
 	Health         MemberHealth                       `json:"health,omitzero"`
+
+	Broadcast []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
 }
 
 // A peerServer serves the requests that other nodes send through [Peers].
@@ -91,6 +96,9 @@ func (p *peerServer) serve(requested []byte) ([]byte, error) {
 	}
 	if q.Workers {
 		a.Workers = p.dispatch.Attached()
+	}
+	if q.Broadcast != nil {
+		p.replica.View(func(st *store.State) { a.Broadcast = p.dispatch.BroadcastTargets(st, *q.Broadcast) })
 	}
 	if q.Health {
 		a.Health = p.health()

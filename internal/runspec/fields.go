@@ -75,6 +75,10 @@ var Fields = []Field{
 		"cost", 500, countCodec(func(t *Template) *uint32 { return &t.Cost }),
 		"Units of the queue's rate limits that each start consumes. Defaults to the task's cost, or 1.",
 	},
+	{
+		"broadcast", SkipIfLost, broadcastCodec(),
+		"Runs the task once on every matching worker. The value specifies what happens to the shard of a lost worker.",
+	},
 }
 
 // Parse decodes the field's value for use in [Values].

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -30,6 +31,9 @@ type StepLog interface {
 	// Cancel cancels a step that the run no longer needs in order to succeed.
 	// It does nothing if the step has finished.
 	Cancel(ctx context.Context, id store.RunID) error
+	// BroadcastTargets returns the workers that currently match the run, sorted by
+	// name, if it is a broadcast.
+	BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error)
 }
 
 // A Host connects a [Flow] to the types and settings of the public API.

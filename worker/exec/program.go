@@ -38,6 +38,7 @@ type Program struct {
 	//	ESCAPEMENT_SCHEDULED_AT    scheduled time, such as 2026-01-02T03:04:05Z
 	//	ESCAPEMENT_PARAM_TARGET    value of the parameter "target"
 	//	ESCAPEMENT_UNITS_GPU       assigned units of the resource "gpu", such as 4,5; see [scheduler.Uses]
+	//	ESCAPEMENT_SHARD_INDEX     with ESCAPEMENT_SHARD_COUNT; see [scheduler.Execution.Shard]
 	//	ESCAPEMENT_RESULT          file to write a JSON result to; see Exit
 	//	TRACEPARENT                trace context, if any
 	Env map[string]string
@@ -279,6 +280,9 @@ func (p *Program) environment(ctx context.Context, in Args, secrets map[string]s
 	add("ESCAPEMENT_ATTEMPT", fmt.Sprint(x.Attempt()))
 	add("ESCAPEMENT_FENCE", fmt.Sprint(x.Fence()))
 	add("ESCAPEMENT_SCHEDULED_AT", x.ScheduledAt().Format(time.RFC3339))
+	index, count := x.Shard()
+	add("ESCAPEMENT_SHARD_INDEX", fmt.Sprint(index))
+	add("ESCAPEMENT_SHARD_COUNT", fmt.Sprint(count))
 	for _, use := range worker.Current(ctx).Run().Spec.Uses {
 		if units := x.Units(use.Name); units != nil {
 			add("ESCAPEMENT_UNITS_"+envName(use.Name), strings.Trim(strings.ReplaceAll(fmt.Sprint(units), " ", ","), "[]"))

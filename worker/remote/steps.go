@@ -1,10 +1,12 @@
 package remote
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -123,6 +125,14 @@ func (l stepLog) Cancel(ctx context.Context, id store.RunID) error {
 	return err
 }
 
+func (l stepLog) BroadcastTargets(ctx context.Context) (targets []runspec.BroadcastTarget, err error) {
+	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_BroadcastTargets{BroadcastTargets: true}})
+	if err == nil {
+		err = json.Unmarshal(res.BroadcastTargets, &targets)
+	}
+	return targets, err
+}
+
 // Steps reads or updates a workflow's steps on behalf of a remote worker.
 func (w workersServer) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.StepsResponse, error) {
 	if err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence); err != nil {
@@ -161,6 +171,12 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 	case *pb.StepsRequest_Level:
 		level, err := log.Level(ctx)
 		res.Level = uint32(level)
+		return res, err
+	case *pb.StepsRequest_BroadcastTargets:
+		targets, err := log.BroadcastTargets(ctx)
+		if err == nil {
+			res.BroadcastTargets, err = json.Marshal(targets)
+		}
 		return res, err
 	case *pb.StepsRequest_Live:
 		ids, last, err := log.Live(ctx, ask.Live)
@@ -220,7 +236,7 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 		}
 	}
 
-	tasks, err := readSpecs(add.Specs)
+	tasks, err := readSpecs(w.withoutShardPins(add))
 	if err != nil {
 		return invalid(err)
 	}
@@ -248,6 +264,26 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 		}
 	}
 	return add, w.checkWaits(add.Waits)
+}
+
+// withoutShardPins returns the specs of add as they should be validated. Only a
+// broadcast may use the reserved label that pins a step to a worker.
+func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
+	var specs store.Specs
+	encoded := slices.Clone(add.Specs)
+	for i, raw := range encoded {
+		if !bytes.Contains(raw, []byte(store.SessionLabel)) {
+			continue
+		}
+		var parent *store.Run
+		w.node.Replica.View(func(st *store.State) { parent = st.LiveRun(add.Run) })
+		if spec, err := specs.Intern(raw); err == nil && parent != nil && runspec.BroadcastPolicy(parent.Spec) != "" {
+			spec = spec.Copy()
+			spec.Labels = runspec.ReplaceLabel(spec.Labels, store.SessionLabel)
+			encoded[i] = spec.Encode()
+		}
+	}
+	return encoded
 }
 
 // checkWaits validates the payloads in a worker's update, which may be nil.

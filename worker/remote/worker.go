@@ -230,7 +230,7 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 		Queues: w.opts.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: w.opts.Batches,
 		Patience: int64(w.patience), Level: store.FormatLevel, Labels: make(map[string]string), Resources: make(map[string]uint32),
 	}
-	for _, l := range w.opts.Labels {
+	for _, l := range w.opts.WorkerLabels() {
 		req.Labels[l.Key] = l.Value
 	}
 	for _, r := range w.opts.Resources {

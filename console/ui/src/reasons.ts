@@ -22,6 +22,7 @@ const gateWords: Record<string, Key> = {
   queue_rate: 'Queue rate limit',
   tenant_rate: 'Tenant rate limit',
   key_rate: 'Key rate limit',
+  router: 'Router',
   clock: 'Clock verification',
   handler: 'Task handler',
   labels: 'Worker labels',

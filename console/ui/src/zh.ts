@@ -212,6 +212,8 @@ export const zh = {
   'This run': '此运行',
   Details: '详情',
   Priority: '优先级',
+  Broadcast: '广播',
+  Router: '路由策略',
   normal: '普通',
   Due: '到期',
   none: '无',

@@ -101,6 +101,10 @@ func resolveRun(f *schedfile.RunFields, task string, defaults *TaskDefaults, old
 		return t, f.FieldError(field, err)
 	}
 
+	if task == StepsTask && runspec.BroadcastPolicy(t.Spec) != "" {
+		return t, f.FieldError("broadcast", &runspec.OptionConflictError{Option: "Broadcast", Other: "Steps", Reason: "set broadcast on individual steps"})
+	}
+
 	t.Task = task
 	if f.Has("input") {
 		t.Input = f.Input

@@ -41,7 +41,7 @@ var Escapement = ImportPolicy{
 
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
-			"internal/workflow", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
+			"internal/workflow", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/memlimit", "internal/stall",
 			"internal/backup", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
 		}},
@@ -50,7 +50,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/bridge", May: []string{"internal/backup", "internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
-		{Path: "internal/workflow", May: []string{"cluster", "store", "worker"}},
+		{Path: "internal/workflow", May: []string{"cluster", "store", "worker", "internal/runspec"}},
 
 		// Pure cores.
 		{Path: "engine", Pure: true},
@@ -72,7 +72,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/telemetry"}},
 		{Path: "cluster/seglog"},
 		{Path: "worker", May: []string{"store", "internal/runlog", "internal/telemetry"}},
-		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/telemetry"}},
+		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/runspec", "internal/telemetry"}},
 		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/throttle"}},
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames"}},
 		{Path: "internal/throttle"},

@@ -2305,6 +2305,7 @@ type StepsRequest struct {
 	//	*StepsRequest_Cancel
 	//	*StepsRequest_Live
 	//	*StepsRequest_Level
+	//	*StepsRequest_BroadcastTargets
 	Ask           isStepsRequest_Ask `protobuf_oneof:"ask"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2422,6 +2423,15 @@ func (x *StepsRequest) GetLevel() bool {
 	return false
 }
 
+func (x *StepsRequest) GetBroadcastTargets() bool {
+	if x != nil {
+		if x, ok := x.Ask.(*StepsRequest_BroadcastTargets); ok {
+			return x.BroadcastTargets
+		}
+	}
+	return false
+}
+
 type isStepsRequest_Ask interface {
 	isStepsRequest_Ask()
 }
@@ -2450,6 +2460,10 @@ type StepsRequest_Level struct {
 	Level bool `protobuf:"varint,20,opt,name=level,proto3,oneof"` // requests the cluster's active format level
 }
 
+type StepsRequest_BroadcastTargets struct {
+	BroadcastTargets bool `protobuf:"varint,21,opt,name=broadcast_targets,json=broadcastTargets,proto3,oneof"` // lists the workers that match the run, if it is a broadcast
+}
+
 func (*StepsRequest_Add) isStepsRequest_Ask() {}
 
 func (*StepsRequest_Get) isStepsRequest_Ask() {}
@@ -2462,15 +2476,18 @@ func (*StepsRequest_Live) isStepsRequest_Ask() {}
 
 func (*StepsRequest_Level) isStepsRequest_Ask() {}
 
+func (*StepsRequest_BroadcastTargets) isStepsRequest_Ask() {}
+
 type StepsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Record        []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`  // get, await: the encoded step
-	Missed        bool                   `protobuf:"varint,2,opt,name=missed,proto3" json:"missed,omitempty"` // add: nothing was added, because a dependency has already finished
-	Live          [][]byte               `protobuf:"bytes,3,rep,name=live,proto3" json:"live,omitempty"`      // step IDs, ordered by number
-	Last          uint32                 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`     // last step number if more may follow, otherwise 0
-	Level         uint32                 `protobuf:"varint,20,opt,name=level,proto3" json:"level,omitempty"`  // the active format level
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Record           []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`                                              // get, await: the encoded step
+	Missed           bool                   `protobuf:"varint,2,opt,name=missed,proto3" json:"missed,omitempty"`                                             // add: nothing was added, because a dependency has already finished
+	Live             [][]byte               `protobuf:"bytes,3,rep,name=live,proto3" json:"live,omitempty"`                                                  // step IDs, ordered by number
+	Last             uint32                 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`                                                 // last step number if more may follow, otherwise 0
+	Level            uint32                 `protobuf:"varint,20,opt,name=level,proto3" json:"level,omitempty"`                                              // the active format level
+	BroadcastTargets []byte                 `protobuf:"bytes,21,opt,name=broadcast_targets,json=broadcastTargets,proto3" json:"broadcast_targets,omitempty"` // JSON array of workers
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *StepsResponse) Reset() {
@@ -2536,6 +2553,13 @@ func (x *StepsResponse) GetLevel() uint32 {
 		return x.Level
 	}
 	return 0
+}
+
+func (x *StepsResponse) GetBroadcastTargets() []byte {
+	if x != nil {
+		return x.BroadcastTargets
+	}
+	return nil
 }
 
 type CloseRequest struct {
@@ -3492,7 +3516,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x05queue\x18\x04 \x01(\tR\x05queue\x12\x12\n" +
 	"\x04back\x18\x05 \x01(\bR\x04back\"$\n" +
 	"\fWaitResponse\x12\x14\n" +
-	"\x05again\x18\x01 \x01(\bR\x05again\"\xdf\x01\n" +
+	"\x05again\x18\x01 \x01(\bR\x05again\"\x8e\x02\n" +
 	"\fStepsRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\fR\x03run\x12\x14\n" +
@@ -3502,14 +3526,16 @@ const file_workers_proto_rawDesc = "" +
 	"\x05await\x18\x06 \x01(\fH\x00R\x05await\x12\x18\n" +
 	"\x06cancel\x18\a \x01(\fH\x00R\x06cancel\x12\x14\n" +
 	"\x04live\x18\b \x01(\rH\x00R\x04live\x12\x16\n" +
-	"\x05level\x18\x14 \x01(\bH\x00R\x05levelB\x05\n" +
-	"\x03ask\"}\n" +
+	"\x05level\x18\x14 \x01(\bH\x00R\x05level\x12-\n" +
+	"\x11broadcast_targets\x18\x15 \x01(\bH\x00R\x10broadcastTargetsB\x05\n" +
+	"\x03ask\"\xaa\x01\n" +
 	"\rStepsResponse\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x16\n" +
 	"\x06missed\x18\x02 \x01(\bR\x06missed\x12\x12\n" +
 	"\x04live\x18\x03 \x03(\fR\x04live\x12\x12\n" +
 	"\x04last\x18\x04 \x01(\rR\x04last\x12\x14\n" +
-	"\x05level\x18\x14 \x01(\rR\x05level\"(\n" +
+	"\x05level\x18\x14 \x01(\rR\x05level\x12+\n" +
+	"\x11broadcast_targets\x18\x15 \x01(\fR\x10broadcastTargets\"(\n" +
 	"\fCloseRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x0f\n" +
 	"\rCloseResponse\"H\n" +
@@ -3735,6 +3761,7 @@ func file_workers_proto_init() {
 		(*StepsRequest_Cancel)(nil),
 		(*StepsRequest_Live)(nil),
 		(*StepsRequest_Level)(nil),
+		(*StepsRequest_BroadcastTargets)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -152,7 +152,7 @@ function gates(all: Gate[]) {
         'li',
         { key: g.name, class: g.open ? 'open' : i === first ? 'held' : 'later' },
         h('span.gate', g.open ? icon('check', 13) : i === first ? icon('x', 13) : null),
-        h('div', h('b', gateWord(g.name)), !g.open && g.reason && h('p', sentence(g.reason))),
+        h('div', h('b', gateWord(g.name)), g.reason && h('p', sentence(g.reason))),
       ),
     ),
   );
@@ -260,6 +260,7 @@ const details = (r: Answer) =>
       ['Priority', word(r.priority)],
       !!r.key && ['Concurrency key', h('span.id.break', r.key)],
       !!r.cost && ['Rate limit cost', num(r.cost)],
+      !!r.broadcast && ['Broadcast', h('span.id', r.broadcast)],
       ['Created', when(ms(r.created), true)],
       !!r.due && r.due !== r.created && ['Due', when(ms(r.due), true)],
       !!r.started && ['Started', when(ms(r.started), true)],

@@ -1,0 +1,152 @@
+package scheduler
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// maxReconnectWaits is how many times a broadcast waits a second for disconnected
+// workers to reconnect or be declared lost. After that, they get shards too.
+const maxReconnectWaits = 30
+
+// withBroadcast wraps a task's handler so that the task's broadcasts execute
+// [coordinateBroadcast] instead. Unlike a separate built-in task, this works when
+// only remote workers execute runs.
+func withBroadcast(h worker.Handler) worker.Handler {
+	coordinate := handler(coordinateBroadcast)
+	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
+		if runspec.BroadcastPolicy(x.Run().Spec) != "" {
+			return coordinate(ctx, x)
+		}
+		return h(ctx, x)
+	}
+}
+
+// A broadcastCoordinator holds the state of one attempt of a broadcast run.
+type broadcastCoordinator struct {
+	flow     *workflowHost
+	input    []byte
+	policy   BroadcastPolicy
+	workers  []runspec.WorkerID          // by shard index; the same on every replay
+	sessions map[runspec.WorkerID]uint64 // current session of each live worker
+}
+
+// coordinateBroadcast is a workflow that declares the shards and joins their results.
+func coordinateBroadcast(ctx context.Context, input json.RawMessage) ([]ShardResult[json.RawMessage], error) {
+	f, err := flowOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.RequireLevel2(ctx, "Broadcast"); err != nil {
+		return nil, err
+	}
+	c := &broadcastCoordinator{flow: f, input: input, policy: BroadcastPolicy(runspec.BroadcastPolicy(f.attempt.Run().Spec))}
+	if err := c.selectWorkers(ctx); err != nil {
+		return nil, err
+	}
+	shards, err := c.runShards(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c.join(ctx, shards)
+}
+
+// selectWorkers sets c.workers and c.sessions.
+func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
+	targets, err := c.flow.log.BroadcastTargets(ctx)
+	if err != nil {
+		return err
+	}
+
+	// Just after an election, live workers cannot be told from dead ones.
+	run := c.flow.attempt.Run()
+	recorded := run.Steps() != nil && run.Steps().Added > 0
+	uncertain := slices.ContainsFunc(targets, func(t runspec.BroadcastTarget) bool { return !t.Connected })
+	if !recorded && (len(targets) == 0 || uncertain && run.Snoozes < maxReconnectWaits) {
+		return worker.Snooze(time.Second)
+	}
+
+	live := make([]runspec.WorkerID, len(targets))
+	c.sessions = make(map[runspec.WorkerID]uint64, len(targets))
+	for i, t := range targets {
+		live[i], c.sessions[t.WorkerID] = t.WorkerID, t.Session
+	}
+	c.workers, err = Step(ctx, "select workers", func(context.Context) ([]runspec.WorkerID, error) { return live, nil })
+	return err
+}
+
+// runShards returns the final records of the shards, by index. It suspends the
+// attempt until then, which frees the resources that the local shard may need.
+func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.Run, err error) {
+	labels := runspec.ReplaceLabel(c.flow.attempt.Run().Spec.Labels, runspec.BroadcastLabel)
+	ids := make([]store.RunID, len(c.workers))
+	for i, w := range c.workers {
+		// A worker that is gone has session 0, so the leader cancels its shard.
+		pinned := runspec.ReplaceLabel(labels, store.SessionLabel, strconv.FormatUint(c.sessions[w], 10))
+		name := fmt.Sprintf("shard %d on %.56s", i, w.Name) // 56 runes always fit in a step name
+		if ids[i], err = c.declareShard(ctx, name, i, pinned); err != nil {
+			return nil, err
+		}
+	}
+	if shards, err = c.flow.SuspendUntilFinished(ctx, ids); err != nil || c.policy != ReassignIfLost {
+		return shards, err
+	}
+
+	for i, shard := range shards {
+		if r := ended(shard); !r.lostShard() {
+			continue
+		}
+		// Waiting marks the failure as handled, so that RetryNow does not repeat it.
+		if _, err := c.flow.Wait(ctx, shard.ID); !errors.Is(err, ErrWorkerLost) {
+			return nil, err
+		}
+		if ids[i], err = c.declareShard(ctx, fmt.Sprintf("shard %d reassigned", i), i, labels); err != nil {
+			return nil, err
+		}
+	}
+	return c.flow.SuspendUntilFinished(ctx, ids)
+}
+
+// declareShard declares a step with the run's input and options, and the given
+// label requirements. It bypasses [declareStep], which would treat futures in the
+// input as dependencies although they belong to another workflow.
+func (c *broadcastCoordinator) declareShard(ctx context.Context, name string, index int, labels []store.Pair) (store.RunID, error) {
+	run := c.flow.attempt.Run()
+	set := &runSettings{spec: *run.Spec.Copy(), meta: []store.Pair{{Key: shardMetaKey, Value: fmt.Sprintf("%d/%d", index, len(c.workers))}}}
+	set.spec.Labels = labels
+	set.spec.Timeout, _ = run.Timeout()
+	set.spec.EndAfter, set.spec.UniqueFor = 0, 0 // they apply to the broadcast as a whole
+
+	input, err := c.flow.encodeInput(ctx, name, Call{settings: set, input: c.input})
+	if err != nil {
+		return store.RunID{}, err
+	}
+	step := store.NewStep{Run: store.NewRun{Key: run.Key, Meta: set.meta, Input: input}, Step: store.Step{Name: name}}
+	return c.flow.Declare(ctx, step, &set.spec)
+}
+
+// join returns the results of the finished shards, or all their errors.
+func (c *broadcastCoordinator) join(ctx context.Context, shards []*store.Run) ([]ShardResult[json.RawMessage], error) {
+	results := make([]ShardResult[json.RawMessage], len(shards))
+	errs := make([]error, len(shards))
+	for i, shard := range shards {
+		results[i].Worker = shard.Worker
+		results[i].Value, errs[i] = waitForStep[json.RawMessage](ctx, c.flow, RunID(shard.ID))
+		if c.policy == SkipIfLost && errors.Is(errs[i], ErrWorkerLost) {
+			results[i].Worker, results[i].Lost, errs[i] = c.workers[i].Name, true, nil
+		}
+	}
+	return results, errors.Join(errs...)
+}
+
+// lostShard reports whether r is a shard that was canceled because its worker was lost.
+func (r *Run) lostShard() bool { return r.State == Canceled && r.Error == runspec.LostShardError }

@@ -1,0 +1,102 @@
+package dispatch
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// AttemptStats summarizes the attempts of one task on one worker.
+type AttemptStats struct {
+	Succeeded, Failed int
+	Duration          time.Duration // total of the successful attempts
+}
+
+// TaskScores is the result of calling the application's router for one task.
+type TaskScores struct {
+	BySession map[uint64]float64 // higher is better
+	Error     string             // why there are no scores, if the router failed
+}
+
+// TakeAttemptStats returns, by session and task, the attempts reported since the
+// previous call. The first call starts the collection, so it costs nothing without
+// a router.
+func (d *Dispatcher) TakeAttemptStats() map[uint64]map[string]AttemptStats {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	stats := d.tracker.attemptStats
+	d.tracker.attemptStats = make(map[uint64]map[string]AttemptStats)
+	return stats
+}
+
+// countAttempt adds a worker's report to the statistics for the router.
+func (r *leaseTracker) countAttempt(run *store.Run, rep *store.Report) {
+	if run == nil {
+		return
+	}
+	stats := r.attemptStats[run.Session][run.Spec.Task]
+	switch rep.Outcome {
+	case store.OutcomeSucceeded:
+		if runspec.BroadcastPolicy(run.Spec) != "" { // the task's handler was not called
+			return
+		}
+		stats.Succeeded++
+		stats.Duration += time.Duration(max(rep.Finished-rep.Started, 0))
+	case store.OutcomeFailed, store.OutcomePermanent, store.OutcomeRetryAfter, store.OutcomeUnreadable, store.OutcomeMisfit:
+		stats.Failed++
+	default:
+		return
+	}
+	if r.attemptStats[run.Session] == nil {
+		r.attemptStats[run.Session] = make(map[string]AttemptStats)
+	}
+	r.attemptStats[run.Session][run.Spec.Task] = stats
+}
+
+// SetScores replaces the router's scores, by task. It takes ownership of the map.
+func (d *Dispatcher) SetScores(scores map[string]TaskScores) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.scores = scores
+	for session, w := range d.tracker.workers {
+		w.scores = nil
+		for task := range w.tasks {
+			if score, ok := scores[task].BySession[session]; ok {
+				if w.scores == nil {
+					w.scores = make(map[string]float64)
+				}
+				w.scores[task] = score
+			}
+		}
+	}
+}
+
+// score returns the router's score of w for a task. ok is false if there is none or
+// all of w's slots are taken, so that runs never queue up behind a preferred worker.
+func (w *worker) score(task string) (score float64, ok bool) {
+	if w.scores == nil || w.held >= w.effectiveSlots {
+		return 0, false
+	}
+	score, ok = w.scores[task]
+	return score, ok
+}
+
+// explainRouter appends an open gate that describes the router's effect on the run,
+// if it has any. The other gates must have been evaluated.
+func (d *Dispatcher) explainRouter(all []Gate, l *gateInput) []Gate {
+	if l.queue.Routing != store.RouteLeastLoaded {
+		return all
+	}
+	if text := d.scores[l.at.task].Error; text != "" {
+		return append(all, Gate{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterFailed, text)})
+	}
+	if w := l.worker; w != nil {
+		if _, ok := w.score(l.at.task); ok {
+			return append(all, Gate{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterPrefers, w.capabilities.Node)})
+		}
+	}
+	return all
+}

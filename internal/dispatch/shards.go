@@ -1,0 +1,124 @@
+package dispatch
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// shardCheckInterval is how often (ns) the shards of an unavailable worker are checked.
+const shardCheckInterval = int64(time.Second)
+
+// A shardTracker cancels the pending broadcast shards of lost workers. A shard is
+// pinned to one worker session, so it would otherwise wait forever. A running shard
+// first loses its lease like any other run.
+type shardTracker struct {
+	tracker *leaseTracker
+
+	bySession map[uint64]map[store.RunID]bool // unfinished shards
+	nextCheck int64                           // elapsed ns
+
+	electedAt  int64            // elapsed ns
+	detachedAt map[uint64]int64 // elapsed ns, by session
+}
+
+// track adds or removes r if it is a shard.
+func (s *shardTracker) track(r *store.Run) {
+	session, pinned := runspec.PinnedSession(r.Spec.Labels)
+	switch {
+	case !pinned || r.Spec.Task == store.Locks:
+	case r.State.Final():
+		if delete(s.bySession[session], r.ID); len(s.bySession[session]) == 0 {
+			delete(s.bySession, session)
+		}
+	case s.bySession[session] == nil:
+		s.bySession[session] = map[store.RunID]bool{r.ID: true}
+	default:
+		s.bySession[session][r.ID] = true
+	}
+}
+
+// lost reports whether a session's worker has stopped accepting runs or has been
+// disconnected for its lease timeout.
+func (s *shardTracker) lost(ses *store.Session, elapsed int64) bool {
+	if ses.Ended || ses.Stops {
+		return true
+	}
+	return s.tracker.workers[ses.ID] == nil && elapsed-max(s.electedAt, ses.Opened, s.detachedAt[ses.ID]) >= s.tracker.lostAfter(ses)
+}
+
+// cancelLost adds a cancel command to e for each pending shard of a lost worker.
+func (s *shardTracker) cancelLost(e *draftEntry) {
+	if len(s.bySession) == 0 || e.elapsed < s.nextCheck {
+		return
+	}
+	s.nextCheck = e.elapsed + shardCheckInterval
+
+	var lost []store.RunID
+	for session, shards := range s.bySession {
+		if ses, ok := e.st.Session(session); ok && !s.lost(&ses, e.elapsed) {
+			continue
+		}
+		for id := range shards {
+			_, leased := s.tracker.leases[id]
+			if r := e.st.LiveRun(id); !leased && r != nil && needsWorker(r) {
+				lost = append(lost, id)
+			}
+		}
+	}
+
+	slices.SortFunc(lost, store.RunID.Compare) // sorted for determinism
+	for _, id := range lost[:min(len(lost), maxOrphans)] {
+		by := &store.Author{Name: runspec.LostShardAuthor, Note: runspec.LostShardNote}
+		e.add(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id}, By: by})
+	}
+}
+
+// needsWorker reports whether r is pending and its handler has yet to return.
+func needsWorker(r *store.Run) bool {
+	return r.State == store.Scheduled && (r.Steps() == nil || r.Steps().Ending == 0)
+}
+
+// next returns the ns until the next check, capped at sleep.
+func (s *shardTracker) next(now instant, sleep int64) int64 {
+	for session := range s.bySession {
+		if w := s.tracker.workers[session]; w == nil || w.draining() {
+			return min(sleep, s.nextCheck-now.elapsed)
+		}
+	}
+	return sleep
+}
+
+// BroadcastTargets returns the workers that match a broadcast run and are not lost,
+// sorted by name. It returns nil only on a follower. The caller holds the state's
+// read lock.
+func (d *Dispatcher) BroadcastTargets(st *store.State, id store.RunID) []runspec.BroadcastTarget {
+	now := d.cfg.now()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.leading {
+		return nil
+	}
+
+	targets := []runspec.BroadcastTarget{}
+	r := st.LiveRun(id)
+	if r == nil || runspec.BroadcastPolicy(r.Spec) == "" {
+		return targets
+	}
+	needs := &requirements{labels: runspec.ReplaceLabel(r.Spec.Labels, runspec.BroadcastLabel), uses: r.Spec.Uses}
+	for ses := range st.Sessions() {
+		w := worker{capabilities: &ses}
+		if ses.Slots > 0 && slices.Contains(ses.Tasks, r.Spec.Task) && w.satisfies(needs) && !d.shards.lost(&ses, now.elapsed) {
+			targets = append(targets, runspec.BroadcastTarget{
+				WorkerID: runspec.WorkerID{Name: ses.Node, Remote: ses.Worker}, Session: ses.ID, Connected: d.tracker.workers[ses.ID] != nil,
+			})
+		}
+	}
+	slices.SortFunc(targets, func(a, b runspec.BroadcastTarget) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Session, b.Session))
+	})
+	return targets
+}

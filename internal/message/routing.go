@@ -1,0 +1,9 @@
+package message
+
+// Explanations for broadcasts and custom routing.
+const (
+	ShardWorkerUnreachable = "the worker that this shard is assigned to is unreachable"
+	NoBroadcastSupport     = "no matching worker supports broadcasts, which require an up-to-date Go worker"
+	RouterPrefers          = "the router currently prefers worker %q"
+	RouterFailed           = "using the least-loaded worker because the router failed: %s"
+)

@@ -1,0 +1,34 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// WorkerLabels returns the labels that the process's worker registers with: the
+// application's, and the one that lets it coordinate broadcasts.
+func (c *Config) WorkerLabels() []store.Pair {
+	return runspec.ReplaceLabel(c.Labels, runspec.BroadcastLabel, "1")
+}
+
+func (l stepLog) BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error) {
+	retry := time.NewTicker(100 * time.Millisecond)
+	defer retry.Stop()
+	for {
+		res, err := l.runs.peers.request(ctx, "", peerRequest{Broadcast: &l.run})
+		if err != nil {
+			return nil, callError(err)
+		}
+		if res.Broadcast != nil {
+			return res.Broadcast, nil
+		}
+		select { // leadership is changing
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		case <-retry.C:
+		}
+	}
+}

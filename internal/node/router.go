@@ -1,0 +1,174 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/dispatch"
+)
+
+// routerInterval is both the period and the time limit of a scoring round.
+const routerInterval = time.Second
+
+var errRouterTimeout = errors.New("timed out")
+
+// A Router returns one score per candidate for a task, or none to use the
+// least-loaded worker.
+type Router func(ctx context.Context, task string, candidates []RouteCandidate) ([]float64, error)
+
+// A RouteCandidate is a worker with its attempts of a task since the previous round.
+type RouteCandidate struct {
+	*Worker
+	dispatch.AttemptStats
+}
+
+// A routerLoop periodically calls the application's router on the leader and passes
+// the scores to the dispatcher, which therefore never waits for application code.
+type routerLoop struct {
+	newRouter func() Router
+	peers     *Peers
+	dispatch  *dispatch.Dispatcher
+	log       *slog.Logger
+
+	lastWarning time.Time
+}
+
+// A scoringRound holds the router's results for all tasks.
+type scoringRound struct {
+	scores map[string]dispatch.TaskScores
+	err    error // the last failure
+}
+
+func (r *scoringRound) fail(task string, err error) {
+	r.err = fmt.Errorf("task %q: %w", task, err)
+	r.scores[task] = dispatch.TaskScores{Error: FirstLine(fmt.Sprint(err))} // Sprint survives a panicking Error method
+}
+
+// failedRound returns a round in which every task failed with err.
+func failedRound(tasks map[string][]RouteCandidate, err error) scoringRound {
+	round := scoringRound{scores: make(map[string]dispatch.TaskScores)}
+	for task := range tasks {
+		round.fail(task, err)
+	}
+	return round
+}
+
+// RunRouter scores the workers periodically until ctx is done. It calls newRouter
+// once per round. The node must have started.
+func (n *Node) RunRouter(ctx context.Context, newRouter func() Router) {
+	l := &routerLoop{newRouter: newRouter, peers: n.Peers, dispatch: n.dispatch, log: n.log}
+	ticker := time.NewTicker(routerInterval)
+	defer ticker.Stop()
+	for ctx.Err() == nil {
+		l.refresh(ctx, l.candidates(ctx))
+		select {
+		case <-ctx.Done():
+		case <-ticker.C:
+		}
+	}
+}
+
+// candidates returns the available workers of each task that has more than one. It
+// returns nil on a follower.
+func (l *routerLoop) candidates(ctx context.Context) map[string][]RouteCandidate {
+	stats := l.dispatch.TakeAttemptStats()
+	if !l.peers.replica.raft.Leading() {
+		return nil
+	}
+	tasks := make(map[string][]RouteCandidate)
+	for _, w := range l.peers.Workers(ctx) {
+		if !w.Attached || w.Stops {
+			continue
+		}
+		for _, task := range w.Tasks {
+			tasks[task] = append(tasks[task], RouteCandidate{&w, stats[w.ID][task]})
+		}
+	}
+	maps.DeleteFunc(tasks, func(_ string, candidates []RouteCandidate) bool { return len(candidates) < 2 })
+	return tasks
+}
+
+// refresh runs one round. After a timeout it clears the scores, but keeps waiting
+// for the router until ctx is done, so that calls never overlap.
+func (l *routerLoop) refresh(ctx context.Context, tasks map[string][]RouteCandidate) {
+	limited, cancel := context.WithTimeout(ctx, routerInterval)
+	defer cancel()
+	done := make(chan scoringRound, 1)
+	go func() { // abandoned at shutdown if the router ignores its context
+		var round scoringRound
+		defer func() {
+			if round.scores == nil {
+				round = failedRound(tasks, errGoexit)
+			}
+			done <- round
+		}()
+		round = l.scoreAll(limited, tasks)
+	}()
+
+	select {
+	case round := <-done:
+		l.publish(ctx, round)
+	case <-limited.Done():
+		l.publish(ctx, failedRound(tasks, errRouterTimeout))
+		select {
+		case <-done:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (l *routerLoop) scoreAll(ctx context.Context, tasks map[string][]RouteCandidate) scoringRound {
+	round := scoringRound{scores: make(map[string]dispatch.TaskScores, len(tasks))}
+	router := l.newRouter()
+	for _, task := range slices.Sorted(maps.Keys(tasks)) {
+		switch scores, err := router.score(ctx, task, tasks[task]); {
+		case ctx.Err() != nil:
+			return failedRound(tasks, errRouterTimeout)
+		case err != nil:
+			round.fail(task, err)
+		default:
+			round.scores[task] = dispatch.TaskScores{BySession: scores}
+		}
+	}
+	return round
+}
+
+// score calls the router for one task and validates its result.
+func (r Router) score(ctx context.Context, task string, candidates []RouteCandidate) (bySession map[uint64]float64, err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
+		}
+	}()
+	scores, err := r(ctx, task, candidates)
+	switch {
+	case err != nil || len(scores) == 0:
+		return nil, err
+	case len(scores) != len(candidates):
+		return nil, fmt.Errorf("got %d scores for %d workers", len(scores), len(candidates))
+	case slices.ContainsFunc(scores, math.IsNaN):
+		return nil, errors.New("a score is NaN")
+	}
+
+	bySession = make(map[uint64]float64, len(scores))
+	for i, score := range scores {
+		bySession[candidates[i].ID] = score
+	}
+	return bySession, nil
+}
+
+// publish applies a round's scores, and logs a failure at most once a minute.
+func (l *routerLoop) publish(ctx context.Context, round scoringRound) {
+	l.dispatch.SetScores(round.scores)
+	if round.err != nil && ctx.Err() == nil && time.Since(l.lastWarning) >= time.Minute {
+		l.lastWarning = time.Now()
+		l.log.Warn("router failed; using the least-loaded worker", keyError, round.err)
+	}
+}

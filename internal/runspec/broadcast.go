@@ -1,0 +1,121 @@
+package runspec
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// BroadcastLabel is the label of workers that can split a run into shards. A
+// broadcast is a run that requires it, so an older or non-Go worker never mistakes
+// one for an ordinary run. The requirement lists two alternatives: "", which matches
+// any value, and the policy for lost workers.
+const BroadcastLabel = "scheduler.broadcast"
+
+// The policies for a shard whose worker is lost. The values are persisted.
+const (
+	FailIfLost     = "fail_if_lost"
+	SkipIfLost     = "skip_if_lost"
+	ReassignIfLost = "reassign_if_lost"
+)
+
+var broadcastPolicies = []string{FailIfLost, SkipIfLost, ReassignIfLost}
+
+// The leader cancels a lost worker's shards with this author and note, which
+// [store.State.Apply] stores as LostShardError. The values are persisted.
+const (
+	LostShardAuthor = "scheduler"
+	LostShardNote   = "worker lost"
+	LostShardError  = "canceled by " + LostShardAuthor + ": " + LostShardNote
+)
+
+// A BroadcastTarget is a worker that is eligible for a shard.
+type BroadcastTarget struct {
+	WorkerID
+	Session   uint64 `json:"session"`
+	Connected bool   `json:"connected"` // if false, it may still reconnect
+}
+
+// A WorkerID identifies a worker across restarts.
+type WorkerID struct {
+	Name   string `json:"name"`
+	Remote bool   `json:"remote,omitempty"`
+}
+
+// BroadcastPolicy returns a broadcast's policy for lost workers, or "" for the
+// spec of any other run.
+func BroadcastPolicy(spec *store.Spec) string { return labelValue(spec.Labels, BroadcastLabel) }
+
+// SetBroadcast turns spec into that of a broadcast with the given policy.
+func SetBroadcast(spec *store.Spec, policy string) error {
+	if !slices.Contains(broadcastPolicies, policy) {
+		return fmt.Errorf("broadcast policy %q: want %s, %s or %s: %w", policy, FailIfLost, SkipIfLost, ReassignIfLost, store.ErrInvalid)
+	}
+	spec.Labels = ReplaceLabel(spec.Labels, BroadcastLabel, "", policy)
+	return nil
+}
+
+// PinnedSession returns the only worker session that meets the label requirements,
+// if they name one.
+func PinnedSession(labels []store.Pair) (session uint64, ok bool) {
+	value := labelValue(labels, store.SessionLabel)
+	if value == "" {
+		return 0, false
+	}
+	session, err := strconv.ParseUint(value, 10, 64)
+	return session, err == nil
+}
+
+// ReplaceLabel returns a sorted copy of labels in which key has exactly the given
+// values. Without values, it removes the key.
+func ReplaceLabel(labels []store.Pair, key string, values ...string) (out []store.Pair) {
+	for _, l := range labels {
+		if l.Key != key {
+			out = append(out, l)
+		}
+	}
+	for _, value := range values {
+		out = append(out, store.Pair{Key: key, Value: value})
+	}
+	slices.SortFunc(out, func(a, b store.Pair) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value)) })
+	return slices.Compact(out)
+}
+
+// CheckLabel validates the name of an application's worker label.
+func CheckLabel(name string) error {
+	if name == BroadcastLabel {
+		return fmt.Errorf("label %q is reserved: %w", name, store.ErrInvalid)
+	}
+	return CheckUnreservedName("label", name)
+}
+
+// labelValue returns the first non-empty value of key, or "".
+func labelValue(labels []store.Pair, key string) string {
+	for _, l := range labels {
+		if l.Key == key && l.Value != "" {
+			return l.Value
+		}
+	}
+	return ""
+}
+
+func broadcastCodec() optionCodec {
+	return optionCodec{
+		schema: map[string]any{"enum": broadcastPolicies},
+		parse:  func(d Decoder) any { return d.Text() },
+		apply: func(t, _ *Template, value any) error {
+			if policy, _ := value.(string); policy != "" {
+				return SetBroadcast(t.Spec, policy)
+			}
+			t.Labels = ReplaceLabel(t.Labels, BroadcastLabel)
+			return nil
+		},
+		render: func(t *Template) (any, bool) {
+			policy := BroadcastPolicy(t.Spec)
+			return policy, policy != ""
+		},
+	}
+}

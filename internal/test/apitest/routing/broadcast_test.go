@@ -1,0 +1,228 @@
+package routing_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
+)
+
+// work sleeps for its input and returns its shard as "index/count".
+var work = scheduler.NewTask[time.Duration, string]("work")
+
+type shardResults = []scheduler.ShardResult[string]
+
+func doWork(ctx context.Context, d time.Duration) (string, error) {
+	select {
+	case <-time.After(d):
+		index, count := scheduler.Current(ctx).Shard()
+		return fmt.Sprintf("%d/%d", index, count), nil
+	case <-ctx.Done():
+		return "", context.Cause(ctx)
+	}
+}
+
+func workerOptions(id string) []scheduler.Option {
+	return []scheduler.Option{
+		scheduler.WithHandler(work, doWork), scheduler.WithConcurrency(2), apitest.TinyRunCache,
+		scheduler.WithLabel("name", id), scheduler.WithResource("gpu", 1),
+	}
+}
+
+// wantValues waits for a broadcast and checks its values, with "lost" for a lost shard.
+func wantValues(t *testing.T, f scheduler.Future[shardResults], want ...string) (workers []string) {
+	t.Helper()
+	results, err := f.Wait(apitest.Context(t))
+	if err != nil {
+		t.Errorf("Wait: %v", err)
+	}
+	var got []string
+	for _, r := range results {
+		if r.Lost {
+			r.Value += "lost"
+		}
+		got, workers = append(got, r.Value), append(workers, r.Worker)
+	}
+	apitest.WantLines(t, "values", got, want...)
+	return workers
+}
+
+func wantReason(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want string) {
+	t.Helper()
+	if e, err := s.Explain(t.Context(), id); err != nil || !strings.HasSuffix(e.Reason, want) {
+		t.Errorf("Explain = %q, %v, want suffix %q", e.Reason, err, want)
+	}
+}
+
+func TestBroadcast_RunsOnEveryMatchingWorker(t *testing.T) {
+	apitest.RunSimCluster(t, workerOptions, func(c *apitest.SimCluster) {
+		t, s, all := c.T, c.Nodes[c.Followers()[0]], scheduler.Broadcast(work, scheduler.FailIfLost)
+
+		// The coordinating run must not hold the only GPU while its shard needs it.
+		f := apitest.Enqueue(t, s, all, time.Second, scheduler.Uses("gpu", 1), scheduler.TotalTimeout(5*time.Second))
+		apitest.WantLines(t, "workers", wantValues(t, f, "0/3", "1/3", "2/3"), "a", "b", "c")
+
+		f = apitest.Enqueue(t, s, all, time.Second, scheduler.Requires("name", "a", "c"))
+		time.Sleep(time.Second / 2)
+		wantReason(t, s, f.ID(), `"shard 0 on a" and 1 more`)
+		apitest.WantLines(t, "workers", wantValues(t, f, "0/2", "1/2"), "a", "c")
+
+		wantReason(t, s, apitest.Enqueue(t, s, all, 0, scheduler.Requires("name", "z")).ID(), "has name = z")
+		if got, err := apitest.Enqueue(t, s, work, 0).Wait(t.Context()); got != "0/1" {
+			t.Errorf("shard of an ordinary run = %q, %v, want 0/1", got, err)
+		}
+	})
+}
+
+func TestBroadcast_AppliesPolicyWhenLeaderIsKilled(t *testing.T) {
+	apitest.RunSimCluster(t, workerOptions, func(c *apitest.SimCluster) {
+		t, victim, s := c.T, c.Leader(), c.Nodes[c.Followers()[0]]
+		start := func(policy scheduler.BroadcastPolicy, opts ...scheduler.RunOption) scheduler.Future[shardResults] {
+			return apitest.Enqueue(t, s, scheduler.Broadcast(work, policy), 3*time.Second, opts...)
+		}
+		once := start(scheduler.ReassignIfLost, apitest.ExactBackoff(time.Second, 1))
+		time.Sleep(time.Second)
+		failing, skipping, reassigning := start(scheduler.FailIfLost), start(scheduler.SkipIfLost), start(scheduler.ReassignIfLost)
+		time.Sleep(time.Second)
+		c.Kill(victim)
+
+		// A broadcast that starts during the failover includes exactly the survivors.
+		wantValues(t, start(scheduler.FailIfLost), "0/2", "1/2")
+
+		want := []string{"0/3", "1/3", "2/3"}
+		if workers := wantValues(t, reassigning, want...); slices.Contains(workers, victim) {
+			t.Errorf("workers = %v, want none to be %s", workers, victim)
+		}
+		skipped := slices.Clone(want)
+		skipped[slices.Index(c.IDs, victim)] = "lost"
+		apitest.WantLines(t, "workers", wantValues(t, skipping, skipped...), c.IDs...)
+		for _, f := range []scheduler.Future[shardResults]{failing, once} {
+			if _, err := f.Wait(apitest.Context(t)); !strings.Contains(fmt.Sprint(err), "on "+victim+`": worker lost`) {
+				t.Errorf("Wait = %v, want the lost worker's name", err)
+			}
+		}
+
+		if err := c.NewNode(victim, cluster.Config{Peers: c.Peers()}).Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.RetryNow(t.Context(), failing.ID()); err != nil {
+			t.Error(err)
+		}
+		apitest.WantLines(t, "workers after the retry", wantValues(t, failing, want...), c.IDs...)
+		if got := apitest.Get(t, s, failing.ID()).Steps; got != 5 {
+			t.Errorf("steps = %d, want 5: the selection, three shards and one repetition", got)
+		}
+	})
+}
+
+func TestBroadcast_WorksAsStepWithOnlyRemoteWorkers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
+		flow := scheduler.NewTask[time.Duration, shardResults]("flow")
+		delay := scheduler.NewTask[time.Duration, time.Duration]("delay")
+		remotetest.StartWorker(t, s, scheduler.WithHandler(work, doWork),
+			scheduler.WithHandler(delay, func(_ context.Context, d time.Duration) (time.Duration, error) { return d, nil }),
+			scheduler.WithWorkflow(flow, func(ctx context.Context, d time.Duration) (scheduler.Future[shardResults], error) {
+				return scheduler.Broadcast(work, scheduler.SkipIfLost).From(ctx, "all", delay.Step(ctx, "delay", d)), nil
+			}))
+		partition := remotetest.StartWorker(t, s, scheduler.WithHandler(work, doWork))
+
+		for _, tc := range []struct {
+			outage time.Duration
+			want   string
+		}{{3 * time.Second, "1/2"}, {time.Minute, "lost"}} {
+			f := apitest.Enqueue(t, s, flow, 2*time.Second)
+			time.Sleep(time.Second)
+			partition(true)
+			time.Sleep(tc.outage)
+			partition(false)
+			wantValues(t, f, "0/2", tc.want)
+		}
+		time.Sleep(time.Minute) // the worker reconnects, so that it can stop cleanly
+	})
+}
+
+func TestBroadcast_DetectsLossDuringBackoff(t *testing.T) {
+	var calls atomic.Int32
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
+		return []scheduler.Option{scheduler.WithHandler(work, func(ctx context.Context, d time.Duration) (string, error) {
+			if calls.Add(1); id == "b" {
+				return "", errors.New("disk full")
+			}
+			return doWork(ctx, d)
+		})}
+	}, func(c *apitest.SimCluster) {
+		t, s, all := c.T, c.Nodes["a"], scheduler.Broadcast(work, scheduler.SkipIfLost)
+		_, err := apitest.Enqueue(t, s, all, 0, apitest.ExactBackoff(time.Second, 2)).Wait(t.Context())
+		if !strings.Contains(fmt.Sprint(err), `"shard 1 on b": disk full`) || calls.Load() != 4 {
+			t.Errorf("got %v after %d calls, want b's error after 4", err, calls.Load())
+		}
+
+		f := apitest.Enqueue(t, s, all, 0, apitest.ExactBackoff(time.Hour, 2))
+		time.Sleep(time.Second)
+		c.Stop("b")
+		wantValues(t, f, "0/3", "lost", "2/3")
+	})
+}
+
+func TestBroadcast_IsAvailableInScheduleDefinitions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(work, doWork), scheduler.WithNodeID("a"))
+		const joined = `[{"worker":"a","value":"0/1"}]`
+		for _, tc := range []struct{ patch, want string }{
+			{`{"cron": "0 3 * * *", "task": "work", "broadcast": "skip_if_lost"}`, joined},
+			{`{"priority": "high"}`, joined},
+			{`{"broadcast": null}`, `"0/1"`},
+			{`{"steps": [{"name": "all", "task": "work", "broadcast": "fail_if_lost"}]}`, joined},
+		} {
+			if err := s.DefineSchedule(t.Context(), "nightly", 0, []byte(tc.patch)); err != nil {
+				t.Fatal(err)
+			}
+			id, err := s.RunNow(t.Context(), "nightly")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r, err := s.Await(apitest.Context(t), id); string(r.Result) != tc.want {
+				t.Errorf("after %s: result = %s, %v (%s), want %s", tc.patch, r.Result, err, r.Error, tc.want)
+			}
+		}
+		wantConflict(t, s.DefineSchedule(t.Context(), "nightly", 0, []byte(`{"broadcast": "skip_if_lost"}`)))
+	})
+}
+
+func wantConflict(t *testing.T, err error) {
+	t.Helper()
+	if !errors.As(err, new(*scheduler.OptionConflictError)) {
+		t.Errorf("got %v, want an OptionConflictError", err)
+	}
+}
+
+func TestBroadcast_RejectsInvalidUse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(work, doWork), apitest.WithMaxLevel(1))
+		all := scheduler.Broadcast(work, scheduler.SkipIfLost)
+
+		_, err := scheduler.Broadcast(work, "").Enqueue(t.Context(), s, 0)
+		apitest.WantErr(t, "empty policy", err, scheduler.ErrInvalid)
+		_, err = work.Enqueue(t.Context(), s, 0, scheduler.Requires("scheduler.broadcast", "1"))
+		apitest.WantErr(t, "reserved label", err, scheduler.ErrInvalid)
+		_, err = scheduler.Broadcast(all, scheduler.FailIfLost).Enqueue(t.Context(), s, 0)
+		wantConflict(t, err)
+		_, err = scheduler.New(scheduler.WithHandler(all, func(context.Context, time.Duration) (shardResults, error) { return nil, nil }))
+		wantConflict(t, err)
+
+		f := apitest.Enqueue(t, s, all, 0, apitest.ExactBackoff(time.Hour, 2))
+		time.Sleep(time.Second)
+		wantReason(t, s, f.ID(), "upgrade all nodes first")
+	})
+}
