@@ -12,8 +12,8 @@ func (r Rate) OpensFor(next int64, cost uint32) int64 {
 	return r.Opens(next)
 }
 
-// Scaled returns a rate whose [Rate.After], [Rate.Undo] and [Rate.Slow] treat one
-// start as cost units of r.
+// Scaled returns a rate whose [Rate.After] and [Rate.Undo] treat one start as
+// cost units of r.
 func (r Rate) Scaled(cost uint32) Rate {
 	if cost <= 1 || r.N == 0 {
 		return r

@@ -48,9 +48,11 @@ const (
 	numPrefetchPolicies
 )
 
-func prefetchPolicyOf(q *queue, t *tenant, cost uint32, lastChance bool) prefetchPolicy {
+// prefetchPolicyOf ignores a run's cost: if only cheap runs were prefetched, an
+// expensive one would never find a free slot.
+func prefetchPolicyOf(q *queue, t *tenant, lastChance bool) prefetchPolicy {
 	switch {
-	case q.Rate.Scaled(cost).Slow() || q.KeyRate.Scaled(cost).Slow() || t.Rate.Slow():
+	case q.Rate.Slow() || q.KeyRate.Slow() || t.Rate.Slow():
 		return prefetchNone
 	case lastChance:
 		return prefetchLimited
@@ -59,7 +61,7 @@ func prefetchPolicyOf(q *queue, t *tenant, cost uint32, lastChance bool) prefetc
 }
 
 func (w *runHeap) prefetch() prefetchPolicy {
-	return prefetchPolicyOf(w.lane.queue, w.lane.tenant, w.head().cost, w.head().lastAttempt)
+	return prefetchPolicyOf(w.lane.queue, w.lane.tenant, w.head().lastAttempt)
 }
 
 // inputFor returns the gate input for a run that is not queued. The caller sets its
@@ -69,7 +71,7 @@ func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID,
 	l := gateInput{instant: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
 	l.at = laneKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
 	l.cost = spec.Cost
-	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, spec.Cost, spec.LastChance(crashes)), &b.reservation
+	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, spec.LastChance(crashes)), &b.reservation
 	l.setKey(b.limits, key)
 	return l
 }
