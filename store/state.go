@@ -94,7 +94,7 @@ func (s *State) Load(img *Image) error {
 		img.Uniques(func(u *Unique) error { s.uniqueTable.load(u); return nil }),
 		img.Calendars(func(c *Calendar) error { s.calendarTable.byName[c.Name] = c; return nil }),
 		img.Records(func(r *Record) error {
-			if r.Space == keyBreakerSpace {
+			if r.Space == KeyBreakerSpace {
 				return s.queueTable.loadKeyBreaker(r)
 			}
 			if !s.audit.load(r) {

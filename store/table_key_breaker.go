@@ -6,9 +6,9 @@ import (
 	"maps"
 )
 
-// keyBreakerSpace is the reserved [Record] space of tripped per-key circuit
+// KeyBreakerSpace is the reserved [Record] space of tripped per-key circuit
 // breakers. A record's key is [KeyID.Name] and its data a [Shut].
-const keyBreakerSpace = "\x01key-breakers"
+const KeyBreakerSpace = "\x01key-breakers"
 
 // putKeyBreaker applies the leader's decision to trip or reset a key's breaker.
 func (s *queueTable) putKeyBreaker(key KeyID, next Shut) {
@@ -70,7 +70,7 @@ func keyBreakerRecord(key KeyID, state Shut) *Record {
 	if err != nil {
 		panic("store: encode circuit breaker: " + err.Error()) // encoding cannot fail
 	}
-	return &Record{Space: keyBreakerSpace, Key: key.Name(), Data: data}
+	return &Record{Space: KeyBreakerSpace, Key: key.Name(), Data: data}
 }
 
 // keyBreakerRecords returns the records of all tripped keys, in no order.

@@ -145,8 +145,13 @@ func (v *redactor) image(img *store.Image) *store.Image {
 	c.Arrivals, c.Queues, c.Paces, c.Runs = redactAll(v, img.Arrivals), redactAll(v, img.Queues), redactAll(v, img.Paces), redactAll(v, img.Runs)
 	c.Sessions, c.Uniques, c.Calendars = redactAll(v, img.Sessions), redactAll(v, img.Uniques), redactAll(v, img.Calendars)
 	c.Segments = redactAll(v, img.Segments)
-	c.Records = func(func(*store.Record) error) error {
-		return img.Records(func(*store.Record) error { return nil })
+	c.Records = func(yield func(*store.Record) error) error {
+		return img.Records(func(r *store.Record) error {
+			if r.Space != store.KeyBreakerSpace {
+				return nil
+			}
+			return yield(&store.Record{Space: r.Space, Key: v.text(r.Key, keepPrefix), Data: r.Data})
+		})
 	}
 	c.Schedules = func(yield func([]byte) error) error {
 		return img.Schedules(func(row []byte) error {
