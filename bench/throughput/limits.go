@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-var under = flag.String("limits", "", "comma-separated configurations to compare with the first: none, queue, tenants, keys, all")
+var under = flag.String("limits", "", "comma-separated configurations to compare with the first: none, queue, tenants, keys, ordered, all")
 
 // A limitConfig selects the limits that apply to a pass.
 type limitConfig struct {
@@ -22,6 +22,7 @@ type limitConfig struct {
 	bounded       bool // queue limit equal to the slot count
 	tenants, keys int  // cardinalities
 	rated         bool // rate limits too high to throttle
+	ordered       bool // Queue.Ordered instead of a key limit
 }
 
 const manyKeys = 100_000
@@ -31,6 +32,7 @@ var limits = map[string]limitConfig{
 	"queue":   {bounded: true},
 	"tenants": {tenants: 10_000},
 	"keys":    {keys: manyKeys},
+	"ordered": {keys: manyKeys, ordered: true},
 	"all":     {bounded: true, tenants: 10_000, keys: manyKeys, rated: true},
 }
 
@@ -40,7 +42,7 @@ func (l limitConfig) options() []scheduler.Option {
 	if l.bounded {
 		q.Limit = max(32, 4*runtime.GOMAXPROCS(0)) * program.Nodes()
 	}
-	if l.keys > 0 {
+	if q.Ordered = l.ordered; l.keys > 0 && !l.ordered {
 		q.KeyLimit = 10
 	}
 	if l.tenants > 0 {
@@ -92,7 +94,7 @@ func (k *scenario) compare(ctx context.Context, p *program.Program, names []stri
 		for _, name := range names {
 			l, known := limits[name]
 			if !known {
-				return fmt.Errorf("-limits %s: want none, queue, tenants, keys or all", name)
+				return fmt.Errorf("-limits %s: want none, queue, tenants, keys, ordered or all", name)
 			}
 			k.limit, k.limit.name = l, name
 			fmt.Printf("%s:\n", name)
