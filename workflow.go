@@ -142,9 +142,9 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // a stand-in with the same message:
 //
 //   - [errors.Is] matches the errors that the original wrapped, by type and
-//     message. It also matches the targets that a custom Is method accepted
-//     before the replay. To record those, Step wraps an error that has such a
-//     method. Test it before the next wait, after which the method may be gone.
+//     message. A custom Is method is called on a copy with the original's
+//     booleans, numbers and strings, exported or not. Maps, fields tagged
+//     json:"-" and pointers to anything but errors are not recorded.
 //   - [errors.As] matches concrete types. It restores exported fields that hold
 //     booleans, numbers, strings, lists of those, or the wrapped error.
 //   - Comparison with ==, type assertions and interfaces do not match.

@@ -49,7 +49,7 @@ func (s *stepRules) add(a *AddSteps) Result {
 	if updatesWaits {
 		st.updateWaits(a.Waits)
 	} else if a.Waits != nil { // the failures that led to these steps stay handled
-		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, ErrorMatches: a.Waits.ErrorMatches, Causes: r.Waits().Causes})
+		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes})
 	}
 	first := st.Added
 	st.Added += uint32(len(a.Steps))

@@ -32,8 +32,7 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 }
 
 // mayUpdateWaits validates a.Waits and adds the child workflows that it resumes to
-// needable, the valid dependencies. Under a revoked lease, only Handled and
-// ErrorMatches apply.
+// needable, the valid dependencies. Under a revoked lease, only Handled applies.
 func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
@@ -83,18 +82,13 @@ func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepW
 // updateWaits applies u, which must be valid, to the wait state and signal inbox.
 // It modifies st in place.
 func (st *Steps) updateWaits(u *WaitUpdate) {
-	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw)+len(u.ErrorMatches) == 0 && u.Next == nil && !u.Inline { // most workflows
+	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline { // most workflows
 		st.Waits = &noWaits
 		return
 	}
 	w := st.waits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
 	w.Inline = w.Inline || u.Inline
-	for _, match := range u.ErrorMatches {
-		if !slices.Contains(w.ErrorMatches, match) {
-			w.ErrorMatches = append(slices.Clip(w.ErrorMatches), match)
-		}
-	}
 	if u.Next != nil {
 		w.Next = &Continuation{Run: u.Next.Run, Fence: u.Next.Fence, Input: nilIfEmpty(u.Next.Input)}
 	}

@@ -34,14 +34,14 @@ func TestFormat2_WaitRecordsMatchGoldens(t *testing.T) {
 		"wait-commands": &store.Batch{Level: store.Level2, Commands: commands},
 		"wait-verdict": &store.WaitUpdate{
 			Guard: &store.WaitGuard{Step: id(1), Guard: store.GuardCodec}, Verdict: &store.SignalVerdict{Number: 2, Rejected: true},
-			ErrorMatches: []uint64{3}, Inline: true, ResumeAfter: []store.NewStep{{Run: store.NewRun{ID: id(4)}, Met: 1}},
+			Inline: true, ResumeAfter: []store.NewStep{{Run: store.NewRun{ID: id(4)}, Met: 1}},
 		},
 		"wait-guarded": &store.StepMore{Guard: store.GuardHandler, Precedes: 1},
 		"wait-held": &store.Steps{
 			Signals:       []store.Signal{{Name: "paid", Value: []byte("1"), CheckedFor: id(1)}},
 			FailedCleanup: []store.FailedCleanup{{Run: id(2), Late: true}},
 			Waits: &store.Waits{
-				Held: []store.HeldSignal{{Number: 1, Step: id(2), ExpireAt: 3}}, HeldTotal: 4, WakeHandler: true, ErrorMatches: []uint64{5}, Inline: true,
+				Held: []store.HeldSignal{{Number: 1, Step: id(2), ExpireAt: 3}}, HeldTotal: 4, WakeHandler: true, Inline: true,
 			},
 		},
 		"wait-state": &store.Steps{AwaitsAny: true, Waits: &store.Waits{

@@ -30,9 +30,6 @@ type Waits struct {
 	HeldTotal   uint64       `msg:"t,omitempty"` // signals ever held, which numbers them
 	WakeHandler bool         `msg:"u,omitempty"` // a signal was held since the handler was last woken
 
-	// ErrorMatches holds hashes of the errors.Is targets that the errors of
-	// inline steps matched through a custom Is method.
-	ErrorMatches []uint64 `msg:"m,omitempty"`
 	// Inline is set before the handler's first inline step. If such a run is
 	// canceled, it stays live until its handler returns, because the handler
 	// may still declare the compensation for that step.
@@ -58,10 +55,9 @@ type WaitUpdate struct {
 	// some of them. Only Run.ID, Step.Needs, Met and Skipped apply.
 	ResumeAfter []NewStep `msg:"a,omitempty"`
 
-	Guard        *WaitGuard     `msg:"g,omitempty"`
-	Verdict      *SignalVerdict `msg:"v,omitempty"`
-	ErrorMatches []uint64       `msg:"m,omitempty"` // hashes to add
-	Inline       bool           `msg:"i,omitempty"` // sets [Waits].Inline
+	Guard   *WaitGuard     `msg:"g,omitempty"`
+	Verdict *SignalVerdict `msg:"v,omitempty"`
+	Inline  bool           `msg:"i,omitempty"` // sets [Waits].Inline
 }
 
 // A SignalGuard specifies what it takes to prove that a signal decodes, before it

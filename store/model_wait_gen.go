@@ -697,8 +697,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -732,13 +732,9 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.ErrorMatches == nil {
-		zb0001Len--
-		zb0001Mask |= 0x100
-	}
 	if z.Inline == false {
 		zb0001Len--
-		zb0001Mask |= 0x200
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -864,14 +860,6 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x100) == 0 { // if not omitted
-			// string "m"
-			o = append(o, 0xa1, 0x6d)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.ErrorMatches)))
-			for za0006 := range z.ErrorMatches {
-				o = msgp.AppendUint64(o, z.ErrorMatches[za0006])
-			}
-		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "i"
 			o = append(o, 0xa1, 0x69)
 			o = msgp.AppendBool(o, z.Inline)
@@ -1106,25 +1094,6 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
-		case "m":
-			var zb0010 uint32
-			zb0010, bts, err = msgp.ReadArrayHeaderBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "ErrorMatches")
-				return
-			}
-			if cap(z.ErrorMatches) >= int(zb0010) {
-				z.ErrorMatches = (z.ErrorMatches)[:zb0010]
-			} else {
-				z.ErrorMatches = make([]uint64, zb0010)
-			}
-			for za0006 := range z.ErrorMatches {
-				z.ErrorMatches[za0006], bts, err = msgp.ReadUint64Bytes(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "ErrorMatches", za0006)
-					return
-				}
-			}
 		case "i":
 			z.Inline, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -1179,7 +1148,7 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize
 	}
-	s += 2 + msgp.ArrayHeaderSize + (len(z.ErrorMatches) * (msgp.Uint64Size)) + 2 + msgp.BoolSize
+	s += 2 + msgp.BoolSize
 	return
 }
 
@@ -1187,8 +1156,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1234,28 +1203,24 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.ErrorMatches == nil {
+	if z.Inline == false {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Inline == false {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Origin.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Next == nil {
+	if z.ContinuedAs.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.ContinuedAs.IsZero() {
-		zb0001Len--
-		zb0001Mask |= 0x8000
-	}
 	// variable map header, size zb0001Len
-	o = msgp.AppendMapHeader(o, zb0001Len)
+	o = append(o, 0x80|uint8(zb0001Len))
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -1383,19 +1348,11 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.WakeHandler)
 		}
 		if (zb0001Mask & 0x800) == 0 { // if not omitted
-			// string "m"
-			o = append(o, 0xa1, 0x6d)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.ErrorMatches)))
-			for za0009 := range z.ErrorMatches {
-				o = msgp.AppendUint64(o, z.ErrorMatches[za0009])
-			}
-		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "i"
 			o = append(o, 0xa1, 0x69)
 			o = msgp.AppendBool(o, z.Inline)
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -1404,7 +1361,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -1417,7 +1374,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -1653,25 +1610,6 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "WakeHandler")
 				return
 			}
-		case "m":
-			var zb0011 uint32
-			zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "ErrorMatches")
-				return
-			}
-			if cap(z.ErrorMatches) >= int(zb0011) {
-				z.ErrorMatches = (z.ErrorMatches)[:zb0011]
-			} else {
-				z.ErrorMatches = make([]uint64, zb0011)
-			}
-			for za0009 := range z.ErrorMatches {
-				z.ErrorMatches[za0009], bts, err = msgp.ReadUint64Bytes(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "ErrorMatches", za0009)
-					return
-				}
-			}
 		case "i":
 			z.Inline, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -1721,7 +1659,7 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Waits) Msgsize() (s int) {
-	s = 3 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
+	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Causes {
 		s += z.Causes[za0002].Msgsize()
 	}
@@ -1741,7 +1679,7 @@ func (z *Waits) Msgsize() (s int) {
 	for za0008 := range z.Held {
 		s += 1 + 2 + msgp.Uint64Size + 2 + z.Held[za0008].Step.Msgsize() + 2 + msgp.Int64Size
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize + (len(z.ErrorMatches) * (msgp.Uint64Size)) + 2 + msgp.BoolSize + 2 + z.Origin.Msgsize() + 2
+	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + z.Origin.Msgsize() + 2
 	if z.Next == nil {
 		s += msgp.NilSize
 	} else {

@@ -35,7 +35,7 @@ func Sync(ctx context.Context) error {
 
 func (f *Flow) beforeBlocking(ctx context.Context) error {
 	return f.locked(ctx, func(op context.Context) error {
-		if !f.batch.hasDeclared() && !f.unsavedOutcomesLocked() {
+		if !f.batch.hasDeclared() && !f.outcomes.dirty {
 			return nil
 		}
 		return f.flushLocked(op)

@@ -19,7 +19,7 @@ func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *
 		defer cancel()
 	}
 
-	alone := !f.bufferedLocked() && !f.unsavedOutcomesLocked()
+	alone := !f.bufferedLocked() && !f.outcomes.dirty
 	found, err := f.declareLocked(ctx, n, spec, sequential)
 	stopping := (f.x.Ended() || f.interruption != nil) && store.SurvivesCancel(f.batch.steps)
 	if err != nil || found.record != nil || !stopping && (!alone || f.wroteCleanup) {

@@ -25,8 +25,7 @@ type recordedError struct {
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // exported plain fields
 	Matches []errorKey                 `json:"is,omitempty"`     // targets that an Is method accepted
 	Wrapped []*recordedError           `json:"wraps,omitempty"`
-
-	CustomIs bool `json:"custom_is,omitempty"` // Matches may be incomplete; see [matchLog]
+	Matcher *matcherRecord             `json:"matcher,omitempty"`
 }
 
 // An errorKey identifies an error value across processes.
@@ -64,12 +63,7 @@ func recordNode(err error, budget *int) *recordedError {
 	}
 	r.recordValue(v)
 	if m, ok := err.(errorMatcher); ok {
-		r.CustomIs = !hasStandardTargets(v.Type())
-		for _, target := range standardTargets {
-			if tryIs(m, target) {
-				r.Matches = append(r.Matches, keyOf(target))
-			}
-		}
+		r.recordMatcher(m, v)
 	}
 	for _, child := range unwrap(err) {
 		if child != nil && *budget > 0 {
@@ -77,17 +71,6 @@ func recordNode(err error, budget *int) *recordedError {
 		}
 	}
 	return r
-}
-
-// tryIs calls m.Is and treats a panic as false, since m may not expect the target.
-func tryIs(m errorMatcher, target error) (matches bool) {
-	defer func() { _ = recover() }()
-	return m.Is(target)
-}
-
-// hasCustomIs reports whether CustomIs is set anywhere in the tree.
-func (r *recordedError) hasCustomIs() bool {
-	return r.CustomIs || slices.ContainsFunc(r.Wrapped, (*recordedError).hasCustomIs)
 }
 
 // recordValue stores the plain data of an error. It follows no pointers, which
@@ -137,7 +120,7 @@ func (r *recordedError) Is(target error) bool {
 	if r.Type == "" {
 		return r.Text == key.Text || strings.HasSuffix(r.Text, ": "+key.Text)
 	}
-	return key == r.errorKey || slices.Contains(r.Matches, key)
+	return key == r.errorKey || slices.Contains(r.Matches, key) || r.Matcher != nil && r.Matcher.is(r.Type, target)
 }
 
 // retryRequests are the types that request another attempt, which could not

@@ -17,9 +17,6 @@ func TestMarkers_KeepStoredFormat(t *testing.T) {
 	if string(got) != want || err != nil {
 		t.Errorf("record = %s, %v, want %s", got, err, want)
 	}
-	if got, want := matchKey(testRun, io.EOF), uint64(0x850be168a3dfb112); got != want {
-		t.Errorf("matchKey = %#x, want %#x", got, want)
-	}
 	if got, want := failedWaitName("pay", 2), "$wait pay #2"; got != want {
 		t.Errorf("name = %q, want %q", got, want)
 	}
@@ -44,24 +41,29 @@ func (e *kindError) Is(target error) bool {
 
 type embeddingError struct{ *kindError }
 
-func TestMatchLog_ReplaysCustomIsMethods(t *testing.T) {
+func TestRecordedError_CallsCustomIsMethods(t *testing.T) {
 	notFound := &kindError{detail: struct{ status int }{404}, client: &struct{ token string }{"secret"}}
 	for _, original := range []error{
 		codeError(1), codeError(2), notFound, &kindError{kind: io.ErrClosedPipe}, embeddingError{notFound}, errors.Join(notFound),
 	} {
 		replayed := new(recordedError)
 		data, err := json.Marshal(recordError(original))
-		if err = errors.Join(err, json.Unmarshal(data, replayed)); err != nil || bytes.Contains(data, []byte("secret")) || bytes.Contains(data, []byte("404")) {
-			t.Fatalf("record = %s, %v, want one without unexported fields", data, err)
+		if err = errors.Join(err, json.Unmarshal(data, replayed)); err != nil || bytes.Contains(data, []byte("secret")) {
+			t.Fatalf("record = %s, %v, want one without the token", data, err)
 		}
 		for _, target := range []error{io.EOF, io.ErrClosedPipe, fs.ErrExist} {
-			var first, replay matchLog
-			want := errors.Is(original, target)
-			got := errors.Is(first.track(original, testRun, recordError(original)), target)
-			replay.commit(first.pending())
-			if again := errors.Is(replay.track(replayed, testRun, replayed), target); got != want || again != want {
-				t.Errorf("errors.Is(%s, %v) = %v, and %v on replay, want %v", data, target, got, again, want)
+			if got, want := errors.Is(replayed, target), errors.Is(original, target); got != want {
+				t.Errorf("errors.Is(%s, %v) = %v, want %v", data, target, got, want)
 			}
 		}
+	}
+}
+
+func TestRecordedError_ReadsStoredMatcher(t *testing.T) {
+	const stored = `{"type":"*workflow.kindError","text":"kind",` +
+		`"matcher":{"package":"github.com/escapement-go/scheduler/internal/workflow","fields":{".detail.status":404}}}`
+	replayed := new(recordedError)
+	if err := json.Unmarshal([]byte(stored), replayed); err != nil || !errors.Is(replayed, io.EOF) {
+		t.Errorf("stored error does not match io.EOF: %v", err)
 	}
 }

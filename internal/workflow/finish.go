@@ -150,9 +150,7 @@ func (f *Flow) discardLocked() set[store.RunID] {
 		f.signals.withdrawing, f.signals.rejecting = nil, nil
 	}
 	f.publisher.pending = nil
-	dropped := f.batch.discard()
-	f.matches.discard(dropped)
-	return dropped
+	return f.batch.discard()
 }
 
 func (f *Flow) succeedLocked(ctx context.Context, next *store.Continuation) error {

@@ -24,7 +24,6 @@ type Flow struct {
 	x    *worker.Execution
 	run  *store.Run // as leased
 
-	matches  matchLog
 	verifier sync.WaitGroup // see startVerifierLocked
 
 	mu       sync.Mutex             // guards all below
@@ -71,7 +70,6 @@ func newFlow(x *worker.Execution, run *store.Run, log StepLog, host Host) *Flow 
 	f.outcomes.handled, f.outcomes.savedCauses = waits.Handled, waits.Causes
 	f.signals.withdrawn = waits.Withdrawn
 	f.usesInline = waits.Inline
-	f.matches.commit(waits.ErrorMatches)
 	return f
 }
 

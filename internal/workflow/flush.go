@@ -27,12 +27,12 @@ func (f *Flow) flushLocked(ctx context.Context) error {
 	if err := f.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
-	for f.bufferedLocked() || f.unsavedOutcomesLocked() {
+	for f.bufferedLocked() || f.outcomes.dirty {
 		if err := ctx.Err(); err != nil {
 			return err // unsent steps can still be discarded
 		}
-		resend, matches := f.batch.sent > 0, f.matches.pending()
-		add, err := f.commandLocked(ctx, matches)
+		resend := f.batch.sent > 0
+		add, err := f.commandLocked(ctx)
 		if err != nil {
 			return err
 		}
@@ -53,7 +53,6 @@ func (f *Flow) flushLocked(ctx context.Context) error {
 			f.batch.resume, f.batch.resumeAfter, f.batch.next = nil, nil, nil
 			f.outcomes.commit(add.Waits)
 			f.signals.commit(add.Waits)
-			f.matches.commit(matches)
 		}
 	}
 	return nil
@@ -78,10 +77,6 @@ func (f *Flow) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error 
 	return err
 }
 
-// unsavedOutcomesLocked reports whether the handler has observed something that
-// must be written before it blocks or acts.
-func (f *Flow) unsavedOutcomesLocked() bool { return f.outcomes.dirty || len(f.matches.pending()) > 0 }
-
 // bufferedLocked reports whether there are unwritten changes to the run's steps.
 func (f *Flow) bufferedLocked() bool {
 	return len(f.batch.steps)+len(f.batch.resume)+len(f.signals.withdrawing) > 0 || f.batch.next != nil
@@ -89,7 +84,7 @@ func (f *Flow) bufferedLocked() bool {
 
 // commandLocked builds an AddSteps command from the buffered changes. The data it
 // references must not be modified while its log entry is in flight.
-func (f *Flow) commandLocked(ctx context.Context, matches []uint64) (*store.AddSteps, error) {
+func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
 	b := &f.batch
 	add := &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: b.written, Specs: b.specs, Steps: slices.Clip(b.steps)}
 	if b.sent > 0 {
@@ -119,13 +114,13 @@ func (f *Flow) commandLocked(ctx context.Context, matches []uint64) (*store.AddS
 	if f.late {
 		add.Late = &store.RunCommand{ID: f.run.ID}
 	}
-	update := store.WaitUpdate{Handled: f.outcomes.newlyHandled(add), Causes: f.outcomes.causes, Next: b.next, ErrorMatches: matches, ResumeAfter: all[count:]}
+	update := store.WaitUpdate{Handled: f.outcomes.newlyHandled(add), Causes: f.outcomes.causes, Next: b.next, ResumeAfter: all[count:]}
 	for _, id := range b.resume {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
 	}
 	update.Withdraw, err = f.withdrawalsLocked(ctx)
 	first := b.written == 0 && len(add.Steps) > 0 // marks the run as tracked, see store.Waits
-	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume)+len(matches) > 0 || update.Next != nil ||
+	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil ||
 		!slices.Equal(update.Causes, f.outcomes.savedCauses) {
 		add.Waits = new(update)
 	}

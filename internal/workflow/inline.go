@@ -93,7 +93,7 @@ func (f *Flow) prepareInlineLocked(ctx context.Context) error {
 		return err
 	}
 	b := &f.batch
-	required := f.unsavedOutcomesLocked() || b.hasCleanup() ||
+	required := f.outcomes.dirty || b.hasCleanup() ||
 		slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Marker }) ||
 		len(b.failedOn) > 0 && (b.failedOn[goroutineName()] || b.failedOnHandler || f.x.OnOwnGoroutine())
 	if !required && !b.hasDeclared() {
@@ -141,9 +141,6 @@ func (f *Flow) failInline(ctx context.Context, in *inlineScope, n store.NewStep,
 		f.batch.failedOn.add(goroutineName())
 		f.batch.failedOnHandler = f.batch.failedOnHandler || f.x.OnOwnGoroutine()
 		f.outcomes.observe(observedFailure{err: failed, steps: steps, original: true, scope: in.parent})
-		if f.level >= store.Level2 { // level 1 cannot store matches
-			failed = f.matches.track(failed, n.Run.ID, rec.Error)
-		}
 		return nil
 	})
 	return InlineOutcome{Err: failed}, err
@@ -178,5 +175,5 @@ func (f *Flow) replayInlineLocked(ctx context.Context, in *inlineScope, r *store
 		failed = f.host.FailureWithCause(r, rec.Error)
 	}
 	f.outcomes.observe(observedFailure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
-	return InlineOutcome{Replayed: true, Value: rec.Value, Err: f.matches.track(failed, r.ID, rec.Error)}, nil
+	return InlineOutcome{Replayed: true, Value: rec.Value, Err: failed}, nil
 }

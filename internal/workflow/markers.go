@@ -53,7 +53,7 @@ type failureRecord struct {
 // sealFailure encodes a record, with less detail if it is too large. It returns
 // nil if even the message does not fit.
 func (f *Flow) sealFailure(ctx context.Context, rec failureRecord) ([]byte, error) {
-	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorKey: errorKey{Text: rec.Error.Text}, CustomIs: rec.Error.hasCustomIs()}}} {
+	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorKey: errorKey{Text: rec.Error.Text}}}} {
 		data, err := json.Marshal(r)
 		if err == nil {
 			data, err = f.x.Seal(ctx, data)

@@ -1,109 +1,98 @@
 package workflow
 
 import (
-	"errors"
-	"fmt"
-	"hash/fnv"
-	"maps"
+	"encoding/json"
 	"reflect"
 	"slices"
-	"sync"
 
-	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A replay cannot call the Is method of an inline step's error, because the value
-// is gone. The targets that the method accepted are recorded instead, like any
-// other outcome that the handler has observed.
+// maxMatcherDepth limits how deeply nested fields are recorded.
+const maxMatcherDepth = 4
 
 // An errorMatcher is an error with an Is method.
 type errorMatcher interface{ Is(target error) bool }
 
-// hasStandardTargets reports whether the Is method of type t accepts nothing but
-// standardTargets, wrapped errors, and errors of the same type and message.
-func hasStandardTargets(t reflect.Type) bool {
-	return slices.Contains([]string{
-		"syscall", "internal/poll", "net", "net/http", "google.golang.org/grpc/internal/status",
-		reflect.TypeFor[worker.Execution]().PkgPath(),
-	}, t.PkgPath())
+// A matcherRecord holds what a replay needs to call the Is method of an error.
+// Its JSON form is a storage format.
+//
+// Recording the method's results instead would take a wrapper around the
+// original, which breaks == and type assertions in the handler.
+type matcherRecord struct {
+	Package string                     `json:"package"`
+	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // plain data, by path
 }
 
-// A matchLog holds the successful errors.Is calls on a run's [trackedError]
-// values, as hashes. It has its own lock, since the [Flow] inspects errors too.
-type matchLog struct {
-	mu      sync.Mutex
-	saved   set[uint64]
-	unsaved map[uint64]store.RunID // to the failed step
-}
-
-// track wraps err, the original or replayed error of an inline step, if its
-// record does not determine the result of errors.Is.
-func (l *matchLog) track(err error, step store.RunID, record *recordedError) error {
-	if !record.hasCustomIs() {
-		return err
+// recordMatcher stores the data needed to reproduce m.Is on replay. v is m's
+// dereferenced value.
+func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
+	targets := slices.Clone(standardTargets[:])
+	switch pkg := v.Type().PkgPath(); pkg {
+	case "syscall", "net", "net/http", reflect.TypeFor[worker.Execution]().PkgPath():
+		// standardTargets covers these, also on another operating system.
+	default:
+		r.Matcher = &matcherRecord{Package: pkg, Fields: make(map[string]json.RawMessage)}
+		addressable := reflect.New(v.Type()).Elem()
+		addressable.Set(v)
+		visitFields(addressable, "", maxMatcherDepth, func(path string, field reflect.Value) {
+			if data := plainJSON(field); data != nil {
+				r.Matcher.Fields[path] = data
+			} else if held, ok := reflect.TypeAssert[error](field); ok && !field.IsZero() {
+				// A sentinel cannot be rebuilt, so it is tested now.
+				walk(held, func(e error) { targets = append(targets, e) })
+				if field.Kind() == reflect.Pointer {
+					r.Matcher.Fields[path] = json.RawMessage("{}")
+				}
+			}
+		})
 	}
-	return &trackedError{err, step, record, l}
-}
 
-// pending returns the matches that must be written before the handler acts on them.
-func (l *matchLog) pending() []uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.unsaved) == 0 {
-		return nil
-	}
-	return slices.Sorted(maps.Keys(l.unsaved))
-}
-
-// commit records that the given matches are stored.
-func (l *matchLog) commit(matches []uint64) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, match := range matches {
-		l.saved.add(match)
-		delete(l.unsaved, match)
-	}
-}
-
-// discard drops the unsaved matches of steps that will execute again.
-func (l *matchLog) discard(steps set[store.RunID]) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	maps.DeleteFunc(l.unsaved, func(_ uint64, step store.RunID) bool { return steps[step] })
-}
-
-// A trackedError wraps the error of an inline step, to record and replay the
-// results of its custom Is methods.
-type trackedError struct {
-	error
-	step   store.RunID
-	record *recordedError
-	log    *matchLog
-}
-
-func (e *trackedError) Unwrap() error { return e.error }
-
-func (e *trackedError) Is(target error) bool {
-	if errors.Is(e.record, target) {
-		return true
-	}
-	matches, key, l := errors.Is(e.error, target), matchKey(e.step, target), e.log
-
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if matches && !l.saved[key] {
-		if l.unsaved == nil {
-			l.unsaved = make(map[uint64]store.RunID)
+	for _, target := range targets {
+		if tryIs(m, target) {
+			r.Matches = append(r.Matches, keyOf(target))
 		}
-		l.unsaved[key] = e.step
 	}
-	return matches || l.saved[key]
 }
 
-// matchKey identifies a target tested against a step's error. It is a storage format.
-func matchKey(step store.RunID, target error) uint64 {
-	h, key := fnv.New64a(), keyOf(target)
-	h.Write(fmt.Appendf(step[:], "%s\x00%s", key.Type, key.Text))
-	return h.Sum64()
+// is rebuilds an error of the named type and calls its Is method.
+func (m *matcherRecord) is(typeName string, target error) bool {
+	t := findMatcherType(m.Package, typeName)
+	if t == nil { // this release no longer has it
+		return false
+	}
+	rebuilt := reflect.New(t)
+	visitFields(rebuilt.Elem(), "", maxMatcherDepth, func(path string, field reflect.Value) {
+		if data, ok := m.Fields[path]; ok && field.Kind() == reflect.Pointer {
+			field.Set(reflect.New(field.Type().Elem()))
+		} else if ok {
+			_ = json.Unmarshal(data, field.Addr().Interface()) // stays zero if its type has changed
+		}
+	})
+	return tryIs(rebuilt.Interface().(errorMatcher), target)
+}
+
+// tryIs calls m.Is and treats a panic as false, since a rebuilt error may have nil fields.
+func tryIs(m errorMatcher, target error) (matches bool) {
+	defer func() { _ = recover() }()
+	return m.Is(target)
+}
+
+// visitFields visits the exported and unexported fields within an addressable
+// value. It follows only pointers to errors, after visiting them: others may
+// lead to a client and its credentials.
+func visitFields(v reflect.Value, path string, depth int, visit func(path string, field reflect.Value)) {
+	if v.Kind() != reflect.Struct {
+		visit(path, v)
+		if v.Kind() == reflect.Pointer && !v.IsNil() && v.Type().Implements(reflect.TypeFor[error]()) {
+			visitFields(v.Elem(), path+"*", depth, visit)
+		}
+		return
+	}
+	for field, value := range v.Fields() {
+		if depth > 0 && field.Tag.Get("json") != "-" {
+			settable := reflect.NewAt(field.Type, value.Addr().UnsafePointer()).Elem()
+			visitFields(settable, path+"."+field.Name, depth-1, visit)
+		}
+	}
 }

@@ -1,0 +1,39 @@
+package workflow
+
+import (
+	"reflect"
+	"strings"
+	"sync"
+	"unsafe"
+)
+
+// A replay may run in a process that has never seen the error it rebuilds, and
+// package reflect cannot find a type by name. The linker's table can. Go keeps
+// these two functions available to other modules, see go.dev/issue/67401.
+
+//go:linkname typelinks reflect.typelinks
+func typelinks() (sections []unsafe.Pointer, offsets [][]int32)
+
+//go:linkname toType reflect.toType
+func toType(descriptor unsafe.Pointer) reflect.Type
+
+type qualifiedName struct{ pkg, name string }
+
+// matcherTypes indexes the program's types T for which *T is a matcher.
+var matcherTypes = sync.OnceValue(func() map[qualifiedName]reflect.Type {
+	types := make(map[qualifiedName]reflect.Type)
+	sections, offsets := typelinks()
+	for i, section := range sections {
+		for _, offset := range offsets[i] {
+			if t := toType(unsafe.Add(section, offset)); t.Kind() == reflect.Pointer && t.Implements(reflect.TypeFor[errorMatcher]()) {
+				types[qualifiedName{t.Elem().PkgPath(), t.Elem().String()}] = t.Elem()
+			}
+		}
+	}
+	return types
+})
+
+// findMatcherType returns T given the name of T or *T, or nil.
+func findMatcherType(pkg, name string) reflect.Type {
+	return matcherTypes()[qualifiedName{pkg, strings.TrimPrefix(name, "*")}]
+}
