@@ -28,7 +28,8 @@ type Queue struct {
 	KeyLimit int
 
 	// Rate limits starts, including retries, and KeyRate does so per key. A start
-	// interrupted by a shutdown is refunded. With [Cost], a start counts more than once.
+	// interrupted by a crash or shutdown is refunded, unless StrictRate is set.
+	// With [Cost], a start counts more than once.
 	Rate, KeyRate Rate
 
 	// MaxWaiting is the maximum number of pending runs. Beyond it, enqueueing
@@ -63,6 +64,12 @@ type Queue struct {
 	// KeyBreaker is a separate circuit breaker for each key. When it trips, only
 	// that key's runs are suspended.
 	KeyBreaker Breaker
+
+	// StrictRate makes attempts that are interrupted by a crash, shutdown or
+	// preemption count against Rate, KeyRate and their tenant's rate. Set it to stay
+	// within an external limit. An interrupted run then waits for the next start
+	// that the rate allows.
+	StrictRate bool
 }
 
 // A Routing is a strategy for distributing a queue's runs among workers.
@@ -223,7 +230,7 @@ func (q Queue) record(name string) (store.Queue, error) {
 	routing, routeErr := q.Routing.record()
 	return store.Queue{
 		Name: name, Limit: uint32(q.Limit), KeyLimit: uint32(q.KeyLimit), Rate: rate, KeyRate: keyRate, MaxWaiting: uint32(q.MaxWaiting),
-		Breaker: breaker, Routing: routing,
+		Breaker: breaker, Routing: routing, StrictRate: q.StrictRate,
 		Ordered: q.Ordered, MaxActive: uint32(q.MaxActive), KeyMaxActive: uint32(q.KeyMaxActive), KeyBreaker: keyBreaker,
 	}, cmp.Or(err, keyErr, breakerErr, keyBreakerErr, routeErr)
 }

@@ -340,13 +340,15 @@ type QueueStats struct {
 
 	KeyBreaker  Breaker `json:"key_breaker,omitzero"`
 	TrippedKeys int     `json:"tripped_keys,omitzero"` // keys whose circuit breaker has tripped
+
+	StrictRate bool `json:"strict_rate,omitzero"`
 }
 
 // Queue returns the configuration, to modify and pass to [Scheduler.SetQueue].
 func (q *QueueStats) Queue() Queue {
 	return Queue{
 		Limit: q.Limit, KeyLimit: q.KeyLimit, Rate: q.Rate, KeyRate: q.KeyRate, MaxWaiting: q.MaxWaiting, Breaker: q.Breaker, Routing: q.Routing,
-		Ordered: q.Ordered, MaxActive: q.MaxActive, KeyMaxActive: q.KeyMaxActive, KeyBreaker: q.KeyBreaker,
+		Ordered: q.Ordered, MaxActive: q.MaxActive, KeyMaxActive: q.KeyMaxActive, KeyBreaker: q.KeyBreaker, StrictRate: q.StrictRate,
 	}
 }
 
@@ -404,7 +406,7 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 			Name: q.Name, Limit: int(q.Limit), Paused: q.Paused, Waiting: q.Waiting, Leased: q.Leased,
 			KeyLimit: int(q.KeyLimit), Rate: rateOf(q.Rate), KeyRate: rateOf(q.KeyRate), MaxWaiting: int(q.MaxWaiting),
 			Breaker: breakerOf(q.Breaker), Closed: q.Shut.Pause > 0, Routing: Routing(q.Routing),
-			Ordered: q.Ordered, MaxActive: int(q.MaxActive), KeyMaxActive: int(q.KeyMaxActive), Active: q.Active,
+			Ordered: q.Ordered, MaxActive: int(q.MaxActive), KeyMaxActive: int(q.KeyMaxActive), Active: q.Active, StrictRate: q.StrictRate,
 			KeyBreaker: breakerOf(q.KeyBreaker), TrippedKeys: q.TrippedKeys,
 		})
 	}

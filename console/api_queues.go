@@ -80,6 +80,7 @@ type queueLimitsPatch struct {
 	MaxActive    *int               `json:"max_active,omitempty"`     // limit on started and unfinished runs, including waiting workflows
 	KeyMaxActive *int               `json:"key_max_active,omitempty"` // limit on started and unfinished runs per key
 	KeyBreaker   *scheduler.Breaker `json:"key_breaker,omitempty"`    // circuit breaker per key
+	StrictRate   *bool              `json:"strict_rate,omitempty"`    // crashed and interrupted attempts count against rate limits
 }
 
 type tenantInput struct {

@@ -266,6 +266,7 @@ func (h *queueHandler) update(q *request, in queueInput) (Queue, error) {
 	setIfPresent(&next.MaxActive, to.MaxActive)
 	setIfPresent(&next.KeyMaxActive, to.KeyMaxActive)
 	setIfPresent(&next.KeyBreaker, to.KeyBreaker)
+	setIfPresent(&next.StrictRate, to.StrictRate)
 	if err := h.sched.SetQueue(q.ctx(), in.Name, next); err != nil {
 		return Queue{}, err
 	}

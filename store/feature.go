@@ -68,6 +68,7 @@ var features = []levelGatedFeature{
 	{"AtMostOnce", Level2, usesSpec("ao", func(s *Spec) bool { return s.AtMostOnce })},
 	{"UniquePerTenant", Level2, usesSpec("ut", func(s *Spec) bool { return s.UniquePerTenant })},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
+	{"Queue.StrictRate", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.StrictRate }},
 	{"Queue.Ordered", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.Ordered }},
 	{"limiting active runs", Level2, func(c *Command) bool { return c.Queue != nil && (c.Queue.MaxActive > 0 || c.Queue.KeyMaxActive > 0) }},
 	{"Queue.KeyBreaker", Level2, func(c *Command) bool {

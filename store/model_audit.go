@@ -193,6 +193,7 @@ func (q *Queue) difference(is *Queue) string {
 	differs("calls", q.Calls.text(), is.Calls.text())
 	differs("breaker", q.Breaker.text(), is.Breaker.text())
 	differs("key breaker", q.KeyBreaker.text(), is.KeyBreaker.text())
+	differs("strict rate", strconv.FormatBool(q.StrictRate), strconv.FormatBool(is.StrictRate))
 	differs("ordered", strconv.FormatBool(q.Ordered), strconv.FormatBool(is.Ordered))
 	differs("max active", limitText(q.MaxActive), limitText(is.MaxActive))
 	differs("key max active", limitText(q.KeyMaxActive), limitText(is.KeyMaxActive))

@@ -32,6 +32,7 @@ type Queue struct {
 	MaxActive    uint32  `msg:"ma,omitempty"` // maximum runs that have started and not finished
 	KeyMaxActive uint32  `msg:"ka,omitempty"` // the same per key
 	KeyBreaker   Breaker `msg:"kb,omitzero"`  // circuit breaker per key
+	StrictRate   bool    `msg:"sr,omitempty"` // see [Queue.RefundsStart]
 
 	// Tenants only.
 	Like   string `msg:"lk,omitempty"` // tenant from which zero limits are inherited
@@ -115,6 +116,13 @@ func (q *Queue) configure(as *Queue) {
 	q.Like, q.Weight, q.Routing = as.Like, as.Weight, as.Routing
 	q.MaxWaiting, q.MaxSchedules, q.Calls = as.MaxWaiting, as.MaxSchedules, as.Calls
 	q.Ordered, q.MaxActive, q.KeyMaxActive, q.KeyBreaker = as.Ordered, as.MaxActive, as.KeyMaxActive, as.KeyBreaker
+	q.StrictRate = as.StrictRate
+}
+
+// RefundsStart reports whether an attempt in q that ends with o returns its rate
+// limit tokens. With StrictRate, one that crashed or was interrupted does not.
+func (q *Queue) RefundsStart(o Outcome) bool {
+	return o.ReturnsStart() && (!q.StrictRate || !o.abandoned())
 }
 
 // sum returns a nonzero hash of the user settings.

@@ -107,8 +107,8 @@ func (z Breaker) Msgsize() (s int) {
 func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(22)
-	var zb0001Mask uint32 /* 22 bits */
+	zb0001Len := uint32(23)
+	var zb0001Mask uint32 /* 23 bits */
 	_ = zb0001Mask
 	if z.Limit == 0 {
 		zb0001Len--
@@ -162,37 +162,41 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Like == "" {
+	if z.StrictRate == false {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Weight == 0 {
+	if z.Like == "" {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.MaxWaiting == 0 {
+	if z.Weight == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.MaxSchedules == 0 {
+	if z.MaxWaiting == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Calls.IsZero() {
+	if z.MaxSchedules == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.App == "" {
+	if z.Calls.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Gen == 0 {
+	if z.App == "" {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Declared == 0 {
+	if z.Gen == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200000
+	}
+	if z.Declared == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x400000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -416,26 +420,31 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "sr"
+			o = append(o, 0xa2, 0x73, 0x72)
+			o = msgp.AppendBool(o, z.StrictRate)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "lk"
 			o = append(o, 0xa2, 0x6c, 0x6b)
 			o = msgp.AppendString(o, z.Like)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendUint32(o, z.Weight)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "mw"
 			o = append(o, 0xa2, 0x6d, 0x77)
 			o = msgp.AppendUint32(o, z.MaxWaiting)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "ms"
 			o = append(o, 0xa2, 0x6d, 0x73)
 			o = msgp.AppendUint32(o, z.MaxSchedules)
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "cl"
 			o = append(o, 0xa2, 0x63, 0x6c)
 			// check for omitted fields
@@ -476,17 +485,17 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendString(o, z.App)
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendUint64(o, z.Gen)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			o = msgp.AppendUint64(o, z.Declared)
@@ -737,6 +746,12 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "sr":
+			z.StrictRate, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StrictRate")
+				return
+			}
 		case "lk":
 			z.Like, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
@@ -834,7 +849,7 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Queue) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Routing) + 2 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + z.Shut.Msgsize() + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Like) + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Routing) + 2 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + z.Shut.Msgsize() + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.StringPrefixSize + len(z.Like) + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	return
 }
 

@@ -113,7 +113,7 @@ func (s *runTable) publish(r, n *Run, kind EventKind) {
 // requeue replaces r with n, which becomes pending. outcome is 0 unless an attempt ended.
 func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 	n.State, n.Place = Scheduled, PlaceHeld
-	if outcome.ReturnsStart() {
+	if s.queues.peek(r.Spec.Queue).RefundsStart(outcome) {
 		s.queues.refundStart(r) // first, because replace may evict the key's meter
 	}
 	s.replace(r, n)

@@ -238,7 +238,7 @@ func (l *lease) refundRate() {
 func (lim *limiter) startReturned(st *store.State, r *store.Run) {
 	l := lease{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r), cost: r.Spec.Cost}
 	l.refundRate()
-	l.syncRates(st) // the refund may have expired, or the entry may contain other starts
+	l.syncRates(st) // the state may have denied the refund, or the entry may contain other starts
 	l.unblock()
 }
 

@@ -262,6 +262,7 @@ func (g *Generator) putQueue(s *store.State) store.Command {
 
 	if s.AtLevel(store.Level2) && g.oneIn(2) {
 		q.Ordered, q.MaxActive, q.KeyMaxActive = g.oneIn(2), uint32(4*g.rng.IntN(3)), uint32(g.rng.IntN(3))
+		q.StrictRate = q.MaxActive == 0
 		q.KeyBreaker = store.Breaker{Share: 0.5, Min: 2, Within: int64(time.Minute)}
 		if g.oneIn(3) {
 			key := store.KeyID{Queue: q.Name, Key: pickOf(g.rng, "a", "b")}

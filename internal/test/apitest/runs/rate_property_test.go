@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
@@ -19,10 +20,10 @@ type rateSetter func(context.Context, *scheduler.Scheduler, scheduler.Rate) erro
 
 var rateSetters = map[string]rateSetter{
 	"queue": func(ctx context.Context, s *scheduler.Scheduler, r scheduler.Rate) error {
-		return s.SetQueue(ctx, "default", scheduler.Queue{Rate: r})
+		return s.SetQueue(ctx, "default", scheduler.Queue{Rate: r, StrictRate: true})
 	},
 	"key": func(ctx context.Context, s *scheduler.Scheduler, r scheduler.Rate) error {
-		return s.SetQueue(ctx, "default", scheduler.Queue{KeyRate: r})
+		return s.SetQueue(ctx, "default", scheduler.Queue{KeyRate: r, StrictRate: true})
 	},
 	"tenant": func(ctx context.Context, s *scheduler.Scheduler, r scheduler.Rate) error {
 		return s.SetTenant(ctx, "acme", scheduler.Tenant{Rate: r})
@@ -38,13 +39,24 @@ type rateFixture struct {
 	setter rateSetter
 	s      *scheduler.Scheduler
 	starts atomic.Int64
+
+	runTime time.Duration // of each handler
 }
 
 func (f *rateFixture) start(opts ...scheduler.Option) {
-	f.s = apitest.Start(f.t, append(opts, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+	f.s = apitest.Start(f.t, append(opts, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 		f.starts.Add(1)
-		return "", nil
+		clock.Sleep(ctx, f.runTime)
+		return "", ctx.Err()
 	}))...)
+}
+
+// interrupt shuts the scheduler down without waiting for its handlers.
+func (f *rateFixture) interrupt() {
+	ctx, cancel := context.WithTimeout(f.t.Context(), time.Millisecond)
+	defer cancel()
+	_ = f.s.Shutdown(ctx) // may report the deadline
+	synctest.Wait()
 }
 
 func (f *rateFixture) setRate(perMinute, burst int) {
@@ -101,13 +113,13 @@ func TestRate_ChangeCarriesOverUsage(t *testing.T) {
 }
 
 // The starts must fit a reference token bucket that has the largest Burst used and
-// always refills at the current rate.
+// always refills at the current rate. Crashes and restarts interrupt running handlers.
 func TestRate_HoldsThroughChangesCrashesAndRestarts(t *testing.T) {
 	for name, setter := range rateSetters {
 		for seed := range uint64(thorough.Rounds(t, 1, 4)) {
 			t.Run(fmt.Sprintf("%s/seed %d", name, seed), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					checkRateHolds(&rateFixture{t: t, setter: setter}, rand.New(rand.NewPCG(seed, uint64(len(name)))))
+					checkRateHolds(&rateFixture{t: t, setter: setter, runTime: 5 * time.Second}, rand.New(rand.NewPCG(seed, uint64(len(name)))))
 				})
 			})
 		}
@@ -118,7 +130,7 @@ func checkRateHolds(f *rateFixture, rng *rand.Rand) {
 	const maxBurst = 8
 	t, dir := f.t, f.t.TempDir()
 	perMinute, tokens := 60, float64(maxBurst)
-	f.start(scheduler.WithDataDir(dir))
+	f.start(scheduler.WithDataDir(dir), scheduler.WithQueue("default", scheduler.Queue{StrictRate: true}))
 	f.setRate(perMinute, maxBurst)
 
 	for step := range 60 {
@@ -135,7 +147,7 @@ func checkRateHolds(f *rateFixture, rng *rand.Rand) {
 			if op == 18 {
 				dir = apitest.CrashCopy(t, dir)
 			}
-			apitest.Shutdown(t, f.s)
+			f.interrupt()
 			f.start(scheduler.WithDataDir(dir))
 		}
 
@@ -152,4 +164,31 @@ func checkRateHolds(f *rateFixture, rng *rand.Rand) {
 	if got := f.takeStarts(3100 * time.Millisecond); got < 3 {
 		t.Errorf("got %d starts in three seconds at one per second", got)
 	}
+}
+
+func TestStrictRate_CountsInterruptedAttempts(t *testing.T) {
+	for _, crash := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			f, dir := &rateFixture{t: t, setter: rateSetters["queue"], runTime: time.Hour}, t.TempDir()
+			f.start(scheduler.WithDataDir(dir))
+			f.setRate(1, 1)
+			f.enqueue(2)
+			time.Sleep(time.Second)
+			if crash {
+				dir = apitest.CrashCopy(t, dir)
+			}
+			f.interrupt()
+			f.start(scheduler.WithDataDir(dir))
+			if first, second := f.takeStarts(50*time.Second), f.takeStarts(time.Minute); first != 1 || second != 1 {
+				t.Errorf("crash %v: got %d and %d starts, want one in each minute", crash, first, second)
+			}
+		})
+	}
+}
+
+func TestStrictRate_RequiresLevel2(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, apitest.WithMaxLevel(1))
+		apitest.WantErr(t, "SetQueue", s.SetQueue(t.Context(), "q", scheduler.Queue{StrictRate: true}), scheduler.ErrFormatLevel)
+	})
 }
