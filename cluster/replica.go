@@ -104,10 +104,9 @@ func (r *replica) prepare(b *store.Batch) (leading bool) {
 	b.Level = meta.Level
 	r.clocks.stamp(b, meta)
 
-	// In a cluster, autopilot sets the ID and level, and peers verify the clock.
+	// In a cluster, autopilot sets the ID and level.
 	if r.cfg.Cluster == nil {
 		initSingleNode(b, meta, r.cfg.MaxLevel)
-		b.Known = r.clocks.needsSyncPoint(b, meta) && r.clocks.synchronized(b)
 	}
 
 	if r.cfg.Prepare != nil {

@@ -90,7 +90,7 @@ type Meta struct {
 	Record   uint64 `msg:"d,omitempty"` // last assigned record version
 
 	Leap  *Leap   `msg:"j,omitempty"` // unsettled leap, or nil; immutable
-	Known *Moment `msg:"k,omitempty"` // when a single node last verified its clocks, or nil; immutable
+	Known *Moment `msg:"k,omitempty"` // last reading of a leader's synchronized clock, or nil; immutable
 
 	Named     uint64 `msg:"r,omitempty"` // last index that enqueued caller-chosen IDs
 	Forgotten uint64 `msg:"b,omitempty"` // index up to which [Arrivals] were evicted
