@@ -543,6 +543,7 @@ export type Queue = {
   ready?: number;
   retrying?: number;
   routing?: string;
+  strict_rate?: boolean;
   tripped_keys?: number;
   waiting: number;
 };
@@ -559,6 +560,7 @@ export type QueueBounds = {
   ordered?: boolean;
   rate?: Record<string, unknown>;
   routing?: string;
+  strict_rate?: boolean;
 };
 
 export type QueueStats = {
@@ -578,6 +580,7 @@ export type QueueStats = {
   paused?: boolean;
   rate?: Rate;
   routing?: string;
+  strict_rate?: boolean;
   tripped_keys?: number;
   waiting: number;
 };
