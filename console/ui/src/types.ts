@@ -187,6 +187,7 @@ export type Fields = {
   backoff?: string;
   backoff_factor?: number;
   backoff_jitter?: number;
+  broadcast?: "fail_if_lost" | "skip_if_lost" | "reassign_if_lost";
   canary?: {
     failures?: number;
     max_latency?: string;
@@ -255,6 +256,7 @@ export type FieldsPatch = {
   backoff?: unknown;
   backoff_factor?: unknown;
   backoff_jitter?: unknown;
+  broadcast?: unknown;
   canary?: unknown;
   catch_up?: unknown;
   catch_up_age?: unknown;
@@ -613,6 +615,7 @@ export type Rollback = {
 export type Run = {
   attempt?: number;
   attempts?: Array<Attempt>;
+  broadcast?: string;
   canceled?: boolean;
   cause?: string;
   continued_as?: string;
@@ -729,6 +732,7 @@ export type Step = {
   after?: Array<string>;
   attempt?: number;
   attempts?: Array<Attempt>;
+  broadcast?: string;
   canceled?: boolean;
   cause?: string;
   column: number;
@@ -790,6 +794,7 @@ export type StepFields = {
   backoff?: Fields['backoff'];
   backoff_factor?: Fields['backoff_factor'];
   backoff_jitter?: Fields['backoff_jitter'];
+  broadcast?: Fields['broadcast'];
   cost?: Fields['cost'];
   exclusive?: Fields['exclusive'];
   expire_after?: Fields['expire_after'];
@@ -816,6 +821,7 @@ export type StepFields = {
 export type Submission = {
   at?: string;
   attempts?: number;
+  broadcast?: string;
   cost?: number;
   expire_after?: string;
   id?: string;
