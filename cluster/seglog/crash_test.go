@@ -210,6 +210,28 @@ func TestLog_DiskFailsAtEachOperation(t *testing.T) {
 	}
 }
 
+func TestLog_AllocatedSegmentSurvivesPowerLoss(t *testing.T) {
+	want := entries(1, 1, 1, 1100<<10) // reaches past the part that is filled
+	r := rand.New(rand.NewPCG(1, 2))
+	for at, acked := 0, false; !acked; at++ {
+		d := newDisk()
+		d.canAllocate, d.dieAt = true, at
+		if l, err := seglog.OpenIn(d); err == nil {
+			acked = l.StoreLogs(want) == nil
+			_ = l.Close() // fails without power
+		}
+
+		l, err := seglog.OpenIn(d.afterPowerLoss(r, func(int) bool { return r.IntN(8) == 0 }))
+		if err != nil {
+			t.Fatalf("power loss at operation %d: %v", at, err)
+		}
+		if _, last := bounds(t, l); acked || last > 0 {
+			wantLogs(t, l, want)
+		}
+		closeLog(t, l)
+	}
+}
+
 func TestLog_IsPoisonedByAFailedWrite(t *testing.T) {
 	writes := map[string]func(*seglog.Log) error{
 		"store":  func(l *seglog.Log) error { return l.StoreLog(entry(2, 1, 10)) },

@@ -33,6 +33,9 @@ type file interface {
 	io.ReaderAt
 	io.WriterAt
 	io.Closer
+	// Allocate extends the file from off by n bytes that read as zeros, reserving
+	// disk space without writing it. Not all file systems support it.
+	Allocate(off, n int64) error
 	Size() (int64, error)
 	Sync() error
 }

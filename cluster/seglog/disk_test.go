@@ -29,6 +29,8 @@ type disk struct {
 	broken   bool // operations after failAt also fail
 	capacity int  // bytes; 0 is unlimited
 	powered  bool
+
+	canAllocate bool // the file system supports Allocate
 }
 
 type inode struct {
@@ -232,6 +234,15 @@ func (h *handle) WriteAt(b []byte, off int64) (int, error) {
 		h.node.dirty[at] = true
 	}
 	return len(b), err
+}
+
+// Allocate is indistinguishable from writing zeros, including after a power loss.
+func (h *handle) Allocate(off, n int64) error {
+	if !h.d.canAllocate {
+		return errors.ErrUnsupported
+	}
+	_, err := h.WriteAt(make([]byte, n), off)
+	return err
 }
 
 func (d *disk) sizeLocked() (n int) {

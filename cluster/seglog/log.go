@@ -15,7 +15,7 @@ import (
 // Log is a Raft log and stable store in one directory. It is safe for concurrent
 // use. Appends are serialized, but reads and prefix deletions do not block them.
 //
-// Segments are zero-filled in advance, so an append changes no file system metadata
+// Segments are zero-filled in advance, so an append normally changes no metadata
 // and avoids a journal commit. The zeros also distinguish a torn write from
 // corruption, which is why segments are deleted rather than recycled.
 type Log struct {

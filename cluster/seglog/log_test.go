@@ -108,15 +108,20 @@ func (c *countingFile) WriteAt(b []byte, off int64) (int, error) {
 
 // Each write is synced, so many would make a slow disk look hung.
 func TestLog_UrgentSegmentUsesFewWrites(t *testing.T) {
-	d := &countingDir{Directory: newDisk(), writes: make(map[string]int)}
-	l, err := seglog.OpenIn(d)
-	if err != nil {
-		t.Fatal(err)
-	}
-	store(t, l, entry(1, 1, 4<<20)) // larger than the first segment
-	closeLog(t, l)
-	if got := d.writes[fmt.Sprintf("%016x.seg", 2)]; got == 0 || got > 6 {
-		t.Errorf("writes: got %d, want one for each MiB, and the entry's", got)
+	// The entry takes one write, and so does the first MiB or each MiB.
+	for canAllocate, want := range map[bool]int{true: 2, false: 6} {
+		device := newDisk()
+		device.canAllocate = canAllocate
+		d := &countingDir{Directory: device, writes: make(map[string]int)}
+		l, err := seglog.OpenIn(d)
+		if err != nil {
+			t.Fatal(err)
+		}
+		store(t, l, entry(1, 1, 4<<20)) // larger than the first segment
+		closeLog(t, l)
+		if got := d.writes[fmt.Sprintf("%016x.seg", 2)]; got == 0 || got > want {
+			t.Errorf("canAllocate=%v: got %d writes, want 1 to %d", canAllocate, got, want)
+		}
 	}
 }
 

@@ -11,7 +11,9 @@ import (
 )
 
 // preallocator creates zero-filled segments in the background, because writing to
-// unwritten space costs a file system journal commit.
+// unwritten space costs a file system journal commit. When appends outpace it, it
+// only reserves the space: such appends are large, so the journal commit costs
+// less than writing every byte twice.
 type preallocator struct {
 	dir    directory
 	sizes  segmentSizes
@@ -22,6 +24,8 @@ type preallocator struct {
 	queue   []*segment // ready segments in log order
 	pending bool       // a request is outstanding
 	largest int64      // size of the latest segment
+
+	outpaced bool // the last segment was needed before it was filled; used only by run
 
 	requests chan allocRequest // at most one outstanding
 	results  chan allocResult  // one per request
@@ -169,12 +173,15 @@ func (p *preallocator) create(size int64) (*segment, error) {
 }
 
 // Each sync delays appends, so segments are filled in small steps with pauses.
-// While an append is waiting for the segment, steps are larger and unthrottled so
-// that it does not look like a hung disk.
+// While an append is waiting for the segment, the rest is allocated without being
+// written or, if that fails, filled in larger steps without pauses.
 const (
 	fillStep        = 256 << 10
 	urgentFillStep  = 1 << 20
 	fillPauseFactor = 3 // pause as a multiple of the last step's duration
+
+	// outpacedDelay postpones a fill that is unlikely to finish in time.
+	outpacedDelay = 2 * time.Second
 )
 
 func (p *preallocator) fill(s *segment) error {
@@ -182,6 +189,10 @@ func (p *preallocator) fill(s *segment) error {
 	copy(b, s.header())
 	rest := time.NewTimer(0)
 	defer rest.Stop()
+	if p.outpaced {
+		p.outpaced = false
+		rest.Reset(outpacedDelay)
+	}
 
 	for off := int64(0); off < s.size; {
 		select {
@@ -194,6 +205,10 @@ func (p *preallocator) fill(s *segment) error {
 
 		step := int64(fillStep)
 		if len(p.urgent) > 0 {
+			if off > 0 && s.f.Allocate(off, s.size-off) == nil { // the first step writes the header
+				p.outpaced = true
+				return s.f.Sync()
+			}
 			step = urgentFillStep
 		}
 

@@ -20,3 +20,5 @@ func syncData(f *os.File) error {
 		return nil
 	}
 }
+
+func (f osFile) Allocate(off, n int64) error { return unix.Fallocate(int(f.Fd()), 0, off, n) }

@@ -2,6 +2,11 @@
 
 package seglog
 
-import "os"
+import (
+	"errors"
+	"os"
+)
 
 func syncData(f *os.File) error { return f.Sync() }
+
+func (osFile) Allocate(_, _ int64) error { return errors.ErrUnsupported }
