@@ -100,6 +100,22 @@ func WithRunCache(bytes int) Option {
 	})
 }
 
+// WithDiskReserve sets the available disk space, in bytes, at which the leader
+// rejects new runs with [ErrOverloaded], so that pending runs can still finish.
+// [Critical] runs and locks are always accepted, and [Low] runs are rejected from
+// 1.25 times the reserve. Zero disables the check.
+//
+// The default is estimated from the stored runs and assumes small results. It may
+// differ between nodes, and has no effect without [WithDataDir] or on Windows.
+func WithDiskReserve(bytes int64) Option {
+	return option(func(c *config) {
+		if bytes < 0 {
+			c.addError(fmt.Errorf("disk reserve must not be negative, got %d: %w", bytes, ErrInvalid))
+		}
+		c.DiskReserve = &bytes
+	})
+}
+
 // WithBackups writes a backup to dir at the given interval and retains the newest
 // keep. It also archives the Raft log once per second, so [Scheduler.At] and
 // [RestoreAt] can reach any time since the oldest backup. It requires

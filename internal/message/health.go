@@ -46,6 +46,7 @@ const (
 	ArchiveNeedsBackup  = "%s, and later changes cannot be restored until the next backup"
 	LogLatency          = "Raft log writes are delayed by %v"
 	MemoryUsed          = "memory usage is at %.0f%%"
+	DiskSpaceLow        = "disk space is low (%d MiB available, reserve %d MiB)"
 	Backpressure        = "%s: as leader, this node rejects %s"
 	SheddingLow         = "Low priority runs and runs of tenants with more than twice their fair share"
 	SheddingAll         = "all new runs below Critical priority"

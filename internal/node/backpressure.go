@@ -15,7 +15,7 @@ import (
 )
 
 // backpressure rejects new runs when the leader is overloaded. It depends on log
-// latency and memory, not on backlog size, and never affects runs already enqueued.
+// latency, memory and disk space, and never affects runs already enqueued.
 //
 //	green    accepts everything
 //	yellow   rejects Low priority, and tenants with over twice their share of pending runs
@@ -27,6 +27,7 @@ import (
 // threshold, so that returning producers do not make it oscillate.
 type backpressure struct {
 	replica *Replica
+	disk    diskMonitor
 
 	current atomic.Pointer[pressureReading] // nil when green
 	armed   atomic.Bool                     // a sample is scheduled
@@ -85,7 +86,7 @@ const (
 	recoveryRatio  = 0.9 // fraction of a threshold
 )
 
-// metrics measures Raft log latency and memory usage.
+// metrics returns Raft log latency, memory usage and the latest disk measurement.
 //
 // A single slow call and storage lag deliberately do not count, since bulk loaders
 // would rather wait than be rejected.
@@ -97,7 +98,19 @@ func (p *backpressure) metrics() []pressureMetric {
 	if used := memlimit.Usage(); used > 0 {
 		all = append(all, pressureMetric{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
 	}
+	if disk := p.disk.metric(); disk != nil {
+		all = append(all, *disk)
+	}
 	return all
+}
+
+// checkDisk applies a shortage of disk space immediately, because a bulk load
+// can use up the reserve between two samples.
+func (p *backpressure) checkDisk() {
+	if m := p.disk.metric(); m != nil && m.level(1) > green {
+		p.sample()
+		p.arm()
+	}
 }
 
 // sample measures the load and updates the pressure level. It returns nil unless
@@ -169,6 +182,7 @@ func (p *backpressure) arm() {
 		p.armed.Store(false)
 		if p.replica.lifecycle.Check() == nil && p.sample() != nil {
 			p.arm()
+			p.disk.measure(p.replica) // there may be no flush while calls are rejected
 		}
 	})
 }
@@ -176,7 +190,15 @@ func (p *backpressure) arm() {
 // admit returns an error if e must be rejected.
 func (p *backpressure) admit(e *store.Enqueue) *cluster.OverloadedError {
 	p.arm()
-	r := p.current.Load()
+	rejected := p.current.Load().check(e)
+	if rejected == nil && p.disk.accept(e) {
+		p.checkDisk()
+	}
+	return rejected
+}
+
+// check returns an error if any run of e must be rejected. A nil r accepts all.
+func (r *pressureReading) check(e *store.Enqueue) *cluster.OverloadedError {
 	if r == nil {
 		return nil
 	}

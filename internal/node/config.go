@@ -30,6 +30,7 @@ type Config struct {
 	Cluster       *cluster.Config                            // nil for a single node
 	TrailingBytes int64                                      // log bytes retained for followers; 0 means the default
 	RunCache      int                                        // bytes of pending runs held decoded; 0 means the default
+	DiskReserve   *int64                                     // available bytes below which runs are rejected; nil means an estimate
 
 	MaxLevel uint16 // highest format level the node agrees to; 0: [store.FormatLevel]
 

@@ -74,7 +74,7 @@ func New(cfg Config) (*Node, error) {
 	}
 	replica := &Replica{id: cfg.ID, singleNode: cfg.Cluster == nil, app: cfg.author(), clock: cfg.Clock, lifecycle: n.lifecycle}
 	n.Replica = replica
-	n.pressure = &backpressure{replica: replica}
+	n.pressure = &backpressure{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
 	stalls := new(stall.Tracker)

@@ -74,6 +74,7 @@ func (n *Node) openLog(ctx context.Context) error {
 		n.Replica.setRaft(nil)
 		return StorageError(err)
 	}
+	n.pressure.disk.measure(n.Replica)
 	return nil
 }
 
@@ -111,7 +112,11 @@ func (n *Node) setup() cluster.Setup {
 		OnReplace: func() { n.waiters.wake(); n.permits.wakeAll() },
 		Observe: cluster.Observe{
 			Batch: n.tel.Committed,
-			Flush: n.tel.Flushed,
+			Flush: func(rows int, took time.Duration, err error) {
+				n.tel.Flushed(rows, took, err)
+				n.pressure.disk.measure(n.Replica)
+				n.pressure.checkDisk()
+			},
 			Leader: func(id string, _ uint64) {
 				n.leaderTerm.Store(&leaderTerm{leader: id, since: n.Replica.clock.Now()})
 				n.tel.Leader(id == n.Replica.id)

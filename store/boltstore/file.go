@@ -33,8 +33,9 @@ func mapSizes() []int {
 
 // A databaseFile is an open bbolt file and the lock on it.
 type databaseFile struct {
-	db *bbolt.DB
-	f  *os.File // owned by db
+	db       *bbolt.DB
+	f        *os.File // owned by db
+	pageSize int
 	// rows holds the row count of each bucket when the file was opened.
 	rows map[string]uint64
 }
@@ -70,7 +71,7 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 		_ = f.Close()
 		return nil, err
 	}
-	return &databaseFile{db: db, f: f, rows: rows}, nil
+	return &databaseFile{db: db, f: f, pageSize: db.Info().PageSize, rows: rows}, nil
 }
 
 // openBolt opens f as a bbolt database, which takes ownership of the file.

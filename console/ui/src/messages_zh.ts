@@ -331,6 +331,7 @@ export const messagesZh: Record<MessageID, string> = {
   ArchiveGap: '日志归档缺少 {a} 到 {b} 的部分',
   ArchiveNeedsBackup: '{A}，之后的更改要到下次备份后才能恢复',
   LogLatency: '日志写入延迟已达 {a}',
+  DiskSpaceLow: '磁盘空间不足（可用 {a} MiB，预留 {b} MiB）',
   MemoryUsed: '内存已用 {a}%',
   Backpressure: '{A}：本节点担任领导者期间{B}',
   SheddingLow: '不接受 Low 级运行，也不接受占用超过应得份额两倍的租户的运行',

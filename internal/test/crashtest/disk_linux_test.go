@@ -13,14 +13,15 @@ import (
 // file size limit, which needs no privileges.
 var disks = map[string]func(t *testing.T) *disk{"small_file_system": smallDisk, "limited_file_size": limitedFiles}
 
-// smallDisk skips the test where mounting is not permitted.
-func smallDisk(t *testing.T) *disk {
+// mountTmpfs returns the root of a new file system. It skips the test where
+// mounting is not permitted.
+func mountTmpfs(t *testing.T, size string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "disk")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=48m"); err != nil {
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
 		t.Skipf("cannot mount a file system: %v", err)
 	}
 	t.Cleanup(func() {
@@ -29,6 +30,12 @@ func smallDisk(t *testing.T) *disk {
 			_ = syscall.Unmount(dir, syscall.MNT_DETACH)
 		}
 	})
+	return dir
+}
+
+func smallDisk(t *testing.T) *disk {
+	t.Helper()
+	dir := mountTmpfs(t, "48m")
 	ballast := filepath.Join(dir, "ballast")
 	return &disk{
 		dir:  dir,

@@ -102,7 +102,8 @@ func newLoad(a loadArgs, report func(any)) (l *load, err error) {
 	second := func() scheduler.Trigger { return scheduler.Cron("* * * * * *") }
 	opts := []scheduler.Option{
 		scheduler.WithDataDir(a.Dir),
-		scheduler.WithRunCache(255), // evict every pending run
+		scheduler.WithRunCache(255),  // evict every pending run
+		scheduler.WithDiskReserve(0), // let the disk fill up
 		scheduler.WithHandler(job, l.handle),
 		scheduler.WithQueue(narrowQueue, scheduler.Queue{Limit: narrowLimit}),
 		scheduler.WithConcurrency(16),

@@ -1,0 +1,81 @@
+package node
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+// A diskMonitor compares the available disk space with the reserve that pending
+// runs need to finish. It caches the result, so that a hung disk blocks neither
+// admission nor health checks.
+type diskMonitor struct {
+	fixedReserve *int64 // in bytes; nil means drainReserve
+
+	measuring sync.Mutex
+	latest    atomic.Pointer[boltstore.Space] // nil if unknown
+	unflushed atomic.Int64                    // approximate bytes of accepted inputs that latest omits
+}
+
+// measure updates latest, unless another measurement is in progress.
+func (d *diskMonitor) measure(r *Replica) {
+	db, onDisk := r.storage.(*boltstore.Store)
+	if !onDisk || !d.measuring.TryLock() {
+		return
+	}
+	defer d.measuring.Unlock()
+	space := db.Space()
+	r.View(func(st *store.State) { d.unflushed.Store(int64(st.DirtyBytes())) })
+	d.latest.Store(&space)
+}
+
+// accept counts the inputs of e. It returns true once per MiB.
+func (d *diskMonitor) accept(e *store.Enqueue) (recheck bool) {
+	var size int64
+	for i := range e.Runs {
+		size += int64(len(e.Runs[i].Input))
+	}
+	total := d.unflushed.Add(size)
+	return total>>20 != (total-size)>>20
+}
+
+// metric returns the reserve as a share of the available space, or nil if that is
+// unknown. A file system that reports no free space at all may still be writable
+// (FUSE, or blocks reserved for root); if it is not, calls fail with ErrStorage.
+func (d *diskMonitor) metric() *pressureMetric {
+	latest := d.latest.Load()
+	if latest == nil || latest.Free <= 0 {
+		return nil
+	}
+
+	// The database never shrinks, so pruning frees only pages inside it. An input
+	// takes up to twice its size both there and in the preallocated log.
+	s, unflushed := *latest, d.unflushed.Load()
+	available := max(s.Free+s.Reusable-4*unflushed, 1)
+	s.LiveBytes += unflushed
+
+	reserve := drainReserve(s)
+	if d.fixedReserve != nil {
+		reserve = *d.fixedReserve
+	}
+	return &pressureMetric{
+		value: float64(reserve) / float64(available), yellow: 0.8, red: 1,
+		reason: fmt.Sprintf(message.DiskSpaceLow, available>>20, reserve>>20), wait: recoveryDelay,
+	}
+}
+
+// drainReserve estimates the bytes needed to finish all pending runs. It depends
+// on the stored data and not on the size of the disk, so a program that stores
+// little is not rejected on a small or mostly full disk.
+func drainReserve(s boltstore.Space) int64 {
+	// Leasing and finishing each copy a run, while the log and the event journal
+	// grow. All of these reuse their space, which caps the total.
+	working := min(4*s.LiveBytes, 512<<20)
+	outcomes := 128 * s.LiveRuns
+	pruning := min(s.HistoryBytes/4, 64<<20) // deleting history also takes writes
+	return working + outcomes + pruning
+}

@@ -1,0 +1,34 @@
+package boltstore
+
+// Space describes how much a [Store] holds and how much more fits.
+type Space struct {
+	Free         int64 // bytes available on the file system; see [Free]
+	Reusable     int64 // bytes of free pages in the database file
+	LiveRuns     int64 // number of unfinished runs
+	LiveBytes    int64 // encoded size of unfinished runs
+	HistoryBytes int64 // encoded size of finished runs
+}
+
+// Space returns the store's disk usage as of the last commit. It may block on
+// disk I/O.
+func (s *Store) Space() Space {
+	space := Space{Free: Free(s.dir)}
+
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for path, sum := range s.header.sums {
+		switch parent, _ := split(path); parent {
+		case runsBucket:
+			space.LiveRuns += int64(sum.runs)
+			space.LiveBytes += int64(sum.bytes)
+		case historyBucket:
+			space.HistoryBytes += int64(sum.bytes)
+		}
+	}
+	if s.file != nil {
+		// Unlike FreeAlloc, these counts are set before the first commit.
+		stats := s.file.db.Stats()
+		space.Reusable = int64(stats.FreePageN+stats.PendingPageN) * int64(s.file.pageSize)
+	}
+	return space
+}
