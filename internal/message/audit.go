@@ -52,6 +52,7 @@ const (
 	AuditWeight       = "weight"
 	AuditBreaker      = "breaker"
 	AuditKeyBreaker   = "key breaker"
+	AuditStrictRate   = "strict rate"
 	AuditOrdered      = "ordered"
 	AuditMaxActive    = "max active"
 	AuditKeyMaxActive = "key max active"

@@ -457,6 +457,7 @@ export const messagesZh: Record<MessageID, string> = {
   AuditMaxSchedules: '计划上限',
   AuditWeight: '权重',
   AuditKeyBreaker: '每键熔断',
+  AuditStrictRate: '严格限速',
   AuditOrdered: '有序',
   AuditMaxActive: '活跃上限',
   AuditKeyMaxActive: '每键活跃上限',
