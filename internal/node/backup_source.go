@@ -86,7 +86,7 @@ func (r *Replica) WriteSnapshot(ctx context.Context, w io.Writer) (at store.Meta
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	return at, err
+	return at, WithRemedy(StorageError(err), "")
 }
 
 type writerFunc func(b []byte) (int, error)

@@ -99,7 +99,7 @@ func blockingProblems(st cluster.Status) (reasons []string) {
 		reasons = append(reasons, fmt.Sprintf(message.ApplyStopped, WithRemedy(st.Parked, "").Error()))
 	}
 	if st.Fault != nil {
-		reasons = append(reasons, fmt.Sprintf(message.DiskUnwritable, st.Fault.Error()))
+		reasons = append(reasons, fmt.Sprintf(message.DiskUnwritable, WithRemedy(st.Fault, "").Error()))
 	} else if st.LeaderID == "" { // a disk failure reopens Raft, which implies no leader
 		reasons = append(reasons, message.NoLeader)
 	}

@@ -33,7 +33,9 @@ const (
 // concurrently, and [Store.Close] aborts the staging.
 //
 // Backup fails with ENOSPC if it would take more than three quarters of the free
-// space, because the log usually shares the disk.
+// space, because the log usually shares the disk. It fails with [ErrCorrupt] if a
+// node could not start from the snapshot, so that retention never replaces usable
+// backups with such copies. Corrupt history rows are copied unchanged.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	temp, err := tempFile(s.dir)
 	if err != nil {
@@ -43,6 +45,7 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	defer temp.Close()           //nolint:errcheck // the file is discarded
 
 	var h databaseHeader
+	var size int64
 	err = s.view(func(tx *bbolt.Tx) (err error) {
 		if h.meta, err = readMetaRow(tx); err != nil {
 			return err
@@ -55,7 +58,8 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 			return err
 		}
 
-		if size, free := tx.Size(), Free(s.dir); size > free/4*3 {
+		size = tx.Size()
+		if free := Free(s.dir); size > free/4*3 {
 			return fmt.Errorf("need %d bytes plus a reserve, have %d free: %w", size, free, syscall.ENOSPC)
 		}
 
@@ -64,10 +68,10 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	})
 
 	if err == nil {
-		_, err = temp.Seek(0, io.SeekStart)
+		err = s.verifyStaged(temp.Name())
 	}
 	if err == nil {
-		err = writeBackup(w, temp)
+		err = writeBackup(w, io.NewSectionReader(temp, 0, size)) // on Windows, verifying extends the file
 	}
 	if err != nil {
 		return store.Meta{}, nil, fmt.Errorf("write snapshot: %w", err)

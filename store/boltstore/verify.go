@@ -2,6 +2,7 @@ package boltstore
 
 import (
 	"context"
+	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -19,7 +20,7 @@ func (s *Store) Verify(ctx context.Context) error {
 
 	return s.view(func(tx *bbolt.Tx) error {
 		for _, path := range slices.Sorted(maps.Keys(s.header.sums)) {
-			if err := verifyBucket(ctx, tx, path, s.header.sums[path]); err != nil {
+			if err := verifyBucket(tx, path, s.header.sums[path], ctx.Err); err != nil {
 				return err
 			}
 		}
@@ -27,7 +28,42 @@ func (s *Store) Verify(ctx context.Context) error {
 	})
 }
 
-func verifyBucket(ctx context.Context, tx *bbolt.Tx, path string, want bucketChecksum) error {
+// verifyStaged checks the parts of a copy of the database that a node reads at
+// startup. [Store.Close] interrupts it.
+func (s *Store) verifyStaged(path string) (err error) {
+	f, err := openFile(path)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.close(false)) }()
+	h, err := readHeader(f)
+	if err != nil {
+		return err
+	}
+
+	interrupted := func() error {
+		if s.closing.Load() {
+			return ErrClosed
+		}
+		return nil
+	}
+	for _, bucket := range liveBuckets {
+		if bucket == versionsBucket { // the history of schedules
+			continue
+		}
+		verify := func(tx *bbolt.Tx) error { return verifyBucket(tx, bucket, h.sums[bucket], interrupted) }
+		if err := guard(func() error { return f.db.View(verify) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// verifyResidentBytes limits how much of the mapping a verification keeps in memory.
+const verifyResidentBytes = 16 << 20
+
+// verifyBucket checks a bucket's rows, and stops early if interrupted returns an error.
+func verifyBucket(tx *bbolt.Tx, path string, want bucketChecksum, interrupted func() error) error {
 	parent, child := split(path)
 	b := tx.Bucket([]byte(parent))
 	if b != nil && child != "" {
@@ -37,13 +73,17 @@ func verifyBucket(ctx context.Context, tx *bbolt.Tx, path string, want bucketChe
 		return nil
 	}
 
-	name, got := pathText(path), bucketChecksum{runs: want.runs}
+	name, got, resident := pathText(path), bucketChecksum{runs: want.runs}, 0
 	err := b.ForEach(func(key, row []byte) error {
 		if _, err := open(name, key, row); err != nil {
 			return err
 		}
 		got.add(key, row)
-		return ctx.Err()
+		if resident += len(row); resident >= verifyResidentBytes {
+			releasePages(tx)
+			resident = 0
+		}
+		return interrupted()
 	})
 	if err == nil && got != want {
 		return &CorruptError{Bucket: name, Reason: "rows do not match the bucket's checksum"}
