@@ -73,6 +73,29 @@ func TestTracker_LimitsIncidentsAndContinuesAfterRejection(t *testing.T) {
 	}
 }
 
+func TestTracker_RejectedIncidentDoesNotHideRecurrence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		delivered := 0
+		tracker := notify.Tracker[string]{Store: notify.MemoryStore[string]{}, Send: func(_ context.Context, i notify.Incident[string]) error {
+			if i.Problem == "too large" {
+				return notify.ErrRejected
+			}
+			delivered++
+			return nil
+		}}
+		for _, problems := range []map[string]string{{"key": "too large"}, nil, nil, {"key": "small"}} {
+			err := errors.Join(tracker.Observe(t.Context(), notify.Observation[string]{Problems: problems}), tracker.Deliver(t.Context()))
+			if err != nil && !errors.Is(err, notify.ErrRejected) {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Hour)
+		}
+		if delivered != 1 {
+			t.Errorf("delivered %d notifications, want 1", delivered)
+		}
+	})
+}
+
 // scriptedTransport returns its responses in order, and then errors.
 type scriptedTransport []*http.Response
 

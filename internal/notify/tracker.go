@@ -109,18 +109,33 @@ func (t *Tracker[T]) Deliver(ctx context.Context) error {
 	var rejected error
 	for r, err := range t.Store.All(ctx) {
 		if err == nil {
-			err = t.deliver(ctx, r)
+			err = t.deliver(ctx, &r)
 		}
 		if errors.Is(err, ErrRejected) {
-			rejected = err
-		} else if err != nil {
+			rejected, err = err, t.dropIfExpired(ctx, r)
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return rejected
 }
 
-func (t *Tracker[T]) deliver(ctx context.Context, r records.Record[Incident[T]]) (err error) {
+// rejectionTimeout is how long after an incident is resolved its rejected
+// notifications are still retried.
+const rejectionTimeout = time.Hour
+
+// dropIfExpired deletes a resolved incident that the receiver keeps rejecting. It
+// would otherwise hold its slot and hide recurrences of the problem permanently.
+func (t *Tracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]]) error {
+	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < rejectionTimeout {
+		return nil
+	}
+	return t.Store.Delete(ctx, r.Key, r.Version)
+}
+
+// deliver sends an incident's pending notifications, and keeps r up to date.
+func (t *Tracker[T]) deliver(ctx context.Context, r *records.Record[Incident[T]]) (err error) {
 	if !r.Value.Announced {
 		opening := r.Value
 		opening.Resolved = time.Time{} // it may have cleared while the receiver was down
