@@ -121,7 +121,7 @@ func (r *crontabReader) addEntry(source, line string) error {
 		return err
 	}
 	if stdin != "" {
-		job.Input = map[string]string{"stdin": stdin}
+		job.Input = map[string]quotedText{"stdin": quotedText(stdin)}
 		r.reportf(source, Note, `as in cron, the text after %% is standard input, which callers of the task can replace; write \%% if it belongs to the command`)
 	}
 	return nil

@@ -48,22 +48,22 @@ type Issue struct {
 
 // A Job is an entry of the schedule file, with the command that it runs.
 type Job struct {
-	ID           string            `yaml:"id" json:"id"`
-	Cron         string            `yaml:"cron" json:"cron"`
-	Zone         string            `yaml:"zone,omitempty" json:"zone,omitempty"`
-	Jitter       string            `yaml:"jitter,omitempty" json:"-"`
-	Task         string            `yaml:"task" json:"-"`
-	Input        map[string]string `yaml:"input,omitempty" json:"-"`
-	Paused       bool              `yaml:"paused,omitempty" json:"paused,omitempty"`
-	Overlap      string            `yaml:"overlap" json:"-"`
-	CatchUp      string            `yaml:"catch_up,omitempty" json:"-"`
-	CatchUpAge   string            `yaml:"catch_up_age,omitempty" json:"-"`
-	Attempts     int64             `yaml:"attempts" json:"-"`
-	Backoff      string            `yaml:"backoff,omitempty" json:"-"`
-	MaxBackoff   string            `yaml:"max_backoff,omitempty" json:"-"`
-	Timeout      string            `yaml:"timeout" json:"-"`
-	TotalTimeout string            `yaml:"total_timeout,omitempty" json:"-"`
-	Source       string            `yaml:"-" json:"source"` // file:line
+	ID           string                `yaml:"id" json:"id"`
+	Cron         string                `yaml:"cron" json:"cron"`
+	Zone         string                `yaml:"zone,omitempty" json:"zone,omitempty"`
+	Jitter       string                `yaml:"jitter,omitempty" json:"-"`
+	Task         string                `yaml:"task" json:"-"`
+	Input        map[string]quotedText `yaml:"input,omitempty" json:"-"`
+	Paused       bool                  `yaml:"paused,omitempty" json:"paused,omitempty"`
+	Overlap      string                `yaml:"overlap" json:"-"`
+	CatchUp      string                `yaml:"catch_up,omitempty" json:"-"`
+	CatchUpAge   string                `yaml:"catch_up_age,omitempty" json:"-"`
+	Attempts     int64                 `yaml:"attempts" json:"-"`
+	Backoff      string                `yaml:"backoff,omitempty" json:"-"`
+	MaxBackoff   string                `yaml:"max_backoff,omitempty" json:"-"`
+	Timeout      string                `yaml:"timeout" json:"-"`
+	TotalTimeout string                `yaml:"total_timeout,omitempty" json:"-"`
+	Source       string                `yaml:"-" json:"source"` // file:line
 
 	program program
 }

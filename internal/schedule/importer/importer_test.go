@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/schedule/importer"
 	"github.com/escapement-go/scheduler/internal/test/golden"
@@ -133,4 +135,21 @@ func FuzzImport_OutputIsValid(f *testing.F) {
 			writeOutput(t, im)
 		}
 	})
+}
+
+func TestScheduleFile_PreservesStandardInput(t *testing.T) {
+	for _, text := range []string{"\ttab", "  indented\nnext", "\nblank", "a\u2028b", `"q" \n #c: {d}`} {
+		im := new(importer.Importer)
+		if err := im.Add("crontab", "* * * * * cat%"+strings.ReplaceAll(text, "\n", "%"), importer.Crontab); err != nil {
+			t.Fatal(err)
+		}
+		var file struct{ Schedules []importer.Job }
+		data, err := os.ReadFile(filepath.Join(writeOutput(t, im), "schedules.yaml"))
+		if err == nil {
+			err = yaml.Unmarshal(data, &file)
+		}
+		if err != nil || string(file.Schedules[0].Input["stdin"]) != text+"\n" {
+			t.Errorf("%q: got error %v and file\n%s", text, err, data)
+		}
+	}
 }

@@ -24,6 +24,15 @@ func (im *Importer) ScheduleFile() ([]byte, error) {
 	return out.Bytes(), err
 }
 
+// A quotedText is written as a double-quoted YAML scalar. The encoder's default
+// for several lines, a block scalar, cannot be read back if it starts with a tab.
+type quotedText string
+
+// MarshalYAML implements [yaml.Marshaler].
+func (q quotedText) MarshalYAML() (any, error) {
+	return &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Value: string(q)}, nil
+}
+
 // GoFile returns a file of the named package that declares the jobs' commands.
 func (im *Importer) GoFile(pkg string) ([]byte, error) {
 	var options strings.Builder
