@@ -57,6 +57,13 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The latest {{ $labels.destination }} backup is more than 26 hours old"}
 
+      - alert: OffsiteBackupLagging
+        # A slow store falls behind without failing any request.
+        expr: max(escapement_backup_age_seconds{destination="offsite"}) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The off-site backup is more than a minute behind"}
+
       - alert: RunsFailing
         # increase() misses a task's first failure, which creates the series.
         expr: |

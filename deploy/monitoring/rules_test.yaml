@@ -106,6 +106,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'escapement_backup_age_seconds{destination="local"}', values: 3000x30}
+      - {series: 'escapement_backup_age_seconds{destination="offsite"}', values: 1x15 30+30x15}
+    alert_rule_test:
+      - {alertname: OffsiteBackupLagging, eval_time: 10m}
+      - alertname: OffsiteBackupLagging
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The off-site backup is more than a minute behind"}
+
+  - interval: 1m
+    input_series:
       - {series: 'escapement_runs_finished_total{task="mail",state="failed"}', values: _x25 1x5}
       - {series: 'escapement_runs_finished_total{task="sync",state="succeeded"}', values: 0+5x30}
     alert_rule_test:

@@ -108,6 +108,9 @@ func loadConfig(getenv func(string) string) (*config, error) {
 	case cfg.mode == "worker" && len(cfg.grpc.nodes) == 0:
 		env.errorf("MODE=worker requires NODES")
 	}
+	if cfg.cluster.Handover {
+		env.requiredBy("CLUSTER_ADDR", "CLUSTER_HANDOVER")
+	}
 	// Without CLUSTER_ADDR, each node would execute every schedule on its own.
 	env.requiredBy("CLUSTER_ADDR", "CLUSTER_PEERS", "CLUSTER_JOIN", "CLUSTER_ADVERTISE")
 	env.requiredBy("WORKER_TOKEN", "GRPC_ADDR", "NODES")

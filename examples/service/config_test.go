@@ -9,7 +9,7 @@ import (
 func TestLoadConfig_ReportsAllErrors(t *testing.T) {
 	env := map[string]string{
 		"MODE": "leader", "CONCURRENCY": "-1", "DRAIN_TIMEOUT": "30", "LOG_LEVEL": "loud", "GRPC_INSECURE": "maybe",
-		"CLUSTER_PEERS": "a:7400", "CLUSTER_JOIN": "a:7400", "GRPC_ADDR": ":7443", "GRPC_TLS_KEY": "tls.key",
+		"CLUSTER_PEERS": "a:7400", "CLUSTER_JOIN": "a:7400", "GRPC_ADDR": ":7443", "GRPC_TLS_KEY": "tls.key", "CLUSTER_HANDOVER": "true",
 	}
 	_, err := loadConfig(func(name string) string { return env[name] })
 	for name := range env {
