@@ -120,8 +120,10 @@ func (b *memBucket) Delete(_ context.Context, keys []string) error {
 var policy = objstore.Policy{SyncInterval: time.Second, SnapshotInterval: 5 * time.Minute, Retention: 10 * time.Minute}
 
 func (b *memBucket) options(more ...scheduler.Option) []scheduler.Option {
-	return append(more, apitest.Quiet, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
-		apitest.Root.Offsite(func() backup.Offsite { return objstore.NewUploader(b, policy) }))
+	return append([]scheduler.Option{
+		apitest.Quiet, apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+		apitest.Root.Offsite(func() backup.Offsite { return objstore.NewUploader(b, policy) }),
+	}, more...)
 }
 
 // start starts a node and lets it upload its first snapshot.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -75,6 +76,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 	}
 	u.update(func(s *uploadStatus) { s.streaming = true })
 	u.reportOtherWriters(c, s)
+	u.reportSupersededChanges(c, s)
 	w.startMaintenance(ctx)
 	return w, nil
 }
@@ -106,6 +108,23 @@ func (u *Uploader) newStream(c catalog, meta *store.Meta) *stream {
 	}
 	s.id = fmt.Sprintf("%s-%d-%08x", s.lineage, s.started, rand.Uint32())
 	return s
+}
+
+// reportSupersededChanges logs the streams that own replaces although the node
+// lacks their changes, as when it starts from an outdated data directory.
+func (u *Uploader) reportSupersededChanges(c catalog, own *stream) {
+	first := slices.IndexFunc(c, func(s *stream) bool { return s.Cluster == own.Cluster })
+	if first < 0 { // a restore discards changes deliberately
+		return
+	}
+	for _, s := range c[first:].ofLineage(own.lineage).current() {
+		_, err := u.node.Raft.Entries(s.head.Index-1, 1)
+		if s.Cluster == own.Cluster && (errors.Is(err, cluster.ErrTruncated) || u.logContains(s.head)) {
+			continue
+		}
+		u.node.Logger.Error("off-site backup has changes that this node lacks; if its data directory is outdated, "+
+			"stop it and run `escapement restore` with --history", keyHistory, s.id)
+	}
 }
 
 // logContains reports whether the node's log passes through a position.

@@ -199,7 +199,8 @@ func (u *Uploader) Status() (status backup.OffsiteStatus, problems []string) {
 
 // Log keys.
 const (
-	keyError  = "error"
-	keyReason = "reason"
-	keyObject = "object"
+	keyError   = "error"
+	keyReason  = "reason"
+	keyObject  = "object"
+	keyHistory = "history"
 )

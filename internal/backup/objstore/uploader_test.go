@@ -238,3 +238,30 @@ func TestAutoRestore_FailsIfStoreIsUnreachable(t *testing.T) {
 		apitest.WantErr(t, "start", s.Start(t.Context()), context.DeadlineExceeded)
 	})
 }
+
+// The inputs exceed the cache of the restore, which therefore replays changes to
+// evicted runs.
+func TestAutoRestore_PreservesEvictedInputs(t *testing.T) {
+	thorough.Only(t)
+	withBucket(t, func(t *testing.T, b *memBucket) {
+		s := b.start(t.TempDir())
+		inputs := make(map[scheduler.RunID]string)
+		for i := range 60 {
+			input := strings.Repeat("x", 200<<10+i)
+			inputs[apitest.Enqueue(t, s, apitest.Echo, input, scheduler.In(time.Hour)).ID()] = input
+		}
+		time.Sleep(policy.SnapshotInterval + time.Minute)
+		_, err := s.CancelMany(t.Context(), scheduler.RunFilter{Tasks: []string{apitest.Echo.Name()}})
+		noError(t, err)
+		apitest.Shutdown(t, s)
+
+		s = b.start(t.TempDir(), scheduler.WithAutoRestore())
+		for id, input := range inputs {
+			r, err := s.Get(t.Context(), id)
+			noError(t, err)
+			if !r.State.Final() || string(r.Input) != `"`+input+`"` {
+				t.Errorf("run %v is %v with %d input bytes, want it canceled with its input", id, r.State, len(r.Input))
+			}
+		}
+	})
+}
