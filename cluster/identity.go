@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -31,7 +32,7 @@ func (l *connManager) authorize(h *hello) welcome {
 	switch {
 	case h.To != "" && h.To != n.cfg.ID:
 		reject(rejectedNode, "this is node %q, not %q", n.cfg.ID, h.To)
-	case h.Cluster != "" && h.Cluster == n.replacedCluster:
+	case slices.Contains(n.replacedClusters, h.Cluster):
 		reject(rejectedReplaced, "cluster %s was replaced by the recovery of node %q", h.Cluster, n.cfg.ID)
 	case kind == streamProbe:
 	case h.From == n.cfg.ID && h.Process != l.process:

@@ -76,8 +76,8 @@ type Node struct {
 	contacts     *contactTracker
 	membership   *membershipManager
 
-	replacedCluster string // see FenceCluster
-	fenceOnce       sync.Once
+	replacedClusters []string // see FenceCluster
+	fenceOnce        sync.Once
 
 	ctx      context.Context //nolint:containedctx // canceled by stop
 	cancel   context.CancelFunc

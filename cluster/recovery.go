@@ -58,19 +58,32 @@ func LogContains(log LogStore, at store.Meta) bool {
 // time. To prevent that, the recovered node tells each old member that dials it
 // to halt, and that member records the fact so that a restart does not undo it.
 const (
-	recoveredFile = "recovered-from" // holds the ID of the replaced cluster
+	recoveredFile = "recovered-from" // lists the IDs of the replaced clusters
 	fencedFile    = "fenced"         // holds the reason
 )
 
 // FenceCluster makes the node in dir, a restored data directory, permanently
-// halt every member of the given cluster that connects to it.
+// halt every member of the given cluster that connects to it. Clusters fenced
+// earlier remain so.
 func FenceCluster(dir, clusterID string) error {
-	return disk.WriteFile(filepath.Join(dir, recoveredFile), strings.NewReader(clusterID+"\n"))
+	ids, err := readReplacedClusters(dir)
+	if err != nil {
+		return err
+	}
+	return disk.WriteFile(filepath.Join(dir, recoveredFile), strings.NewReader(strings.Join(append(ids, clusterID), "\n")+"\n"))
 }
 
-// loadFences reads the ID of the cluster that this node replaces, if any. It
+func readReplacedClusters(dir string) ([]string, error) {
+	ids, err := os.ReadFile(filepath.Join(dir, recoveredFile))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return strings.Fields(string(ids)), err
+}
+
+// loadFences reads the IDs of the clusters that this node replaces, if any. It
 // returns [ErrNotMember] if the node itself was fenced.
-func (n *Node) loadFences() error {
+func (n *Node) loadFences() (err error) {
 	if n.cfg.Dir == "" {
 		return nil
 	}
@@ -78,11 +91,7 @@ func (n *Node) loadFences() error {
 		return fencedError(string(reason))
 	}
 
-	id, err := os.ReadFile(filepath.Join(n.cfg.Dir, recoveredFile))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	n.replacedCluster = strings.TrimSpace(string(id))
+	n.replacedClusters, err = readReplacedClusters(n.cfg.Dir)
 	return err
 }
 

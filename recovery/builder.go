@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/s3"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
@@ -26,6 +27,11 @@ type builder struct {
 func (b *builder) build(ctx context.Context) error {
 	if b.opts.NodeID != "" {
 		if err := runspec.CheckName("node ID", b.opts.NodeID); err != nil {
+			return err
+		}
+	}
+	if isURL(b.opts.Backups) { // reports repeat it, even if it is not needed
+		if err := s3.CheckURL(b.opts.Backups); err != nil {
 			return err
 		}
 	}
@@ -55,7 +61,7 @@ func (b *builder) buildFromBackup(ctx context.Context) error {
 	defer plan.Snapshot.Close() //nolint:errcheck // read-only
 
 	b.report.Node, err = node.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ backup.IssuedIDs, err error) {
-		if b.report.Replayed, err = plan.Apply(ctx, db, b.opts.progress); err == nil {
+		if err = b.applyBackup(ctx, plan, db); err == nil {
 			err = b.report.describe(db)
 		}
 		return b.issued, err
@@ -80,6 +86,21 @@ func (b *builder) openBackup(ctx context.Context, location string) (*backup.Rest
 	}
 	b.issued, b.report.Warnings = plan.Issued, append(b.report.Warnings, plan.Warnings...)
 	return plan, nil
+}
+
+// applyBackup fills db from a plan and verifies its rows, since backups copy
+// corrupt history unchanged.
+func (b *builder) applyBackup(ctx context.Context, plan *backup.RestorePlan, db *boltstore.Store) (err error) {
+	if b.report.Replayed, err = plan.Apply(ctx, db, b.opts.progress); err != nil {
+		return err
+	}
+	b.opts.progress("verifying the restored data", 0, 0)
+	if err = db.Verify(ctx); !node.IsCorruption(err) {
+		return err
+	}
+	b.report.Problems = append(b.report.Problems, "backup: "+err.Error())
+	b.report.warnf("the backup was taken from a corrupt database, and queries that read the affected rows fail")
+	return nil
 }
 
 // isWithin reports whether path, which need not exist, is dir or lies below it.

@@ -35,7 +35,7 @@ func wantText(t *testing.T, want string, got ...string) {
 
 func start(t *testing.T, dir string, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
-	return apitest.Start(t, append(opts, echoHandler, scheduler.WithDataDir(dir))...)
+	return apitest.Start(t, append(opts, echoHandler, apitest.TinyRunCache, scheduler.WithDataDir(dir))...)
 }
 
 // enqueue adds n runs that stay pending.
@@ -46,10 +46,15 @@ func enqueue(t *testing.T, s *scheduler.Scheduler, n int) {
 	}
 }
 
+// wantRuns checks the number of runs, and that their inputs survived eviction.
 func wantRuns(t *testing.T, s *scheduler.Scheduler, want int) {
 	t.Helper()
-	if got := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))); got != want {
-		t.Errorf("got %d runs, want %d", got, want)
+	runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))
+	if len(runs) != want {
+		t.Errorf("got %d runs, want %d", len(runs), want)
+	}
+	for _, r := range runs {
+		wantText(t, " input", string(r.Input))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,7 +19,9 @@ import (
 
 // stoppedCluster returns a three-node cluster with five pending runs.
 func stoppedCluster(t *testing.T, opts ...scheduler.Option) *apitest.DiskCluster {
-	c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return append([]scheduler.Option{echoHandler}, opts...) })
+	c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
+		return append([]scheduler.Option{echoHandler, apitest.TinyRunCache}, opts...)
+	})
 	enqueue(t, c.Nodes["a"], 5)
 	time.Sleep(2 * time.Second)
 	for id := range c.Nodes {
@@ -90,10 +93,13 @@ func TestRecover_AfterLosingTwoOfThree(t *testing.T) {
 
 func TestRecover_FencesReturningMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, dir := stoppedCluster(t), t.TempDir()
-		_, err := recovery.Recover(t.Context(), dir, c.Dirs["a"], recovery.Options{})
-		noError(t, err)
-		c.Dirs["a"] = dir
+		c := stoppedCluster(t)
+		for range 2 { // a later repair must keep the fence
+			dir := t.TempDir()
+			_, err := recovery.Recover(t.Context(), dir, c.Dirs["a"], recovery.Options{})
+			noError(t, err)
+			c.Dirs["a"] = dir
+		}
 		c.Nodes["a"] = c.Start("a")
 
 		wantFenced := func(when string) {
@@ -104,6 +110,10 @@ func TestRecover_FencesReturningMajority(t *testing.T) {
 		wantFenced("first contact")
 		c.Stop("a")
 		wantFenced("restart while the recovered node is down")
+
+		report, err := recovery.Inspect(t.Context(), c.Dirs["b"], recovery.Options{})
+		noError(t, err)
+		wantText(t, "its data is outdated", report.Warnings...)
 	})
 }
 
@@ -224,4 +234,16 @@ func TestRecover_RejectsBadArguments(t *testing.T) {
 		err = apitest.NewScheduler(t, scheduler.WithDataDir(dir)).Start(t.Context())
 		apitest.WantErr(t, "start after an interrupted recovery", err, scheduler.ErrCorrupt)
 	})
+}
+
+func TestRecover_OmitsCredentialsInURL(t *testing.T) {
+	const url = "s3://key:hunter2@bucket"
+	source := t.TempDir()
+	noError(t, os.WriteFile(filepath.Join(source, "node-id"), nil, 0o600))
+	for source, backups := range map[string]string{url: "", source: url} {
+		_, err := recovery.Recover(t.Context(), t.TempDir(), source, recovery.Options{Backups: backups})
+		if apitest.WantErr(t, "recover", err, scheduler.ErrInvalid); strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("error contains the secret: %v", err)
+		}
+	}
 }

@@ -88,7 +88,7 @@ func (o *Options) progress(step string, done, total int64) {
 // and address. A majority of them that cannot reach it would keep running.
 func Recover(ctx context.Context, dir, source string, opts Options) (*Report, error) {
 	if !isDataDir(source) {
-		return nil, fmt.Errorf("recover: %s is not a data directory; for a backup, run `escapement restore`: %w", source, store.ErrInvalid)
+		return nil, opError("recover", source, fmt.Errorf("not a data directory; for a backup, run `escapement restore`: %w", store.ErrInvalid))
 	}
 	return rebuild(ctx, "recover", dir, source, opts)
 }
@@ -156,6 +156,8 @@ func dryRun(ctx context.Context, source string, opts Options) (*Report, error) {
 		report.Problems, report.Remedy = append(report.Problems, err.Error()), backupRemedy(source)
 	case err != nil:
 		return nil, err
+	case len(report.Problems) > 0 && !isDataDir(source):
+		report.Remedy = backupRemedy(source)
 	case len(report.Problems) > 0:
 		report.Remedy = b.recoverRemedy(opts.Backups)
 	}
@@ -233,7 +235,7 @@ func opError(op, source string, err error) error {
 	if err == nil {
 		return nil
 	}
-	if isURL(source) && errors.Is(err, store.ErrInvalid) {
+	if isURL(source) && s3.CheckURL(source) != nil {
 		source = "URL" // it may contain a secret by mistake
 	}
 	return fmt.Errorf("%s %s: %w", op, source, node.WithRemedy(node.StorageError(err), source))

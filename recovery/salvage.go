@@ -136,7 +136,7 @@ func (s *salvager) logIsComplete() bool {
 func (s *salvager) loadBackup(ctx context.Context) error {
 	plan, err := s.openBackup(ctx, s.opts.Backups)
 	if err == nil {
-		s.report.Replayed, err = plan.Apply(ctx, s.db, s.opts.progress)
+		err = s.applyBackup(ctx, plan, s.db)
 	}
 	if err != nil || s.log == nil {
 		return node.WithRemedy(err, s.opts.Backups)
@@ -172,7 +172,8 @@ func (s *salvager) logEntries(after store.Meta) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// finish completes the report, fences the old cluster and copies the run logs.
+// finish completes the report, copies the run logs, and fences the old cluster
+// along with those that it had replaced.
 func (s *salvager) finish(ctx context.Context) error {
 	r := &s.report
 	if s.db.Stats().Index == 0 {
@@ -192,10 +193,19 @@ func (s *salvager) finish(ctx context.Context) error {
 	if len(r.Members) > 1 {
 		r.warnf("recovery replaces the cluster of %s: the other nodes halt when they reach this one, and must rejoin with empty data directories", strings.Join(r.Members, ", "))
 	}
-	if err := cluster.FenceCluster(s.dir, r.Cluster); err != nil || !s.from.hasAny(node.RunLogsFile) {
-		return err
+	if s.from.hasAny(node.FencedFile) {
+		r.warnf("an earlier recovery replaced this node's cluster, so its data is outdated; if the new cluster still exists, join it with an empty data directory instead")
 	}
-	return s.from.copyFile(ctx, node.RunLogsFile, s.dir)
+
+	for _, name := range []string{node.RunLogsFile, node.RecoveredFromFile} {
+		if !s.from.hasAny(name) {
+			continue
+		}
+		if err := s.from.copyFile(ctx, name, s.dir); err != nil {
+			return err
+		}
+	}
+	return cluster.FenceCluster(s.dir, r.Cluster)
 }
 
 func (s *salvager) warnOfNewerBackups(ctx context.Context) {

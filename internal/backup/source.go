@@ -98,22 +98,39 @@ func (r readerFunc) Read(b []byte) (int, error) { return r(b) }
 // Apply replaces the contents of db with the plan's result and closes the
 // snapshot. It returns the number of entries applied.
 func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Progress) (replayed uint64, err error) {
-	restore := func(snapshot io.ReadCloser, err error) error {
-		if err != nil {
-			return err
-		}
-		return errors.Join(db.Restore(progress.Reader(ctx, "reading the snapshot", snapshot, 0)), snapshot.Close())
+	replayed, loaded, err := p.applyFrom(ctx, p.Snapshot, db, progress)
+	if loaded || !errors.Is(err, store.ErrCorrupt) {
+		return replayed, err
 	}
-	err = restore(p.Snapshot, nil)
+
 	for _, open := range p.Fallbacks {
-		if errors.Is(err, store.ErrCorrupt) {
-			err = restore(open())
+		snapshot, fallbackErr := open()
+		if fallbackErr == nil {
+			replayed, loaded, fallbackErr = p.applyFrom(ctx, snapshot, db, progress)
+		}
+		if fallbackErr == nil {
+			return replayed, nil
+		}
+		if loaded || !errors.Is(fallbackErr, store.ErrCorrupt) {
+			return 0, fmt.Errorf("%w; with an older snapshot: %w", err, fallbackErr)
 		}
 	}
+	return 0, err
+}
+
+// applyFrom restores and closes a snapshot, and replays the log. loaded reports
+// whether the snapshot was usable: one with a valid checksum may still be a copy
+// of a corrupt database.
+func (p *RestorePlan) applyFrom(ctx context.Context, snapshot io.ReadCloser, db cluster.Storage, progress Progress) (replayed uint64, loaded bool, err error) {
+	err = errors.Join(db.Restore(progress.Reader(ctx, "reading the snapshot", snapshot, 0)), snapshot.Close())
 	if err != nil || p.Entries == nil {
-		return 0, err
+		return 0, false, err
 	}
-	return Replay(ctx, db, p.Entries, progress)
+	replayed, err = Replay(ctx, db, func(after store.Meta) iter.Seq2[store.Entry, error] {
+		loaded = true
+		return p.Entries(after)
+	}, progress)
+	return replayed, loaded, err
 }
 
 // Limits of one transaction of [Replay].

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"os"
 	"path/filepath"
@@ -68,6 +69,9 @@ func (d Dir) Open(_ context.Context, history string, t time.Time) (*RestorePlan,
 	for _, a := range all {
 		fence, session := a.Highest()
 		plan.Issued = IssuedIDs{max(plan.Issued.Fence, fence), max(plan.Issued.Session, session)}
+	}
+	for _, older := range covering.BackupsBefore(index)[1:] {
+		plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return os.Open(older.Path) })
 	}
 	plan.Snapshot, err = os.Open(from.Path)
 	return plan, err

@@ -75,10 +75,16 @@ func CheckRestoreFinished(dir string) error {
 	return nil
 }
 
+// Files that package cluster writes to a data directory; see [cluster.FenceCluster].
+const (
+	RecoveredFromFile = "recovered-from"
+	FencedFile        = "fenced"
+)
+
 // leftovers matches the files that an interrupted restore may leave.
 var leftovers = []string{
 	restoringFile, StateFile, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
-	journalFile, RunLogsFile, ScratchDir, "recovered-from",
+	journalFile, RunLogsFile, ScratchDir, RecoveredFromFile,
 }
 
 // removeLeftovers cleans up after an interrupted restore. It deletes nothing if
@@ -92,7 +98,7 @@ func removeLeftovers(dir, mark string) error {
 		return err
 	}
 	if _, err := os.Lstat(mark); err != nil {
-		return fmt.Errorf("directory is not empty: %w", store.ErrConflict)
+		return fmt.Errorf("target directory is not empty: %w", store.ErrConflict)
 	}
 	for _, f := range files {
 		left := func(pattern string) bool {

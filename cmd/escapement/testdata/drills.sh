@@ -116,6 +116,22 @@ lose_every_disk() {
 corrupt_database() {
   provision a "BACKUP_DIR=$BACKUPS"
   restart a
+  corrupt_and_repair 0
+
+  # A recovered log lacks the early entries, as a compacted one does, so the
+  # second repair depends on the backups.
+  stop a
+  rm -r original without-backups a/data
+  mv a/repaired a/data
+  restart a DATA_DIR=data
+  corrupt_and_repair 8
+}
+
+has_backup() { [[ $(online a health --json) == *'.backup"'* ]]; }
+
+# corrupt_and_repair CODE also checks the exit code of a recovery without backups.
+corrupt_and_repair() {
+  eventually has_backup
   seed
   ssh a signal_service KILL
   printf '%032768d' 0 | dd of=a/data/state.db conv=notrunc
@@ -124,6 +140,7 @@ corrupt_database() {
 
   cp -R a/data original
   exits_with 8 offline a verify data
+  exits_with "$1" escapement recover a/data without-backups --yes
   procedure
   diff -r original a/data
   check a

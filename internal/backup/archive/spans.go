@@ -169,19 +169,28 @@ func restorable(a *Archive) []TimeRange {
 }
 
 // backupBefore returns the newest backup with an unbroken log up to index, or a zero File.
-func (a *Archive) backupBefore(index uint64) (from File) {
+func (a *Archive) backupBefore(index uint64) File {
+	if usable := a.BackupsBefore(index); len(usable) > 0 {
+		return usable[0]
+	}
+	return File{}
+}
+
+// BackupsBefore returns the backups with an unbroken log up to index, newest first.
+func (a *Archive) BackupsBefore(index uint64) (usable []File) {
 	first := index
 	for _, s := range a.Spans() {
 		if s.has(index) {
 			first = s.first
 		}
 	}
-	for _, c := range a.Backups {
-		if first <= c.Index && c.Index <= index && c.Index >= from.Index {
-			from = c
+	for _, f := range slices.Backward(a.Backups) {
+		if first <= f.Index && f.Index <= index {
+			usable = append(usable, f)
 		}
 	}
-	return from
+	slices.SortStableFunc(usable, func(x, y File) int { return cmp.Compare(y.Index, x.Index) })
+	return usable
 }
 
 // indexAt returns the log index at t, with the errors of [Archive.BackupFor].

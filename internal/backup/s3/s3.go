@@ -35,7 +35,7 @@ type Bucket struct {
 func New(rawURL string, creds *credentials.Credentials, transport http.RoundTripper) (*Bucket, error) {
 	loc, err := parseLocation(rawURL)
 	if err != nil {
-		return nil, fmt.Errorf("URL must have the form s3://BUCKET/PREFIX?endpoint=https://HOST: %v: %w", err, store.ErrInvalid)
+		return nil, invalidURL(err)
 	}
 	if creds == nil {
 		id, secret := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
@@ -131,6 +131,18 @@ type location struct {
 	bucket, prefix string // prefix is empty or ends in a slash
 	host, region   string
 	secure         bool
+}
+
+// CheckURL returns [store.ErrInvalid] if a URL is malformed or contains credentials.
+func CheckURL(rawURL string) error {
+	if _, err := parseLocation(rawURL); err != nil {
+		return invalidURL(err)
+	}
+	return nil
+}
+
+func invalidURL(cause error) error {
+	return fmt.Errorf("URL must have the form s3://BUCKET/PREFIX?endpoint=https://HOST: %v: %w", cause, store.ErrInvalid)
 }
 
 // parseLocation parses a URL. Its errors omit the URL, which may hold a secret by mistake.
