@@ -200,6 +200,30 @@ func TestBroadcast_IsAvailableInScheduleDefinitions(t *testing.T) {
 	})
 }
 
+func TestBroadcast_CombinesWithQueueLimitsAndMiddleware(t *testing.T) {
+	onNewGoroutine := func(ctx context.Context, next func(context.Context) error) error {
+		done := make(chan error)
+		go func() { done <- next(ctx) }()
+		return <-done
+	}
+	for name, opt := range map[string]scheduler.Option{
+		"limits":     scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{Limit: 1, KeyLimit: 1, MaxActive: 1}),
+		"ordered":    scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{Ordered: true}),
+		"middleware": scheduler.WithMiddleware(onNewGoroutine),
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := apitest.Start(t, scheduler.WithHandler(work, doWork), scheduler.WithConcurrency(1), opt)
+				all := scheduler.Broadcast(work, scheduler.FailIfLost)
+				first := apitest.Enqueue(t, s, all, time.Second, scheduler.Key("k"))
+				second := apitest.Enqueue(t, s, all, time.Second, scheduler.Key("k"))
+				wantValues(t, first, "0/1")
+				wantValues(t, second, "0/1")
+			})
+		})
+	}
+}
+
 func wantConflict(t *testing.T, err error) {
 	t.Helper()
 	if !errors.As(err, new(*scheduler.OptionConflictError)) {
