@@ -10,7 +10,7 @@ export GOLANGCI_LINT_CACHE ?= $(CURDIR)/.cache/golangci-lint
 
 # Users import the public modules. The others contain tests and tools.
 PUBLIC_MODULES := . ai
-MODULES := $(PUBLIC_MODULES) bench console/ui console/browser outbox/outboxtest scripts/compat
+MODULES := $(PUBLIC_MODULES) bench bench/peers console/ui console/browser outbox/outboxtest scripts/compat
 
 .PHONY: help
 help: ## list the targets
@@ -43,6 +43,10 @@ vet: ## run go vet
 .PHONY: lint
 lint: ## run golangci-lint
 	@set -e; for m in $(MODULES); do (cd $$m && $(LINT) run -c $(CURDIR)/.golangci.yml ./...); done
+
+.PHONY: tidy-check
+tidy-check: ## fail if a go.mod or go.sum is not tidy
+	@set -e; for m in $(MODULES); do $(GO) -C $$m mod tidy -diff; done
 
 .PHONY: typescript
 typescript: ## lint and type-check TypeScript files added after d5bda56b (needs npm)
@@ -80,6 +84,7 @@ race: ## run the tests under the race detector
 .PHONY: modules
 modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if installed
 	$(GO) -C scripts/compat test ./...
+	$(GO) -C bench/peers test ./...
 	$(GO) -C console/ui test ./...
 	$(GO) -C console/browser test -count 1 -v ./...
 	$(GO) -C outbox/outboxtest test -count 1 -v ./...

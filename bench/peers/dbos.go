@@ -1,0 +1,40 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dbos-inc/dbos-transact-golang/dbos"
+)
+
+// withDBOS starts workflows directly, which avoids the polling of a DBOS queue.
+func withDBOS(ctx context.Context, dir string, handle func(), use func(workflowFunc) error) (err error) {
+	engine, err := dbos.NewContext(ctx, dbos.Config{AppName: "peers", DatabaseURL: postgresDSN(dir), Logger: errorLog})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, dbos.Shutdown(engine, time.Minute)) }()
+
+	workflow := func(ctx dbos.Context, _ invoice) (int, error) {
+		for i := range workflowSteps {
+			if _, err := dbos.RunAsStep(ctx, func(context.Context) (int, error) { handle(); return i, nil }); err != nil {
+				return 0, err
+			}
+		}
+		return 0, nil
+	}
+	dbos.RegisterWorkflow(engine, workflow)
+	if err := dbos.Launch(engine); err != nil {
+		return err
+	}
+
+	return use(func(_ context.Context, in invoice) error {
+		started, err := dbos.RunWorkflow(engine, workflow, in)
+		if err != nil {
+			return err
+		}
+		_, err = started.GetResult()
+		return err
+	})
+}

@@ -1,0 +1,105 @@
+// Command peers runs the same durable workloads on Escapement, River, asynq and
+// DBOS, and prints a Markdown table. It needs Linux, PostgreSQL and Redis, and
+// starts its own servers on Unix sockets. See README.md for the method.
+//
+//	go run . [-passes n] [-d time] [-backlog n] [-only workloads] [-docs dir]
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/bench/internal/program"
+)
+
+var (
+	passes      = flag.Int("passes", 3, "passes of each timed workload; the median is reported")
+	duration    = flag.Duration("d", 4*time.Second, "how long each pass enqueues")
+	backlogSize = flag.Int("backlog", 200_000, "pending jobs in the backlog workload")
+	only        = flag.String("only", "", "comma-separated workloads: backlog, bulk, single, latency, workflows (default all)")
+	docs        = flag.String("docs", "", "update performance.md and pictures/peers.svg in this directory")
+)
+
+func main() { program.Main(run) }
+
+func run(ctx context.Context, p *program.Program) error {
+	selected, err := selectWorkloads(*only)
+	switch {
+	case err != nil:
+		return err
+	case *passes < 1 || *duration <= 0 || *backlogSize < 1:
+		return errors.New("-passes, -d and -backlog must be positive")
+	case program.Nodes() != 1:
+		return errors.New("-nodes must be 1, because the other systems are not replicated")
+	case *docs != "" && (*only != "" || p.Once):
+		return errors.New("-docs needs a full run, without -only or -once")
+	case p.Once:
+		*passes, *duration, *backlogSize = 1, 200*time.Millisecond, batchSize
+	}
+
+	r, err := newReport(ctx)
+	if err != nil {
+		return err
+	}
+	for _, w := range selected {
+		// Alternate the systems, so that changing conditions affect all of them.
+		for range w.passes() {
+			for _, sys := range w.systems {
+				values, err := measure(ctx, p.Dir, w, sys)
+				if err != nil {
+					return fmt.Errorf("%s on %s: %w", w.name, sys.name, err)
+				}
+				fmt.Printf("%-10s %-10s %.2f\n", w.name, sys.name, values)
+				r.add(w.metrics, sys, values)
+			}
+		}
+	}
+
+	fmt.Printf("\n%s", r.markdown())
+	if *docs == "" {
+		return nil
+	}
+	return r.publish(*docs)
+}
+
+func selectWorkloads(names string) ([]workload, error) {
+	if names == "" {
+		return workloads, nil
+	}
+	var selected []workload
+	for name := range strings.SplitSeq(names, ",") {
+		i := slices.IndexFunc(workloads, func(w workload) bool { return w.name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("-only: unknown workload %q", name)
+		}
+		selected = append(selected, workloads[i])
+	}
+	return selected, nil
+}
+
+// measure runs one pass of w with an empty directory and a new server.
+func measure(ctx context.Context, parent string, w workload, sys *system) (values []float64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2**duration+10*time.Minute)
+	defer cancel()
+
+	dir, err := os.MkdirTemp(parent, "")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
+	t := &trial{system: sys, dir: dir}
+	if sys.startServer != nil {
+		if t.server, err = sys.startServer(ctx, dir); err != nil {
+			return nil, err
+		}
+		defer t.server.stop()
+	}
+	return w.run(ctx, t)
+}

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/riverdriver/riverpgxv5"
+	"github.com/riverqueue/river/rivermigrate"
+)
+
+// Kind implements [river.JobArgs].
+func (invoice) Kind() string { return "invoice" }
+
+type riverQueue struct {
+	client      *river.Client[pgx.Tx]
+	completions atomic.Int64
+}
+
+func withRiver(ctx context.Context, dir string, handle func(), use func(queue) error) error {
+	pool, err := pgxpool.New(ctx, postgresDSN(dir))
+	if err != nil {
+		return err
+	}
+	defer pool.Close()
+
+	driver := riverpgxv5.New(pool)
+	migrator, err := rivermigrate.New(driver, &rivermigrate.Config{Logger: errorLog})
+	if err != nil {
+		return err
+	}
+	if _, err := migrator.Migrate(ctx, rivermigrate.DirectionUp, nil); err != nil {
+		return err
+	}
+
+	workers := river.NewWorkers()
+	river.AddWorker(workers, river.WorkFunc(func(context.Context, *river.Job[invoice]) error {
+		handle()
+		return nil
+	}))
+	client, err := river.NewClient(driver, &river.Config{
+		Logger: errorLog, Workers: workers,
+		// The settings of River's own benchmark, "river bench".
+		FetchCooldown: 2 * time.Millisecond, FetchPollInterval: 20 * time.Millisecond,
+		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 2000}},
+	})
+	if err != nil {
+		return err
+	}
+
+	// Counting rows would slow the database down. River drops events that
+	// overflow the channel, and closes it on Stop.
+	q := &riverQueue{client: client}
+	events, _ := client.SubscribeConfig(&river.SubscribeConfig{ChanSize: 10 * maxPending, Kinds: []river.EventKind{river.EventKindJobCompleted}})
+	if err := client.Start(ctx); err != nil {
+		return err
+	}
+	go func() {
+		for range events {
+			q.completions.Add(1)
+		}
+	}()
+	return errors.Join(use(q), client.Stop(ctx))
+}
+
+func (q *riverQueue) enqueue(ctx context.Context, jobs []invoice, delay time.Duration) error {
+	opts := new(river.InsertOpts)
+	if delay > 0 {
+		opts.ScheduledAt = time.Now().Add(delay)
+	}
+	if len(jobs) == 1 {
+		_, err := q.client.Insert(ctx, jobs[0], opts)
+		return err
+	}
+
+	params := make([]river.InsertManyParams, len(jobs))
+	for i, job := range jobs {
+		params[i] = river.InsertManyParams{Args: job, InsertOpts: opts}
+	}
+	_, err := q.client.InsertManyFast(ctx, params)
+	return err
+}
+
+func (q *riverQueue) completed(context.Context) (int64, error) { return q.completions.Load(), nil }

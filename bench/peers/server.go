@@ -1,0 +1,146 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+// A server is a database process that listens only on a Unix socket.
+type server struct {
+	process *os.Process
+	exited  chan struct{}
+}
+
+// startServer starts cmd and waits until ready reports true.
+func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*server, error) {
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	s := &server{cmd.Process, make(chan struct{})}
+	go func() {
+		_ = cmd.Wait() // an early exit is reported below, or fails the workload
+		close(s.exited)
+	}()
+
+	err := poll(ctx, func() (bool, error) {
+		select {
+		case <-s.exited:
+			return false, fmt.Errorf("%s exited: %s", cmd.Path, &output)
+		default:
+			return ready(), nil
+		}
+	})
+	if err != nil {
+		s.stop()
+		return nil, err
+	}
+	return s, nil
+}
+
+// stop shuts the server down and waits for it.
+func (s *server) stop() {
+	_ = s.process.Signal(os.Interrupt) // fails only if it has exited
+	<-s.exited
+}
+
+// memory returns the anonymous and shared memory of the server and its child
+// processes in bytes, or 0 for a nil server. Shared pages count once.
+func (s *server) memory() (total float64) {
+	if s == nil {
+		return 0
+	}
+	pid := float64(s.process.Pid)
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	for _, p := range processes {
+		if procField(p+"/status", "Pid") == pid || procField(p+"/status", "PPid") == pid {
+			total += 1024 * (procField(p+"/smaps_rollup", "Pss_Anon") + procField(p+"/smaps_rollup", "Pss_Shmem"))
+		}
+	}
+	return total
+}
+
+// procField returns a numeric field of a /proc file, or 0 if the process has exited.
+func procField(path, name string) (value float64) {
+	text, _ := os.ReadFile(path)
+	_, rest, _ := strings.Cut(string(text), "\n"+name+":")
+	_, _ = fmt.Sscan(rest, &value)
+	return value
+}
+
+func redisSocket(dir string) string { return filepath.Join(dir, "redis.sock") }
+
+func startRedis(ctx context.Context, dir string) (*server, error) {
+	cmd := exec.Command("redis-server", "--port", "0", "--unixsocket", redisSocket(dir), "--dir", dir,
+		"--save", "", "--appendonly", "yes", "--appendfsync", "always")
+	return startServer(ctx, cmd, func() bool {
+		conn, err := net.Dial("unix", redisSocket(dir))
+		return err == nil && conn.Close() == nil
+	})
+}
+
+func postgresDSN(dir string) string {
+	return fmt.Sprintf("host='%s' port=5432 user=postgres dbname=postgres pool_max_conns=32", dir)
+}
+
+// postgresProgram returns the path of a PostgreSQL server program. Debian installs
+// them outside the PATH.
+func postgresProgram(name string) string {
+	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name); len(found) > 0 {
+		return found[len(found)-1]
+	}
+	return name
+}
+
+func startPostgres(ctx context.Context, dir string) (*server, error) {
+	owner, err := unprivilegedOwner(dir)
+	if err != nil {
+		return nil, err
+	}
+	command := func(name string, args ...string) *exec.Cmd {
+		cmd := exec.Command(postgresProgram(name), append(args, "-D", "data")...)
+		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Credential: owner}
+		return cmd
+	}
+	if output, err := command("initdb", "--username=postgres", "--auth=trust", "--no-locale", "--encoding=UTF8").CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("initdb: %w: %s", err, output)
+	}
+
+	pool, err := pgxpool.New(ctx, postgresDSN(dir))
+	if err != nil {
+		return nil, err
+	}
+	defer pool.Close()
+	cmd := command("postgres", "-k", dir, "--port=5432", "--listen_addresses=",
+		"--shared_buffers=1GB", "--max_wal_size=4GB", "--random_page_cost=1.1", "--jit=off")
+	return startServer(ctx, cmd, func() bool { return pool.Ping(ctx) == nil })
+}
+
+// unprivilegedOwner gives dir to the postgres user if this process runs as root,
+// which PostgreSQL does not allow. Otherwise it returns nil.
+func unprivilegedOwner(dir string) (*syscall.Credential, error) {
+	if os.Geteuid() != 0 {
+		return nil, nil
+	}
+	u, err := user.Lookup("postgres")
+	if err != nil {
+		return nil, err
+	}
+	uid, _ := strconv.Atoi(u.Uid) // always numeric on Unix
+	gid, _ := strconv.Atoi(u.Gid)
+	err = errors.Join(os.Chmod(filepath.Dir(dir), 0o711), os.Chown(dir, uid, gid))
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, err
+}

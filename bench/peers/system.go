@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"os"
+	"time"
+)
+
+// A system is a job queue or workflow engine under test. Its functions start the
+// library on the data or server socket in dir, call use, and shut it down. The
+// library calls handle for each job or workflow step.
+type system struct {
+	name        string
+	startServer func(ctx context.Context, dir string) (*server, error) // nil if embedded
+	withQueue   func(ctx context.Context, dir string, handle func(), use func(queue) error) error
+	withEngine  func(ctx context.Context, dir string, handle func(), use func(workflowFunc) error) error
+}
+
+var (
+	escapementSystem = &system{name: "Escapement", withQueue: withEscapementQueue, withEngine: withEscapementEngine}
+	riverSystem      = &system{name: "River", startServer: startPostgres, withQueue: withRiver}
+	asynqSystem      = &system{name: "asynq", startServer: startRedis, withQueue: withAsynq}
+	dbosSystem       = &system{name: "DBOS", startServer: startPostgres, withEngine: withDBOS}
+
+	systems = []*system{escapementSystem, riverSystem, asynqSystem, dbosSystem}
+	queues  = []*system{escapementSystem, riverSystem, asynqSystem}
+	engines = []*system{escapementSystem, dbosSystem}
+)
+
+// A queue is a running job queue with a worker. It is safe for concurrent use.
+type queue interface {
+	// enqueue durably stores jobs, due after delay, in the fastest way available.
+	enqueue(ctx context.Context, jobs []invoice, delay time.Duration) error
+	// completed returns the number of jobs whose outcome is durable.
+	completed(ctx context.Context) (int64, error)
+}
+
+// A workflowFunc runs a workflow of workflowSteps sequential steps and waits for
+// its durable result.
+type workflowFunc func(ctx context.Context, in invoice) error
+
+const workflowSteps = 10
+
+// An invoice is the input of every job. Its JSON encoding is 256 bytes long.
+type invoice struct {
+	Number   int64   `json:"number"`
+	Customer string  `json:"customer"`
+	Email    string  `json:"email"`
+	Amount   float64 `json:"amount"`
+	Currency string  `json:"currency"`
+	Paid     bool    `json:"paid"`
+	Note     string  `json:"note"`
+}
+
+// newInvoices returns n inputs with random text, so that compression gives no
+// system an unrealistic advantage.
+func newInvoices(n int) []invoice {
+	all := make([]invoice, n)
+	for i := range all {
+		note := rand.Text() + rand.Text() + rand.Text() + rand.Text() + rand.Text()
+		all[i] = invoice{
+			Number: 10_000_000 + int64(i), Customer: rand.Text()[:14], Email: rand.Text()[:14] + "@example.com",
+			Amount: 1249.95, Currency: "EUR", Note: note[:115],
+		}
+	}
+	return all
+}
+
+var errorLog = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))

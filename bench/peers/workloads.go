@@ -1,0 +1,247 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/escapement-go/scheduler/bench/internal/conditions"
+	"github.com/escapement-go/scheduler/bench/internal/program"
+	"github.com/escapement-go/scheduler/bench/internal/spread"
+)
+
+const (
+	batchSize  = 1000
+	callers    = 64     // goroutines that enqueue single jobs or run workflows
+	maxPending = 20_000 // producers pause here, which bounds the length of a pass
+)
+
+// A workload is an experiment whose run function returns one value per metric.
+type workload struct {
+	name       string
+	systems    []*system
+	singlePass bool
+	metrics    []metric
+	run        func(context.Context, *trial) ([]float64, error)
+}
+
+func (w workload) passes() int {
+	if w.singlePass {
+		return 1
+	}
+	return *passes
+}
+
+// The backlog comes first, before other workloads have grown the heap.
+var workloads = []workload{
+	{name: "backlog", systems: queues, run: backlog, singlePass: true, metrics: []metric{
+		{"Backlog: application memory", "MB"}, {"Backlog: memory with server", "MB"}, {"Backlog: application restart", "ms"},
+	}},
+	{name: "bulk", systems: queues, run: throughput(4, batchSize), metrics: []metric{{"Batches of 1,000", "jobs/s"}}},
+	{name: "single", systems: queues, run: throughput(callers, 1), metrics: []metric{{"Single jobs from 64 callers", "jobs/s"}}},
+	{name: "latency", systems: queues, run: latency, metrics: []metric{
+		{"Enqueue call, p50", "ms"}, {"Enqueue to start, p50", "ms"}, {"Enqueue to start, p99", "ms"},
+	}},
+	{name: "workflows", systems: engines, run: workflows, metrics: []metric{
+		{"64 concurrent workflows", "steps/s"}, {"One 10-step workflow, p50", "ms"},
+	}},
+}
+
+// A trial is one pass of a workload on one system.
+type trial struct {
+	system   *system
+	dir      string
+	server   *server      // nil if the system is embedded
+	executed atomic.Int64 // jobs or steps
+}
+
+func (t *trial) count() { t.executed.Add(1) }
+
+// verify checks the number of handler calls.
+func (t *trial) verify(want int64) error {
+	if got := t.executed.Load(); got != want {
+		return fmt.Errorf("%d jobs or steps executed, want %d", got, want)
+	}
+	return nil
+}
+
+// drain waits until n jobs have completed durably.
+func (t *trial) drain(ctx context.Context, q queue, n int64) error {
+	return poll(ctx, func() (bool, error) {
+		if t.executed.Load() < n {
+			return false, nil // do not slow the system down with queries
+		}
+		completed, err := q.completed(ctx)
+		if err != nil {
+			return false, err
+		}
+		return completed >= n, t.verify(n)
+	})
+}
+
+// throughput measures jobs per second from the first enqueue to the last durable outcome.
+func throughput(producers, perCall int) func(context.Context, *trial) ([]float64, error) {
+	return func(ctx context.Context, t *trial) (values []float64, err error) {
+		jobs := newInvoices(perCall)
+		err = t.system.withQueue(ctx, t.dir, t.count, func(q queue) error {
+			var enqueued atomic.Int64
+			return afterWarmUp(func(d time.Duration) error {
+				began, before := time.Now(), enqueued.Load()
+				err := repeat(ctx, producers, d, func() error {
+					if enqueued.Load()-t.executed.Load() >= maxPending {
+						return program.Pause(ctx, 5*time.Millisecond)
+					}
+					enqueued.Add(int64(perCall))
+					return q.enqueue(ctx, jobs, 0)
+				})
+				if err != nil {
+					return err
+				}
+				err = t.drain(ctx, q, enqueued.Load())
+				values = []float64{float64(enqueued.Load()-before) / time.Since(began).Seconds()}
+				return err
+			})
+		})
+		return values, err
+	}
+}
+
+// latency times one job at a time on an otherwise idle system.
+func latency(ctx context.Context, t *trial) ([]float64, error) {
+	var calls, starts []time.Duration
+	job, started := newInvoices(1), make(chan time.Time, 1)
+	err := t.system.withQueue(ctx, t.dir, func() { started <- time.Now() }, func(q queue) error {
+		return repeat(ctx, 1, *duration, func() error {
+			began := time.Now()
+			if err := q.enqueue(ctx, job, 0); err != nil {
+				return err
+			}
+			calls = append(calls, time.Since(began))
+			select {
+			case at := <-started:
+				starts = append(starts, at.Sub(began))
+			case <-ctx.Done():
+			}
+			return program.Pause(ctx, 5*time.Millisecond)
+		})
+	})
+	calls, starts = calls[len(calls)/10:], starts[len(starts)/10:] // warm-up
+	return []float64{ms(spread.Of(calls).At(50)), ms(spread.Of(starts).At(50)), ms(spread.Of(starts).At(99))}, err
+}
+
+// backlog measures the memory added by jobs that are due later, and then the time
+// to restart the library and execute a new job. The server keeps running.
+func backlog(ctx context.Context, t *trial) (values []float64, err error) {
+	err = t.system.withQueue(ctx, t.dir, t.count, func(q queue) error {
+		own, server := ownMemory(), t.server.memory()
+		for left := *backlogSize; left > 0; left -= batchSize {
+			if err := q.enqueue(ctx, newInvoices(min(left, batchSize)), time.Hour); err != nil {
+				return err
+			}
+		}
+		err := program.Pause(ctx, *duration) // let background writes finish
+		own, server = max(ownMemory()-own, 0), max(t.server.memory()-server, 0)
+		values = []float64{own / 1e6, (own + server) / 1e6}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	began := time.Now()
+	err = t.system.withQueue(ctx, t.dir, t.count, func(q queue) error {
+		if err := q.enqueue(ctx, newInvoices(1), 0); err != nil {
+			return err
+		}
+		if err := poll(ctx, func() (bool, error) { return t.executed.Load() > 0, nil }); err != nil {
+			return err
+		}
+		values = append(values, ms(time.Since(began)))
+		return t.drain(ctx, q, 1)
+	})
+	return values, err
+}
+
+// ownMemory returns this process's anonymous resident bytes, without garbage.
+func ownMemory() float64 {
+	runtime.GC() // a sync.Pool survives one collection
+	debug.FreeOSMemory()
+	return float64(conditions.ReadMemory().Anon)
+}
+
+// workflows measures the step rate of concurrent workflows, and the duration of
+// one that runs alone.
+func workflows(ctx context.Context, t *trial) (values []float64, err error) {
+	in := newInvoices(1)[0]
+	err = t.system.withEngine(ctx, t.dir, t.count, func(run workflowFunc) error {
+		var alone []time.Duration
+		err := repeat(ctx, 1, *duration/4, func() error {
+			began := time.Now()
+			err := run(ctx, in)
+			alone = append(alone, time.Since(began))
+			return err
+		})
+		if err != nil {
+			return err
+		}
+
+		return afterWarmUp(func(d time.Duration) error {
+			var steps atomic.Int64
+			began, before := time.Now(), t.executed.Load()
+			err := repeat(ctx, callers, d, func() error {
+				steps.Add(workflowSteps)
+				return run(ctx, in)
+			})
+			if err != nil {
+				return err
+			}
+			values = []float64{float64(steps.Load()) / time.Since(began).Seconds(), ms(spread.Median(alone))}
+			return t.verify(before + steps.Load())
+		})
+	})
+	return values, err
+}
+
+// afterWarmUp calls pass briefly to open connections, and then for the full duration.
+func afterWarmUp(pass func(time.Duration) error) error {
+	if err := pass(*duration / 20); err != nil {
+		return err
+	}
+	return pass(*duration)
+}
+
+// repeat calls f in a loop on n goroutines, until d has passed or a call fails.
+func repeat(ctx context.Context, n int, d time.Duration, f func() error) error {
+	end := time.Now().Add(d)
+	g, ctx := errgroup.WithContext(ctx)
+	for range n {
+		g.Go(func() error {
+			for ctx.Err() == nil {
+				if err := f(); err != nil || time.Now().After(end) {
+					return err
+				}
+			}
+			return ctx.Err()
+		})
+	}
+	return g.Wait()
+}
+
+// poll calls done until it reports true or fails.
+func poll(ctx context.Context, done func() (bool, error)) error {
+	for {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		if err := program.Pause(ctx, 2*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+func ms(d time.Duration) float64 { return d.Seconds() * 1000 }
