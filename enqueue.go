@@ -12,7 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Enqueue creates a run. If it returns nil, the run is durable.
+// Enqueue creates a run, or with [Debounce] may update one. If it returns nil, the
+// run is durable.
 //
 // Errors: [ErrInvalid], [ErrPayloadTooLarge], [ErrUnknownTask], [*UniqueError],
 // [ErrConflict] if the ID is in use, and the common write errors listed in the
@@ -31,32 +32,85 @@ func (s *Scheduler) Enqueue(ctx context.Context, call Call) (RunID, error) {
 // A batch is limited to 4 MiB, counting inputs, keys, metadata and about 30 bytes
 // per call. Errors are as for [Scheduler.Enqueue].
 func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error) {
+	runs, res, err := s.submit(ctx, calls, false)
+	if runs == nil {
+		return nil, err
+	}
+
+	ids := make([]RunID, len(runs))
+	for i := range ids {
+		existing, _ := res.Existing(i)
+		ids[i] = RunID(cmp.Or(existing, runs[i].ID))
+	}
+	return ids, err
+}
+
+// An EnqueueResult is the result of one call in [Scheduler.EnqueueEach].
+type EnqueueResult struct {
+	ID      RunID          `json:"id,omitzero"` // the new run, or the existing one
+	Outcome EnqueueOutcome `json:"outcome"`     // created, duplicate or merged
+}
+
+// An EnqueueOutcome is the effect of one call in [Scheduler.EnqueueEach].
+type EnqueueOutcome string
+
+// The outcomes of a call.
+const (
+	EnqueueCreated   EnqueueOutcome = "created"   // it created a run
+	EnqueueDuplicate EnqueueOutcome = "duplicate" // it was skipped because its ID or [Unique] key is in use
+	EnqueueMerged    EnqueueOutcome = "merged"    // it updated a pending run; see [Debounce]
+)
+
+// EnqueueEach is like [Scheduler.EnqueueMany], but skips duplicates instead of
+// rejecting the batch, and returns each call's result in order. A call is a duplicate
+// if a run or an earlier call has its [Unique] key or its ID ([WithID]). Skipped calls
+// do not count toward quotas.
+//
+// Any other error still rejects the whole batch. It requires format level 2.
+func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueResult, error) {
+	runs, res, err := s.submit(ctx, calls, true)
+	if runs == nil || err != nil {
+		return nil, err
+	}
+
+	results := make([]EnqueueResult, len(runs))
+	for i := range results {
+		switch existing, merged := res.Existing(i); {
+		case existing.IsZero():
+			results[i] = EnqueueResult{RunID(runs[i].ID), EnqueueCreated}
+		case merged:
+			results[i] = EnqueueResult{RunID(existing), EnqueueMerged}
+		default:
+			results[i] = EnqueueResult{RunID(existing), EnqueueDuplicate}
+		}
+	}
+	return results, nil
+}
+
+// submit commits calls. runs holds their IDs, and is nil if they certainly had no effect.
+func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates bool) (runs []store.NewRun, res store.Result, err error) {
 	if err := s.checkAndSync(ctx); err != nil {
-		return nil, opError(err, "enqueue")
+		return nil, res, opError(err, "enqueue")
 	}
 	if len(calls) == 0 {
-		return nil, nil
+		return nil, res, nil
 	}
 	x := worker.Current(ctx)
 	e, err := newEnqueue(ctx, calls, componentsOf(s).cfg.MaxPayload, x != nil && x.Host() == any(s))
 	if err != nil {
-		return nil, err
+		return nil, res, err
 	}
 	if err := node.EncodeInputs(ctx, componentsOf(s).cfg.Codec, e, componentsOf(s).cfg.MaxPayload); err != nil {
-		return nil, opError(err, "enqueue %q", calls[0].Task())
-	}
-	if err = componentsOf(s).node.Runs.Enqueue(ctx, calls[0].Task(), e); err != nil {
-		err = opError(err, "enqueue %q", calls[0].Task())
-		if !errors.Is(err, ErrOutcomeUnknown) {
-			return nil, err
-		}
+		return nil, res, opError(err, "enqueue %q", calls[0].Task())
 	}
 
-	ids := make([]RunID, len(e.Runs))
-	for i := range ids {
-		ids[i] = RunID(e.Runs[i].ID)
+	e.SkipDuplicates = skipDuplicates
+	if res, err = componentsOf(s).node.Runs.Submit(ctx, calls[0].Task(), e); err != nil {
+		if err = opError(err, "enqueue %q", calls[0].Task()); !errors.Is(err, ErrOutcomeUnknown) {
+			return nil, res, err
+		}
 	}
-	return ids, err
+	return e.Runs, res, err
 }
 
 // inheritTenant makes calls from a handler inherit its tenant unless they set one.
@@ -105,12 +159,10 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*s
 
 		n := &e.Runs[i]
 		*n = store.NewRun{
-			ID: set.id, Spec: spec, Input: calls[i].input, Unique: set.unique, Key: cmp.Or(calls[i].key, set.spec.Key), Meta: set.meta, Due: int64(set.delay),
-			Tried: set.tried,
+			ID: set.id, Spec: spec, Input: calls[i].input, Unique: set.unique, Key: cmp.Or(calls[i].key, set.spec.Key), Meta: set.meta,
+			Tried: set.tried, Debounce: calls[i].storedDebounce(),
 		}
-		if !set.at.IsZero() {
-			n.Clock, n.Due = store.Wall, set.at.UnixNano()
-		}
+		n.Clock, n.Due = set.due()
 	}
 	return e, nil
 }

@@ -142,7 +142,7 @@ var (
 )
 
 // OverloadedError wraps [ErrOverloaded] with a retry hint. If a handler returns one
-// with a positive RetryAfter, its run is snoozed for that long.
+// with a positive RetryAfter, its run is snoozed for that long, unless it is [AtMostOnce].
 type OverloadedError struct {
 	Tenant     string        // tenant over its quota; empty for backpressure or a full queue
 	What       string        // the limit that was exceeded
@@ -198,8 +198,8 @@ func (e *RunError) Error() string {
 }
 
 // Unwrap returns the cause: [ErrCanceled], [ErrExpired], [ErrSkipped],
-// [ErrWorkerLost], [ErrTimeout] after a [TotalTimeout], or an error with the
-// handler's message.
+// [ErrWorkerLost], [ErrInterrupted], [ErrTimeout] after a [TotalTimeout], or an
+// error with the handler's message.
 func (e *RunError) Unwrap() error { return e.Err }
 
 func newRunError(r Run) *RunError {
@@ -215,6 +215,8 @@ func newRunError(r Run) *RunError {
 		e.Err = ErrExpired
 	case r.State == Skipped:
 		e.Err = fmt.Errorf("%w%s", ErrSkipped, strings.TrimPrefix(r.Error, ErrSkipped.Error()))
+	case r.OutcomeUnknown:
+		e.Err = ErrInterrupted
 	case r.lostWorker():
 		e.Err = ErrWorkerLost
 	case r.TimedOut:

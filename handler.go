@@ -57,7 +57,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 				return nil, nil
 			}
 		}
-		if busy, is := errors.AsType[*OverloadedError](err); is && busy.RetryAfter > 0 && !workflow.IsFinal(err) {
+		if busy, is := errors.AsType[*OverloadedError](err); is && busy.RetryAfter > 0 && !workflow.IsFinal(err) && !x.Run().Spec.AtMostOnce {
 			return nil, worker.Snooze(busy.RetryAfter)
 		}
 		if err != nil {

@@ -185,6 +185,12 @@ type Run struct {
 	UnreadSignals []UnreadSignal `json:"unread_signals,omitempty"`
 	ContinuedAs   RunID          `json:"continued_as,omitzero"` // see [Task.ContinueAsNew]
 
+	DebounceKey     string `json:"debounce_key,omitzero"`      // see [Debounce]
+	DebouncedCalls  int    `json:"debounced_calls,omitzero"`   // calls merged into the run, including the first
+	UniquePerTenant bool   `json:"unique_per_tenant,omitzero"` // UniqueKey is scoped to the tenant
+	AtMostOnce      bool   `json:"at_most_once,omitzero"`      // see [AtMostOnce]
+	OutcomeUnknown  bool   `json:"outcome_unknown,omitzero"`   // an at-most-once run failed because it was interrupted
+
 	UniqueKey string            `json:"unique_key,omitzero"`
 	Meta      map[string]string `json:"meta,omitempty"`
 	Input     json.RawMessage   `json:"input,omitempty"`   // read-only
@@ -262,7 +268,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		State: RunState(r.Phase(wall, elapsed)), Due: instantOn(r.Clock, r.Due, wall, elapsed), Created: instant(r.Created),
 		Started: instant(r.Started), Finished: instant(r.Finished),
 		Attempt: int(r.Attempt), Fence: r.Fence, Failures: int(r.Failures), Crashes: int(r.Crashes),
-		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Cost: int(r.Spec.Cost), Worker: r.Worker,
+		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, AtMostOnce: r.Spec.AtMostOnce, Key: r.Key, Cost: int(r.Spec.Cost), Worker: r.Worker,
 	}
 
 	v.Broadcast = BroadcastPolicy(runspec.BroadcastPolicy(r.Spec))
@@ -303,6 +309,12 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	}
 	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, m.Result, m.Error, m.Panicked
 	v.Meta = metaOf(m.Meta)
+	v.UniquePerTenant, v.OutcomeUnknown = r.Spec.UniquePerTenant && m.Unique != "", r.OutcomeUnknown()
+	if d := m.Debounce; d != nil {
+		if v.DebounceKey, v.DebouncedCalls = d.Key, int(d.Calls); !d.Behind.IsZero() {
+			v.Due = time.Time{}
+		}
+	}
 	v.UnreadSignals, v.ContinuedAs = unreadSignals(r), RunID(r.Waits().ContinuedAs)
 	if r.State == store.Failed && r.Step != nil && r.Step.Kind == store.StepValue {
 		v.Result = nil // holds the error's record for replay

@@ -36,6 +36,10 @@ type runSettings struct {
 	tried  int64 // see [store.NewRun]
 	err    error
 
+	debounce    *store.Debounce // immutable; may be nil
+	debounceMax time.Duration
+	attempts    uint32 // as passed to [Retry] in the last list of options, or 0
+
 	tenants *tenantCache // per-tenant cache; set only on a task's defaults
 }
 
@@ -55,6 +59,7 @@ func (s *runSettings) check(err error) {
 }
 
 func (s *runSettings) apply(opts []RunOption) {
+	s.attempts = 0
 	for _, o := range opts {
 		if o == nil {
 			s.check(fmt.Errorf("nil option: %w", ErrInvalid))
@@ -62,6 +67,16 @@ func (s *runSettings) apply(opts []RunOption) {
 		}
 		o.applyRun(s)
 	}
+	s.check(s.checkDebounce(s.debounce))
+	s.check(runspec.ResolveAtMostOnce(&s.spec, s.attempts))
+}
+
+// due returns the due time in the form of [store.NewRun].
+func (s *runSettings) due() (store.Clock, int64) {
+	if s.at.IsZero() {
+		return store.Elapsed, int64(s.delay)
+	}
+	return store.Wall, s.at.UnixNano()
 }
 
 // encode caches the encoded spec in s.raw, without the concurrency key so that many
@@ -72,7 +87,7 @@ func (s *runSettings) encode() {
 	s.raw = bare.Encode()
 }
 
-// Key and ForTenant have their own option types so that [runSettings.like] can detect them.
+// Key and ForTenant have their own option types so that [Call.withShared] can detect them.
 type (
 	keyOption    string
 	tenantOption string
@@ -97,27 +112,29 @@ func (name tenantOption) applyRun(s *runSettings) {
 func (name tenantOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, name) }
 func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.run, name) }
 
-// like avoids copying the settings when opts set only a concurrency key or tenant.
-// In that case it returns cached settings, the key and true.
-func (s *runSettings) like(opts []RunOption) (of *runSettings, key string, shared bool) {
-	of = s
+// withShared applies opts without copying the settings. It returns false unless they
+// are valid and set only a concurrency key, tenant or debounce key.
+func (c Call) withShared(opts []RunOption) (Call, bool) {
 	for _, o := range opts {
 		switch o := o.(type) {
 		case keyOption:
-			if runspec.CheckName("key", string(o)) != nil {
-				return nil, "", false // the slow path reports the error
+			if c.key = string(o); runspec.CheckName("key", c.key) != nil {
+				return c, false // the slow path reports the error
 			}
-			key = string(o)
 		case tenantOption:
-			if of.tenants == nil {
-				return nil, "", false
+			if c.settings.tenants == nil {
+				return c, false
 			}
-			of = of.tenants.of(of, o)
+			c.settings = c.settings.tenants.of(c.settings, o)
+		case *debounceOption:
+			if c.debounce = (*store.Debounce)(o); c.settings.checkDebounce(c.debounce) != nil {
+				return c, false
+			}
 		default:
-			return nil, "", false
+			return c, false
 		}
 	}
-	return of, key, s.raw != nil
+	return c, c.settings.raw != nil
 }
 
 // tenantCache caches a task's settings for recently used tenants.
@@ -147,6 +164,12 @@ func (s *runSettings) with(opts []RunOption) *runSettings {
 	n.apply(opts)
 	if n.unique == "" && n.spec.UniqueFor != s.spec.UniqueFor { // a task default applies only to calls with a key
 		n.check(fmt.Errorf("UniqueFor requires Unique: %w", ErrInvalid))
+	}
+	if n.unique == "" && n.spec.UniquePerTenant != s.spec.UniquePerTenant {
+		n.check(fmt.Errorf("UniquePerTenant requires Unique: %w", ErrInvalid))
+	}
+	if n.debounce == nil && n.debounceMax != s.debounceMax {
+		n.check(fmt.Errorf("DebounceMaxDelay requires Debounce: %w", ErrInvalid))
 	}
 	n.encode()
 	return &n
@@ -303,8 +326,8 @@ const NoJitter = 1e-300
 //
 // Worker crashes are counted separately: a run fails after min(Attempts, 3) of
 // them. A single-attempt run therefore never starts twice, unless a graceful
-// shutdown interrupted it. After a crash, check its side effects before calling
-// [Scheduler.RetryNow].
+// shutdown interrupted it; [AtMostOnce] covers that too. After a crash, check its
+// side effects before calling [Scheduler.RetryNow].
 //
 // Runs that a killed process had leased but not started do not fail, although a few
 // may if the whole machine is lost.
@@ -321,13 +344,13 @@ func Retry(b Backoff) RunOption {
 	return runOption(func(s *runSettings) {
 		retry, err := runspec.Backoff(b).Retry()
 		s.check(err)
-		s.spec.Retry = retry
+		s.spec.Retry, s.attempts = retry, b.Attempts
 	})
 }
 
 // Unique allows only one unfinished run of the task with this key, which is at most
 // 255 bytes. A duplicate returns a [*UniqueError]. The key is released when the run
-// finishes, or later with [UniqueFor].
+// finishes, or later with [UniqueFor]. All tenants share it; see [UniquePerTenant].
 func Unique(key string) RunOption {
 	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckName("unique key", key))
@@ -344,6 +367,13 @@ func UniqueFor(d time.Duration) RunOption {
 		}
 		s.spec.UniqueFor = int64(d)
 	})
+}
+
+// UniquePerTenant scopes the [Unique] key to the run's tenant, so that each tenant can
+// use it. Scoped and unscoped keys never conflict, so prefer setting this on the task.
+// Passing it to a call without a key is an error. It requires format level 2.
+func UniquePerTenant() RunOption {
+	return runOption(func(s *runSettings) { s.spec.UniquePerTenant = true })
 }
 
 // Meta attaches a searchable key-value pair to the run. Steps inherit it unless

@@ -107,7 +107,8 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 // RetryMany calls [Scheduler.RetryNow] for matching runs, newest first and up to
 // f.Limit, and returns the number retried. It skips running, successful and deleted
 // runs, and is safe to repeat after an error. Set f.States or f.Retrying, or
-// delayed runs will also start immediately.
+// delayed runs will also start immediately. Runs with [Run].OutcomeUnknown are
+// skipped too, because each needs checking.
 //
 // If some workflows cannot resume ([Run].Undone, or steps deleted by retention), it
 // retries the rest and returns [ErrConflict] with their count and one ID.
@@ -128,7 +129,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	}
 
 	n, err := changeMany(ctx, s, f, "retry", retry, func(r *Run) bool {
-		return r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.retriedAlone(r, &f) // steps are retried through their parent
+		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.retriedAlone(r, &f) // steps are retried through their parent
 	})
 	if err == nil && over > 0 {
 		err = fmt.Errorf("scheduler: retry runs: %d cannot be resumed, including run %v: %w", over, last, why)
@@ -185,8 +186,8 @@ func changeMany(
 
 // RunAgain enqueues a new run with the task, input and options of an existing run
 // in any state. opts override the copied options. The new run is due immediately
-// and has no unique key or schedule, so its [Execution.Since] is zero. To resume a
-// failed run instead, use [Scheduler.RetryNow].
+// and has no unique key, debounce key or schedule, so its [Execution.Since] is zero.
+// To resume a failed run instead, use [Scheduler.RetryNow].
 //
 // Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
 // steps; those of [Scheduler.Enqueue].
@@ -219,7 +220,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 
 // callOf rebuilds the Call for one run of an enqueue command.
 func callOf(spec *store.Spec, n *store.NewRun) Call {
-	set := &runSettings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried}
+	set := &runSettings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried, debounce: n.Debounce}
 	set.spec.Key = n.Key
 	if n.Clock == store.Wall {
 		set.at = time.Unix(0, n.Due)

@@ -20,7 +20,7 @@ import (
 )
 
 // A ScheduleOption configures a schedule. Every [TriggerOption] can be used as one,
-// as can every [RunOption] except [In], [At], [WithID] and [Unique]. It overrides
+// as can every [RunOption] except [In], [At], [WithID], [Unique] and [Debounce]. It overrides
 // the same option on the trigger or call.
 type ScheduleOption interface {
 	applySchedule(*scheduleBuilder)
@@ -207,6 +207,9 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 	set := call.mergedSettings()
 	if set.delay != 0 || !set.at.IsZero() || set.unique != "" || !set.id.IsZero() {
 		return &d.def, fmt.Errorf("scheduled runs cannot use In, At, Unique or WithID: %w", ErrInvalid)
+	}
+	if set.debounce != nil {
+		return &d.def, debounceConflict("Schedule", "the Overlap policy controls a schedule's runs")
 	}
 
 	sc, spec := &d.def.Schedule, set.spec

@@ -271,6 +271,9 @@ var _ = bridge.Register(bridge.Converters[*Scheduler, Option, Call, RunFilter, R
 	Node:  func(s *Scheduler) *node.Node { return componentsOf(s).node },
 	Calls: newEnqueue,
 	Call:  callOf,
+	Reschedule: func(id store.RunID, opts any) (*store.Reschedule, error) {
+		return newReschedule(RunID(id), opts.([]RunOption))
+	},
 	Task: func(s *Scheduler, name string) (any, *store.Spec) {
 		if base := componentsOf(s).cfg.bases[name]; base != nil {
 			return Task[json.RawMessage, json.RawMessage]{name, base}, &base.spec

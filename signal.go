@@ -290,6 +290,8 @@ func (req *SignalRequest) validate(maxPayload int) error {
 		return fmt.Errorf("the value is not JSON: %w", ErrInvalid)
 	case req.Start != nil && !req.Run.IsZero():
 		return fmt.Errorf("only one of Run and Start may be set: %w", ErrInvalid)
+	case req.Start != nil && req.Start.storedDebounce() != nil:
+		return debounceConflict("SendOrStart", "the run is identified by Unique or WithID")
 	case req.Start != nil && req.Start.settings.unique == "" && req.Start.settings.id.IsZero():
 		return fmt.Errorf("the call needs Unique or WithID to identify its run: %w", ErrInvalid)
 	}

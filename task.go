@@ -117,7 +117,8 @@ func (t Task[In, Out]) Future(c Client, id RunID) Future[Out] {
 // A Call is a task bound to an input and options; see [Task.With].
 type Call struct {
 	settings *runSettings
-	key      string // overrides the key in settings if not empty
+	key      string          // overrides the key in settings if not empty
+	debounce *store.Debounce // likewise, if not nil
 	input    []byte
 	err      error
 }
@@ -135,22 +136,22 @@ func (c Call) with(opts []RunOption) Call {
 		return c
 	}
 
-	if set, key, shared := c.settings.like(opts); shared {
-		c.settings, c.key = set, cmp.Or(key, c.key)
+	if shared, ok := c.withShared(opts); ok {
+		c = shared
 	} else {
-		c.settings, c.key = c.mergedSettings().with(opts), ""
+		c.settings, c.key, c.debounce = c.mergedSettings().with(opts), "", nil
 	}
 	c.err = c.settings.err
 	return c
 }
 
-// mergedSettings returns the settings with the call's key merged in.
+// mergedSettings returns the settings with the call's keys merged in.
 func (c Call) mergedSettings() *runSettings {
-	if c.key == "" {
+	if c.key == "" && c.debounce == nil {
 		return c.settings
 	}
 	own := *c.settings
-	own.spec.Key = c.key
+	own.spec.Key, own.debounce = cmp.Or(c.key, own.spec.Key), cmp.Or(c.debounce, own.debounce)
 	return &own
 }
 

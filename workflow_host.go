@@ -45,6 +45,9 @@ func flowOf(ctx context.Context) (*workflowHost, error) {
 	if f, ok := x.Flow(nil).(*workflowHost); ok {
 		return f, nil
 	}
+	if x.Run().Spec.AtMostOnce {
+		return nil, runspec.ErrAtMostOnceWorkflow
+	}
 
 	f := &workflowHost{attempt: x}
 	switch host := x.Host().(type) {
@@ -119,12 +122,16 @@ func (f *workflowHost) newStep(ctx context.Context, name string, call Call, o *s
 	switch {
 	case set.unique != "" || !set.id.IsZero():
 		return n, nil, fmt.Errorf("Unique and WithID do not apply to steps, which are identified by name: %w", ErrInvalid)
+	case set.debounce != nil:
+		return n, nil, debounceConflict("Step", "steps are identified by name")
 	case o.step.Kind != store.StepTask && (o.step.UndoWithParent || !set.at.IsZero()):
 		return n, nil, fmt.Errorf("At and UndoWithParent apply only to steps that run a task: %w", ErrInvalid)
 	case o.step.UndoWithParent && o.step.When != store.StepNow:
 		return n, nil, fmt.Errorf("UndoWithParent cannot be combined with Undo or Finally: %w", ErrInvalid)
 	case !set.at.IsZero():
 		o.step.At, err = set.at.UnixNano(), f.RequireLevel2(ctx, "At for a step")
+	case set.spec.AtMostOnce:
+		err = f.RequireLevel2(ctx, "AtMostOnce")
 	case o.step.UndoWithParent:
 		err = f.RequireLevel2(ctx, "UndoWithParent")
 	}

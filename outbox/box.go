@@ -106,8 +106,9 @@ func (f Exec) ExecContext(ctx context.Context, query string, args ...any) (sql.R
 //
 // [scheduler.In] counts from this call, using the local clock. A call with
 // [scheduler.Unique] is dropped if another run holds the key when it is relayed,
-// even one that started before tx or belongs to another tenant. The relay logs and
-// counts such duplicates.
+// even one that started before tx. The relay logs and counts such duplicates. To
+// process every commit, use [scheduler.Debounce]. The ID of a dropped or merged call
+// never becomes a run.
 //
 // Errors: [scheduler.ErrInvalid], [scheduler.ErrPayloadTooLarge] and database
 // errors. Others, such as an unknown task, surface in [Box.Relay].
@@ -197,9 +198,8 @@ func encode(spec []byte, run store.NewRun) ([]byte, error) {
 	})
 }
 
-// decode parses a row's body. tried is the earliest possible time of a previous
-// delivery in Unix nanoseconds, or 0.
-func decode(body []byte, specs *store.Specs, tried int64) (call scheduler.Call, unique string, err error) {
+// decode parses the row's body. unique is its scoped unique key, if any.
+func (row *claimedRow) decode(body []byte, specs *store.Specs) (call scheduler.Call, unique string, err error) {
 	b, err := store.DecodeBatch(body)
 	if err != nil {
 		return scheduler.Call{}, "", err
@@ -214,6 +214,9 @@ func decode(body []byte, specs *store.Specs, tried int64) (call scheduler.Call, 
 		return scheduler.Call{}, "", err
 	}
 	run := &e.Runs[0]
-	run.Tried = tried
-	return root.Call(spec, run), run.Unique, nil
+	run.Tried = earliestDelivery(row.tried)
+	if d := run.Debounce; d != nil {
+		d.Relayed, d.Redelivered = true, row.tried != 0 || row.tries > 0
+	}
+	return root.Call(spec, run), spec.ScopeUnique(run.Unique), nil
 }

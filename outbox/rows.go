@@ -89,7 +89,7 @@ func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]claimedR
 			return nil, err
 		}
 		if row := at[id]; row != nil {
-			row.call, row.unique, row.err = decode(body, &r.specs, earliestDelivery(row.tried))
+			row.call, row.unique, row.err = row.decode(body, &r.specs)
 		}
 	}
 	return rows, found.Err()

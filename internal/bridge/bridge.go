@@ -41,6 +41,9 @@ type Converters[Scheduler, Option, Call, Filter, Run any] struct {
 	Calls func(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
 	Call  func(*store.Spec, *store.NewRun) Call
 
+	// Reschedule builds the command for a run and its []RunOption.
+	Reschedule func(id store.RunID, opts any) (*store.Reschedule, error)
+
 	Query func(Scheduler, *Filter) *store.Query
 	Run   func(Scheduler, *store.Run) Run
 

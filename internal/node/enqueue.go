@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -40,6 +41,13 @@ func (r *Runs) NewRunID() store.RunID { return r.ids.Next(r.replica.clock.Now())
 // even if the outcome is unknown. task names the first run's task, for tracing. A
 // forwarded call may set e.AsOf to the log index at which it began.
 func (r *Runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
+	_, err := r.Submit(ctx, task, e)
+	return err
+}
+
+// Submit is like [Runs.Enqueue], and also returns the result, which identifies the
+// calls that were skipped or merged.
+func (r *Runs) Submit(ctx context.Context, task string, e *store.Enqueue) (store.Result, error) {
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
 	trace := r.tel.Traceparent(ctx)
 	if e.AsOf == 0 {
@@ -54,9 +62,9 @@ func (r *Runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error
 			e.Named = true
 		}
 	}
-	err := r.enqueueOnce(ctx, e)
+	res, err := r.enqueueOnce(ctx, e)
 	span.End(err)
-	return err
+	return res, err
 }
 
 // enqueueOnce commits e unless one of its IDs is in use.
@@ -64,18 +72,14 @@ func (r *Runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error
 // Apply sees only live and recent runs, never the history. So the history is
 // checked here, and the command carries the log index of that check. If the index
 // is too old when the command is applied, it has no effect and is retried.
-func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
+func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) (res store.Result, err error) {
 	for read := e.Named; ; read = true {
 		if read {
-			asOf, err := r.checkUnused(e.Runs)
-			if err != nil {
-				return err
+			if e, err = r.checkUnused(*e); err != nil {
+				return res, err
 			}
-			again := *e // the log may still reference the previous command
-			e, again.AsOf = &again, asOf
 		}
 
-		var res store.Result
 		_, now := r.replica.Now()
 		r.replica.View(func(st *store.State) {
 			if res = st.Admits(e, now); res.Code != store.CodeQuota {
@@ -87,35 +91,47 @@ func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
 			}
 		})
 		if res.Code != store.OK {
-			return ResultError(res)
+			return res, ResultError(res)
 		}
 
-		err := r.replica.Call(ctx, store.Command{Kind: store.KindEnqueue, Enqueue: e})
+		if res, err = r.replica.Propose(ctx, store.Command{Kind: store.KindEnqueue, Enqueue: e}); err == nil {
+			err = r.replica.resultError(res)
+		}
 		if !errors.Is(err, errOutdated) {
-			return err
+			return res, err
 		}
 		if err := r.replica.AwaitOwnWrites(ctx); err != nil {
-			return err
+			return res, err
 		}
 	}
 }
 
-// checkUnused returns a log index at which none of the IDs was in use. Errors:
-// [store.ErrConflict]; [store.ErrNotFound] if retention may have deleted such a run.
-func (r *Runs) checkUnused(news []store.NewRun) (asOf uint64, err error) {
-	asOf = r.replica.raft.Applied()
-	for i := range news {
-		if _, err := r.Find(news[i].ID); err == nil {
-			return 0, fmt.Errorf("run %v exists: %w", news[i].ID, store.ErrConflict)
-		} else if !errors.Is(err, store.ErrNotFound) {
-			return 0, err
+// checkUnused looks up e's IDs, and returns e with the log index of that check. It
+// works on a copy, because the log may still reference the original.
+//
+// Errors: [store.ErrConflict] for an ID in use, unless e skips duplicates;
+// [store.ErrNotFound] if retention may have deleted such a run.
+func (r *Runs) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
+	if e.AsOf = r.replica.raft.Applied(); e.SkipDuplicates {
+		e.Runs = slices.Clone(e.Runs)
+	}
+	for i := range e.Runs {
+		n := &e.Runs[i]
+		switch _, err := r.Find(n.ID); {
+		case err == nil && e.SkipDuplicates:
+			n.Exists = true
+			continue
+		case err == nil:
+			return nil, fmt.Errorf("run %v exists: %w", n.ID, store.ErrConflict)
+		case !errors.Is(err, store.ErrNotFound):
+			return nil, err
 		}
-		if tried := news[i].Tried; tried != 0 && !r.historyCovers(tried) {
-			return 0, fmt.Errorf("cannot determine whether the run was already enqueued: history does not reach back to %s: %w",
+		if tried := n.Tried; tried != 0 && !r.historyCovers(tried) {
+			return nil, fmt.Errorf("cannot determine whether the run was already enqueued: history does not reach back to %s: %w",
 				time.Unix(0, tried).UTC().Format(time.DateTime+" MST"), store.ErrNotFound)
 		}
 	}
-	return asOf, nil
+	return &e, nil
 }
 
 // historyCovers reports whether all runs enqueued since wall (Unix ns) are retained.

@@ -61,6 +61,9 @@ func (r *Runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 		}
 	case run.State == store.Scheduled && r.pauseReason(run) != "":
 		e.block("paused", r.pauseReason(run))
+	case !run.DebouncedBehind().IsZero():
+		e.block("debounce", fmt.Sprintf(message.DebouncedBehind, run.DebouncedBehind()))
+		e.Gates[0].By = run.DebouncedBehind()
 	case waitsForSteps(run):
 		e.block("needs", r.dependencyReason(run)+r.unreadSignalReason(run))
 		e.Gates[0].Until = r.waitDeadline(run)
@@ -80,7 +83,7 @@ func (r *Runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 	default:
 		err = r.explainPending(ctx, e)
 	}
-	e.Reason += signalNotes(run)
+	e.Reason += signalNotes(run) + optionNotes(run)
 	return e, err
 }
 
@@ -101,12 +104,8 @@ func (r *Runs) explainPending(ctx context.Context, e *Explanation) error {
 
 	e.Gates, e.Ahead = slices.Clone(all), ahead
 	for i := range e.Gates {
-		if g := &e.Gates[i]; g.Name == "due" && !g.Open && (run.Failures+run.Crashes > 0 || run.UnreadableTo() != 0) {
-			format := message.AwaitingRetry
-			if run.UnreadableTo() != 0 { // this does not use up an attempt
-				format = message.AwaitingCompatibleCode
-			}
-			g.Reason = fmt.Sprintf(format, displayError(run))
+		if g := &e.Gates[i]; g.Name == "due" && !g.Open {
+			explainDue(g, run)
 		}
 	}
 	closed := slices.IndexFunc(e.Gates, func(g dispatch.Gate) bool { return !g.Open })

@@ -156,6 +156,11 @@ func (r *Replica) Call(ctx context.Context, c store.Command) error {
 	if err != nil {
 		return err
 	}
+	return r.resultError(res)
+}
+
+// resultError is [ResultError] with a hint for an unknown task.
+func (r *Replica) resultError(res store.Result) error {
 	if res.Code == store.CodeUnknownTask {
 		return r.unknownTask(res.Text)
 	}

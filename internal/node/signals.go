@@ -160,9 +160,14 @@ func (r *Runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue)
 	if err := r.replica.RequireLevel(ctx, store.Level2, "SendOrStart"); err != nil {
 		return store.RunID{}, err
 	}
+	specs, err := e.ReadSpecs()
+	if err != nil {
+		return store.RunID{}, err
+	}
+
 	var finished store.RunID
 	for lookup := ctx; ; lookup = Linearizable(ctx) {
-		id, err := r.existing(lookup, task, &e.Runs[0])
+		id, err := r.existing(lookup, specs[0], &e.Runs[0])
 		if errors.Is(err, store.ErrNotFound) {
 			start := *e // the log may still read the previous command
 			start.Runs = slices.Clone(e.Runs)
@@ -192,13 +197,13 @@ func (r *Runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue)
 }
 
 // existing returns the ID of the run that already has n's unique key or ID.
-func (r *Runs) existing(ctx context.Context, task string, n *store.NewRun) (id store.RunID, err error) {
+func (r *Runs) existing(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return id, err
 	}
 	held := false
 	_, now := r.replica.Now()
-	if r.replica.View(func(st *store.State) { id, held = st.UniqueHolder(task, n.Unique, now) }); held {
+	if r.replica.View(func(st *store.State) { id, held = st.UniqueHolder(spec.Task, spec.ScopeUnique(n.Unique), now) }); held {
 		return id, nil
 	}
 	if n.ID.IsZero() {

@@ -46,6 +46,10 @@ var Fields = []Field{
 		"Prevents attempts from overlapping during a network partition.",
 	},
 	{
+		"at_most_once", true, atMostOnceCodec(),
+		"Never repeats a run automatically. An interrupted run fails with an unknown outcome.",
+	},
+	{
 		"attempts", 3, attemptsCodec(),
 		`Maximum attempts including the first, or "unlimited". Defaults to 25.`,
 	},

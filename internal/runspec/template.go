@@ -61,6 +61,10 @@ func (v Values) Apply(old *Template, defaults Template) (t Template, field strin
 	if err != nil {
 		return t, "backoff", err
 	}
+	attempts, _ := v["attempts"].(uint32)
+	if err := ResolveAtMostOnce(t.Spec, attempts); err != nil {
+		return t, "at_most_once", err
+	}
 	return t, "", nil
 }
 

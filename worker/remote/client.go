@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"time"
 
-	"go.opentelemetry.io/otel/propagation"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/escapement-go/scheduler"
@@ -25,7 +23,8 @@ import (
 // [scheduler.Scheduler], with the same errors. It is safe for concurrent use.
 //
 // Calls fail over between nodes until one responds or the context is done, so set a
-// deadline. These retries never duplicate a run.
+// deadline. These retries never duplicate a run, although a debounced call may be
+// applied twice.
 type Client struct {
 	nodes       *failoverConn
 	ids         node.IDGenerator
@@ -65,77 +64,6 @@ func callError(err error, op string, args ...any) error {
 		return err
 	}
 	return fmt.Errorf("remote: %s: %w", fmt.Sprintf(op, args...), err)
-}
-
-// Enqueue enqueues one run; see [scheduler.Scheduler.Enqueue].
-func (c *Client) Enqueue(ctx context.Context, call scheduler.Call) (scheduler.RunID, error) {
-	ids, err := c.EnqueueMany(ctx, []scheduler.Call{call})
-	if len(ids) == 0 {
-		return scheduler.RunID{}, err
-	}
-	return ids[0], err
-}
-
-// maxPayload is a client-side ceiling. The node enforces its configured limit.
-const maxPayload = 1 << 20
-
-// EnqueueMany atomically enqueues one run per call; see [scheduler.Scheduler.EnqueueMany].
-func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]scheduler.RunID, error) {
-	if len(calls) == 0 {
-		return nil, nil
-	}
-	if err := workflow.Sync(ctx); err != nil {
-		return nil, callError(err, "enqueue %q", calls[0].Task())
-	}
-	e, err := root.Calls(ctx, calls, maxPayload, c.ownsHandler(ctx))
-	if err != nil {
-		return nil, err
-	}
-	if err := node.EncodeInputs(ctx, c.recordCodec, e, maxPayload); err != nil {
-		return nil, fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), err)
-	}
-
-	// Client-generated IDs make retries idempotent.
-	ids, generated := make([]scheduler.RunID, len(e.Runs)), true
-	for i := range e.Runs {
-		run := &e.Runs[i]
-		if run.ID.IsZero() {
-			run.ID = c.ids.Next(time.Now())
-		} else {
-			generated = false
-		}
-		ids[i] = scheduler.RunID(run.ID)
-	}
-	data, err := store.EncodeCommand(store.Command{Kind: store.KindEnqueue, Enqueue: e})
-	if err != nil {
-		return nil, fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), err)
-	}
-
-	span := propagation.MapCarrier{}
-	propagation.TraceContext{}.Inject(ctx, span)
-	req := &pb.EnqueueRequest{Calls: data, Traceparent: span[traceparent]}
-	uncertain, err := c.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Enqueue_FullMethodName, req, new(pb.EnqueueResponse))
-	if tooLarge(err) && !errors.Is(err, scheduler.ErrPayloadTooLarge) {
-		err = fmt.Errorf("%w for the node's gRPC server: split it, for example with slices.Chunk: %w", scheduler.ErrPayloadTooLarge, err)
-	}
-	if uncertain && errors.Is(err, scheduler.ErrConflict) {
-		// The conflicting run may come from an earlier try of this call.
-		if _, err := c.Get(ctx, ids[0]); err == nil && generated {
-			return ids, nil
-		} else if !errors.Is(err, scheduler.ErrNotFound) {
-			return ids, fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), scheduler.ErrOutcomeUnknown)
-		}
-		uncertain = false // no earlier try took effect
-	}
-	switch {
-	case err == nil:
-		return ids, nil
-	case uncertain && inconclusive(err):
-		return ids, fmt.Errorf("remote: enqueue %q: %w: %w", calls[0].Task(), scheduler.ErrOutcomeUnknown, err)
-	case uncertain: // an earlier try may still commit; wrapping the rejection would invite a duplicate enqueue
-		return ids, fmt.Errorf("remote: enqueue %q: %w: %s", calls[0].Task(), scheduler.ErrOutcomeUnknown, err.Error())
-	}
-	return nil, fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), err)
 }
 
 // ownsHandler reports whether ctx belongs to a handler of this client's worker.

@@ -39,6 +39,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	}
 	pb.RegisterWorkersServer(to, workersServer{service: svc})
 	pb.RegisterRunsServer(to, runsServer{service: svc})
+	pb.RegisterRunUpdatesServer(to, runUpdatesServer{service: svc})
 }
 
 // A ServerOption configures access control for [Register].
@@ -46,7 +47,7 @@ type ServerOption func(*service)
 
 // An Access describes a request to authorize.
 type Access struct {
-	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs
+	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule
 	Worker string   // worker name; "" for a client
 	Tasks  []string // tasks that the worker executes or the request enqueues
 }
@@ -63,7 +64,7 @@ func Authorize(f func(ctx context.Context, a Access) error) ServerOption {
 // then read inputs and results, and anyone who reaches the server can execute runs.
 func Insecure() ServerOption { return func(s *service) { s.insecure = true } }
 
-// service is the state shared by both gRPC services.
+// service is the state shared by the gRPC services.
 type service struct {
 	s         *scheduler.Scheduler
 	node      *node.Node

@@ -40,10 +40,18 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparent: q.Traceparent})
-	if err := r.node.Runs.Enqueue(ctx, tasks[0], calls); err != nil {
+	res, err := r.node.Runs.Submit(ctx, tasks[0], calls)
+	if err != nil {
 		return nil, statusOf(err)
 	}
-	return new(pb.EnqueueResponse), nil
+
+	out := new(pb.EnqueueResponse)
+	for i := range res.Runs {
+		if id, merged := res.Existing(i); !id.IsZero() {
+			out.Existing = append(out.Existing, &pb.ExistingRun{Call: uint32(i), Run: id[:], Merged: merged})
+		}
+	}
+	return out, nil
 }
 
 // readCalls decodes and validates an enqueue command before it enters the log. It
@@ -73,7 +81,7 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 		if int(run.Spec) >= len(e.Specs) || run.ID.IsZero() {
 			return invalid(fmt.Errorf("run %d lacks an ID or task", i))
 		}
-		if err := errors.Join(checkOptionalName("key", run.Key), runspec.CheckPayload(run.Input, run.Meta, maxPayload)); err != nil {
+		if err := errors.Join(checkKeys(run), runspec.CheckPayload(run.Input, run.Meta, maxPayload)); err != nil {
 			return nil, nil, err
 		}
 		if len(run.Input) > 0 && !json.Valid(run.Input) {
@@ -81,6 +89,18 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 		}
 	}
 	return e, tasks, nil
+}
+
+// checkKeys validates a run's keys. A control character could escape a key's scope.
+func checkKeys(run *store.NewRun) error {
+	err := checkOptionalName("key", run.Key)
+	if run.Unique != "" {
+		err = errors.Join(err, runspec.CheckName("unique key", run.Unique))
+	}
+	if run.Debounce != nil {
+		err = errors.Join(err, runspec.CheckName("debounce key", run.Debounce.Key))
+	}
+	return err
 }
 
 // checkOptionalName validates name unless it is empty.

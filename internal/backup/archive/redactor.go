@@ -42,7 +42,7 @@ const (
 var fieldRules = map[string]redactionRule{
 	"Spec.Task": keepField, "Spec.Queue": keepField, "Spec.Labels": keepField, "Spec.Uses": keepField, "Spec.Zone": keepField,
 	"Pair.Key": keepField, "Schedule.Input": hashBytes, "Canary.Input": hashBytes,
-	"Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
+	"Reschedule.Queue": keepField, "Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
 
 	"Schedule.ID": keepField, "Schedule.App": keepField, "Schedule.Succeeded": keepField,
 	"Trigger.Expr": keepField, "Trigger.Zone": keepField, "Trigger.HashKey": keepField, "Trigger.After": keepField, "Trigger.Name": keepField, "Trigger.Params": keepField,

@@ -159,7 +159,7 @@ func (s *Trace) observe(leases map[uint64]*recordedAttempt, took map[string][]in
 // an attempt.
 func isExternal(c *store.Command) bool {
 	switch c.Kind {
-	case store.KindEnqueue, store.KindCancel, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun, store.KindSignal,
+	case store.KindEnqueue, store.KindCancel, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun, store.KindReschedule, store.KindSignal,
 		store.KindPutSchedule, store.KindPauseSchedule, store.KindDeleteSchedule, store.KindRunNow, store.KindBackfill, store.KindCanary,
 		store.KindPutCalendar, store.KindOpenSession, store.KindStopSession:
 		return true

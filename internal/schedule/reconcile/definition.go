@@ -36,6 +36,9 @@ func (d *Definition) Check() error {
 		return err
 	}
 
+	if sc.Spec.AtMostOnce && sc.Spec.Task == StepsTask {
+		return runspec.ErrAtMostOnceWorkflow
+	}
 	if c := d.Canary; c != nil && (c.Share < 1 || c.Share > 1000) {
 		return fmt.Errorf("canary share must be between 0.001 and 1, got %d/1000: %w", c.Share, store.ErrInvalid)
 	}

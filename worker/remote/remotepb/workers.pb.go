@@ -2697,6 +2697,7 @@ func (x *EnqueueRequest) GetTraceparent() string {
 
 type EnqueueResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Existing      []*ExistingRun         `protobuf:"bytes,1,rep,name=existing,proto3" json:"existing,omitempty"` // the calls that created no run
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2729,6 +2730,13 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
 	return file_workers_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *EnqueueResponse) GetExisting() []*ExistingRun {
+	if x != nil {
+		return x.Existing
+	}
+	return nil
 }
 
 type RunRequest struct {
@@ -3322,6 +3330,147 @@ func (x *Fault) GetRetryAfter() int64 {
 	return 0
 }
 
+// ExistingRun is the run that a duplicate or debounced call resolved to.
+type ExistingRun struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          uint32                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"` // index in the request
+	Run           []byte                 `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
+	Merged        bool                   `protobuf:"varint,3,opt,name=merged,proto3" json:"merged,omitempty"` // the call updated the run; otherwise it was skipped
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExistingRun) Reset() {
+	*x = ExistingRun{}
+	mi := &file_workers_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExistingRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExistingRun) ProtoMessage() {}
+
+func (x *ExistingRun) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
+func (*ExistingRun) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *ExistingRun) GetCall() uint32 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *ExistingRun) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *ExistingRun) GetMerged() bool {
+	if x != nil {
+		return x.Merged
+	}
+	return false
+}
+
+type RescheduleRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Command       []byte                 `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"` // encoded command; Go clients only
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RescheduleRequest) Reset() {
+	*x = RescheduleRequest{}
+	mi := &file_workers_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RescheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RescheduleRequest) ProtoMessage() {}
+
+func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
+func (*RescheduleRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *RescheduleRequest) GetCommand() []byte {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+type RescheduleResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RescheduleResponse) Reset() {
+	*x = RescheduleResponse{}
+	mi := &file_workers_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RescheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RescheduleResponse) ProtoMessage() {}
+
+func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
+func (*RescheduleResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{49}
+}
+
 var File_workers_proto protoreflect.FileDescriptor
 
 const file_workers_proto_rawDesc = "" +
@@ -3541,8 +3690,9 @@ const file_workers_proto_rawDesc = "" +
 	"\rCloseResponse\"H\n" +
 	"\x0eEnqueueRequest\x12\x14\n" +
 	"\x05calls\x18\x01 \x01(\fR\x05calls\x12 \n" +
-	"\vtraceparent\x18\x02 \x01(\tR\vtraceparent\"\x11\n" +
-	"\x0fEnqueueResponse\"\x1e\n" +
+	"\vtraceparent\x18\x02 \x01(\tR\vtraceparent\"I\n" +
+	"\x0fEnqueueResponse\x126\n" +
+	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\"\x1e\n" +
 	"\n" +
 	"RunRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\"\x1f\n" +
@@ -3579,7 +3729,14 @@ const file_workers_proto_rawDesc = "" +
 	"\x03run\x18\x03 \x01(\fR\x03run\x12\x12\n" +
 	"\x04what\x18\x04 \x01(\tR\x04what\x12\x1f\n" +
 	"\vretry_after\x18\x05 \x01(\x03R\n" +
-	"retryAfter2\xad\x04\n" +
+	"retryAfter\"K\n" +
+	"\vExistingRun\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\rR\x04call\x12\x10\n" +
+	"\x03run\x18\x02 \x01(\fR\x03run\x12\x16\n" +
+	"\x06merged\x18\x03 \x01(\bR\x06merged\"-\n" +
+	"\x11RescheduleRequest\x12\x18\n" +
+	"\acommand\x18\x01 \x01(\fR\acommand\"\x14\n" +
+	"\x12RescheduleResponse2\xad\x04\n" +
 	"\aWorkers\x12?\n" +
 	"\x04Open\x12\x1a.escapement.v1.OpenRequest\x1a\x1b.escapement.v1.OpenResponse\x12@\n" +
 	"\x04Work\x12\x19.escapement.v1.FromWorker\x1a\x19.escapement.v1.FromLeader(\x010\x01\x12E\n" +
@@ -3597,7 +3754,11 @@ const file_workers_proto_rawDesc = "" +
 	"\x04List\x12\x1a.escapement.v1.ListRequest\x1a\x1b.escapement.v1.ListResponse\x12B\n" +
 	"\x06Cancel\x12\x19.escapement.v1.RunRequest\x1a\x1d.escapement.v1.CancelResponse\x12E\n" +
 	"\x06Signal\x12\x1c.escapement.v1.SignalRequest\x1a\x1d.escapement.v1.SignalResponse\x12A\n" +
-	"\x04Logs\x12\x1a.escapement.v1.LogsRequest\x1a\x1b.escapement.v1.LogsResponse0\x01B;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
+	"\x04Logs\x12\x1a.escapement.v1.LogsRequest\x1a\x1b.escapement.v1.LogsResponse0\x012_\n" +
+	"\n" +
+	"RunUpdates\x12Q\n" +
+	"\n" +
+	"Reschedule\x12 .escapement.v1.RescheduleRequest\x1a!.escapement.v1.RescheduleResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
 
 var (
 	file_workers_proto_rawDescOnce sync.Once
@@ -3612,7 +3773,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),           // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),             // 1: escapement.v1.Ended.Why
@@ -3664,13 +3825,16 @@ var file_workers_proto_goTypes = []any{
 	(*LogsRequest)(nil),        // 47: escapement.v1.LogsRequest
 	(*LogsResponse)(nil),       // 48: escapement.v1.LogsResponse
 	(*Fault)(nil),              // 49: escapement.v1.Fault
-	nil,                        // 50: escapement.v1.OpenRequest.LabelsEntry
-	nil,                        // 51: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                        // 52: escapement.v1.Assignment.MetaEntry
+	(*ExistingRun)(nil),        // 50: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),  // 51: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil), // 52: escapement.v1.RescheduleResponse
+	nil,                        // 53: escapement.v1.OpenRequest.LabelsEntry
+	nil,                        // 54: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                        // 55: escapement.v1.Assignment.MetaEntry
 }
 var file_workers_proto_depIdxs = []int32{
-	50, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	51, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	53, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	54, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
 	8,  // 2: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
 	9,  // 3: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
 	10, // 4: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
@@ -3688,50 +3852,53 @@ var file_workers_proto_depIdxs = []int32{
 	21, // 16: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
 	0,  // 17: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
 	16, // 18: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	52, // 19: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	55, // 19: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
 	21, // 20: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
 	1,  // 21: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
 	2,  // 22: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
 	22, // 23: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
 	28, // 24: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
 	29, // 25: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	45, // 26: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	28, // 27: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	3,  // 28: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	5,  // 29: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	23, // 30: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	25, // 31: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	27, // 32: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	31, // 33: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	33, // 34: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	35, // 35: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	37, // 36: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	39, // 37: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	39, // 38: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	41, // 39: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	39, // 40: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	44, // 41: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	47, // 42: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	4,  // 43: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	6,  // 44: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	24, // 45: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	26, // 46: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	30, // 47: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	32, // 48: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	34, // 49: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	36, // 50: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	38, // 51: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	40, // 52: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	40, // 53: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	42, // 54: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	43, // 55: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	46, // 56: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	48, // 57: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	43, // [43:58] is the sub-list for method output_type
-	28, // [28:43] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	50, // 26: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	45, // 27: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	28, // 28: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	3,  // 29: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	5,  // 30: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	23, // 31: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	25, // 32: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	27, // 33: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	31, // 34: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	33, // 35: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	35, // 36: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	37, // 37: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	39, // 38: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	39, // 39: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	41, // 40: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	39, // 41: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	44, // 42: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	47, // 43: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	51, // 44: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	4,  // 45: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	6,  // 46: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	24, // 47: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	26, // 48: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	30, // 49: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	32, // 50: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	34, // 51: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	36, // 52: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	38, // 53: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	40, // 54: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	40, // 55: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	42, // 56: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	43, // 57: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	46, // 58: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	48, // 59: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	52, // 60: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	45, // [45:61] is the sub-list for method output_type
+	29, // [29:45] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -3769,9 +3936,9 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   50,
+			NumMessages:   53,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   3,
 		},
 		GoTypes:           file_workers_proto_goTypes,
 		DependencyIndexes: file_workers_proto_depIdxs,

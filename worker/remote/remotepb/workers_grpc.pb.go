@@ -758,3 +758,109 @@ var Runs_ServiceDesc = grpc.ServiceDesc{
 	},
 	Metadata: "workers.proto",
 }
+
+const (
+	RunUpdates_Reschedule_FullMethodName = "/escapement.v1.RunUpdates/Reschedule"
+)
+
+// RunUpdatesClient is the client API for RunUpdates service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// RunUpdates serves clients that change pending runs.
+type RunUpdatesClient interface {
+	Reschedule(ctx context.Context, in *RescheduleRequest, opts ...grpc.CallOption) (*RescheduleResponse, error)
+}
+
+type runUpdatesClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewRunUpdatesClient(cc grpc.ClientConnInterface) RunUpdatesClient {
+	return &runUpdatesClient{cc}
+}
+
+func (c *runUpdatesClient) Reschedule(ctx context.Context, in *RescheduleRequest, opts ...grpc.CallOption) (*RescheduleResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RescheduleResponse)
+	err := c.cc.Invoke(ctx, RunUpdates_Reschedule_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// RunUpdatesServer is the server API for RunUpdates service.
+// All implementations must embed UnimplementedRunUpdatesServer
+// for forward compatibility.
+//
+// RunUpdates serves clients that change pending runs.
+type RunUpdatesServer interface {
+	Reschedule(context.Context, *RescheduleRequest) (*RescheduleResponse, error)
+	mustEmbedUnimplementedRunUpdatesServer()
+}
+
+// UnimplementedRunUpdatesServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedRunUpdatesServer struct{}
+
+func (UnimplementedRunUpdatesServer) Reschedule(context.Context, *RescheduleRequest) (*RescheduleResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Reschedule not implemented")
+}
+func (UnimplementedRunUpdatesServer) mustEmbedUnimplementedRunUpdatesServer() {}
+func (UnimplementedRunUpdatesServer) testEmbeddedByValue()                    {}
+
+// UnsafeRunUpdatesServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to RunUpdatesServer will
+// result in compilation errors.
+type UnsafeRunUpdatesServer interface {
+	mustEmbedUnimplementedRunUpdatesServer()
+}
+
+func RegisterRunUpdatesServer(s grpc.ServiceRegistrar, srv RunUpdatesServer) {
+	// If the following call panics, it indicates UnimplementedRunUpdatesServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&RunUpdates_ServiceDesc, srv)
+}
+
+func _RunUpdates_Reschedule_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RescheduleRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RunUpdatesServer).Reschedule(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: RunUpdates_Reschedule_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RunUpdatesServer).Reschedule(ctx, req.(*RescheduleRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// RunUpdates_ServiceDesc is the grpc.ServiceDesc for RunUpdates service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var RunUpdates_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.RunUpdates",
+	HandlerType: (*RunUpdatesServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Reschedule",
+			Handler:    _RunUpdates_Reschedule_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}

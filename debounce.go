@@ -1,0 +1,82 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Debounce merges a burst of calls into one run, which is due delay after the last
+// call. The key, of at most 255 bytes, is scoped to the task, queue and tenant.
+//
+// While the key has a run that is not yet assigned to a worker, a call replaces that
+// run's input and options, except its [Key], and returns its ID. After that, calls
+// merge into one follow-up run, which starts once the first has finished. So runs of
+// a key execute in order, and the last input is never lost. With a zero delay, the
+// first call runs immediately and later ones cause exactly one more run.
+//
+// A run that has a follow-up is canceled rather than retried after an error, unless
+// it is a workflow with steps. To limit how long calls can postpone a run, use
+// [DebounceMaxDelay].
+//
+// A merged call does not use its own ID, so [WithID] does not deduplicate it. After
+// [ErrOutcomeUnknown], repeat the call before sending newer input.
+//
+// Debounce requires format level 2. Using it with [Unique], [In] or [At], or for a
+// step, schedule or [Signal.SendOrStart], returns an [*OptionConflictError].
+func Debounce(key string, delay time.Duration) RunOption {
+	return &debounceOption{Key: key, Delay: int64(delay)}
+}
+
+// DebounceMaxDelay makes a debounced run due at most d after its first call, even if
+// calls keep arriving. d must be at least the delay of [Debounce]. By default there
+// is no limit. As a task default, it applies only to debounced calls.
+func DebounceMaxDelay(d time.Duration) RunOption {
+	return runOption(func(s *runSettings) {
+		s.check(runspec.CheckPositive("DebounceMaxDelay", d))
+		s.debounceMax = d
+	})
+}
+
+// debounceOption has its own type so that [Call.withShared] can detect it.
+type debounceOption store.Debounce
+
+func (o *debounceOption) applyRun(s *runSettings)          { s.debounce = (*store.Debounce)(o) }
+func (o *debounceOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, o) }
+func (o *debounceOption) applyStep(s *stepSettings)        { s.run = append(s.run, o) }
+
+// checkDebounce validates d, which may be nil, against the other options in s.
+func (s *runSettings) checkDebounce(d *store.Debounce) error {
+	switch {
+	case d == nil:
+		return nil
+	case d.Delay < 0:
+		return fmt.Errorf("debounce delay must not be negative, got %v: %w", time.Duration(d.Delay), ErrInvalid)
+	case s.unique != "":
+		return debounceConflict("Unique", "one merges duplicates and the other rejects them")
+	case s.delay != 0:
+		return debounceConflict("In", "both set the due time")
+	case !s.at.IsZero():
+		return debounceConflict("At", "both set the due time")
+	case s.debounceMax > 0 && int64(s.debounceMax) < d.Delay:
+		return debounceConflict("DebounceMaxDelay", fmt.Sprintf("the delay %v exceeds the maximum %v", time.Duration(d.Delay), s.debounceMax))
+	}
+	return runspec.CheckName("debounce key", d.Key)
+}
+
+func debounceConflict(other, reason string) error {
+	return &OptionConflictError{Option: "Debounce", Other: other, Reason: reason}
+}
+
+// storedDebounce returns the call's debounce settings for a command, or nil.
+func (c *Call) storedDebounce() *store.Debounce {
+	d := cmp.Or(c.debounce, c.settings.debounce)
+	if d != nil && c.settings.debounceMax > 0 {
+		d = new(*d)
+		d.MaxDelay = int64(c.settings.debounceMax)
+	}
+	return d
+}

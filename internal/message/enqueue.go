@@ -1,0 +1,22 @@
+package message
+
+// Status of a run that is debounced, rescheduled, unique or at-most-once.
+const (
+	Debouncing      = "waiting for calls with debounce key %q to stop (%d so far)"
+	DebouncedBehind = "waiting for run %v with the same debounce key to finish"
+	Rescheduled     = "run was rescheduled at %v and is not due yet"
+	HoldsTenantKey  = "holds unique key %q within its tenant"
+	RunsAtMostOnce  = "will not be repeated if it is interrupted"
+)
+
+// Strings that State.Apply produces for those runs. They are listed for translation only.
+const (
+	Superseded        = "superseded by run %v"
+	RunOutcomeUnknown = "outcome unknown: the at-most-once run was interrupted; check its side effects before retrying it"
+	AuditReschedule   = "reschedule"
+	RescheduleLeased  = "the run is running or assigned to a worker"
+	RescheduleBlocked = "the run is blocked by other steps or by its schedule"
+	RescheduleTooLate = "the run would expire or time out before the new due time"
+	RescheduleQueue   = "a debounced run or started workflow cannot change its queue"
+	DebounceKeyInUse  = "another run with its debounce key is unfinished"
+)

@@ -1,0 +1,38 @@
+package node
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// explainDue refines the closed "due" gate of a pending run with the cause of the delay.
+func explainDue(g *dispatch.Gate, run *store.Run) {
+	switch {
+	case run.UnreadableTo() != 0: // this does not use up an attempt
+		g.Reason = fmt.Sprintf(message.AwaitingCompatibleCode, displayError(run))
+	case run.Failures+run.Crashes > 0:
+		g.Reason = fmt.Sprintf(message.AwaitingRetry, displayError(run))
+	case run.Debouncing():
+		g.Name, g.Reason = "debounce", fmt.Sprintf(message.Debouncing, run.More.Debounce.Key, run.More.Debounce.Calls)
+	case run.More != nil && run.More.Rescheduled > run.Started:
+		g.Reason = fmt.Sprintf(message.Rescheduled, time.Unix(0, run.More.Rescheduled).UTC().Format(time.RFC3339))
+	}
+}
+
+// optionNotes describes the guarantees that an unfinished run has opted into.
+func optionNotes(run *store.Run) (notes string) {
+	if run.State.Final() {
+		return ""
+	}
+	if run.Spec.UniquePerTenant && run.More != nil && run.More.Unique != "" {
+		notes += fmt.Sprintf("; "+message.HoldsTenantKey, run.More.Unique)
+	}
+	if run.Spec.AtMostOnce {
+		notes += "; " + message.RunsAtMostOnce
+	}
+	return notes
+}

@@ -1,0 +1,39 @@
+package runspec
+
+import "github.com/escapement-go/scheduler/store"
+
+// ErrAtMostOnceWorkflow rejects the use of steps by an at-most-once run.
+var ErrAtMostOnceWorkflow error = &OptionConflictError{"AtMostOnce", "Step", "workflow handlers are replayed, so set the option on a step instead"}
+
+// ResolveAtMostOnce limits an at-most-once spec to one attempt, and rejects options
+// that would repeat the run. attempts is the explicitly requested number, or 0.
+func ResolveAtMostOnce(spec *store.Spec, attempts uint32) error {
+	switch {
+	case !spec.AtMostOnce:
+		return nil
+	case attempts > 1:
+		return &OptionConflictError{"AtMostOnce", "Retry", "the run has only one attempt"}
+	case BroadcastPolicy(spec) != "":
+		return &OptionConflictError{"AtMostOnce", "Broadcast", "a broadcast is a workflow, whose handler is replayed"}
+	case spec.Preemptible:
+		return &OptionConflictError{"AtMostOnce", "Preemptible", "a preempted run has to restart"}
+	}
+	spec.Retry.Attempts = 1
+	return nil
+}
+
+// atMostOnceCodec returns a codec that cannot lift the guarantee of an at-most-once task.
+func atMostOnceCodec() optionCodec {
+	c := boolCodec(func(t *Template) *bool { return &t.AtMostOnce })
+	c.apply = func(t, defaults *Template, value any) error {
+		if value == false && defaults.AtMostOnce {
+			return &OptionConflictError{"at_most_once: false", "AtMostOnce", "the task requires it"}
+		}
+		was := t.AtMostOnce
+		if t.AtMostOnce = value == true || defaults.AtMostOnce; was && !t.AtMostOnce && t.Retry.Attempts == 1 {
+			t.Retry.Attempts = defaults.Retry.Attempts
+		}
+		return nil
+	}
+	return c
+}

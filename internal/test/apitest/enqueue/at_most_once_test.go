@@ -1,0 +1,65 @@
+package enqueue_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
+)
+
+func TestAtMostOnce_FailsWhenInterrupted(t *testing.T) {
+	for name, interrupt := range map[string]func(*fixture){
+		"crash":    func(f *fixture) { f.CrashWorker() },
+		"shutdown": func(f *fixture) { f.Outage(time.Second) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(f *fixture) {
+				ctx, id := f.t.Context(), f.enqueue("pay", scheduler.AtMostOnce())
+				f.Advance(time.Second)
+				f.wantExplained(id, "", "not be repeated")
+				interrupt(f)
+				apitest.WantErr(f.t, "Wait", errOf(save.Future(f, id).Wait(ctx)), scheduler.ErrInterrupted)
+				f.wantExplained(id, "", "outcome unknown")
+				f.must(errOf(f.RetryMany(ctx, scheduler.RunFilter{Tasks: []string{save.Name()}})))
+				f.wantStarts("pay at 0s")
+
+				f.must(f.RetryNow(ctx, id))
+				f.must(errOf(save.Future(f, id).Wait(ctx)))
+			}, scheduler.WithDataDir(t.TempDir()))
+		})
+	}
+}
+
+func TestAtMostOnce_StepOnPartitionedWorker(t *testing.T) {
+	pay, order := scheduler.NewJob[string]("pay", scheduler.AtMostOnce()), scheduler.NewJob[int]("order", apitest.ExactBackoff(time.Second, 3))
+	run(t, func(f *fixture) {
+		partition := remotetest.StartWorker(f.t, f.Scheduler.Scheduler, scheduler.WithFunc(pay, f.handle))
+		workflow := apitest.Enqueue(f.t, f.Scheduler.Scheduler, order, 0)
+		f.Advance(time.Second)
+		partition(true)
+		f.Advance(30 * time.Second)
+		partition(false)
+		f.wantStarts("card at 1s")
+		f.wantExplained(workflow.ID(), "", "outcome unknown")
+	}, scheduler.WithFunc(order, func(ctx context.Context, _ int) error {
+		return errOf(pay.Step(ctx, "pay", "card").Wait(ctx))
+	}))
+}
+
+func TestAtMostOnce_NeverRetriesErrors(t *testing.T) {
+	errs := []error{errors.New("declined"), scheduler.RetryAfter(errors.New("busy"), time.Second), &scheduler.OverloadedError{RetryAfter: time.Second}}
+	pay := scheduler.NewJob[int]("pay", scheduler.AtMostOnce())
+	run(t, func(f *fixture) {
+		for i, err := range errs {
+			id := apitest.Enqueue(f.t, f.Scheduler.Scheduler, pay, i).ID()
+			f.Advance(time.Minute)
+			if r := f.get(id); r.State != scheduler.Failed || r.Attempt != 1 || r.OutcomeUnknown {
+				f.t.Errorf("after %v: got %+v, want a plain failure of attempt 1", err, r)
+			}
+		}
+	}, scheduler.WithFunc(pay, func(_ context.Context, i int) error { return errs[i] }))
+}

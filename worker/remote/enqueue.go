@@ -1,0 +1,145 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.opentelemetry.io/otel/propagation"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/workflow"
+	"github.com/escapement-go/scheduler/store"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
+)
+
+// maxPayload is a client-side ceiling. The node enforces its configured limit.
+const maxPayload = 1 << 20
+
+// Enqueue enqueues one run; see [scheduler.Scheduler.Enqueue].
+func (c *Client) Enqueue(ctx context.Context, call scheduler.Call) (scheduler.RunID, error) {
+	ids, err := c.EnqueueMany(ctx, []scheduler.Call{call})
+	if len(ids) == 0 {
+		return scheduler.RunID{}, err
+	}
+	return ids[0], err
+}
+
+// EnqueueMany atomically enqueues one run per call; see [scheduler.Scheduler.EnqueueMany].
+func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) (ids []scheduler.RunID, err error) {
+	results, err := c.enqueue(ctx, calls, false)
+	ids = slices.Grow(ids, len(results))
+	for _, r := range results {
+		ids = append(ids, r.ID)
+	}
+	return ids, err
+}
+
+// EnqueueEach enqueues the calls that are not duplicates; see
+// [scheduler.Scheduler.EnqueueEach]. After a lost response, a call with
+// [scheduler.WithID] may be reported as a duplicate of its own run.
+func (c *Client) EnqueueEach(ctx context.Context, calls []scheduler.Call) ([]scheduler.EnqueueResult, error) {
+	results, err := c.enqueue(ctx, calls, true)
+	if err != nil {
+		return nil, err
+	}
+	return results, nil
+}
+
+// enqueue submits calls. With [scheduler.ErrOutcomeUnknown], the results hold their IDs.
+func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplicates bool) ([]scheduler.EnqueueResult, error) {
+	if len(calls) == 0 {
+		return nil, nil
+	}
+	if err := workflow.Sync(ctx); err != nil {
+		return nil, callError(err, "enqueue %q", calls[0].Task())
+	}
+	e, err := root.Calls(ctx, calls, maxPayload, c.ownsHandler(ctx))
+	if err != nil {
+		return nil, err
+	}
+	if err := node.EncodeInputs(ctx, c.recordCodec, e, maxPayload); err != nil {
+		return nil, fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), err)
+	}
+	e.SkipDuplicates = skipDuplicates
+
+	// Client-generated IDs make retries idempotent.
+	generated := make([]bool, len(e.Runs))
+	for i := range e.Runs {
+		if generated[i] = e.Runs[i].ID.IsZero(); generated[i] {
+			e.Runs[i].ID = c.ids.Next(time.Now())
+		}
+	}
+	existing, err := c.commit(ctx, e, !slices.Contains(generated, false))
+	if err != nil {
+		if err = fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), err); !errors.Is(err, scheduler.ErrOutcomeUnknown) {
+			return nil, err
+		}
+	}
+
+	results := make([]scheduler.EnqueueResult, len(e.Runs))
+	for i := range results {
+		results[i] = scheduler.EnqueueResult{ID: scheduler.RunID(e.Runs[i].ID), Outcome: scheduler.EnqueueCreated}
+	}
+	for _, x := range existing {
+		switch i, id := x.Call, scheduler.RunID(runID(x.Run)); {
+		case uint64(i) >= uint64(len(results)):
+			return results, fmt.Errorf("remote: enqueue %q: malformed response: %w", calls[0].Task(), scheduler.ErrOutcomeUnknown)
+		case x.Merged:
+			results[i] = scheduler.EnqueueResult{ID: id, Outcome: scheduler.EnqueueMerged}
+		case id != results[i].ID || !generated[i]: // otherwise an earlier try created it
+			results[i] = scheduler.EnqueueResult{ID: id, Outcome: scheduler.EnqueueDuplicate}
+		}
+	}
+	return results, err
+}
+
+// commit sends e and resolves conflicts with its own earlier tries. generated
+// specifies that no other caller has e's IDs.
+func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) ([]*pb.ExistingRun, error) {
+	existing, uncertain, err := c.send(ctx, e)
+	switch {
+	case !uncertain || !errors.Is(err, scheduler.ErrConflict):
+	case !e.MayReuseRuns():
+		if _, err := c.Get(ctx, scheduler.RunID(e.Runs[0].ID)); err == nil && generated {
+			return nil, nil
+		} else if !errors.Is(err, scheduler.ErrNotFound) {
+			return nil, scheduler.ErrOutcomeUnknown
+		}
+		uncertain = false // no earlier try took effect
+	case generated && !errors.As(err, new(*scheduler.UniqueError)):
+		// An earlier try took effect. Repeat its merged calls to learn their runs.
+		e.SkipDuplicates = true
+		existing, _, err = c.send(ctx, e)
+	}
+
+	switch {
+	case err == nil || !uncertain:
+		return existing, err
+	case inconclusive(err):
+		return nil, fmt.Errorf("%w: %w", scheduler.ErrOutcomeUnknown, err)
+	}
+	// An earlier try may still commit; wrapping the rejection would invite a duplicate enqueue.
+	return nil, fmt.Errorf("%w: %v", scheduler.ErrOutcomeUnknown, err)
+}
+
+// send sends e until a node responds. uncertain reports whether an unanswered try
+// may have taken effect.
+func (c *Client) send(ctx context.Context, e *store.Enqueue) (existing []*pb.ExistingRun, uncertain bool, err error) {
+	data, err := store.EncodeCommand(store.Command{Kind: store.KindEnqueue, Enqueue: e})
+	if err != nil {
+		return nil, false, err
+	}
+
+	span := propagation.MapCarrier{}
+	propagation.TraceContext{}.Inject(ctx, span)
+	req, res := &pb.EnqueueRequest{Calls: data, Traceparent: span[traceparent]}, new(pb.EnqueueResponse)
+	uncertain, err = c.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Enqueue_FullMethodName, req, res)
+	if tooLarge(err) && !errors.Is(err, scheduler.ErrPayloadTooLarge) {
+		err = fmt.Errorf("%w for the node's gRPC server: split it, for example with slices.Chunk: %w", scheduler.ErrPayloadTooLarge, err)
+	}
+	return res.Existing, uncertain, err
+}
