@@ -56,6 +56,7 @@ var bodies = map[string]string{
 	"POST runs":                      `{"task": "greet", "input": "Mei"}`,
 	"POST runs/many":                 `{"runs": [{"task": "greet", "input": "Mei"}]}`,
 	"POST runs/{id}/signals/{name}":  `{"approved": true}`,
+	"POST runs/{id}/reschedule":      `{"priority": "high"}`,
 	"POST schedules":                 `{"id": "new", "task": "greet", "every": "24h"}`,
 	"POST schedules/{id}/backfill":   `{"from": "1999-12-01T00:00:00Z", "to": "1999-12-02T00:00:00Z"}`,
 	"POST schedules/{id}/rollback":   `{"version": 1}`,
@@ -72,7 +73,7 @@ var bodies = map[string]string{
 
 func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 	wantStatus := map[string]int{
-		"POST runs/{id}/retry": http.StatusConflict, "POST runs/{id}/cancel": http.StatusConflict, "POST runs/{id}/pause": http.StatusConflict,
+		"POST runs/{id}/retry": http.StatusConflict, "POST runs/{id}/reschedule": http.StatusConflict, "POST runs/{id}/cancel": http.StatusConflict, "POST runs/{id}/pause": http.StatusConflict,
 		"POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished
 		"POST runs/{id}/retry-steps":  http.StatusBadRequest,                                                  // no steps
 		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary

@@ -53,6 +53,8 @@ type RunPage struct {
 // Runs is an unpaginated list of runs.
 type Runs struct {
 	Runs []Run `json:"runs"`
+
+	Results []scheduler.EnqueueResult `json:"results,omitempty"` // with skip_duplicates: one per requested run; "runs" then omits the duplicates
 }
 
 type runPath struct {
@@ -103,11 +105,18 @@ type enqueueRequest struct {
 
 	Broadcast string `json:"broadcast,omitempty"` // run on every matching worker: fail_if_lost, skip_if_lost or reassign_if_lost
 
+	UniquePerTenant  bool   `json:"unique_per_tenant,omitempty"`  // scope the unique key to the tenant
+	AtMostOnce       bool   `json:"at_most_once,omitempty"`       // never repeat the run automatically, even if it is interrupted
+	Debounce         string `json:"debounce,omitempty"`           // merge requests with this key into one run with the last input
+	DebounceDelay    string `json:"debounce_delay,omitempty"`     // time from the last debounced request to the run; default 0s
+	DebounceMaxDelay string `json:"debounce_max_delay,omitempty"` // maximum time from the first debounced request to the run
+
 	task scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
 }
 
 type enqueueManyRequest struct {
-	Runs []enqueueRequest `json:"runs"`
+	Runs           []enqueueRequest `json:"runs"`
+	SkipDuplicates bool             `json:"skip_duplicates,omitempty"` // skip runs whose ID or unique key is in use, instead of rejecting the batch
 }
 
 type signalInput struct {

@@ -51,6 +51,8 @@ var bulkActions = map[string]struct {
 			switch {
 			case r.State.Final() && r.State != scheduler.Succeeded && !r.Parent.IsZero():
 				return skipFollowsParent
+			case r.OutcomeUnknown:
+				return "outcome unknown"
 			case r.Undone:
 				return "undone" // the scheduler would reject it, which would look like a new failure
 			case r.State == scheduler.Failed || r.State == scheduler.Expired || isRetrying(r):

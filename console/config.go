@@ -72,7 +72,7 @@ const (
 	ReadInput      Action = "read_input"      // view inputs, results and logs
 	ReadAudit      Action = "read_audit"      // view the audit log and settings, and export recordings
 	Enqueue        Action = "enqueue"         // enqueue runs, or run a schedule manually
-	Retry          Action = "retry"           // retry a run
+	Retry          Action = "retry"           // retry or reschedule a run
 	Cancel         Action = "cancel"          // cancel, pause or resume a run
 	Bulk           Action = "bulk"            // retry or cancel by filter; skips runs for which Retry or Cancel is denied
 	Approve        Action = "approve"         // send an approval or other signal to a run

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -60,9 +61,10 @@ func (h *enqueueHandler) enqueue(q *request, in enqueueInput) (Run, error) {
 	return h.result(q, in.Body.ID, id, in.Body.matches, err)
 }
 
-// matches reports whether r has the submission's task and input.
+// matches reports whether r has the submission's task and input. Later requests
+// may have replaced the input of a debounced run.
 func (s *enqueueRequest) matches(r *scheduler.Run) bool {
-	return r.Task == s.asTarget().Task && sameJSON(r.Input, firstJSON(s.Input, s.Payload))
+	return r.Task == s.asTarget().Task && (r.DebouncedCalls > 1 && r.DebounceKey == s.Debounce || sameJSON(r.Input, firstJSON(s.Input, s.Payload)))
 }
 
 // result builds the response to an enqueue request. If the idempotency key was used
@@ -78,7 +80,9 @@ func (h *enqueueHandler) result(q *request, key, id scheduler.RunID, same func(*
 	case err != nil:
 		return Run{}, err
 	}
-	q.status, q.location = http.StatusCreated, "runs/"+id.String()
+	if id == key { // otherwise it was merged into a debounced run
+		q.status, q.location = http.StatusCreated, "runs/"+id.String()
+	}
 	return reloadRun(q, h.sched, id, nil)
 }
 
@@ -135,8 +139,14 @@ func (h *enqueueHandler) enqueueMany(q *request, in enqueueManyInput) (Runs, err
 		calls[i] = call
 	}
 
+	if in.Body.SkipDuplicates {
+		return h.enqueueEach(q, key, in.Body.Runs, calls)
+	}
 	ids, err := h.sched.EnqueueMany(q.ctx(), calls)
 	if keyed && isIDConflict(err) {
+		if slices.ContainsFunc(in.Body.Runs, func(s enqueueRequest) bool { return s.Debounce != "" }) {
+			return h.enqueueEach(q, key, in.Body.Runs, calls) // merged requests have no runs to look up
+		}
 		return h.repeatedBatch(q, key, in.Body.Runs)
 	}
 	if err != nil {
@@ -247,6 +257,8 @@ func (s *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 		{"timeout", s.Timeout, scheduler.Timeout},
 		{"expire_after", s.ExpireIn, scheduler.ExpireAfter},
 		{"unique_for", s.UniqueFor, scheduler.UniqueFor},
+		{"debounce_delay", s.DebounceDelay, func(d time.Duration) scheduler.RunOption { return scheduler.Debounce(s.Debounce, d) }},
+		{"debounce_max_delay", s.DebounceMaxDelay, scheduler.DebounceMaxDelay},
 	} {
 		if d.text == "" {
 			continue
@@ -277,6 +289,9 @@ func (s *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 	add(s.Cost != 0, scheduler.Cost(s.Cost))
 	add(s.Attempts > 0, scheduler.Retry(scheduler.Backoff{Attempts: uint32(s.Attempts)}))
 	add(s.Unique != "", scheduler.Unique(s.Unique))
+	add(s.UniquePerTenant, scheduler.UniquePerTenant())
+	add(s.AtMostOnce, scheduler.AtMostOnce())
+	add(s.Debounce != "" && s.DebounceDelay == "", scheduler.Debounce(s.Debounce, 0))
 	add(!s.ID.IsZero(), scheduler.WithID(s.ID))
 	for key, value := range s.Meta {
 		opts = append(opts, scheduler.Meta(key, value))

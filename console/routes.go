@@ -49,6 +49,7 @@ func routeTable(v *handlerSet) []route {
 		on("GET runs/{id}/log", ReadInput, "Download or follow a run's log.", v.logs.get),
 		on("POST runs/{id}/retry", Retry, "Retry a run now, resetting its attempts.", v.runs.retry),
 		on("POST runs/{id}/retry-steps", Retry, "Retry a workflow, repeating failed steps that it had handled.", v.runs.retrySteps),
+		on("POST runs/{id}/reschedule", Retry, "Change a pending run's due time, priority or queue.", v.runs.reschedule),
 		on("POST runs/{id}/cancel", Cancel, "Cancel a run.", v.runs.cancel),
 		on("POST runs/{id}/pause", Cancel, "Pause a run, so that no new attempt or step starts.", v.runs.pause),
 		on("POST runs/{id}/resume", Cancel, "Resume a paused run.", v.runs.resume),

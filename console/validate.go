@@ -38,6 +38,8 @@ func (s *enqueueRequest) validate(prefix string) error {
 		return invalidField(prefix+"payload", "is an alias of input; set only one")
 	case !s.At.IsZero() && s.In != "":
 		return invalidField(prefix+"in", "cannot be combined with at")
+	case s.Debounce == "" && s.DebounceDelay != "":
+		return invalidField(prefix+"debounce_delay", "requires debounce")
 	case s.Attempts < 0 || int64(s.Attempts) > math.MaxUint32:
 		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), s.Attempts)
 	}

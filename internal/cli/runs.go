@@ -39,6 +39,14 @@ func (a *app) runsCommand() *cobra.Command {
 			example: `  escapement runs enqueue email.send '{"to": "a@example.com"}' --in 10m` + "\n  escapement runs enqueue report @input.json --wait",
 		}),
 		a.build(apiCommand{
+			use: "enqueue-many RUNS", route: "POST runs/many", hidden: []string{"runs"}, idempotent: true, run: a.enqueueMany,
+			example: `  escapement runs enqueue-many '[{"task": "invoice.send", "input": 7, "unique": "7"}]' --skip-duplicates` + "\n  escapement runs enqueue-many @runs.json",
+		}),
+		a.build(apiCommand{
+			use: "reschedule RUN", route: "POST runs/{id}/reschedule", view: table("", "id", "task", "state", "queue", "priority", "due"),
+			example: "  escapement runs reschedule 178f35 --in 2h --priority high",
+		}),
+		a.build(apiCommand{
 			use: "wait RUN", route: "GET runs/{id}", short: "Wait for a run to finish, and fail unless it succeeds", hidden: []string{"as_of"},
 			run: func(ctx context.Context, r *request, _ []string) error { return a.waitForRun(ctx, r) },
 		}),
@@ -140,6 +148,16 @@ func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 	cmd := a.build(c)
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait for the run to finish, and fail unless it succeeds")
 	return cmd
+}
+
+func (a *app) enqueueMany(ctx context.Context, r *request, args []string) (err error) {
+	if r.fields()["runs"], err = parseJSON(args[0], a.Stdin); err != nil {
+		return exitErrorf(exitUsage, "invalid runs: %w", err)
+	}
+	if r.fields()["skip_duplicates"] == true {
+		return a.callAndPrint(ctx, r, table("results", "id", "outcome"))
+	}
+	return a.callAndPrint(ctx, r, table("runs", runColumns...))
 }
 
 // waitForRun repeats r until the run has finished, and prints it.

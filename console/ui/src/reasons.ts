@@ -28,6 +28,7 @@ const gateWords: Record<string, Key> = {
   labels: 'Worker labels',
   resources: 'Worker resources',
   due: 'Due time',
+  debounce: 'Debounce',
   worker: 'Worker capacity',
 };
 
@@ -57,7 +58,7 @@ export function reason(e: Explanation): string {
     const d = relative(ms(gate.until));
     return e.run.failures ? tn('Failed {n} time. Next attempt {d}.', 'Failed {n} times. Next attempt {d}.', e.run.failures, { d }) : t('Due {d}.', { d });
   }
-  if (e.run.state === 'failed') return tn('Failed permanently after {n} attempt.', 'Failed permanently after {n} attempts.', e.run.attempt ?? 1);
+  if (e.run.state === 'failed' && !e.run.outcome_unknown) return tn('Failed permanently after {n} attempt.', 'Failed permanently after {n} attempts.', e.run.attempt ?? 1);
   return sentence(e.reason);
 }
 

@@ -158,6 +158,11 @@ export type Demands = {
   slots: number;
 };
 
+export type EnqueueResult = {
+  id?: string;
+  outcome: string;
+};
+
 export type Explanation = {
   ahead?: number;
   gates?: Array<Gate>;
@@ -183,6 +188,7 @@ export type Fault = {
 export type Fields = {
   after?: string;
   after_all?: Array<string>;
+  at_most_once?: boolean;
   attempts?: number | string;
   backoff?: string;
   backoff_factor?: number;
@@ -252,6 +258,7 @@ export type Fields = {
 export type FieldsPatch = {
   after?: unknown;
   after_all?: unknown;
+  at_most_once?: unknown;
   attempts?: unknown;
   backoff?: unknown;
   backoff_factor?: unknown;
@@ -598,6 +605,13 @@ export type Rate = {
   per?: string;
 };
 
+export type RescheduleRequest = {
+  at?: string;
+  in?: string;
+  priority?: string;
+  queue?: string;
+};
+
 export type RetryOutcomes = {
   failed: number;
   pending: number;
@@ -613,6 +627,7 @@ export type Rollback = {
 };
 
 export type Run = {
+  at_most_once?: boolean;
   attempt?: number;
   attempts?: Array<Attempt>;
   broadcast?: string;
@@ -622,6 +637,8 @@ export type Run = {
   cost?: number;
   crashes?: number;
   created?: string;
+  debounce_key?: string;
+  debounced_calls?: number;
   due?: string;
   error?: string;
   failed_attempts?: number;
@@ -640,6 +657,7 @@ export type Run = {
   needs?: Array<string>;
   nominal?: string;
   note?: string;
+  outcome_unknown?: boolean;
   panicked?: boolean;
   parent?: string;
   paused?: boolean;
@@ -665,6 +683,7 @@ export type Run = {
   undo_with_parent?: boolean;
   undone?: boolean;
   unique_key?: string;
+  unique_per_tenant?: boolean;
   unread_signals?: Array<UnreadSignal>;
   worker?: string;
 };
@@ -677,6 +696,7 @@ export type RunPage = {
 };
 
 export type Runs = {
+  results?: Array<EnqueueResult>;
   runs: Array<Run>;
 };
 
@@ -730,6 +750,7 @@ export type Stats = {
 
 export type Step = {
   after?: Array<string>;
+  at_most_once?: boolean;
   attempt?: number;
   attempts?: Array<Attempt>;
   broadcast?: string;
@@ -740,6 +761,8 @@ export type Step = {
   cost?: number;
   crashes?: number;
   created?: string;
+  debounce_key?: string;
+  debounced_calls?: number;
   due?: string;
   error?: string;
   failed_attempts?: number;
@@ -759,6 +782,7 @@ export type Step = {
   needs?: Array<string>;
   nominal?: string;
   note?: string;
+  outcome_unknown?: boolean;
   panicked?: boolean;
   parent?: string;
   parts?: Array<Part>;
@@ -785,11 +809,13 @@ export type Step = {
   undo_with_parent?: boolean;
   undone?: boolean;
   unique_key?: string;
+  unique_per_tenant?: boolean;
   unread_signals?: Array<UnreadSignal>;
   worker?: string;
 };
 
 export type StepFields = {
+  at_most_once?: Fields['at_most_once'];
   attempts?: Fields['attempts'];
   backoff?: Fields['backoff'];
   backoff_factor?: Fields['backoff_factor'];
@@ -820,9 +846,13 @@ export type StepFields = {
 
 export type Submission = {
   at?: string;
+  at_most_once?: boolean;
   attempts?: number;
   broadcast?: string;
   cost?: number;
+  debounce?: string;
+  debounce_delay?: string;
+  debounce_max_delay?: string;
   expire_after?: string;
   id?: string;
   in?: string;
@@ -838,10 +868,12 @@ export type Submission = {
   timeout?: string;
   unique?: string;
   unique_for?: string;
+  unique_per_tenant?: boolean;
 };
 
 export type Submissions = {
   runs: Array<Submission>;
+  skip_duplicates?: boolean;
 };
 
 export type Tally = {

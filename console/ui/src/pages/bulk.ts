@@ -102,6 +102,7 @@ const leftWords: Record<string, Key> = {
   succeeded: 'already succeeded',
   step: 'handled with the parent workflow',
   undone: 'already compensated',
+  'outcome unknown': 'outcome unknown',
 };
 const leftWord = (reason: string) => word(leftWords[reason] ?? reason);
 

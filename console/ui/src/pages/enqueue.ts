@@ -11,6 +11,7 @@ import { can } from '../session';
 import { inGo } from '../time';
 import type { Run, RunPage, Tasks } from '../types';
 import { t } from '../words';
+import { useDuplicateOptions } from './enqueueoptions';
 
 // openEnqueue asks for a new run. Its input begins as that of the task's last run, since nobody knows its fields by heart.
 export const openEnqueue = (task = '') => dialog(t('New run'), close => h(Enqueue, { first: task, close }));
@@ -24,6 +25,7 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
   const timeout = useSignal('');
   const queue = useSignal('');
   const fault = useSignal('');
+  const duplicates = useDuplicateOptions();
 
   useEffect(() => {
     if (!task.value || touched.peek() || !can('read_input')) return;
@@ -45,9 +47,9 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
   } catch (err) {
     wrong = (err as Error).message;
   }
-  const body = { task: task.value, input: payload, in: delay.value || undefined, timeout: timeout.value || undefined, queue: queue.value || undefined };
+  const body = { task: task.value, input: payload, in: delay.value || undefined, timeout: timeout.value || undefined, queue: queue.value || undefined, ...duplicates.body };
 
-  const options = [delay.value && `In(${inGo(delay.value)})`, timeout.value && `Timeout(${inGo(timeout.value)})`, queue.value && `InQueue(${JSON.stringify(queue.value)})`].filter(Boolean);
+  const options = [delay.value && `In(${inGo(delay.value)})`, timeout.value && `Timeout(${inGo(timeout.value)})`, queue.value && `InQueue(${JSON.stringify(queue.value)})`, ...duplicates.go].filter(Boolean);
 
   const run = async () => {
     fault.value = '';
@@ -93,6 +95,7 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
         h('label.block.grow', t('Timeout'), h('span.field', input(timeout, { placeholder: '30s' }))),
         h('label.block.grow', t('Queue'), h('span.field', input(queue, { placeholder: t('task default') }))),
       ),
+      duplicates.form,
       fault.value && note('ruby', 'failed', fault.value),
       snippet(
         `id, err := s.Enqueue(ctx, task.With(input${options.map(x => `, scheduler.${x}`).join('')})) // task: ${task.value || '…'}`,

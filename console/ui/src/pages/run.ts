@@ -15,6 +15,7 @@ import { approvalButtons } from './approval';
 import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
 import { Log } from './log';
+import { rescheduleButton } from './reschedule';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
 import { Timeline } from './timeline';
@@ -112,13 +113,16 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
   const then = (what: Promise<unknown>) => what.then(data.reload);
   const kind = kindOf(r);
   const signal = !isFinal(r) && r.signal;
+  const retry = () => then(retryRun(r.id));
+  const confirmRetry = () => ask(t('Retry this run?'), t('Its side effects may already have happened. Check them first.'), t('Retry'), retry, true);
   return [
     signal && approvalButtons({ workflowID: r.parent!, stepID: r.id, signal, reload: data.reload }),
     ['failed', 'retrying', 'scheduled', 'expired', 'canceled'].includes(kind) &&
       !(r.undone && isFinal(r)) &&
       !(r.parent && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
       can('retry') &&
-      button(t(isFinal(r) ? 'Retry' : 'Run now'), () => then(retryRun(r.id)), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+      button(t(isFinal(r) ? 'Retry' : 'Run now'), r.outcome_unknown ? confirmRetry : retry, { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+    rescheduleButton(r, data.reload),
     !isFinal(r) &&
       can('cancel') &&
       button(
@@ -271,7 +275,10 @@ const details = (r: Answer) =>
       !!r.snoozes && ['Snoozes', num(r.snoozes)],
       !!r.worker && ['Worker', link(to('runs', { worker: r.worker }), r.worker, 'id break')],
       !!r.fence && ['Fencing token', h('span.id', num(r.fence))],
-      !!r.unique_key && ['Unique key', h('span.id', r.unique_key)],
+      !!r.unique_key && [r.unique_per_tenant ? 'Tenant’s unique key' : 'Unique key', h('span.id', r.unique_key)],
+      !!r.debounce_key && ['Debounce key', h('span.id', r.debounce_key)],
+      !!r.debounced_calls && ['Merged calls', num(r.debounced_calls)],
+      !!r.at_most_once && ['Execution', t('At most once')],
     ),
     r.meta && h('dl.facts.gap-above', Object.entries(r.meta).flatMap(([k, v]) => [h('dt.id', { key: k }, k), h('dd', { key: `${k}=` }, link(to('runs', { [`meta.${k}`]: v }), v))])),
   );

@@ -1,0 +1,49 @@
+package console
+
+import (
+	"net/http"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// enqueueEach enqueues a batch without its duplicates. key is the batch's resolved
+// idempotency key.
+func (h *enqueueHandler) enqueueEach(q *request, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
+	results, err := h.sched.EnqueueEach(q.ctx(), calls)
+	if err != nil {
+		return Runs{}, err
+	}
+
+	out := Runs{Runs: []Run{}, Results: results}
+	for i, res := range results {
+		var run Run
+		switch {
+		case res.Outcome != scheduler.EnqueueDuplicate:
+			run, err = reloadRun(q, h.sched, res.ID, nil)
+		case res.ID == batchRunID(key, i): // the original of a repeated request created it
+			results[i].Outcome = scheduler.EnqueueCreated
+			run, err = h.repeated(q, res.ID, batch[i].matches)
+		default:
+			if !h.mayIdentify(q, res.ID) {
+				results[i].ID = scheduler.RunID{}
+			}
+			continue
+		}
+		if err != nil {
+			return Runs{}, err
+		}
+		if out.Runs = append(out.Runs, run); res.Outcome == scheduler.EnqueueCreated {
+			q.status = http.StatusCreated
+		}
+	}
+	return out, nil
+}
+
+// mayIdentify reports whether a run's ID may be revealed to the caller.
+func (h *enqueueHandler) mayIdentify(q *request, id scheduler.RunID) bool {
+	if q.scope.unrestricted() {
+		return true
+	}
+	_, err := (&runPath{ID: id}).load(q, h.sched)
+	return err == nil
+}

@@ -1,0 +1,53 @@
+package console
+
+import (
+	"fmt"
+	"time"
+)
+
+type rescheduleInput struct {
+	runPath
+	Body rescheduleRequest `body:""`
+}
+
+// rescheduleRequest lists the changes to a pending run. Omitted fields keep their values.
+type rescheduleRequest struct {
+	At       time.Time `json:"at,omitzero"`        // new due time
+	In       string    `json:"in,omitempty"`       // new delay from now, such as 90s; excludes at
+	Priority string    `json:"priority,omitempty"` // low, normal, high, critical
+	Queue    string    `json:"queue,omitempty"`    // queue to move the run to
+}
+
+// asEnqueue returns the enqueue request with the same options, which validates them.
+func (r *rescheduleRequest) asEnqueue() *enqueueRequest {
+	return &enqueueRequest{At: r.At, In: r.In, Priority: r.Priority, Queue: r.Queue}
+}
+
+func (in *rescheduleInput) validate() error {
+	return in.Body.asEnqueue().validate("")
+}
+
+func (h *runHandler) reschedule(q *request, in rescheduleInput) (Run, error) {
+	if in.Body == (rescheduleRequest{}) {
+		return Run{}, invalid("set at least one of at, in, priority and queue")
+	}
+	change := in.Body.asEnqueue()
+	opts, err := change.options()
+	if err != nil {
+		return Run{}, err
+	}
+
+	// Moving a run needs the same access as enqueueing it in the new queue.
+	if to := runTarget(&in.run); change.Queue != "" && change.Queue != to.Queue {
+		if to.Queue = change.Queue; !q.scope.contains(to.Tenant, to.Queue) {
+			return Run{}, fmt.Errorf("%w: queue %q is outside your scope", errForbidden, to.Queue)
+		}
+		if err := q.authorize(Enqueue, to); err != nil {
+			return Run{}, err
+		}
+		if err := change.checkNewNames(q.ctx(), h.sched, ""); err != nil {
+			return Run{}, err
+		}
+	}
+	return reloadRun(q, h.sched, in.ID, h.sched.Reschedule(q.ctx(), in.ID, opts...))
+}
