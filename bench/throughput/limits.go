@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -14,7 +15,9 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-var under = flag.String("limits", "", "comma-separated configurations to compare with the first: none, queue, tenants, keys, ordered, all")
+var under = flag.String("limits", "", "comma-separated configurations to compare with the first: none, queue, tenants, keys, ordered, debounced, all")
+
+var debounceDelay = flag.Duration("debounce", 0, "delay of the debounced configuration")
 
 // A limitConfig selects the limits that apply to a pass.
 type limitConfig struct {
@@ -23,17 +26,22 @@ type limitConfig struct {
 	tenants, keys int  // cardinalities
 	rated         bool // rate limits too high to throttle
 	ordered       bool // Queue.Ordered instead of a key limit
+	debounced     bool // calls cycle through manyKeys debounce keys
 }
 
 const manyKeys = 100_000
 
+// debouncedCalls selects keys in turn, so that as few calls as possible are merged.
+var debouncedCalls atomic.Int64
+
 var limits = map[string]limitConfig{
-	"none":    {},
-	"queue":   {bounded: true},
-	"tenants": {tenants: 10_000},
-	"keys":    {keys: manyKeys},
-	"ordered": {keys: manyKeys, ordered: true},
-	"all":     {bounded: true, tenants: 10_000, keys: manyKeys, rated: true},
+	"none":      {},
+	"queue":     {bounded: true},
+	"tenants":   {tenants: 10_000},
+	"keys":      {keys: manyKeys},
+	"ordered":   {keys: manyKeys, ordered: true},
+	"debounced": {debounced: true},
+	"all":       {bounded: true, tenants: 10_000, keys: manyKeys, rated: true},
 }
 
 func (l limitConfig) options() []scheduler.Option {
@@ -77,6 +85,9 @@ func (l limitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption
 	if tenant != nil {
 		opts = append(opts, tenant)
 	}
+	if l.debounced {
+		return append(opts, scheduler.Debounce("key "+strconv.FormatInt(debouncedCalls.Add(1)%manyKeys, 10), *debounceDelay))
+	}
 	about := "key " + strconv.Itoa(rand.IntN(manyKeys))
 	if l.keys > 0 {
 		opts = append(opts, scheduler.Key(about))
@@ -94,7 +105,7 @@ func (k *scenario) compare(ctx context.Context, p *program.Program, names []stri
 		for _, name := range names {
 			l, known := limits[name]
 			if !known {
-				return fmt.Errorf("-limits %s: want none, queue, tenants, keys, ordered or all", name)
+				return fmt.Errorf("-limits %s: want none, queue, tenants, keys, ordered, debounced or all", name)
 			}
 			k.limit, k.limit.name = l, name
 			fmt.Printf("%s:\n", name)

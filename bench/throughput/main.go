@@ -2,7 +2,7 @@
 // with 256-byte inputs and a no-op handler. The baseline is the raw Raft log.
 //
 //	go run ./throughput [-n runs] [-d time] [-case many|single|both] [-input struct|text] [-attempts n] [-takes time] [-repeat n]
-//	    [-limits none,queue,tenants,keys,all] [-cpuprofile prefix]
+//	    [-limits none,queue,tenants,keys,ordered,debounced,all] [-cpuprofile prefix]
 package main
 
 import (
@@ -175,6 +175,9 @@ func (k *scenario) pass(ctx context.Context, p *program.Program, last bool) (rat
 		}
 
 		took := time.Since(began)
+		if k.limit.debounced {
+			made.merged = len(made.ids) - int(st.History)
+		}
 		rate, cpu = float64(made.n())/took.Seconds(), float64(watch.CPU().Nanoseconds())/1e3/float64(made.n())
 		fmt.Printf("  %7.0f runs/s: %d in %.2fs (calls returned after %.2fs, backlog %d), %v, %.2f µs CPU per run%v, %.0f runs per entry, %d rows unflushed, %d rejected calls\n",
 			rate, made.n(), took.Seconds(), called.Seconds(), backlog, watch, cpu, &done,
@@ -254,13 +257,14 @@ func (a *runBudget) take(n int) int {
 // callLog records the latencies and run IDs of a benchmark's enqueue calls.
 type callLog struct {
 	rejected atomic.Int64
+	merged   int // debounced calls that created no run; they do not count as throughput
 
 	mu   sync.Mutex // guards all below
 	took []time.Duration
 	ids  []scheduler.RunID
 }
 
-func (c *callLog) n() int { return len(c.ids) }
+func (c *callLog) n() int { return len(c.ids) - c.merged }
 
 // verify checks the run counts and a sample of the results.
 func (c *callLog) verify(ctx context.Context, s *scheduler.Scheduler, executed int64) error {

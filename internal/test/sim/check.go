@@ -23,6 +23,7 @@ func Checkers() []Checker {
 		{"crashes", checkCrashes},
 		{"sessions", checkSessions},
 		{"unique keys", checkUniques},
+		{"debounce", checkDebounce},
 		{"queues", checkQueues},
 		{"prefetch limit", checkPrefetchLimit},
 		{"order", checkOrder},
@@ -178,6 +179,7 @@ func checkResults(s *Trace) (b Violations) {
 		case !r.State.Final():
 			b.add("run %v of kind %s is unfinished: %v, due %v", id, w.Kind, r.State, time.Unix(0, r.Due).UTC())
 		case r.Step != nil || w.isWorkflow(): // checked separately
+		case r.State == store.Canceled && r.DebounceState() != nil: // checked separately
 		case r.Spec != nil && r.Spec.Task == store.Locks: // checked separately
 		case err != nil:
 			b.add("run %v has invalid input: %v", id, err)

@@ -89,11 +89,11 @@ func (m *leaseModel) end(a *AppliedEntry, e *store.Event, state store.RunState) 
 }
 
 // caused reports whether a command in the entry explains the event. Transitions
-// between steps and their parents have their own checkers.
+// between steps and their parents, and between debounced runs, have their own checkers.
 func (m *leaseModel) caused(a *AppliedEntry, e *store.Event) bool {
 	id := e.Run.ID
 	canceled := e.Run.State == store.Canceled || e.Outcome == store.OutcomeCanceled // a run with steps finishes later
-	if e.Run.Step != nil && (e.Fence == 0 || canceled) || e.Run.Steps() != nil && e.Fence == 0 {
+	if e.Run.Step != nil && (e.Fence == 0 || canceled) || (e.Run.Steps() != nil || e.Run.DebounceState() != nil) && e.Fence == 0 {
 		return true
 	}
 	for i := range a.Batch.Commands {

@@ -115,6 +115,10 @@ func (l *process) load(ctx context.Context) {
 		return
 	}
 
+	if !l.sim.o.Overload && l.sim.o.Keep == 0 {
+		c := &client{proc: l, rng: rand.New(rand.NewPCG(^l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(l.node.id[1])))}
+		l.clients.Go(func() { c.debounceLoad(ctx) })
+	}
 	for i := range clients + 3 {
 		c := &client{proc: l, rng: rand.New(rand.NewPCG(l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(i)<<16|uint64(l.node.id[1])))}
 		l.clients.Go(func() {

@@ -53,6 +53,9 @@ var mutants = []struct {
 	{"catch-up run has no timeout", singleNode, []patch{
 		{"internal/dispatch/starts.go", `Run: a.mint(sc.ID, at), Limit: limit}`, `Run: a.mint(sc.ID, at), Limit: min(limit, 0)}`},
 	}},
+	{"debounced call keeps the old input", singleNode, []patch{
+		{"store/apply_debounce.go", `spec, nilIfEmpty(call.Input), r.more()`, `spec, r.Input, r.more()`},
+	}},
 	{"unique keys are ignored", singleNode, []patch{
 		{"store/apply_enqueue_plan.go", `case n.Unique != "":`, `case n.Unique != "" && seen.known != nil:`},
 	}},
