@@ -39,13 +39,7 @@ func pay(_ context.Context, card Card, _ string) (Receipt, error) {
 	return Receipt{"paid with " + card.Number}, nil
 }
 
-// transfer calls a service without idempotency keys, so it must never repeat.
-func transfer(ctx context.Context, card Card) (Receipt, error) {
-	if scheduler.Current(ctx).Attempt() > 1 {
-		return Receipt{}, scheduler.Permanent(errors.New("payment outcome unknown"))
-	}
-	return pay(ctx, card, "")
-}
+var Transfer = scheduler.NewTask[Card, Receipt]("bank.transfer", scheduler.AtMostOnce())
 
 // Recipients is a list of addresses. Earlier releases used a single string.
 type Recipients []string
@@ -100,7 +94,7 @@ func Example_middleware() {
 	ctx := context.Background()
 	refund := scheduler.NewTask[Card, Receipt]("refund")
 	s, err := scheduler.New(
-		scheduler.WithHandler(refund, transfer), quiet,
+		scheduler.WithHandler(refund, charge), quiet,
 		scheduler.WithMiddleware(func(ctx context.Context, next func(ctx context.Context) error) error {
 			err := next(ctx)
 			if err != nil && !scheduler.IsSnooze(err) && !errors.Is(context.Cause(ctx), scheduler.ErrShutdown) && !errors.Is(context.Cause(ctx), scheduler.ErrCanceled) {
