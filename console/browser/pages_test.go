@@ -155,6 +155,20 @@ func TestQueues_SetsRateLimit(t *testing.T) {
 	}
 }
 
+func TestQueues_SetsOrderAndActiveLimit(t *testing.T) {
+	_, address := serve(t, console.Config{}, scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}))
+	p := open(t, address)
+	p.visit("queues")
+	p.tabTo("document.querySelector('.queues .edit')", "the limit of the queue")
+	p.typeKeys("\r")
+	p.fill("Active run limit", "5")
+	eval[any](p, "document.querySelectorAll('dialog[open] input[type=checkbox]').forEach(x => x.click())")
+	p.waitForText("Suspend a key")
+	p.press("Save limits")
+	p.waitForText("ordered by key · 0 of 5 active · circuit breaker per key")
+	p.checkAccessibleOnPhone()
+}
+
 func TestQueues_PausesTenantOnPhone(t *testing.T) {
 	s, address := serve(t, console.Config{}, scheduler.WithTenant("acme", scheduler.Tenant{Limit: 4}), scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}))
 	p := open(t, address)

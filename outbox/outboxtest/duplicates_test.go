@@ -38,6 +38,23 @@ func holding(key string, opts ...scheduler.RunOption) scheduler.Call {
 	return ship.With(order{}, append(opts, scheduler.Unique(key), scheduler.In(time.Hour))...)
 }
 
+func TestRelay_KeepsKeyOrderAndCost(t *testing.T) {
+	post := scheduler.NewJob[int]("post", scheduler.InQueue("ledger"), scheduler.Key("account"))
+	var costs []int
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		p := newSQLiteFixture(t)
+		p.enqueue(t, post.With(1, scheduler.Cost(5), scheduler.In(10*time.Second)), post.With(2, scheduler.Cost(7)))
+		p.relay(t, s.Scheduler)
+		s.Advance(time.Minute)
+		if !slices.Equal(costs, []int{5, 7}) {
+			t.Errorf("costs in execution order: got %v, want [5 7]", costs)
+		}
+	}, scheduler.WithQueue("ledger", scheduler.Queue{Ordered: true}), scheduler.WithFunc(post, func(ctx context.Context, _ int) error {
+		costs = append(costs, scheduler.Current(ctx).Run().Cost)
+		return nil
+	}))
+}
+
 // The slow client spreads the larger cases over several rounds.
 func TestRelay_RejectionsPreserveOrder(t *testing.T) {
 	const entries = 100

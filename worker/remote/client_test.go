@@ -30,7 +30,7 @@ func TestClient(t *testing.T) {
 		time.Sleep(time.Second)
 		c, ctx := w.client(), w.timeout(time.Hour)
 
-		f, err := echo.Enqueue(ctx, c, "hello", scheduler.Meta("k", "v"))
+		f, err := echo.Enqueue(ctx, c, "hello", scheduler.Meta("k", "v"), scheduler.Cost(7))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestClient(t *testing.T) {
 			t.Errorf("result: got %q", got)
 		}
 		run, err := c.Get(ctx, f.ID())
-		if err != nil || run.State != scheduler.Succeeded || run.Meta["k"] != "v" {
+		if err != nil || run.State != scheduler.Succeeded || run.Meta["k"] != "v" || run.Cost != 7 {
 			t.Errorf("get: got %+v, %v", run, err)
 		}
 
