@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -140,13 +142,14 @@ const canceledHandlerWait = 2 * time.Second
 // it uses inline steps; see [store.Waits].Inline. Callers expect a run without
 // cleanup steps to be finished, and its unique key free, when Cancel returns.
 func (r *Runs) awaitCanceledHandler(ctx context.Context, id store.RunID) {
-	var inline, cleanup bool
-	r.replica.View(func(st *store.State) {
-		for run := range st.Tree(id) {
-			inline, cleanup = inline || run.Waits().Inline, cleanup || st.LateSteps(run.ID) > 0
+	inline := false
+	for run := range cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.Tree(id) }) {
+		if run.ID != id && run.Step.When != store.StepNow {
+			return // cleanup steps keep the run live anyway
 		}
-	})
-	if inline && !cleanup {
+		inline = inline || run.Waits().Inline
+	}
+	if inline {
 		_, _ = r.awaitUntil(ctx, id, time.After(canceledHandlerWait)) // the cancel is committed either way
 	}
 }
