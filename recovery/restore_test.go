@@ -114,3 +114,15 @@ func TestAutoRestore_ClusterRestoresOnlyIfAllPeersAreEmpty(t *testing.T) {
 		wantRuns(t, c.Nodes["a"], 6)
 	})
 }
+
+func TestAutoRestore_ReportsBackupsThatOnlyAPeerHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := map[string]string{"a": t.TempDir(), "b": t.TempDir()}
+		_, backups["c"] = crashedNode(t)
+		c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {
+			return []scheduler.Option{scheduler.WithBackups(backups[id], time.Hour, 2), scheduler.WithAutoRestore()}
+		})
+		synctest.Wait()
+		wantText(t, "started empty", c.Nodes["c"].Health(t.Context()).Reasons...)
+	})
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // autoRestoreMarker is the content of restoringFile during an automatic restore.
@@ -34,13 +35,9 @@ func (c *Config) backupSources() (sources []backup.Source) {
 	return sources
 }
 
-// beforeBootstrap runs when the node is about to create a new cluster. With
-// AutoRestore, it restores the latest backup instead, if there is one.
+// beforeBootstrap runs when the node is about to create a new cluster. It
+// restores the latest backup instead, if there is one.
 func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error {
-	if !n.cfg.AutoRestore {
-		n.snapshots.startedEmpty.Store(true)
-		return nil
-	}
 	source, err := n.awaitQuietBackups(ctx)
 	if err != nil {
 		return err
@@ -132,13 +129,19 @@ func checkUnfinishedRestore(ctx context.Context, cfg *Config) error {
 	return os.Remove(marker)
 }
 
-// warnOfIgnoredBackups reports a node that created a new cluster although its
-// backup directory holds another one, which usually means that it lost its disk.
+// warnOfIgnoredBackups reports a cluster that started empty although this node's
+// backup directory holds another one, which usually means that disks were lost.
+// Every new node checks, because the directories may differ.
 func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
+	var meta store.Meta
+	n.Replica.View(func(st *store.State) { meta = st.Meta() })
+	if meta.Origin != nil { // it was restored
+		return
+	}
+
 	histories, _ := backup.Dir(n.cfg.Backups.Dir).Histories(ctx) // the backup service reports I/O errors
-	own := n.snapshots.ClusterID()
 	for _, h := range histories {
-		if h.Current && !h.To.IsZero() && !strings.HasPrefix(own, h.ID) {
+		if h.Current && !h.To.IsZero() && !strings.HasPrefix(meta.Cluster, h.ID) {
 			reason := fmt.Sprintf(message.BackupsIgnored, n.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))
 			n.log.Error("started empty although backups exist", keyReason, reason)
 			n.AddHealthCheck(func() []string { return []string{reason} })

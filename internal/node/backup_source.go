@@ -5,7 +5,6 @@ import (
 	"io"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
@@ -24,7 +23,7 @@ type backupSource struct {
 	runCtx  context.Context //nolint:containedctx // canceled at shutdown; set before the node is ready
 	writing sync.WaitGroup
 
-	startedEmpty atomic.Bool // this process created the cluster
+	startedEmpty bool // the data directory held no data at startup
 }
 
 func (s *backupSource) ID() string      { return s.replica.id }

@@ -44,6 +44,7 @@ func (n *Node) openDataDir(ctx context.Context) error {
 	}
 	n.Replica.setID(f.id)
 	n.Replica.storage = f.storage
+	n.snapshots.startedEmpty = f.storage.Configuration() == nil
 	n.worker.journal, n.worker.prior = f.journal, f.prior
 	return nil
 }
@@ -127,7 +128,7 @@ func (n *Node) setup() cluster.Setup {
 	if n.cfg.Backups.Dir != "" {
 		setup.Archived = n.backups.Archived
 	}
-	if n.cfg.Dir != "" && len(n.cfg.backupSources()) > 0 {
+	if n.cfg.AutoRestore && n.cfg.Dir != "" {
 		setup.BeforeBootstrap = n.beforeBootstrap
 	}
 	if n.Replica.singleNode {
@@ -172,7 +173,7 @@ func (n *Node) withWaitReason(err error) error {
 func (n *Node) startLoops(ctx context.Context) error {
 	n.runCtx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	n.snapshots.runCtx = n.runCtx
-	if n.cfg.Backups.Dir != "" && n.snapshots.startedEmpty.Load() {
+	if n.cfg.Backups.Dir != "" && n.snapshots.startedEmpty {
 		n.snapshots.writing.Go(func() { n.warnOfIgnoredBackups(ctx) })
 	}
 	n.Go(n.dispatch.Run)
