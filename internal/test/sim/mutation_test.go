@@ -73,7 +73,7 @@ var mutants = []struct {
 	{"ordered run overtakes an older one", admission, []patch{
 		{"store/table_admission_keys.go", `k.active == 0 && k.first.id == run`, `k.first.id == run || k.length == 2`},
 	}},
-	{"retried run bypasses the limits on active runs", admission, []patch{
+	{"retried run bypasses the limits on active runs", "./internal/test/apitest/gates TestAdmission_CountsWaitingWorkflowsButNotTheirSteps", []patch{
 		{"store/table_admission.go", `n.More != nil && n.More.Revived > 0`, `false`},
 	}},
 	{"tenant limit is ignored", singleNode, []patch{
