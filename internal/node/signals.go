@@ -150,7 +150,9 @@ func (r *Runs) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 		inline = inline || run.Waits().Inline
 	}
 	if inline {
-		_, _ = r.awaitUntil(ctx, id, time.After(canceledHandlerWait)) // the cancel is committed either way
+		timeout := time.NewTimer(canceledHandlerWait)
+		defer timeout.Stop()
+		_, _ = r.awaitUntil(ctx, id, timeout.C) // the cancel is committed either way
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
+const keyStep = "step" // log attribute
+
 // A retry repeats a step that a Finally step has cleaned up. The graph does not show
 // whether the effects of its dependents are gone too (an installation on a deleted
 // machine) or not (a payment under a released lock). By default they are therefore
@@ -44,7 +46,7 @@ func (f *Flow) idempotencyKeyLocked(ctx context.Context, step *store.Step, found
 		}
 		return stepID(f.run.Step.First, step.Name, 0), nil
 	case found.lostNeed && !found.first.IsZero() && (r.State == store.Succeeded || r.Steps() != nil):
-		f.x.Logger().WarnContext(ctx, "retry repeats completed work because its dependency was cleaned up; see KeepDependents", "step", step.Name)
+		f.x.Logger().WarnContext(ctx, "retry repeats completed work because its dependency was cleaned up; see KeepDependents", keyStep, step.Name)
 	}
 	return found.first, nil
 }

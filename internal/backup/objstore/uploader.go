@@ -74,7 +74,8 @@ func (u *Uploader) Close(ctx context.Context) {
 		return
 	}
 	defer u.abort()
-	defer context.AfterFunc(ctx, u.abort)()
+	unwatch := context.AfterFunc(ctx, u.abort)
+	defer unwatch()
 	close(u.closing)
 	u.running.Wait()
 }

@@ -74,7 +74,7 @@ func Serve(ctx context.Context, dir string) (url string, stop func(), err error)
 		"-s3", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0",
 	}
 	var endpoint string // the last address
-	for _, flag := range strings.Fields("master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc s3.port") {
+	for flag := range strings.FieldsSeq("master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc s3.port") {
 		endpoint = harness.FreeAddress()
 		_, port, _ := net.SplitHostPort(endpoint)
 		args = append(args, "-"+flag+"="+port)
