@@ -15,9 +15,9 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-var under = flag.String("limits", "", "comma-separated configurations to compare with the first: none, queue, tenants, keys, ordered, debounced, all")
+var under = flag.String("limits", "", "comma-separated configurations to compare with the first: none, queue, tenants, keys, ordered, debounced, delayed, all")
 
-var debounceDelay = flag.Duration("debounce", 0, "delay of the debounced configuration")
+var debounceDelay = flag.Duration("debounce", 0, "delay of the debounced and delayed configurations")
 
 // A limitConfig selects the limits that apply to a pass.
 type limitConfig struct {
@@ -27,6 +27,7 @@ type limitConfig struct {
 	rated         bool // rate limits too high to throttle
 	ordered       bool // Queue.Ordered instead of a key limit
 	debounced     bool // calls cycle through manyKeys debounce keys
+	delayed       bool // plain runs with the same delay, as the baseline for debounced
 }
 
 const manyKeys = 100_000
@@ -41,6 +42,7 @@ var limits = map[string]limitConfig{
 	"keys":      {keys: manyKeys},
 	"ordered":   {keys: manyKeys, ordered: true},
 	"debounced": {debounced: true},
+	"delayed":   {delayed: true},
 	"all":       {bounded: true, tenants: 10_000, keys: manyKeys, rated: true},
 }
 
@@ -88,6 +90,9 @@ func (l limitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption
 	if l.debounced {
 		return append(opts, scheduler.Debounce("key "+strconv.FormatInt(debouncedCalls.Add(1)%manyKeys, 10), *debounceDelay))
 	}
+	if l.delayed {
+		opts = append(opts, scheduler.In(*debounceDelay))
+	}
 	about := "key " + strconv.Itoa(rand.IntN(manyKeys))
 	if l.keys > 0 {
 		opts = append(opts, scheduler.Key(about))
@@ -105,7 +110,7 @@ func (k *scenario) compare(ctx context.Context, p *program.Program, names []stri
 		for _, name := range names {
 			l, known := limits[name]
 			if !known {
-				return fmt.Errorf("-limits %s: want none, queue, tenants, keys, ordered, debounced or all", name)
+				return fmt.Errorf("-limits %s: want none, queue, tenants, keys, ordered, debounced, delayed or all", name)
 			}
 			k.limit, k.limit.name = l, name
 			fmt.Printf("%s:\n", name)

@@ -2,7 +2,7 @@
 // with 256-byte inputs and a no-op handler. The baseline is the raw Raft log.
 //
 //	go run ./throughput [-n runs] [-d time] [-case many|single|both] [-input struct|text] [-attempts n] [-takes time] [-repeat n]
-//	    [-limits none,queue,tenants,keys,ordered,debounced,all] [-cpuprofile prefix]
+//	    [-limits none,queue,tenants,keys,ordered,debounced,delayed,all] [-debounce time] [-cpuprofile prefix]
 package main
 
 import (
