@@ -44,8 +44,8 @@ type ShardResult[Out any] struct {
 // have finished, and [Scheduler.RetryNow] repeats only the failed shards.
 //
 // The run itself executes briefly before and after its shards, without calling the
-// handler, and waits if no matching Go worker is available. Until the cluster is at
-// format level 2, its attempts fail with [ErrFormatLevel].
+// handler, and waits if no matching Go worker is available. A broadcast requires
+// format level 2; see [ErrFormatLevel].
 //
 // Using the returned task fails with [ErrInvalid] if the policy is unknown, and with
 // an [*OptionConflictError] if task is already a broadcast.

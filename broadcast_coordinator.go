@@ -46,7 +46,7 @@ func coordinateBroadcast(ctx context.Context, input json.RawMessage) ([]ShardRes
 	if err != nil {
 		return nil, err
 	}
-	if err := f.RequireLevel2(ctx, "Broadcast"); err != nil {
+	if err := f.RequireLevel2(ctx, "Broadcast"); err != nil { // an older node does not reject the enqueue
 		return nil, err
 	}
 	c := &broadcastCoordinator{flow: f, input: input, policy: BroadcastPolicy(runspec.BroadcastPolicy(f.attempt.Run().Spec))}

@@ -22,7 +22,9 @@ import (
 // it is a workflow with steps. To limit how long calls can postpone a run, use
 // [DebounceMaxDelay].
 //
-// A merged call does not use its own ID, so [WithID] does not deduplicate it. After
+// A merged call's ID never becomes a run, but repeating the call with [WithID] has no
+// effect for the cluster's next 250,000 runs and calls. The repeat returns the key's
+// newest unfinished run, or [ErrConflict] if there is none. After
 // [ErrOutcomeUnknown], repeat the call before sending newer input.
 //
 // Debounce requires format level 2. Using it with [Unique], [In] or [At], or for a
@@ -77,6 +79,10 @@ func (c *Call) storedDebounce() *store.Debounce {
 	if d != nil && c.settings.debounceMax > 0 {
 		d = new(*d)
 		d.MaxDelay = int64(c.settings.debounceMax)
+	}
+	if d != nil && !d.Relayed && !c.settings.id.IsZero() {
+		d = new(*d)
+		d.Redelivered = true
 	}
 	return d
 }

@@ -61,7 +61,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			return nil, worker.Snooze(busy.RetryAfter)
 		}
 		if err != nil {
-			return nil, shortenRunErrors(err)
+			return nil, handlerError(x, err)
 		}
 
 		switch out := any(out).(type) {
@@ -79,6 +79,16 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		}
 		return x.Seal(ctx, result)
 	}
+}
+
+// handlerError returns the error to report for a handler that returned err.
+func handlerError(x *worker.Execution, err error) error {
+	// Unreadable input is retried because the handler never started. This handler
+	// did start, and failed to decode something else, such as another run's result.
+	if x.Run().Spec.AtMostOnce && worker.IsUnreadable(err) {
+		return worker.Permanent(err)
+	}
+	return shortenRunErrors(err)
 }
 
 // callHandler calls a handler and commits its cleanup steps even if it panics.

@@ -132,6 +132,10 @@ func (f *workflowHost) newStep(ctx context.Context, name string, call Call, o *s
 		o.step.At, err = set.at.UnixNano(), f.RequireLevel2(ctx, "At for a step")
 	case set.spec.AtMostOnce:
 		err = f.RequireLevel2(ctx, "AtMostOnce")
+	case set.spec.Cost > 0:
+		err = f.RequireLevel2(ctx, "Cost")
+	case runspec.BroadcastPolicy(&set.spec) != "":
+		err = f.RequireLevel2(ctx, "Broadcast")
 	case o.step.UndoWithParent:
 		err = f.RequireLevel2(ctx, "UndoWithParent")
 	}

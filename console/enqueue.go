@@ -58,7 +58,17 @@ func (h *enqueueHandler) enqueue(q *request, in enqueueInput) (Run, error) {
 		return Run{}, err
 	}
 	id, err := h.sched.Enqueue(q.ctx(), call)
-	return h.result(q, in.Body.ID, id, in.Body.matches, err)
+	run, resultErr := h.result(q, in.Body.ID, id, in.Body.matches, err)
+	if isIDConflict(err) && in.Body.wasMerged(resultErr) {
+		return Run{}, fmt.Errorf("the request was already merged into a run that has finished: %w", scheduler.ErrConflict)
+	}
+	return run, resultErr
+}
+
+// wasMerged reports whether the original of a repeated request was merged into
+// another run, given the error from looking up its own.
+func (s *enqueueRequest) wasMerged(lookupErr error) bool {
+	return s.Debounce != "" && errors.Is(lookupErr, scheduler.ErrNotFound)
 }
 
 // matches reports whether r has the submission's task and input. Later requests

@@ -20,9 +20,15 @@ func (h *enqueueHandler) enqueueEach(q *request, key scheduler.RunID, batch []en
 		switch {
 		case res.Outcome != scheduler.EnqueueDuplicate:
 			run, err = reloadRun(q, h.sched, res.ID, nil)
-		case res.ID == batchRunID(key, i): // the original of a repeated request created it
+		case res.ID == batchRunID(key, i): // the request is a repeat
+			if run, err = h.repeated(q, res.ID, batch[i].matches); batch[i].wasMerged(err) {
+				results[i] = scheduler.EnqueueResult{Outcome: scheduler.EnqueueMerged} // into a run that has finished
+				continue
+			}
 			results[i].Outcome = scheduler.EnqueueCreated
-			run, err = h.repeated(q, res.ID, batch[i].matches)
+		case batch[i].Debounce != "" && res.ID != batch[i].ID: // the original was merged
+			results[i].Outcome = scheduler.EnqueueMerged
+			run, err = reloadRun(q, h.sched, res.ID, nil)
 		default:
 			if !h.mayIdentify(q, res.ID) {
 				results[i].ID = scheduler.RunID{}

@@ -45,7 +45,11 @@ func (s *enqueuer) plan(e *Enqueue, specs []*Spec) (res Result) {
 			}
 			res.setExisting(i, len(e.Runs), n.ID, CodeConflict)
 		case n.Debounce != nil:
-			if id, code := s.debounceTarget(n, specs[n.Spec], &seen); !id.IsZero() {
+			id, code := s.debounceTarget(n, specs[n.Spec], &seen)
+			if code == CodeConflict && !e.SkipDuplicates {
+				return Result{Code: CodeConflict, Run: n.ID}
+			}
+			if !id.IsZero() {
 				res.setExisting(i, len(e.Runs), id, code)
 			}
 		case n.Unique != "":
@@ -77,15 +81,24 @@ type earlierCalls struct {
 }
 
 // debounceTarget returns the run that a debounced call updates, or the zero ID if it
-// needs a new run. With [CodeStale], the call is outdated and has no effect.
+// needs a new run. With [CodeStale], the call is outdated and has no effect. With
+// [CodeConflict], it was applied before and its key has no live run.
 func (s *enqueuer) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
 	h := s.uniques.debounced.hash(spec, n.Debounce.Key)
 	earlier := seen.debounced[h]
 	target := earlier.run
-	if runs, ok := s.uniques.debounced.byKey[h]; ok && target.IsZero() {
-		if last := cmp.Or(runs.followUp, runs.current); s.runs.LiveRun(last).Debouncing() {
-			target = last
+	runs := s.uniques.debounced.byKey[h]
+	last := cmp.Or(runs.followUp, runs.current)
+	if target.IsZero() && !last.IsZero() && s.runs.LiveRun(last).Debouncing() {
+		target = last
+	}
+
+	// Applying a merged call again would overwrite newer input.
+	if n.Debounce.Redelivered && !n.Debounce.Relayed && s.runs.recent.arrivedAfter(n.ID, 0) {
+		if last.IsZero() {
+			return n.ID, CodeConflict
 		}
+		return last, CodeStale
 	}
 
 	// An outdated call's first delivery still needs a run that starts after it: its

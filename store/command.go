@@ -184,7 +184,7 @@ type Debounce struct {
 	MaxDelay int64  `msg:"m,omitempty"` // upper limit in ns from the run's first call; 0 = none
 
 	Relayed     bool `msg:"o,omitempty"` // the call comes from an outbox, whose calls are ordered by ID
-	Redelivered bool `msg:"r,omitempty"` // the outbox has tried to deliver it before
+	Redelivered bool `msg:"r,omitempty"` // it may be a repeat: the outbox has tried it before, or the caller chose its ID
 }
 
 // Reschedule changes a pending run. It requires format level 2.

@@ -75,10 +75,13 @@ var features = []levelGatedFeature{
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
 	}},
 	{"Cost", Level2, usesSpec("co", func(s *Spec) bool { return s.Cost > 0 })},
+	{"Broadcast", Level2, usesSpec(BroadcastLabel, func(s *Spec) bool {
+		return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
+	})},
 }
 
 // usesSpec returns a predicate for commands that contain a matching spec. It
-// decodes only the specs that contain tag, the msg tag of the field in question.
+// decodes only the specs that contain tag, the msg tag or label in question.
 func usesSpec(tag string, matches func(*Spec) bool) func(*Command) bool {
 	encodedTag := msgp.AppendString(nil, tag)
 	matchesEncoded := func(raw []byte) bool {

@@ -117,6 +117,10 @@ type Use struct {
 // SessionLabel is an implicit worker label whose value is the session ID.
 const SessionLabel = "scheduler.session"
 
+// BroadcastLabel is the worker label that a broadcast run requires. Requiring it
+// needs format level 2.
+const BroadcastLabel = "scheduler.broadcast"
+
 // VersionLabel is the worker label for its release. It defaults to the application
 // generation.
 const VersionLabel = "version"

@@ -26,6 +26,7 @@ type recentRunPage struct {
 	flushed int                        // number of runs already flushed
 	filter  [pageRuns * 16 / 64]uint64 // a Bloom filter of the runs, with two bits each
 	marked  int                        // number of runs in filter, which is filled lazily
+	newest  uint64                     // upper bound on the [idPrefix] of runs in this and older pages
 }
 
 const (
@@ -39,7 +40,7 @@ func (l *recentRuns) add(id RunID) {
 	if n == 0 || len(l.pages[n-1].Runs) == pageRuns {
 		next := &recentRunPage{}
 		if n > 0 {
-			next.Number = l.pages[n-1].Number + 1
+			next.Number, next.newest = l.pages[n-1].Number+1, l.pages[n-1].newest
 		}
 		next.Runs = make([]RunID, 0, pageRuns)
 		l.pages = append(l.pages, next)
@@ -58,11 +59,11 @@ func (l *recentRuns) add(id RunID) {
 	}
 }
 
-// arrivedAfter reports whether a run has become live after the entry at an index,
-// which must not be below Meta.Forgotten.
+// arrivedAfter reports whether a run has become live after the entry at an index.
+// It may miss a run if index is below Meta.Forgotten.
 func (l *recentRuns) arrivedAfter(id RunID, index uint64) bool {
 	for _, p := range slices.Backward(l.pages) {
-		if p.last() <= index {
+		if p.last() <= index || p.newest < idPrefix(id) {
 			return false
 		}
 		if p.mayHave(id) && p.has(id, index) {
@@ -87,8 +88,12 @@ func (l *recentRuns) addToFlush(f *Flush) {
 // load adopts stored pages, given in any order.
 func (l *recentRuns) load(pages []*Arrivals) {
 	slices.SortFunc(pages, func(a, b *Arrivals) int { return cmp.Compare(a.Number, b.Number) })
+	var newest uint64
 	for _, rec := range pages {
-		l.pages = append(l.pages, &recentRunPage{Arrivals: *rec, flushed: len(rec.Runs)})
+		for _, id := range rec.Runs {
+			newest = max(newest, idPrefix(id))
+		}
+		l.pages = append(l.pages, &recentRunPage{Arrivals: *rec, flushed: len(rec.Runs), newest: newest})
 	}
 }
 
@@ -98,7 +103,11 @@ func (p *recentRunPage) add(id RunID, index uint64) {
 	}
 	p.Entries[len(p.Entries)-1].Runs++
 	p.Runs = append(p.Runs, id)
+	p.newest = max(p.newest, idPrefix(id))
 }
+
+// idPrefix returns the first half of an ID, which increases with its creation time.
+func idPrefix(id RunID) uint64 { return binary.BigEndian.Uint64(id[:8]) }
 
 // last returns the index of the page's newest entry.
 func (p *recentRunPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }

@@ -54,6 +54,11 @@ func Unreadable(err error) error {
 	return &unreadableError{err}
 }
 
+// IsUnreadable reports whether err wraps an error returned by [Unreadable].
+func IsUnreadable(err error) bool {
+	return errors.As(err, new(*unreadableError))
+}
+
 // Misfit wraps a mismatch between a workflow's code and its recorded steps. The run
 // is retried without consuming attempts until a worker has matching code. It
 // returns nil if err is nil.

@@ -30,3 +30,29 @@ func TestRuns_EnqueueManySkipsDuplicates(t *testing.T) {
 		sh.run(command+" --skip-duplicates", 0, `duplicate\n.*duplicate\n.*duplicate`)
 	})
 }
+
+func TestRuns_RepeatedDebounceKeepsNewerInput(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		const (
+			options = " --debounce doc --debounce-delay 1s"
+			single  = `runs enqueue echo "b" --idempotency-key single` + options
+			batch   = `runs enqueue-many [{"task":"echo","input":"c","debounce":"doc","debounce_delay":"1s"}] --skip-duplicates --idempotency-key batch`
+		)
+		id := sh.run(`runs enqueue echo "a"`+options, 0)
+		for _, command := range []string{single, batch, `runs enqueue echo "last"` + options, single, batch} {
+			sh.run(command, 0, id)
+		}
+		sh.run("runs wait "+id, 0, `result: +"last"`)
+		sh.run(single, 4, `already merged`)
+		sh.run(batch, 0, `merged`)
+	})
+}
+
+func TestRuns_Broadcast(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		id := sh.run(`runs enqueue echo "hello" --broadcast skip_if_lost`, 0)
+		sh.run("runs wait "+id, 0, `(?s)result.*worker.*value.*hello`)
+		sh.run(`runs enqueue echo "a" --broadcast all`, 2, `skip_if_lost`)
+		sh.run(`runs enqueue echo "a" --broadcast skip_if_lost --at-most-once`, 2, `AtMostOnce conflicts with Broadcast`)
+	})
+}

@@ -13,7 +13,7 @@ import (
 // broadcast is a run that requires it, so an older or non-Go worker never mistakes
 // one for an ordinary run. The requirement lists two alternatives: "", which matches
 // any value, and the policy for lost workers.
-const BroadcastLabel = "scheduler.broadcast"
+const BroadcastLabel = store.BroadcastLabel
 
 // The policies for a shard whose worker is lost. The values are persisted.
 const (

@@ -17,6 +17,9 @@ import (
 // Errors include [store.ErrInvalid], [store.ErrConflict] on a version mismatch, and
 // [triggereval.ErrUnavailable].
 func (r *Reconciler) Put(ctx context.Context, d *Definition) error {
+	if err := r.checkStepLevel(ctx, d); err != nil {
+		return err
+	}
 	put := d.PutSchedule
 	put.Author = cmp.Or(put.Author, r.cfg.Author())
 	if err := r.node.Replica.AwaitOwnWrites(ctx); err != nil { // observe recently set calendars
@@ -66,6 +69,20 @@ func (r *Reconciler) checkStepTasks(d *Definition) (err error) {
 		r.node.Replica.View(func(st *store.State) { err = d.checkTasks(st.KnownTask) })
 	}
 	return err
+}
+
+// checkStepLevel rejects steps whose options need a higher format level. They are
+// part of the schedule's input, so proposing the schedule does not check them.
+func (r *Reconciler) checkStepLevel(ctx context.Context, d *Definition) error {
+	if d.steps == nil {
+		return nil
+	}
+	declare := store.Command{Steps: new(store.AddSteps)}
+	for _, s := range d.steps.All {
+		declare.Steps.Specs = append(declare.Steps.Specs, s.Spec.Copy().Encode())
+	}
+	level, feature := declare.RequiredLevel()
+	return r.node.Replica.RequireLevel(ctx, level, feature)
 }
 
 // putCustom implements Put for a custom trigger, which it calls only if the next

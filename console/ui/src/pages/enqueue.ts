@@ -11,7 +11,7 @@ import { can } from '../session';
 import { inGo } from '../time';
 import type { Run, RunPage, Tasks } from '../types';
 import { t } from '../words';
-import { useDuplicateOptions } from './enqueueoptions';
+import { useDispatchOptions, useDuplicateOptions } from './enqueueoptions';
 
 // openEnqueue asks for a new run. Its input begins as that of the task's last run, since nobody knows its fields by heart.
 export const openEnqueue = (task = '') => dialog(t('New run'), close => h(Enqueue, { first: task, close }));
@@ -26,6 +26,7 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
   const queue = useSignal('');
   const fault = useSignal('');
   const duplicates = useDuplicateOptions();
+  const dispatch = useDispatchOptions();
 
   useEffect(() => {
     if (!task.value || touched.peek() || !can('read_input')) return;
@@ -47,9 +48,9 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
   } catch (err) {
     wrong = (err as Error).message;
   }
-  const body = { task: task.value, input: payload, in: delay.value || undefined, timeout: timeout.value || undefined, queue: queue.value || undefined, ...duplicates.body };
+  const body = { task: task.value, input: payload, in: delay.value || undefined, timeout: timeout.value || undefined, queue: queue.value || undefined, ...duplicates.body, ...dispatch.body };
 
-  const options = [delay.value && `In(${inGo(delay.value)})`, timeout.value && `Timeout(${inGo(timeout.value)})`, queue.value && `InQueue(${JSON.stringify(queue.value)})`, ...duplicates.go].filter(Boolean);
+  const options = [delay.value && `In(${inGo(delay.value)})`, timeout.value && `Timeout(${inGo(timeout.value)})`, queue.value && `InQueue(${JSON.stringify(queue.value)})`, ...duplicates.go, ...dispatch.go].filter(Boolean);
 
   const run = async () => {
     fault.value = '';
@@ -96,9 +97,10 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
         h('label.block.grow', t('Queue'), h('span.field', input(queue, { placeholder: t('task default') }))),
       ),
       duplicates.form,
+      dispatch.form,
       fault.value && note('ruby', 'failed', fault.value),
       snippet(
-        `id, err := s.Enqueue(ctx, task.With(input${options.map(x => `, scheduler.${x}`).join('')})) // task: ${task.value || '…'}`,
+        `id, err := s.Enqueue(ctx, ${dispatch.goTask}.With(input${options.map(x => `, scheduler.${x}`).join('')})) // task: ${task.value || '…'}`,
         `POST ${mount}api/v1/runs\n\n${JSON.stringify(body, null, 2)}`,
       ),
     ),

@@ -4,8 +4,8 @@ import { input } from '../parts';
 import { inGo } from '../time';
 import { t } from '../words';
 
-// DuplicateOptions holds a form section with its request fields and Go options.
-type DuplicateOptions = { form: Kids; body: Record<string, string | true | undefined>; go: (string | false)[] };
+// An OptionSection holds a form section with its request fields and Go options.
+type OptionSection = { form: Kids; body: Record<string, string | number | true | undefined>; go: (string | false)[] };
 
 const textField = (label: string, value: Signal<string>, placeholder = ''): Kids => h('label.block.grow', label, h('span.field', input(value, { placeholder })));
 
@@ -17,7 +17,7 @@ function checkbox(label: string, checked: Signal<boolean>): Kids {
 }
 
 // useDuplicateOptions returns the options of a new run that prevent repeated work.
-export function useDuplicateOptions(): DuplicateOptions {
+export function useDuplicateOptions(): OptionSection {
   const unique = useSignal('');
   const perTenant = useSignal(false);
   const debounce = useSignal('');
@@ -52,5 +52,43 @@ export function useDuplicateOptions(): DuplicateOptions {
       maxDelay.value && `DebounceMaxDelay(${inGo(maxDelay.value)})`,
       atMostOnce.value && 'AtMostOnce()',
     ],
+  };
+}
+
+// useDispatchOptions returns the options that control when and where a new run
+// starts. goTask is the Go expression for its task.
+export function useDispatchOptions(): OptionSection & { goTask: string } {
+  const key = useSignal('');
+  const cost = useSignal('');
+  const broadcast = useSignal('');
+
+  const policies = [
+    { value: '', go: '', label: t('No, run on one worker') },
+    { value: 'fail_if_lost', go: 'FailIfLost', label: t('Fail if a worker is lost') },
+    { value: 'skip_if_lost', go: 'SkipIfLost', label: t('Skip lost workers') },
+    { value: 'reassign_if_lost', go: 'ReassignIfLost', label: t('Reassign the shards of lost workers') },
+  ];
+  const goPolicy = policies.find((p) => p.value === broadcast.value)?.go;
+  const onchange = (ev: Event) => {
+    broadcast.value = (ev.target as HTMLSelectElement).value;
+  };
+
+  return {
+    form: h(
+      'details',
+      h('summary.small', t('Limits and broadcast')),
+      h(
+        'div.stack.gap-above',
+        h('div.row.loose.top', textField(t('Concurrency key'), key), textField(t('Rate limit cost'), cost, t('task default'))),
+        h('label.block', t('Broadcast'), h('select.field', { value: broadcast.value, onchange }, policies.map((p) => h('option', { key: p.value, value: p.value }, p.label)))),
+      ),
+    ),
+    body: {
+      key: key.value || undefined,
+      cost: Number(cost.value) || cost.value || undefined, // the server rejects invalid text
+      broadcast: broadcast.value || undefined,
+    },
+    go: [key.value && `Key(${JSON.stringify(key.value)})`, cost.value && `Cost(${cost.value})`],
+    goTask: goPolicy ? `scheduler.Broadcast(task, scheduler.${goPolicy})` : 'task',
   };
 }

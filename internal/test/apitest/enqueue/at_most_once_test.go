@@ -9,6 +9,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 func TestAtMostOnce_FailsWhenInterrupted(t *testing.T) {
@@ -51,7 +52,10 @@ func TestAtMostOnce_StepOnPartitionedWorker(t *testing.T) {
 }
 
 func TestAtMostOnce_NeverRetriesErrors(t *testing.T) {
-	errs := []error{errors.New("declined"), scheduler.RetryAfter(errors.New("busy"), time.Second), &scheduler.OverloadedError{RetryAfter: time.Second}}
+	errs := []error{
+		errors.New("declined"), scheduler.RetryAfter(errors.New("busy"), time.Second), &scheduler.OverloadedError{RetryAfter: time.Second},
+		worker.Unreadable(errors.New("no codec")), // as from waiting for an encoded result
+	}
 	pay := scheduler.NewJob[int]("pay", scheduler.AtMostOnce())
 	run(t, func(f *fixture) {
 		for i, err := range errs {

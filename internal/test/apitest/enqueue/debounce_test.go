@@ -131,3 +131,23 @@ func TestDebounce_KeepsPositionInFullQueue(t *testing.T) {
 		}, scheduler.WithQueue(scheduler.DefaultQueue, q))
 	}
 }
+
+func TestDebounce_RepeatedCallKeepsNewerInput(t *testing.T) {
+	run(t, func(f *fixture) {
+		doc, repeated := scheduler.Debounce("doc", time.Minute), scheduler.WithID(scheduler.NewRunID())
+		id := f.enqueue("a", doc)
+		f.enqueue("b", doc, repeated)
+		for range 200 { // more than a page of recent IDs
+			f.enqueue("c", doc)
+		}
+		f.Outage(time.Second)
+		if got := f.enqueue("b", doc, repeated); got != id {
+			f.t.Errorf("repeated call returned run %v, want %v", got, id)
+		}
+		f.must(errOf(save.Future(f, id).Wait(f.t.Context())))
+		if got := string(f.get(id).Input); got != `"c"` {
+			f.t.Errorf("input = %s, want c", got)
+		}
+		apitest.WantErr(f.t, "repeat after the run", f.try(doc, repeated), scheduler.ErrConflict)
+	}, scheduler.WithDataDir(t.TempDir()))
+}

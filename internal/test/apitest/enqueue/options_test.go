@@ -74,6 +74,10 @@ func TestOptions_RequireLevel2(t *testing.T) {
 		} {
 			apitest.WantErr(f.t, name, err, scheduler.ErrFormatLevel)
 		}
+		for _, option := range []string{`"at_most_once": true`, `"cost": 2`, `"broadcast": "skip_if_lost"`} {
+			err := f.define(`"steps": [{"name": "a", "task": "save", "input": "", ` + option + `}]`)
+			apitest.WantErr(f.t, "step with "+option, err, scheduler.ErrFormatLevel)
+		}
 		f.wantStarts()
 	}, apitest.WithMaxLevel(1))
 }

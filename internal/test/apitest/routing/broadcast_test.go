@@ -245,8 +245,39 @@ func TestBroadcast_RejectsInvalidUse(t *testing.T) {
 		_, err = scheduler.New(scheduler.WithHandler(all, func(context.Context, time.Duration) (shardResults, error) { return nil, nil }))
 		wantConflict(t, err)
 
-		f := apitest.Enqueue(t, s, all, 0, apitest.ExactBackoff(time.Hour, 2))
-		time.Sleep(time.Second)
-		wantReason(t, s, f.ID(), "upgrade all nodes first")
+		client, _ := remotetest.NewClient(t, s)
+		for name, c := range map[string]scheduler.Client{"local": s, "remote": client} {
+			_, err = all.Enqueue(t.Context(), c, 0)
+			apitest.WantErr(t, name+" enqueue at level 1", err, scheduler.ErrFormatLevel)
+		}
+		err = s.DefineSchedule(t.Context(), "daily", 0, []byte(`{"every": "24h", "task": "work", "broadcast": "skip_if_lost"}`))
+		apitest.WantErr(t, "schedule at level 1", err, scheduler.ErrFormatLevel)
+	})
+}
+
+func TestBroadcast_CombinesWithDebounceRescheduleAndCancel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(work, doWork), apitest.TinyRunCache,
+			scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{Ordered: true, MaxActive: 1}))
+		all := scheduler.Broadcast(work, scheduler.SkipIfLost)
+		opts := []scheduler.RunOption{scheduler.Key("k"), scheduler.Debounce("d", 24*time.Hour)}
+		startNow := func(d time.Duration) scheduler.Future[shardResults] {
+			apitest.Enqueue(t, s, work, time.Hour, opts...) // replaced by the next call
+			f := apitest.Enqueue(t, s, all, d, opts...)
+			if err := s.Reschedule(t.Context(), f.ID(), scheduler.In(0)); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			return f
+		}
+
+		first, followUp := startNow(time.Hour), startNow(0)
+		if r := apitest.Get(t, s, followUp.ID()); r.Steps != 0 {
+			t.Errorf("follow-up has %d steps before its predecessor finished", r.Steps)
+		}
+		if err := first.Cancel(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		wantValues(t, followUp, "0/1")
 	})
 }
