@@ -30,7 +30,7 @@ type Queue struct {
 	Ended   []int  `json:"ended,omitempty"`   // finished runs of the last hour, by minute enqueued
 }
 
-type demandQuery struct {
+type workerDemandQuery struct {
 	Queue  []string `query:"queue"`  // queues to include; default all
 	Within string   `query:"within"` // target time for starting all ready runs; default 1m
 }

@@ -196,7 +196,7 @@ func (h *queueHandler) backlog(q *request) (queues []Queue, unschedulable []Run,
 
 var errDemandScope = fmt.Errorf("%w: worker demand requires access to all tenants", errForbidden)
 
-func (h *queueHandler) demand(q *request, in demandQuery) (Demands, error) {
+func (h *queueHandler) demand(q *request, in workerDemandQuery) (Demands, error) {
 	if len(q.scope.Tenants) > 0 {
 		return Demands{}, errDemandScope
 	}

@@ -9,8 +9,8 @@ import "slices"
 // maxFailedCleanup limits [Steps].FailedCleanup.
 const maxFailedCleanup = 1000
 
-// Owner returns the run that cannot finish before the step: its parent, or the
-// ancestor that has adopted it.
+// Owner returns the workflow run that waits for the step. That is its parent, unless
+// it is an Undo step that moved to an ancestor when its parent succeeded.
 func (s *Step) Owner() RunID {
 	if s.Adoption != nil {
 		return s.Adoption.Owner

@@ -42,8 +42,8 @@ func (p *replayProgress) advance(step *store.Step, order stepOrdering) {
 	}
 }
 
-// replaying reports whether an earlier attempt wrote steps after those that this
-// one has reached.
+// replaying reports whether the current attempt has yet to reach the last step
+// that an earlier attempt recorded.
 func (p *replayProgress) replaying() bool { return p.last > p.position }
 
 // laterStep returns the number of a recorded step that comes later in the

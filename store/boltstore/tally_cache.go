@@ -61,8 +61,8 @@ const (
 // maxAllGroups limits the whole cache to roughly 50 MB.
 var maxAllGroups = 100_000 // lowered by tests
 
-// get returns a bucket's cached counts, grouped by the given fields, if its
-// checksum still equals now. It returns nil, true if there are too many groups.
+// get returns a bucket's run counts, grouped by the given fields, if they were cached
+// under the given checksum. It returns nil, true if there are too many groups.
 func (t *runCountsCache) get(path string, now bucketChecksum, by store.Field) (tally store.Tally, known bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

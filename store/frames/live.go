@@ -35,7 +35,7 @@ func WriteLive(w io.Writer, img *store.Image) error {
 		l.w.Flush,
 	} {
 		if err := write(); err != nil {
-			return fmt.Errorf("live state: %w", err)
+			return fmt.Errorf("write state snapshot: %w", err)
 		}
 	}
 	return nil

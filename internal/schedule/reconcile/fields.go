@@ -93,8 +93,8 @@ func TriggerFieldsOf(t *store.Trigger) TriggerFields {
 type scheduleHeaderFields struct {
 	ID string `json:"id"`
 	TriggerFields
-	Except      []exceptFields `json:"except,omitempty"`
-	WorkingDays []exceptFields `json:"working_days,omitempty"`
+	Except      []calendarExclusionFields `json:"except,omitempty"`
+	WorkingDays []calendarExclusionFields `json:"working_days,omitempty"`
 }
 
 // policyFields are the fields of a schedule that follow its run options and steps.
@@ -108,7 +108,7 @@ type policyFields struct {
 	Paused       bool   `json:"paused,omitempty"`
 }
 
-type exceptFields struct {
+type calendarExclusionFields struct {
 	Days     []string  `json:"days,omitempty"`
 	Calendar string    `json:"calendar,omitempty"`
 	Window   string    `json:"window,omitempty"`
@@ -172,7 +172,7 @@ func marshalMerged(objects ...any) (json.RawMessage, error) {
 
 // MarshalExclusions renders the "except" field of a schedule file as JSON.
 func MarshalExclusions(all []store.Exclusion) ([]byte, error) {
-	list := []exceptFields{}
+	list := []calendarExclusionFields{}
 	for i := range all {
 		list = append(list, exclusionFields(&all[i])...)
 	}
@@ -180,18 +180,18 @@ func MarshalExclusions(all []store.Exclusion) ([]byte, error) {
 }
 
 // exclusionFields converts x to the file format, with one item per span.
-func exclusionFields(x *store.Exclusion) (list []exceptFields) {
+func exclusionFields(x *store.Exclusion) (list []calendarExclusionFields) {
 	for _, span := range x.Spans {
-		list = append(list, exceptFields{From: instant(span.From), To: instant(span.To)})
+		list = append(list, calendarExclusionFields{From: instant(span.From), To: instant(span.To)})
 	}
 	if len(list) > 0 {
 		return list
 	}
-	f := exceptFields{Calendar: x.Calendar, Window: x.Expr, Length: duration(x.Length), ICS: string(icalendar.Source(x.ICS))}
+	f := calendarExclusionFields{Calendar: x.Calendar, Window: x.Expr, Length: duration(x.Length), ICS: string(icalendar.Source(x.ICS))}
 	for _, day := range x.Days {
 		f.Days = append(f.Days, time.Unix(int64(day)*86_400, 0).UTC().Format(time.DateOnly))
 	}
-	return []exceptFields{f}
+	return []calendarExclusionFields{f}
 }
 
 // duration formats ns, or returns "" for 0.

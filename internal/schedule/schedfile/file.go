@@ -64,7 +64,7 @@ type Schedule struct {
 	RunFields
 	Steps []*Step // instead of a task
 
-	Custom                  *Custom
+	Custom                  *CustomTrigger
 	ID, Cron, Dialect       string
 	Zone, DST, HashKey      string
 	Every, After, Jitter    time.Duration
@@ -80,8 +80,8 @@ type Schedule struct {
 	Note                    string
 }
 
-// Custom refers to a registered custom trigger.
-type Custom struct {
+// CustomTrigger refers to a registered custom trigger.
+type CustomTrigger struct {
 	Name   string
 	Params []byte // JSON, or nil
 }
@@ -210,8 +210,8 @@ func (p *parser) schedule(n *yaml.Node, required ...string) *Schedule {
 	return s
 }
 
-func (p *parser) custom(n *yaml.Node) *Custom {
-	c := new(Custom)
+func (p *parser) custom(n *yaml.Node) *CustomTrigger {
+	c := new(CustomTrigger)
 	p.fields(n, nullable(map[string]func(*yaml.Node){
 		"name":   func(n *yaml.Node) { c.Name = p.text(n) },
 		"params": func(n *yaml.Node) { c.Params = p.json(n) },
