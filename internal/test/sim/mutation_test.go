@@ -329,7 +329,7 @@ var mutants = []struct {
 		{"internal/backup/source_local.go", `a.Entries(after.Index)`, `a.Entries(after.Index + 1)`},
 	}},
 	{"restore uses a backup from before a gap", "./internal/backup/archive TestBackupFor_ListsRestorableRanges", []patch{
-		{"internal/backup/archive/spans.go", `first <= c.Index && c.Index <= index`, `first >= 0 && c.Index <= index`},
+		{"internal/backup/archive/spans.go", `first <= f.Index && f.Index <= index`, `first >= 0 && f.Index <= index`},
 	}},
 	{"restore advances fences by a fixed amount", clusterTests + "TestRestore_FencesKeepIncreasing", []patch{
 		{"internal/node/restore.go", `first := second<<20 |`, `first := m.Fence + 1<<20 + 0*second |`},

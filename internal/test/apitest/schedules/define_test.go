@@ -82,7 +82,14 @@ func TestDefinition_RoundTrips(t *testing.T) {
 			id, all := fmt.Sprint("s", n), options()
 			when := triggers()[random.IntN(len(triggers()))]
 			random.Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
-			call := rawTask.With(json.RawMessage(inputs[random.IntN(len(inputs))]))
+			input := json.RawMessage(inputs[random.IntN(len(inputs))])
+			call := rawTask.With(input)
+			switch n % 10 {
+			case 0:
+				call = scheduler.Broadcast(rawTask, scheduler.SkipIfLost).With(input)
+			case 1: // without rawTask's retries, which AtMostOnce rejects
+				call = scheduler.NewJob[json.RawMessage](rawTask.Name(), scheduler.AtMostOnce()).With(input)
+			}
 			if err := s.Schedule(t.Context(), id, when, call, all[:random.IntN(6)]...); err != nil {
 				continue // incompatible options
 			}
