@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -26,6 +27,7 @@ func decodeWork(input []byte) (w RunInput, err error) {
 // checkStorage verifies each node's stored history against the log, row by row.
 func checkStorage(s *Trace) (b Violations) {
 	finals := make(map[store.RunID]*store.Run)
+	lateSteps := make(map[*store.Run]uint32) // step counts of final records that were amended
 	var ticks []store.Tick
 	upTo := make(map[uint64]bool)
 	dropped := make(map[int64]bool) // hours
@@ -54,16 +56,42 @@ func checkStorage(s *Trace) (b Violations) {
 			default: // covered by the digest
 			}
 		}
+		for j := range a.Batch.Commands {
+			if add := a.Batch.Commands[j].Steps; add != nil && add.Late != nil && a.Results[j].Code == store.OK {
+				lateSteps[finals[add.Run]] = max(lateSteps[finals[add.Run]], add.Before+uint32(len(add.Steps)))
+			}
+		}
 
 		if upTo[a.Index] {
 			for node, st := range s.Stores {
 				if st.Index == a.Index {
-					b.compare(node, st, finals, ticks, dropped)
+					b.compare(node, st, withLateSteps(finals, lateSteps, st), ticks, dropped)
 				}
 			}
 		}
 	}
 	return b
+}
+
+// withLateSteps returns the expected records of finished runs. A canceled handler may
+// add cleanup steps after its run has finished, which updates the record without an
+// event. The stored workflow state is accepted if it includes those steps.
+func withLateSteps(finals map[store.RunID]*store.Run, lateSteps map[*store.Run]uint32, st StoredHistory) map[store.RunID]*store.Run {
+	finals = maps.Clone(finals)
+	for id, final := range finals {
+		steps, got := lateSteps[final], st.Runs[id]
+		if final == nil || steps == 0 || got == nil || got.Steps() == nil || got.Steps().Added != steps {
+			continue
+		}
+		want, more := *final, store.RunMore{}
+		if final.More != nil {
+			more = *final.More
+		}
+		more.Steps, more.Home = got.More.Steps, got.More.Home
+		want.More, want.Crashes = &more, 0
+		finals[id] = &want
+	}
+	return finals
 }
 
 func (b *Violations) compare(node string, st StoredHistory, finals map[store.RunID]*store.Run, ticks []store.Tick, dropped map[int64]bool) {
@@ -79,7 +107,9 @@ func (b *Violations) compare(node string, st StoredHistory, finals map[store.Run
 		x, _ := got.MarshalMsg(nil)
 		y, _ := want.MarshalMsg(nil)
 		if !bytes.Equal(x, y) {
-			b.add("the disk of %s has run %v as %+v, want %+v", node, id, got, want)
+			x, _ = json.Marshal(got)
+			y, _ = json.Marshal(want)
+			b.add("the disk of %s has run %v as %s, want %s", node, id, x, y)
 		}
 	}
 
