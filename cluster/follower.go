@@ -53,7 +53,7 @@ func (f *leaderConnector) run() {
 		conn, err := n.conns.dial(n.ctx, leader, streamCalls)
 		if err != nil {
 			f.leaderHint.Store(nil)
-			f.recordResult(err, waitReason{"cannot reach the leader, " + describeUnreachable(leader, err), waitWarnDelay})
+			f.recordResult(err, waitReason{"unable to reach the leader, " + describeUnreachable(leader, err), waitWarnDelay})
 			_ = awaitChange(n.ctx, changed) // the loop checks for shutdown
 			continue
 		}

@@ -97,6 +97,7 @@ func TestHealth_ReportsWorkerWithoutSession(t *testing.T) {
 			w.T.Fatal(err)
 		}
 
+		time.Sleep(time.Second) // virtual time; a dial in flight would escape both firewall and reset
 		firewall.blocking.Store(true)
 		w.Net.Reset(id, w.Leader())
 		time.Sleep(5 * time.Second)
