@@ -23,7 +23,8 @@ func checkSteps(s *Trace) (b Violations) {
 		other := m.named[step.Parent][step.Name]
 		switch {
 		case other == nil || other.ID == e.Run.ID && !(other.State.Final() && e.Kind == store.EventEnqueued):
-		case other.State == store.Succeeded && cleanedUp[other.ID]:
+		case other.State == store.Succeeded && m.rerunOnRetry(other, cleanedUp):
+			cleanedUp[other.ID] = true // propagates to dependents
 		case !other.State.Final() || other.State == store.Succeeded:
 			b.add("entry %d: run %v repeats step %q, which is %v", a.Index, step.Parent, step.Name, other.State)
 		}
@@ -46,6 +47,11 @@ func checkSteps(s *Trace) (b Violations) {
 		}
 	})
 	return b
+}
+
+// rerunOnRetry reports whether a retry repeats a successful step.
+func (m *stepModel) rerunOnRetry(r *store.Run, cleanedUp map[store.RunID]bool) bool {
+	return cleanedUp[r.ID] || slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return cleanedUp[need] })
 }
 
 // checkStepLifetimes verifies that no step outlives its run and that, except for
