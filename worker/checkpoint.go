@@ -100,7 +100,7 @@ func (x *Execution) Resume(v any) bool {
 		err = x.Unquoted(json.Unmarshal(data, v))
 	}
 	if err != nil {
-		x.logger().LogAttrs(x.pool.base, slog.LevelWarn, "cannot decode checkpoint", slog.Any(keyError, err))
+		x.PoolLogger().LogAttrs(x.pool.base, slog.LevelWarn, "cannot decode checkpoint", slog.Any(keyError, err))
 		return false
 	}
 	return true

@@ -212,8 +212,9 @@ func (x *Execution) Said() (fraction float64, note string) {
 	return 0, ""
 }
 
-// logger returns the pool's logger with attributes that identify the attempt.
-func (x *Execution) logger() *slog.Logger { return x.named(x.pool.cfg.Logger) }
+// PoolLogger returns [Config].Logger with attributes that identify the attempt. It
+// is for the scheduler's own messages; handlers use [Execution.Logger].
+func (x *Execution) PoolLogger() *slog.Logger { return x.named(x.pool.cfg.Logger) }
 
 func (x *Execution) named(to *slog.Logger) *slog.Logger {
 	return to.With(slog.String(keyRun, x.run.ID.String()), slog.String(keyTask, x.Task()),

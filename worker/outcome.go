@@ -166,6 +166,6 @@ func (p *Pool) logFinished(x *Execution, rep *store.Report, took time.Duration) 
 	if rep.Outcome == 0 {
 		outcome = "lease_lost"
 	}
-	x.logger().LogAttrs(p.base, slog.LevelDebug, "attempt finished", slog.String(keyOutcome, outcome),
+	x.PoolLogger().LogAttrs(p.base, slog.LevelDebug, "attempt finished", slog.String(keyOutcome, outcome),
 		slog.Duration(keyTook, took), slog.Bool(keyPanicked, rep.Panicked))
 }

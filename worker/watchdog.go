@@ -73,7 +73,7 @@ func (w *watchdog) logStuck(ctx context.Context, stuck []*Execution, now int64) 
 		if n := len(alike) - 1; n > 0 {
 			attrs = append(attrs, slog.Int(keyLeftOut, n))
 		}
-		x.logger().LogAttrs(ctx, slog.LevelWarn, "handler ignores cancellation", attrs...)
+		x.PoolLogger().LogAttrs(ctx, slog.LevelWarn, "handler ignores cancellation", attrs...)
 	}
 }
 

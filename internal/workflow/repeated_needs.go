@@ -46,7 +46,7 @@ func (f *Flow) idempotencyKeyLocked(ctx context.Context, step *store.Step, found
 		}
 		return stepID(f.run.Step.First, step.Name, 0), nil
 	case found.lostNeed && !found.first.IsZero() && (r.State == store.Succeeded || r.Steps() != nil):
-		f.x.Logger().WarnContext(ctx, "retry repeats completed work because its dependency was cleaned up; see KeepDependents", keyStep, step.Name)
+		f.x.PoolLogger().WarnContext(ctx, "retry repeats completed work because its dependency was cleaned up; see KeepDependents", keyStep, step.Name)
 	}
 	return found.first, nil
 }
