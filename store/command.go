@@ -471,6 +471,9 @@ func DecodeBatch(data []byte) (*Batch, error) {
 	if err == nil {
 		rest, err = b.UnmarshalMsg(data)
 	}
+	if err == nil {
+		err = checkLevel(b.Level) // a repeated key overrides the one checked above
+	}
 
 	switch {
 	case err != nil:
