@@ -13,8 +13,10 @@ func DecodeMeta(data []byte) (m Meta, err error) {
 	if err := checkLevel(max(peekLevel(data, "f"), peekLevel(data, "l"))); err != nil {
 		return m, err
 	}
-	_, err = m.UnmarshalMsg(data)
-	return m, err
+	if _, err = m.UnmarshalMsg(data); err != nil {
+		return m, err
+	}
+	return m, checkLevel(max(m.Format, m.Level)) // a repeated key overrides the one checked above
 }
 
 func checkLevel(level uint16) error {

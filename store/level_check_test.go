@@ -23,3 +23,14 @@ func TestDecode_ChecksLevelBeforeOtherFields(t *testing.T) {
 		}
 	}
 }
+
+func TestDecodeMeta_ChecksRepeatedLevelKey(t *testing.T) {
+	for _, key := range []string{"f", "l"} {
+		data := msgp.AppendMapHeader(nil, 2)
+		data = msgp.AppendUint16(msgp.AppendString(data, key), store.FormatLevel)
+		data = msgp.AppendUint16(msgp.AppendString(data, key), store.FormatLevel+1)
+		if _, err := store.DecodeMeta(data); !errors.Is(err, store.ErrNewer) {
+			t.Errorf("repeated key %q: got %v, want ErrNewer", key, err)
+		}
+	}
+}
