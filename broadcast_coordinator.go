@@ -33,7 +33,7 @@ func withBroadcast(h worker.Handler) worker.Handler {
 
 // A broadcastCoordinator holds the state of one attempt of a broadcast run.
 type broadcastCoordinator struct {
-	flow     *workflowHost
+	flow     *workflowAdapter
 	input    []byte
 	policy   BroadcastPolicy
 	workers  []runspec.WorkerID          // by shard index; the same on every replay

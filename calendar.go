@@ -115,7 +115,7 @@ type ICSFilter struct {
 // ICSEvents is like [ICS] for the events that pass the filter. A filter that selects
 // no event is an error.
 func ICSEvents(file []byte, filter ICSFilter) Calendar {
-	f, err := reconcile.ImportICS(file, icalendar.Filter(filter))
+	f, err := reconcile.ImportICS(file, icalendar.EventFilter(filter))
 	c := newCalendar(f.Exclusion(), err)
 	c.icsFiles = []reconcile.ICSFile{f}
 	return c
@@ -137,7 +137,7 @@ func NamedCalendar(name string) Calendar {
 // WithCalendar creates a named calendar at startup, before schedules are declared.
 // It does not modify an existing one; use [Scheduler.SetCalendar].
 func WithCalendar(name string, c Calendar) Option {
-	return option(func(o *config) {
+	return optionFunc(func(o *schedulerConfig) {
 		c := Calendars(c)
 		o.addError(cmp.Or(runspec.CheckName("calendar name", name), c.err))
 		if slices.ContainsFunc(c.except, func(x store.Exclusion) bool { return x.Calendar != "" }) {

@@ -20,7 +20,7 @@ import (
 //
 // c.ID may be empty if [WithNodeID] or the data directory provides it.
 func WithCluster(c cluster.Config) Option {
-	return option(func(o *config) {
+	return optionFunc(func(o *schedulerConfig) {
 		if c.ID != "" {
 			o.addError(runspec.CheckName("node ID", c.ID))
 		}
@@ -29,7 +29,7 @@ func WithCluster(c cluster.Config) Option {
 }
 
 // checkCluster validates the cluster configuration against the other options.
-func (c *config) checkCluster() {
+func (c *schedulerConfig) checkCluster() {
 	if c.Cluster == nil {
 		return
 	}
@@ -68,13 +68,13 @@ type Node struct {
 
 // MarshalJSON implements [json.Marshaler]. Durations are strings like "1m30s".
 func (n Node) MarshalJSON() ([]byte, error) {
-	type plain Node
+	type nodeWithoutMarshaler Node
 	return json.Marshal(struct {
-		plain
+		nodeWithoutMarshaler
 		Contact     string `json:"contact,omitempty"`
 		ClockOffset string `json:"clock_offset,omitempty"`
 		ClockError  string `json:"clock_error,omitempty"`
-	}{plain(n), duration(n.Contact), duration(n.ClockOffset), duration(n.ClockError)})
+	}{nodeWithoutMarshaler(n), duration(n.Contact), duration(n.ClockOffset), duration(n.ClockError)})
 }
 
 // Nodes returns the cluster's members, sorted by ID.
@@ -128,7 +128,7 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 	return list, nil
 }
 
-func (s *Scheduler) workerView(w *node.Worker) Worker {
+func (s *Scheduler) workerView(w *node.WorkerInfo) Worker {
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	own := slices.DeleteFunc(slices.Sorted(slices.Values(w.Tasks)), isBuiltinTask)
 	one := Worker{

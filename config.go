@@ -23,8 +23,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// config holds the resolved options passed to New.
-type config struct {
+// schedulerConfig holds the resolved options passed to New.
+type schedulerConfig struct {
 	node.Config
 
 	bases   map[string]*runSettings             // run defaults of locally handled tasks
@@ -32,9 +32,9 @@ type config struct {
 
 	codec        Codec // Config.Codec is its internal adapter
 	calendars    map[string][]store.Exclusion
-	schedules    []*reconcile.Definition
+	schedules    []*reconcile.ScheduleDefinition
 	scheduleFile string
-	sources      []reconcile.Source
+	sources      []reconcile.ScheduleFileSource
 	prune        bool
 	strictFiles  bool
 	zone         string // default cron time zone; empty means UTC
@@ -53,15 +53,15 @@ const (
 	defaultDrainTimeout = 5 * time.Second
 )
 
-func newConfig(opts []Option) (*config, error) {
-	c := &config{
+func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
+	c := &schedulerConfig{
 		Config: node.Config{
 			Handlers:   make(map[string]worker.Handler),
 			Queues:     make(map[string]store.Queue),
 			Tenants:    make(map[string]store.Queue),
 			Slots:      max(32, 4*runtime.GOMAXPROCS(0)),
 			MaxPayload: defaultMaxPayload,
-			Retention:  dispatch.Retention(defaultRetention),
+			Retention:  dispatch.RetentionPolicy(defaultRetention),
 
 			Clock:         clock.System,
 			HandlerLogger: slog.New(telemetry.Standard(math.MinInt)),
@@ -105,7 +105,7 @@ func newConfig(opts []Option) (*config, error) {
 }
 
 // nodeConfig returns the node configuration for s, which is nil for a remote worker.
-func (c *config) nodeConfig(s *Scheduler) node.Config {
+func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 	p := c.Config
 	p.Host, p.Zone, p.DrainTimeout = s, cmp.Or(c.zone, "UTC"), c.drainTimeout
 	if s != nil { // remote workers handle only the tasks they are authorized for
@@ -117,7 +117,7 @@ func (c *config) nodeConfig(s *Scheduler) node.Config {
 
 	if c.router != nil {
 		p.Background = append(p.Background, func(ctx context.Context) error {
-			componentsOf(s).node.RunRouter(ctx, func() node.Router { return c.router.forNode(s) })
+			componentsOf(s).node.RunRouter(ctx, func() node.WorkerScoreFunc { return c.router.forNode(s) })
 			return nil
 		})
 	}
@@ -135,7 +135,7 @@ func (c *config) nodeConfig(s *Scheduler) node.Config {
 
 // workerOf builds a remote worker's configuration, rejecting node-only options.
 func workerOf(opts []Option) (node.Config, error) {
-	c, err := newConfig(opts)
+	c, err := newSchedulerConfig(opts)
 	errs := []error{err}
 	for _, o := range []struct {
 		name  string
@@ -158,7 +158,7 @@ func workerOf(opts []Option) (node.Config, error) {
 		{"WithZone", c.zone != ""},
 		{"WithMaxPayload", c.MaxPayload != defaultMaxPayload},
 		{"WithRunCache", c.RunCache != 0},
-		{"WithRetention", c.Retention != dispatch.Retention(defaultRetention)},
+		{"WithRetention", c.Retention != dispatch.RetentionPolicy(defaultRetention)},
 		{"WithBackups", c.Backups.Dir != ""},
 		{"WithOnFailed", c.Failed != nil},
 		{"WithOnRecovered", c.Recovered != nil},
@@ -178,7 +178,7 @@ func workerOf(opts []Option) (node.Config, error) {
 }
 
 // clone returns a copy to which further options can be applied.
-func (c *config) clone() *config {
+func (c *schedulerConfig) clone() *schedulerConfig {
 	d := *c
 	d.Handlers, d.bases, d.decodes = maps.Clone(c.Handlers), maps.Clone(c.bases), maps.Clone(c.decodes)
 	d.calendars, d.Queues, d.Triggers = maps.Clone(c.calendars), maps.Clone(c.Queues), maps.Clone(c.Triggers)
@@ -188,15 +188,15 @@ func (c *config) clone() *config {
 	return &d
 }
 
-func (c *config) addError(err error) {
+func (c *schedulerConfig) addError(err error) {
 	if err != nil {
 		c.errs = append(c.errs, err)
 	}
 }
 
 // withOverrides replaces node components in tests.
-func withOverrides(p bridge.Overrides) Option {
-	return option(func(c *config) {
+func withOverrides(p bridge.TestOverrides) Option {
+	return optionFunc(func(c *schedulerConfig) {
 		if p.Clock != nil {
 			c.Clock = p.Clock
 		}

@@ -12,8 +12,8 @@ import (
 )
 
 // settings describes the options for display in the console, omitting secrets.
-func (c *config) settings() []bridge.Setting {
-	defaults, _ := newConfig(nil) // the defaults are valid
+func (c *schedulerConfig) settings() []bridge.EffectiveOption {
+	defaults, _ := newSchedulerConfig(nil) // the defaults are valid
 	all := c.describe()
 	for i, s := range defaults.describe() {
 		all[i].Usual = all[i].Value == s.Value
@@ -21,7 +21,7 @@ func (c *config) settings() []bridge.Setting {
 	return all
 }
 
-func (c *config) describe() []bridge.Setting {
+func (c *schedulerConfig) describe() []bridge.EffectiveOption {
 	given := func(yes bool, format string, args ...any) string {
 		if !yes {
 			return ""
@@ -41,7 +41,7 @@ func (c *config) describe() []bridge.Setting {
 		resources = append(resources, fmt.Sprintf("%d %s", r.N, r.Name))
 	}
 	keep := c.Retention
-	return []bridge.Setting{
+	return []bridge.EffectiveOption{
 		{Name: "WithApp", Value: given(c.App != "", "%s, generation %d", c.App, c.Generation)},
 		{Name: "WithDataDir", Value: c.Dir},
 		{Name: "WithNodeID", Value: c.ID},

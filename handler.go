@@ -51,7 +51,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			_, _ = flowOf(ctx) // cancel steps that an earlier release declared and this one does not
 		}
 		out, err := callHandler(ctx, x, f, in)
-		if steps, ok := x.Flow(nil).(*workflowHost); ok {
+		if steps, ok := x.Flow(nil).(*workflowAdapter); ok {
 			var continued bool
 			if continued, err = steps.finish(ctx, err); continued {
 				return nil, nil
@@ -95,7 +95,7 @@ func handlerError(x *worker.Execution, err error) error {
 func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
-		steps, ok := x.Flow(nil).(*workflowHost)
+		steps, ok := x.Flow(nil).(*workflowAdapter)
 		if !ok {
 			return
 		}
@@ -342,7 +342,7 @@ func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f fun
 // batchOption returns an option that creates a separate batch handler for each
 // scheduler, because the runs in a batch must share a worker pool.
 func batchOption(handler func() Option) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		handler().applyScheduler(c)
 		c.Batches = true
 	})

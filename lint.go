@@ -105,7 +105,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	}
 
 	as := componentsOf(s).cfg.declarations()
-	as.Schedules, as.File, as.Sources = []*reconcile.Definition{d}, "", nil
+	as.Schedules, as.File, as.Sources = []*reconcile.ScheduleDefinition{d}, "", nil
 	p, err := componentsOf(s).reconciler.Plan(ctx, as, true, 0)
 	if err != nil {
 		return Schedule{}, nil, err
@@ -161,7 +161,7 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Pl
 // with returns the schedule declarations for a dry run of the given options. The
 // scheduler's own declarations are included only before Start; afterward they are
 // stored. Overriding one file or source includes all the others, since they form one set.
-func (c *config) with(declared []Option, started bool) (*reconcile.Config, error) {
+func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil
 	if started {
@@ -180,7 +180,7 @@ func (c *config) with(declared []Option, started bool) (*reconcile.Config, error
 	if !started || all.scheduleFile != "" || len(all.sources) > 0 {
 		all.scheduleFile = cmp.Or(all.scheduleFile, c.scheduleFile)
 		for _, own := range c.sources {
-			if !slices.ContainsFunc(all.sources, func(s reconcile.Source) bool { return s.Name == own.Name }) {
+			if !slices.ContainsFunc(all.sources, func(s reconcile.ScheduleFileSource) bool { return s.Name == own.Name }) {
 				all.sources = append(all.sources, own)
 			}
 		}

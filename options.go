@@ -13,12 +13,12 @@ type Option interface {
 	applyScheduler(any) // takes a *config; see [components] for why it is untyped
 }
 
-type option func(*config)
+type optionFunc func(*schedulerConfig)
 
-func (f option) applyScheduler(c any) { f(c.(*config)) }
+func (f optionFunc) applyScheduler(c any) { f(c.(*schedulerConfig)) }
 
 // errorOption returns an option that makes [New] fail with err.
-func errorOption(err error) Option { return option(func(c *config) { c.addError(err) }) }
+func errorOption(err error) Option { return optionFunc(func(c *schedulerConfig) { c.addError(err) }) }
 
 // WithLogger sets the logger. By default, the scheduler's warnings and errors and
 // all handler logs go to [slog.Default]. Use [slog.DiscardHandler] to disable logging.
@@ -33,7 +33,7 @@ func errorOption(err error) Option { return option(func(c *config) { c.addError(
 // counted. Level changes take effect within a second. [Execution.Logger] bypasses
 // the buffer.
 func WithLogger(l *slog.Logger) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if l == nil {
 			c.addError(fmt.Errorf("nil logger: %w", ErrInvalid))
 			return
@@ -45,10 +45,10 @@ func WithLogger(l *slog.Logger) Option {
 // WithTracerProvider enables tracing of calls and attempts. An attempt's span links
 // to the call that enqueued the run. A slow tracer blocks only callers and handlers.
 func WithTracerProvider(p trace.TracerProvider) Option {
-	return option(func(c *config) { c.Tracers = p })
+	return optionFunc(func(c *schedulerConfig) { c.Tracers = p })
 }
 
 // WithMeterProvider enables metrics. The scheduler never blocks on the provider.
 func WithMeterProvider(p metric.MeterProvider) Option {
-	return option(func(c *config) { c.Meters = p })
+	return optionFunc(func(c *schedulerConfig) { c.Meters = p })
 }

@@ -20,7 +20,7 @@ import (
 // options. Queued ticks still run after a trigger change, unless it switches
 // between wall-clock times and an interval.
 func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		c.addSchedule(newDefinition(id, trigger, call, opts))
 	})
 }
@@ -30,7 +30,7 @@ func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption)
 // those of [WithSchedule]. Unlike with crontab, errors are retried, by default for
 // several hours; see [Retry].
 func WithCron(name, expr string, f func(ctx context.Context) error, opts ...ScheduleOption) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		job := NewJob[None](name)
 		var work func(context.Context, None) error
 		if f != nil {
@@ -48,7 +48,7 @@ func WithCron(name, expr string, f func(ctx context.Context) error, opts ...Sche
 // The zone is stored with each schedule, so a change affects only schedules that
 // are declared again. Nodes that declare the same schedules must use the same zone.
 func WithZone(name string) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if _, err := cron.Parse("* * * * *", cron.WithZone(name)); err != nil {
 			c.addError(fmt.Errorf("%w: %w", ErrInvalid, err))
 			return
@@ -65,7 +65,7 @@ func WithZone(name string) Option {
 // Applications that share a cluster need distinct names. Otherwise each treats the
 // others' schedules as its own obsolete ones.
 func WithApp(name string, generation uint64) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		c.addError(runspec.CheckName("application name", name))
 		c.App, c.Generation = name, generation
 	})
@@ -83,5 +83,5 @@ func WithApp(name string, generation uint64) Option {
 // allow rollback, nothing is pruned while a node of an earlier generation is a
 // cluster member.
 func WithPrune() Option {
-	return option(func(c *config) { c.prune = true })
+	return optionFunc(func(c *schedulerConfig) { c.prune = true })
 }

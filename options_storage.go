@@ -14,7 +14,7 @@ import (
 // Scheduler can use a directory at a time. By default, state is held in memory and
 // lost when the process exits.
 func WithDataDir(dir string) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if dir == "" {
 			c.addError(fmt.Errorf("WithDataDir: empty path: %w", ErrInvalid))
 		}
@@ -27,7 +27,7 @@ func WithDataDir(dir string) Option {
 // one fsync per entry. An existing data directory cannot switch stores, and
 // [Restore] always creates segments. Nodes in a cluster may differ.
 func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if open == nil {
 			c.addError(fmt.Errorf("WithLog: nil function: %w", ErrInvalid))
 		}
@@ -41,7 +41,7 @@ func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 // WithNodeID sets the node's ID, which must be unique in the cluster. The default
 // is a random ID stored in the data directory.
 func WithNodeID(id string) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		c.addError(runspec.CheckName("node ID", id))
 		c.ID = id
 	})
@@ -63,11 +63,11 @@ var defaultRetention = Retention{MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000
 // WithRetention limits the history. The default is 7 days, 10 million runs, 20
 // million ledger rows or 8 GiB, whichever is reached first.
 func WithRetention(r Retention) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if r.MaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {
 			c.addError(fmt.Errorf("retention limits must not be negative, got %+v: %w", r, ErrInvalid))
 		}
-		c.Retention = dispatch.Retention(r)
+		c.Retention = dispatch.RetentionPolicy(r)
 	})
 }
 
@@ -76,7 +76,7 @@ func WithRetention(r Retention) Option {
 // [ErrPayloadTooLarge]. An oversized result fails the run permanently, since a
 // retry would only repeat the work. The default is 256 KiB and the maximum 1 MiB.
 func WithMaxPayload(n int) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if n < 1 || n > 1<<20 {
 			c.addError(fmt.Errorf("payload limit must be between 1 and 1048576 bytes, got %d: %w", n, ErrInvalid))
 		}
@@ -92,7 +92,7 @@ func WithMaxPayload(n int) Option {
 // The default is 8 MiB. It may differ between nodes, and has no effect without
 // [WithDataDir].
 func WithRunCache(bytes int) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if bytes < 1 {
 			c.addError(fmt.Errorf("run cache size must be positive, got %d: %w", bytes, ErrInvalid))
 		}
@@ -108,7 +108,7 @@ func WithRunCache(bytes int) Option {
 // The default is estimated from the stored runs and assumes small results. It may
 // differ between nodes, and has no effect without [WithDataDir] or on Windows.
 func WithDiskReserve(bytes int64) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if bytes < 0 {
 			c.addError(fmt.Errorf("disk reserve must not be negative, got %d: %w", bytes, ErrInvalid))
 		}
@@ -139,7 +139,7 @@ func WithDiskReserve(bytes int64) Option {
 // with an empty directory and one node's ID, and start that node. Then start the
 // others with empty directories; they join automatically.
 func WithBackups(dir string, every time.Duration, keep int) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		switch {
 		case dir == "":
 			c.addError(fmt.Errorf("backups: empty path: %w", ErrInvalid))
@@ -164,5 +164,5 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 // unreachable, corrupt or ambiguous. It waits while another instance keeps
 // writing them, but cannot detect an idle one: stop the old instance first.
 func WithAutoRestore() Option {
-	return option(func(c *config) { c.AutoRestore = true })
+	return optionFunc(func(c *schedulerConfig) { c.AutoRestore = true })
 }

@@ -30,10 +30,10 @@ func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) er
 // handlerOption returns an option that registers a handler. It keeps *config out of
 // generic functions, which are compiled in the caller's package; see [components].
 func handlerOption(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) Option {
-	return option(func(c *config) { c.addHandler(name, base, h, decodes) })
+	return optionFunc(func(c *schedulerConfig) { c.addHandler(name, base, h, decodes) })
 }
 
-func (c *config) addHandler(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) {
+func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) {
 	switch {
 	case base == nil:
 		c.addError(fmt.Errorf("handler for a zero Task; use NewTask: %w", ErrInvalid))
@@ -52,7 +52,7 @@ func (c *config) addHandler(name string, base *runSettings, h worker.Handler, de
 
 // WithTasks declares tasks that this process enqueues but does not handle.
 func WithTasks(names ...string) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		for _, name := range names {
 			c.addError(runspec.CheckName("task name", name))
 		}
@@ -70,7 +70,7 @@ const maxSlots = 1 << 20
 // capped at 2^20. If n is at least 4, another max(1, n/8) slots are reserved for
 // [Critical] runs. The default is max(32, 4*GOMAXPROCS), since most handlers are I/O-bound.
 func WithConcurrency(n int) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if n < 0 {
 			c.addError(fmt.Errorf("concurrency %d must not be negative: %w", n, ErrInvalid))
 		}
@@ -81,7 +81,7 @@ func WithConcurrency(n int) Option {
 // WithDrainTimeout sets how long [Scheduler.Run] waits for handlers at shutdown.
 // The default, 5 seconds, fits within Docker's 10-second grace period.
 func WithDrainTimeout(d time.Duration) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if d < 0 {
 			c.addError(fmt.Errorf("drain timeout must not be negative, got %v: %w", d, ErrInvalid))
 		}
@@ -103,7 +103,7 @@ func WithDrainTimeout(d time.Duration) Option {
 // deferred calls run. A deadline set by f also applies to such waits, so prefer
 // [Timeout] to limit an attempt.
 func WithMiddleware(f func(ctx context.Context, next func(ctx context.Context) error) error) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if f == nil {
 			c.addError(fmt.Errorf("middleware is nil: %w", ErrInvalid))
 			return

@@ -102,7 +102,7 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	return componentsOf(s).node.Replica.PutCanary(ctx, task, &dispatch.Canary{
+	return componentsOf(s).node.Replica.PutCanary(ctx, task, &dispatch.CanaryRollout{
 		Version: version, Share: c.Share, Tenants: slices.Clone(c.Tenants), Failures: c.Failures, MaxLatency: c.MaxLatency,
 	})
 }
@@ -118,7 +118,7 @@ func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 
 // WithLabel sets a worker label, such as a zone or GPU model; see [Requires].
 func WithLabel(label, value string) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		c.addError(cmp.Or(runspec.CheckLabel(label), runspec.CheckName("value of label "+label, value)))
 		at, twice := slices.BinarySearchFunc(c.Labels, label, func(l store.Pair, key string) int { return cmp.Compare(l.Key, key) })
 		if twice {
@@ -131,7 +131,7 @@ func WithLabel(label, value string) Option {
 
 // WithResource declares that the worker has n units of a resource; see [Uses].
 func WithResource(resource string, n int) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		c.addError(runspec.CheckName("resource", resource))
 		if n < 1 || n > math.MaxInt32 {
 			c.addError(fmt.Errorf("amount %d of resource %q must be between 1 and 2147483647: %w", n, resource, ErrInvalid))
@@ -180,7 +180,7 @@ func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) 
 }
 
 // A Lock is a held cluster-wide lock; see [Scheduler.Lock].
-type Lock struct{ held *node.Lock }
+type Lock struct{ held *node.DistributedLock }
 
 // Context returns a context that is canceled before another caller can acquire the
 // lock. It carries the values of the context passed to [Scheduler.Lock].

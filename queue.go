@@ -313,11 +313,11 @@ func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) err
 // restarts. Older generations ([WithApp]) do not overwrite it.
 func WithQueue(name string, q Queue) Option {
 	rec, err := q.record(name)
-	return option(func(c *config) { c.addQueue(c.Queues, "queue", name, rec, err) })
+	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Queues, "queue", name, rec, err) })
 }
 
 // addQueue records a queue or tenant declaration, or its validation error.
-func (c *config) addQueue(all map[string]store.Queue, what, name string, rec store.Queue, err error) {
+func (c *schedulerConfig) addQueue(all map[string]store.Queue, what, name string, rec store.Queue, err error) {
 	if _, twice := all[name]; twice {
 		err = cmp.Or(err, ErrDuplicate)
 	}
@@ -426,5 +426,5 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 // WithTenant declares a tenant's configuration at startup, like [WithQueue].
 func WithTenant(name string, t Tenant) Option {
 	rec, err := t.record(name)
-	return option(func(c *config) { c.addQueue(c.Tenants, "tenant", name, rec, err) })
+	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Tenants, "tenant", name, rec, err) })
 }

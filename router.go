@@ -37,7 +37,7 @@ type RouteCandidate struct {
 // Only the leader's router is used, so set it on every node. A leader without one
 // uses LeastLoaded. Repeating the option is an [*OptionConflictError].
 func WithRouter(r Router) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		switch {
 		case r == nil:
 			c.addError(fmt.Errorf("WithRouter: nil function: %w", ErrInvalid))
@@ -51,19 +51,19 @@ func WithRouter(r Router) Option {
 
 // forNode adapts r to the node's types. Call it once per round: the result caches
 // its conversions, since many tasks share the same workers.
-func (r Router) forNode(s *Scheduler) node.Router {
-	views := make(map[*node.Worker]Worker)
-	return func(ctx context.Context, task string, workers []node.RouteCandidate) ([]float64, error) {
+func (r Router) forNode(s *Scheduler) node.WorkerScoreFunc {
+	views := make(map[*node.WorkerInfo]Worker)
+	return func(ctx context.Context, task string, workers []node.CandidateWorker) ([]float64, error) {
 		if isBuiltinTask(task) {
 			return nil, nil
 		}
 		candidates := make([]RouteCandidate, len(workers))
 		for i, w := range workers {
-			if _, ok := views[w.Worker]; !ok {
-				views[w.Worker] = s.workerView(w.Worker)
+			if _, ok := views[w.WorkerInfo]; !ok {
+				views[w.WorkerInfo] = s.workerView(w.WorkerInfo)
 			}
 			candidates[i] = RouteCandidate{
-				Worker: views[w.Worker], Succeeded: w.Succeeded, Failed: w.Failed,
+				Worker: views[w.WorkerInfo], Succeeded: w.Succeeded, Failed: w.Failed,
 				MeanDuration: w.Duration / time.Duration(max(w.Succeeded, 1)),
 			}
 		}

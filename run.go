@@ -230,7 +230,7 @@ func (r *Run) Cause() string {
 // not wait for [Scheduler.Shutdown]. At the shutdown deadline, ctx is canceled with
 // [ErrShutdown], and remaining calls are abandoned one second later.
 func WithOnFailed(f func(ctx context.Context, r Run)) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnFailed: nil function: %w", ErrInvalid))
 		}
@@ -242,7 +242,7 @@ func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 // after permanent failures; r.FailedInARow counts them. See [WithOnFailed] for
 // delivery guarantees.
 func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnRecovered: nil function: %w", ErrInvalid))
 		}
@@ -392,7 +392,7 @@ type Codec interface {
 // The codec does not cover names, tenants, keys, [Meta], errors, progress notes,
 // logs, schedule inputs, documents in package records, or signals sent from the console.
 func WithCodec(c Codec) Option {
-	return option(func(cfg *config) {
+	return optionFunc(func(cfg *schedulerConfig) {
 		if c == nil {
 			cfg.addError(fmt.Errorf("codec is nil: %w", ErrInvalid))
 			return

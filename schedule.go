@@ -32,7 +32,7 @@ func (f scheduleOption) applySchedule(d *scheduleBuilder) { f(d) }
 
 // scheduleBuilder accumulates schedule options.
 type scheduleBuilder struct {
-	def  reconcile.Definition
+	def  reconcile.ScheduleDefinition
 	when []TriggerOption // override the trigger's options
 	how  []RunOption     // override the call's options
 }
@@ -144,7 +144,7 @@ func Paused() ScheduleOption {
 // another owner or to [WithSchedule] is an error. Removing an entry deletes the
 // schedule only if the files set prune or the application uses [WithPrune].
 func WithScheduleFile(path string) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		switch {
 		case path == "":
 			c.addError(fmt.Errorf("schedule file: empty path: %w", ErrInvalid))
@@ -161,7 +161,7 @@ func WithScheduleFile(path string) Option {
 // [Scheduler.Health]. A later invalid edit never stops a running scheduler, and a
 // source whose function fails is still retried in the background.
 func WithStrictScheduleFiles() Option {
-	return option(func(c *config) { c.strictFiles = true })
+	return optionFunc(func(c *schedulerConfig) { c.strictFiles = true })
 }
 
 // WithScheduleSource declares the schedules that f returns in [WithScheduleFile]
@@ -172,20 +172,20 @@ func WithStrictScheduleFiles() Option {
 // Sources and files form one set with one owner and follow the same rules. While f
 // fails, its last result stays in effect.
 func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		c.addError(runspec.CheckName("schedule source name", name))
 		switch {
 		case f == nil:
 			c.addError(fmt.Errorf("schedule source %q: nil function: %w", name, ErrInvalid))
-		case slices.ContainsFunc(c.sources, func(other reconcile.Source) bool { return other.Name == name }):
+		case slices.ContainsFunc(c.sources, func(other reconcile.ScheduleFileSource) bool { return other.Name == name }):
 			c.addError(fmt.Errorf("schedule source %q: %w", name, ErrDuplicate))
 		}
-		c.sources = append(c.sources, reconcile.Source{Name: name, Read: f})
+		c.sources = append(c.sources, reconcile.ScheduleFileSource{Name: name, Read: f})
 	})
 }
 
 // newDefinition builds and validates a schedule definition.
-func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*reconcile.Definition, error) {
+func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*reconcile.ScheduleDefinition, error) {
 	d := &scheduleBuilder{}
 	d.def.Schedule.ID = id
 	for _, o := range opts {
@@ -219,7 +219,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 }
 
 // declarations returns the declarations for the schedule reconciler.
-func (c *config) declarations() *reconcile.Config {
+func (c *schedulerConfig) declarations() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
@@ -236,9 +236,9 @@ func (c *config) declarations() *reconcile.Config {
 }
 
 // addSchedule records a declared schedule and its validation error, if any.
-func (c *config) addSchedule(d *reconcile.Definition, err error) {
+func (c *schedulerConfig) addSchedule(d *reconcile.ScheduleDefinition, err error) {
 	id := d.Schedule.ID
-	if slices.ContainsFunc(c.schedules, func(other *reconcile.Definition) bool { return other.Schedule.ID == id }) {
+	if slices.ContainsFunc(c.schedules, func(other *reconcile.ScheduleDefinition) bool { return other.Schedule.ID == id }) {
 		c.addError(fmt.Errorf("schedule %q: %w", id, ErrDuplicate))
 		return
 	}
@@ -249,7 +249,7 @@ func (c *config) addSchedule(d *reconcile.Definition, err error) {
 }
 
 // settleSchedules applies scheduler-wide defaults and limits to the schedules.
-func (c *config) settleSchedules() {
+func (c *schedulerConfig) settleSchedules() {
 	as := c.declarations()
 	c.errs = append(c.errs, as.FinalizeDeclared(as.Schedules)...)
 	for _, d := range as.Schedules {

@@ -28,7 +28,7 @@ type Scheduler struct {
 // every importing package would instantiate the generic code reachable from these
 // types, adding about a second to its build.
 type schedulerComponents struct {
-	cfg        *config
+	cfg        *schedulerConfig
 	node       *node.Node
 	reconciler *reconcile.Reconciler
 }
@@ -38,7 +38,7 @@ func componentsOf(s *Scheduler) *schedulerComponents { return s.components.(*sch
 
 // New creates a scheduler without starting it. It reports all invalid options in one error.
 func New(opts ...Option) (*Scheduler, error) {
-	cfg, err := newConfig(opts)
+	cfg, err := newSchedulerConfig(opts)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (s *Scheduler) Start(ctx context.Context) (err error) {
 // If f fails or panics, [Scheduler.Run] shuts down and returns the error. A
 // scheduler started with Start keeps running and reports it in [Health].
 func WithBackground(f func(ctx context.Context, s *Scheduler) error) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if f == nil {
 			c.addError(fmt.Errorf("WithBackground: nil function: %w", ErrInvalid))
 			return
@@ -177,7 +177,7 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 // not archived.
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 	return restore(dir, backups, nodeID, func(ctx context.Context) (*backup.RestorePlan, error) {
-		return backup.Dir(backups).Open(ctx, "", t)
+		return backup.DirSource(backups).Open(ctx, "", t)
 	})
 }
 
@@ -245,14 +245,14 @@ func (s *Scheduler) Export(ctx context.Context, w io.Writer, from, to time.Time)
 
 // replay replays a recording from Export. It returns a read-only view of the final
 // state and the decisions that differ from the recording.
-func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Scheduler, changed []node.Difference, err error) {
+func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Scheduler, changed []node.ReplayMismatch, err error) {
 	defer annotate(&err, "replay")
 	defer func() {
 		if node.IsCorruption(err) {
-			err = &node.RemedyError{Err: err, Remedy: "export the recording again"}
+			err = &node.ErrorWithHint{Err: err, Remedy: "export the recording again"}
 		}
 	}()
-	cfg, err := newConfig(opts)
+	cfg, err := newSchedulerConfig(opts)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -267,7 +267,7 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 }
 
 // Expose internals to sibling packages without adding them to the public API.
-var _ = bridge.Register(bridge.Converters[*Scheduler, Option, Call, RunFilter, Run]{
+var _ = bridge.Register(bridge.TypeConverters[*Scheduler, Option, Call, RunFilter, Run]{
 	Node:  func(s *Scheduler) *node.Node { return componentsOf(s).node },
 	Calls: newEnqueue,
 	Call:  callOf,
@@ -280,12 +280,12 @@ var _ = bridge.Register(bridge.Converters[*Scheduler, Option, Call, RunFilter, R
 		}
 		return NewTask[json.RawMessage, json.RawMessage](name), nil
 	},
-	Codec:         func(o Option) worker.Codec { cfg, _ := newConfig([]Option{o}); return cfg.Codec }, // New reports the error
+	Codec:         func(o Option) worker.Codec { cfg, _ := newSchedulerConfig([]Option{o}); return cfg.Codec }, // New reports the error
 	Worker:        workerOf,
 	Override:      withOverrides,
 	InvalidOption: errorOption,
-	Offsite: func(create func() backup.Offsite) Option {
-		return option(func(c *config) { c.Offsite = create() })
+	Offsite: func(create func() backup.OffsiteUploader) Option {
+		return optionFunc(func(c *schedulerConfig) { c.Offsite = create() })
 	},
 
 	Query: func(s *Scheduler, f *RunFilter) *store.Query { return f.query(componentsOf(s).node.Replica.Now()) },
@@ -295,7 +295,7 @@ var _ = bridge.Register(bridge.Converters[*Scheduler, Option, Call, RunFilter, R
 		return err
 	},
 	Replay:   replay,
-	Settings: func(s *Scheduler) []bridge.Setting { return componentsOf(s).cfg.settings() },
+	Settings: func(s *Scheduler) []bridge.EffectiveOption { return componentsOf(s).cfg.settings() },
 })
 
 // check returns an error if the scheduler is nil or not accepting calls.

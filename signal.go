@@ -84,7 +84,7 @@ func (g Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption)
 // which misses a malformed timestamp, for example. It has no effect on other
 // steps, or until format level 2 is active.
 func ValidateAfterReturn() StepOption {
-	return stepOption(func(s *stepSettings) { s.validateAfterReturn = true })
+	return stepOptionFunc(func(s *stepSettings) { s.validateAfterReturn = true })
 }
 
 // decoder returns the validation for a wait whose handler uses the given codec.

@@ -432,12 +432,12 @@ type Demand struct {
 
 // MarshalJSON implements [json.Marshaler]. Durations are strings like "1m30s".
 func (d Demand) MarshalJSON() ([]byte, error) {
-	type plain Demand
+	type demandWithoutMarshaler Demand
 	return json.Marshal(struct {
-		plain
+		demandWithoutMarshaler
 		Oldest string `json:"oldest,omitempty"`
 		Work   string `json:"work,omitempty"`
-	}{plain(d), duration(d.Oldest), duration(d.Work)})
+	}{demandWithoutMarshaler(d), duration(d.Oldest), duration(d.Work)})
 }
 
 // Slots returns the total concurrency, including current runs, needed to start all
@@ -545,11 +545,11 @@ func (h Histogram) MarshalJSON() ([]byte, error) {
 
 // MarshalJSON implements [json.Marshaler]. State appears only in run events.
 func (e Event) MarshalJSON() ([]byte, error) {
-	type plain Event
+	type eventWithoutMarshaler Event
 	v := struct {
-		plain
+		eventWithoutMarshaler
 		State *RunState `json:"state,omitempty"`
-	}{plain: plain(e)}
+	}{eventWithoutMarshaler: eventWithoutMarshaler(e)}
 	if !e.Run.IsZero() {
 		v.State = &e.State
 	}

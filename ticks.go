@@ -125,7 +125,7 @@ func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) it
 	}
 }
 
-func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.View, error) {
+func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.TickReader, error) {
 	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
@@ -274,7 +274,7 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 // ticks ending at t.Until. See [WithOnFailed] for delivery guarantees;
 // [Scheduler.Ticks] is the authoritative record.
 func WithOnMissed(f func(ctx context.Context, schedule string, t Tick)) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnMissed: nil function: %w", ErrInvalid))
 		}

@@ -24,7 +24,7 @@ type Trigger struct {
 	id   string // ID of the owning schedule, if any; the default hash key
 	err  error
 
-	icsFiles []reconcile.ICSFile // see [reconcile.Definition]
+	icsFiles []reconcile.ICSFile // see [reconcile.ScheduleDefinition]
 }
 
 // A TriggerOption configures a [Trigger]. It is also a [ScheduleOption].
@@ -109,7 +109,7 @@ func Custom(name string, params any, opts ...TriggerOption) Trigger {
 //
 // f runs without locks, on one goroutine per schedule, and is abandoned after 5 seconds.
 func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, error)) Option {
-	return option(func(c *config) {
+	return optionFunc(func(c *schedulerConfig) {
 		c.addError(runspec.CheckName("trigger name", name))
 		switch {
 		case f == nil:
@@ -118,7 +118,7 @@ func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, err
 			c.addError(fmt.Errorf("trigger %q: %w", name, ErrDuplicate))
 		}
 		if c.Triggers == nil {
-			c.Triggers = make(map[string]triggereval.Func)
+			c.Triggers = make(map[string]triggereval.TriggerFactory)
 		}
 		c.Triggers[name] = f
 	})
@@ -201,7 +201,7 @@ func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
 	if t.err != nil {
 		return nil, t.err
 	}
-	rule, err := triggereval.Compile(&t.data, trigger.Env{ID: t.id})
+	rule, err := triggereval.Compile(&t.data, trigger.CompileEnv{ID: t.id})
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +223,7 @@ func (t Trigger) Lint(from time.Time) []Finding {
 		return nil
 	}
 	emptyCalendar := func(string) *store.Calendar { return new(store.Calendar) }
-	rule, err := trigger.Compile(&t.data, trigger.Env{ID: t.id, Calendar: emptyCalendar})
+	rule, err := trigger.Compile(&t.data, trigger.CompileEnv{ID: t.id, Calendar: emptyCalendar})
 	if err != nil || rule.Cron() == nil {
 		return nil
 	}
@@ -262,7 +262,7 @@ func (t Trigger) DescribeIn(lang cron.Lang) string {
 	return text
 }
 
-func (t Trigger) describe(lang cron.Lang, w triggerPhrases) string {
+func (t Trigger) describe(lang cron.Lang, w triggerDescriptionFormats) string {
 	switch t.data.Kind {
 	case store.TriggerEvery:
 		return fmt.Sprintf(w.every, lang.Duration(time.Duration(t.data.Every)))
@@ -289,20 +289,20 @@ func (t Trigger) describe(lang cron.Lang, w triggerPhrases) string {
 	return text
 }
 
-// triggerPhrases holds one language's format strings for describing triggers.
-type triggerPhrases struct {
+// triggerDescriptionFormats holds one language's format strings for describing triggers.
+type triggerDescriptionFormats struct {
 	every, after, afterAll, times, custom string // one per trigger kind
 	zone, jitter, except, workingDays     string // suffixes
 }
 
-func phrasesFor(lang cron.Lang) triggerPhrases {
+func phrasesFor(lang cron.Lang) triggerDescriptionFormats {
 	if lang == cron.Chinese {
-		return triggerPhrases{
+		return triggerDescriptionFormats{
 			every: "每 %s", after: "上次运行结束 %s后", afterAll: "在 %s 全部成功之后", times: "在 %d 个给定时间", custom: "由触发器 %s 决定",
 			zone: "（%s）", jitter: "，最多推迟 %s", except: "，有 %d 项排除", workingDays: "，含调休工作日",
 		}
 	}
-	return triggerPhrases{
+	return triggerDescriptionFormats{
 		every: "every %s", after: "%s after the previous run finishes", afterAll: "once %s have succeeded", times: "at given times (%d)", custom: "on custom trigger %s",
 		zone: " (%s)", jitter: ", delayed by up to %s", except: ", exclusions: %d", workingDays: ", and on extra working days",
 	}

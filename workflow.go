@@ -21,9 +21,9 @@ import (
 // the time.
 type StepOption interface{ applyStep(*stepSettings) }
 
-type stepOption func(*stepSettings)
+type stepOptionFunc func(*stepSettings)
 
-func (f stepOption) applyStep(s *stepSettings) { f(s) }
+func (f stepOptionFunc) applyStep(s *stepSettings) { f(s) }
 
 func (f runOption) applyStep(s *stepSettings) { s.run = append(s.run, f) }
 
@@ -33,7 +33,7 @@ type stepSettings struct {
 	step store.Step
 	err  error // first invalid option or need
 
-	repeat              workflow.RepeatPolicy
+	repeat              workflow.StepRerunPolicy
 	validateAfterReturn bool
 }
 
@@ -52,7 +52,7 @@ func newStepSettings(opts []StepOption) *stepSettings {
 // Needs starts a step only after the given steps have succeeded, in addition to
 // those whose results it receives. If any is unsuccessful, the step is skipped.
 func Needs(steps ...interface{ ID() RunID }) StepOption {
-	return stepOption(func(s *stepSettings) {
+	return stepOptionFunc(func(s *stepSettings) {
 		for _, other := range steps {
 			if f, ok := other.(AnyFuture); ok {
 				resolved, err := f.resolved()
@@ -66,7 +66,7 @@ func Needs(steps ...interface{ ID() RunID }) StepOption {
 }
 
 // Optional lets a [WithWorkflow] run succeed even if this step does not.
-func Optional() StepOption { return stepOption(func(s *stepSettings) { s.step.Optional = true }) }
+func Optional() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Optional = true }) }
 
 // Undo makes a step a compensation. It runs only after its run has failed or
 // was canceled, and only if all its needs have succeeded. Compensations run one
@@ -79,7 +79,7 @@ func Optional() StepOption { return stepOption(func(s *stepSettings) { s.step.Op
 // needs gives all executing steps ten minutes to finish before they are canceled.
 //
 // If a compensation fails, the others still run. See [FailedCleanup].
-func Undo() StepOption { return stepOption(func(s *stepSettings) { s.step.When = store.StepUndo }) }
+func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepUndo }) }
 
 // Finally makes a step run at the end of its run, whatever the outcome, in
 // sequence with the [Undo] steps. The steps that it needs count as cleaned up
@@ -91,7 +91,7 @@ func Undo() StepOption { return stepOption(func(s *stepSettings) { s.step.When =
 // succeeded. When the run fails or is canceled, a need that has started gets ten
 // minutes to finish before it is canceled too.
 func Finally() StepOption {
-	return stepOption(func(s *stepSettings) { s.step.When = store.StepFinally })
+	return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepFinally })
 }
 
 // Step declares a run of the task as a step of the calling handler's run, and
@@ -243,7 +243,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 	declared := make(map[string]Future[json.RawMessage], len(steps.All))
 	for _, s := range steps.All {
 		o := &stepSettings{step: store.Step{When: s.When, Optional: s.Optional}}
-		o.repeat = workflow.RepeatPolicy{KeepDependents: s.KeepDependents, WithNeeds: s.RepeatWithNeeds}
+		o.repeat = workflow.StepRerunPolicy{KeepDependents: s.KeepDependents, WithNeeds: s.RepeatWithNeeds}
 		for _, need := range s.Needs {
 			o.step.Needs = append(o.step.Needs, store.RunID(declared[need].id))
 		}

@@ -18,7 +18,7 @@ import (
 // It cannot be combined with Undo or Finally, and requires format level 2 (see
 // [ErrFormatLevel]).
 func UndoWithParent() StepOption {
-	return stepOption(func(s *stepSettings) { s.step.UndoWithParent = true })
+	return stepOptionFunc(func(s *stepSettings) { s.step.UndoWithParent = true })
 }
 
 // KeepDependents marks a step, such as acquiring a lock, whose cleanup by a
@@ -28,7 +28,7 @@ func UndoWithParent() StepOption {
 //
 // Unlike most options, it also applies to steps that already exist.
 func KeepDependents() StepOption {
-	return stepOption(func(s *stepSettings) { s.repeat.KeepDependents = true })
+	return stepOptionFunc(func(s *stepSettings) { s.repeat.KeepDependents = true })
 }
 
 // RepeatWithNeeds marks a step whose effect is lost when a [Finally] step cleans
@@ -39,7 +39,7 @@ func KeepDependents() StepOption {
 //
 // Unlike most options, it also applies to steps that already exist.
 func RepeatWithNeeds() StepOption {
-	return stepOption(func(s *stepSettings) { s.repeat.WithNeeds = true })
+	return stepOptionFunc(func(s *stepSettings) { s.repeat.WithNeeds = true })
 }
 
 // A FailedCleanup is an [Undo] or [Finally] step that failed permanently or

@@ -19,51 +19,51 @@ var errNoHandler = fmt.Errorf("not called by a handler of this scheduler: %w", E
 // inlineSettings are shared by all inline steps.
 var inlineSettings = newSettings("step")
 
-// A remoteWorkflowHost is a remote worker, whose handlers reach their steps over RPC.
-type remoteWorkflowHost interface {
+// A remoteWorkflowAdapter is a remote worker, whose handlers reach their steps over RPC.
+type remoteWorkflowAdapter interface {
 	Client
 	StepLog(x *worker.Execution) workflow.StepLog
 	MaxPayload() int
 }
 
-// A workflowHost connects the steps of an attempt to the public API. It implements
-// [workflow.Host].
-type workflowHost struct {
-	*workflow.Flow
+// A workflowAdapter connects the steps of an attempt to the public API. It implements
+// [workflow.APIAdapter].
+type workflowAdapter struct {
+	*workflow.StepTracker
 	attempt    *worker.Execution
 	client     Client
 	log        workflow.StepLog
 	maxPayload int
 }
 
-// flowOf returns the calling handler's workflowHost, creating it on first use.
-func flowOf(ctx context.Context) (*workflowHost, error) {
+// flowOf returns the calling handler's workflowAdapter, creating it on first use.
+func flowOf(ctx context.Context) (*workflowAdapter, error) {
 	x := worker.Current(ctx)
 	if x == nil {
 		return nil, errNoHandler
 	}
-	if f, ok := x.Flow(nil).(*workflowHost); ok {
+	if f, ok := x.Flow(nil).(*workflowAdapter); ok {
 		return f, nil
 	}
 	if x.Run().Spec.AtMostOnce {
 		return nil, runspec.ErrAtMostOnceWorkflow
 	}
 
-	f := &workflowHost{attempt: x}
+	f := &workflowAdapter{attempt: x}
 	switch host := x.Host().(type) {
 	case *Scheduler:
 		f.client, f.log, f.maxPayload = host, componentsOf(host).node.Runs.StepLog(x.ID()), componentsOf(host).cfg.MaxPayload
-	case remoteWorkflowHost:
+	case remoteWorkflowAdapter:
 		f.client, f.log, f.maxPayload = host, host.StepLog(x), host.MaxPayload()
 	default:
 		return nil, errNoHandler
 	}
-	f.Flow = workflow.NewFlow(x, f.log, f)
+	f.StepTracker = workflow.NewStepTracker(x, f.log, f)
 	f.UseReplayer(ctx)
-	return x.Flow(func() any { return f }).(*workflowHost), nil
+	return x.Flow(func() any { return f }).(*workflowAdapter), nil
 }
 
-func (f *workflowHost) Result(ctx context.Context, step *store.Run) ([]byte, error) {
+func (f *workflowAdapter) Result(ctx context.Context, step *store.Run) ([]byte, error) {
 	switch {
 	case step.More == nil:
 		return nil, nil
@@ -78,15 +78,15 @@ func (f *workflowHost) Result(ctx context.Context, step *store.Run) ([]byte, err
 	return run.Result, err
 }
 
-func (*workflowHost) Failure(step *store.Run) error { return newRunError(ended(step)) }
-func (*workflowHost) ValueSpec() *store.Spec        { return &inlineSettings.spec }
-func (f *workflowHost) MaxPayload() int             { return f.maxPayload }
+func (*workflowAdapter) Failure(step *store.Run) error { return newRunError(ended(step)) }
+func (*workflowAdapter) ValueSpec() *store.Spec        { return &inlineSettings.spec }
+func (f *workflowAdapter) MaxPayload() int             { return f.maxPayload }
 
-func (*workflowHost) FailureWithCause(step *store.Run, cause error) error {
+func (*workflowAdapter) FailureWithCause(step *store.Run, cause error) error {
 	return &RunError{Run: RunID(step.ID), Err: cause}
 }
 
-func (*workflowHost) AttemptError(err error) error {
+func (*workflowAdapter) AttemptError(err error) error {
 	if busy, ok := errors.AsType[*OverloadedError](toPublicError(err)); ok && busy.RetryAfter > 0 {
 		return worker.Snooze(busy.RetryAfter)
 	}
@@ -114,7 +114,7 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 }
 
 // newStep validates a call and converts it to a step.
-func (f *workflowHost) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
+func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
 	if err := cmp.Or(o.err, call.check(f.maxPayload), runspec.CheckName("step name", name)); err != nil {
 		return n, nil, err
 	}
@@ -143,7 +143,7 @@ func (f *workflowHost) newStep(ctx context.Context, name string, call Call, o *s
 		return n, nil, err
 	}
 
-	if o.repeat != (workflow.RepeatPolicy{}) {
+	if o.repeat != (workflow.StepRerunPolicy{}) {
 		f.SetRepeatPolicy(name, o.repeat)
 	}
 	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
@@ -158,7 +158,7 @@ func (f *workflowHost) newStep(ctx context.Context, name string, call Call, o *s
 
 // encodeInput applies the codec to the input of a step. A reference to the
 // result of another step stays readable.
-func (f *workflowHost) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
+func (f *workflowAdapter) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
 	if f.client.Codec() == nil || bytes.HasPrefix(call.input, []byte(resultOf)) {
 		return call.input, nil
 	}
@@ -173,7 +173,7 @@ func (f *workflowHost) encodeInput(ctx context.Context, name string, call Call) 
 	return f.encode(ctx, r, call.input)
 }
 
-func (f *workflowHost) EncodeResult(ctx context.Context, value []byte) ([]byte, error) {
+func (f *workflowAdapter) EncodeResult(ctx context.Context, value []byte) ([]byte, error) {
 	if f.client.Codec() == nil {
 		return value, nil
 	}
@@ -182,7 +182,7 @@ func (f *workflowHost) EncodeResult(ctx context.Context, value []byte) ([]byte, 
 
 // encode applies the codec. A handler that has timed out or was canceled may
 // still record inline results and declare cleanup.
-func (f *workflowHost) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
+func (f *workflowAdapter) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
 	lasting, cancel := f.attempt.Lasting(ctx)
 	defer cancel()
 	data, err := worker.Seal(lasting, f.client.Codec(), r, plain)
@@ -198,7 +198,7 @@ func (f *workflowHost) encode(ctx context.Context, r Run, plain []byte) ([]byte,
 
 // undecodable reports a step result that this release cannot decode. The run is
 // retried without using an attempt, since another release may succeed.
-func (f *workflowHost) undecodable(step string, err error) error {
+func (f *workflowAdapter) undecodable(step string, err error) error {
 	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
 }
 
@@ -207,7 +207,7 @@ type continueAsNewError struct{ next store.Continuation }
 
 func (*continueAsNewError) Error() string { return "scheduler: continue as new" }
 
-func (f *workflowHost) newContinuation(ctx context.Context, call Call) (*continueAsNewError, error) {
+func (f *workflowAdapter) newContinuation(ctx context.Context, call Call) (*continueAsNewError, error) {
 	switch err := call.check(f.maxPayload); {
 	case err != nil:
 		return nil, Permanent(err)
@@ -230,7 +230,7 @@ func (f *workflowHost) newContinuation(ctx context.Context, call Call) (*continu
 }
 
 // finish completes the attempt after its handler has returned err.
-func (f *workflowHost) finish(ctx context.Context, err error) (continued bool, _ error) {
+func (f *workflowAdapter) finish(ctx context.Context, err error) (continued bool, _ error) {
 	if c, ok := errors.AsType[*continueAsNewError](err); ok && !c.next.Run.IsZero() { // zero if replayed from an inline step
 		err = f.Finish(ctx, nil, &c.next)
 		return err == nil, err

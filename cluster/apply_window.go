@@ -2,13 +2,13 @@ package cluster
 
 import "github.com/hashicorp/raft"
 
-// An applyWindow limits the committed entries that a follower holds in memory.
+// An applyBacklogLimiter limits the committed entries that a follower holds in memory.
 //
 // Raft reads entries as soon as it learns that they are committed, and queues
 // thousands regardless of their size. A follower that receives a backlog faster
 // than it can flush would hold all of it, so it learns the commit index gradually.
 // Replication is not delayed, and the leader repeats the index even when idle.
-type applyWindow struct {
+type applyBacklogLimiter struct {
 	last  uint64  // last index measured
 	sizes []int64 // of the unapplied entries that end at last
 	bytes int64   // sum of sizes
@@ -22,7 +22,7 @@ const (
 )
 
 // limit returns the commit index to report to Raft, which is at most commit.
-func (w *applyWindow) limit(log raft.LogStore, applied, commit uint64) uint64 {
+func (w *applyBacklogLimiter) limit(log raft.LogStore, applied, commit uint64) uint64 {
 	if commit <= applied+applyWindowEntries {
 		return commit
 	}

@@ -84,7 +84,7 @@ const MaxHeldBack = 1 << 30
 
 // truncationLimit returns the index up to which the log may be truncated: durable,
 // the index flushed to Storage, or less if entries still await archiving.
-func (n *Node) truncationLimit(g *guardedLog, durable uint64) uint64 {
+func (n *Node) truncationLimit(g *faultHandlingLogStore, durable uint64) uint64 {
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
 		return durable
 	}

@@ -125,7 +125,7 @@ func expectPreamble(r io.Reader, accepted ...authPreamble) (int, error) {
 
 // verifyCertificate checks a dialer's certificate against its claimed identity,
 // since the CA may also sign for other services.
-func (l *connManager) verifyCertificate(conn *tls.Conn, h *hello) error {
+func (l *connManager) verifyCertificate(conn *tls.Conn, h *handshakeRequest) error {
 	t := l.cfg.TLS
 	if t == nil || t.InsecureSkipVerify {
 		return nil // covered by the secret or by custom verification

@@ -6,16 +6,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-type authorKey struct{}
+type authorContextKey struct{}
 
 // By returns a context that attributes changes to a. The caller must not modify a
 // afterward.
 func By(ctx context.Context, a *store.Author) context.Context {
-	return context.WithValue(ctx, authorKey{}, a)
+	return context.WithValue(ctx, authorContextKey{}, a)
 }
 
 // AuthorOf returns the author set by [By], or nil.
 func AuthorOf(ctx context.Context) *store.Author {
-	a, _ := ctx.Value(authorKey{}).(*store.Author)
+	a, _ := ctx.Value(authorContextKey{}).(*store.Author)
 	return a
 }

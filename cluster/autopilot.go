@@ -14,17 +14,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// autopilot maintains the cluster from the leader. It records member metadata,
+// raftAutopilot maintains the cluster from the leader. It records member metadata,
 // promotes caught-up nodes, removes dead ones, and transfers leadership when the
 // local disk or clock is faulty.
-type autopilot struct {
+type raftAutopilot struct {
 	*Node
 	inst *raftInstance
 }
 
 const autopilotInterval = 500 * time.Millisecond
 
-func (c *autopilot) run(ctx context.Context) {
+func (c *raftAutopilot) run(ctx context.Context) {
 	ticker := time.NewTicker(autopilotInterval)
 	defer ticker.Stop()
 
@@ -42,7 +42,7 @@ func (c *autopilot) run(ctx context.Context) {
 
 // reconcile runs one maintenance pass. It checks the disk first because the other
 // steps need to write.
-func (c *autopilot) reconcile(ctx context.Context) error {
+func (c *raftAutopilot) reconcile(ctx context.Context) error {
 	if err := c.membership.busy.lock(ctx); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (c *autopilot) reconcile(ctx context.Context) error {
 
 // pendingUpdate returns a command that brings the replicated cluster metadata up to
 // date, or nil if it is current.
-func (c *autopilot) pendingUpdate(meta *store.Meta, members raft.Configuration) *store.SetCluster {
+func (c *raftAutopilot) pendingUpdate(meta *store.Meta, members raft.Configuration) *store.SetCluster {
 	set := new(store.SetCluster)
 	if meta.Cluster == "" {
 		set.ID = uuid.NewString()
@@ -101,7 +101,7 @@ func (c *autopilot) pendingUpdate(meta *store.Meta, members raft.Configuration) 
 
 // recordOf builds a member's metadata from its latest status report. It returns the
 // stored metadata if the report is stale or from another data directory.
-func (c *autopilot) recordOf(id string, meta *store.Meta) store.NodeRecord {
+func (c *raftAutopilot) recordOf(id string, meta *store.Meta) store.NodeRecord {
 	if id == c.cfg.ID {
 		return c.record()
 	}
@@ -114,7 +114,7 @@ func (c *autopilot) recordOf(id string, meta *store.Meta) store.NodeRecord {
 }
 
 // logContact logs changes in the reachability of members.
-func (c *autopilot) logContact(members raft.Configuration) {
+func (c *raftAutopilot) logContact(members raft.Configuration) {
 	was := c.contacts.silent
 	c.contacts.silent = make(map[string]bool)
 	for _, s := range members.Servers {
@@ -137,7 +137,7 @@ const (
 )
 
 // promote turns caught-up non-voters into voters.
-func (c *autopilot) promote(ctx context.Context, meta *store.Meta, members raft.Configuration) error {
+func (c *raftAutopilot) promote(ctx context.Context, meta *store.Meta, members raft.Configuration) error {
 	for _, s := range members.Servers {
 		rec, known := meta.Node(string(s.ID))
 		reported, ok := c.contacts.recent(string(s.ID))
@@ -156,7 +156,7 @@ func (c *autopilot) promote(ctx context.Context, meta *store.Meta, members raft.
 }
 
 // removeDead removes at most one node that has been unreachable for RemoveDead.
-func (c *autopilot) removeDead(ctx context.Context, members raft.Configuration) error {
+func (c *raftAutopilot) removeDead(ctx context.Context, members raft.Configuration) error {
 	bound := c.cfg.Cluster.RemoveDead
 	if bound == 0 {
 		return nil
@@ -179,7 +179,7 @@ func (c *autopilot) removeDead(ctx context.Context, members raft.Configuration) 
 
 // checkClock transfers leadership if the local wall clock, which drives cron ticks,
 // is more than MaxClockSkew from the cluster median.
-func (c *autopilot) checkClock(ctx context.Context, members raft.Configuration) error {
+func (c *raftAutopilot) checkClock(ctx context.Context, members raft.Configuration) error {
 	bound := int64(c.cfg.Cluster.MaxClockSkew)
 	offsets := []int64{0}
 	for _, s := range members.Servers {
@@ -201,7 +201,7 @@ func (c *autopilot) checkClock(ctx context.Context, members raft.Configuration) 
 
 // checkDisk transfers leadership to a voter with a working disk if Storage is
 // failing, since this leader would reject the calls of every node.
-func (c *autopilot) checkDisk(ctx context.Context, members raft.Configuration) error {
+func (c *raftAutopilot) checkDisk(ctx context.Context, members raft.Configuration) error {
 	if c.flusher.failure() == nil {
 		return nil
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// batcher implements group commit. An entry costs one fsync and one round trip
+// commandBatcher implements group commit. An entry costs one fsync and one round trip
 // however many commands it holds, so the next batch accumulates while the previous
 // one is written. An idle node commits a single command immediately.
 //
-//	callers ─▶ callQueue ─▶ sender: take, stamp, Prepare, encode ─▶ Raft
+//	callers ─▶ proposalQueue ─▶ sender: take, stamp, Prepare, encode ─▶ Raft
 //	   ▲                                                             │
 //	   └───────────────── apply goroutine: deliver ◀─────────────────┘
 //
@@ -27,65 +27,65 @@ import (
 // results; a sender reports only failures.
 //
 // DESIGN.md lists the rejected alternatives.
-type batcher struct {
+type commandBatcher struct {
 	node *Node
 
 	wakeup wakeSignal    // there may be something to send
 	quit   chan struct{} // closed to stop the senders
 
 	mu           sync.Mutex
-	intake       callQueue  // calls that add work
-	reports      callQueue  // calls exempt from backpressure
-	kicked       bool       // Kick requested an entry
-	raft         *raft.Raft // nil unless this node is the leader
-	remote       *peerConn  // connection to the leader, or nil
-	rejectErr    error      // returned while raft and remote are nil
-	inflight     []*batch
-	drained      chan struct{} // closed when inflight becomes empty, if not nil
-	senders      *batchSenders // nil before start
-	lastReleased chan struct{} // released channel of this group's last batch, or nil
-	progress     intakeProgress
+	intake       proposalQueue // calls that add work
+	reports      proposalQueue // calls exempt from backpressure
+	kicked       bool          // Kick requested an entry
+	raft         *raft.Raft    // nil unless this node is the leader
+	remote       *peerConn     // connection to the leader, or nil
+	rejectErr    error         // returned while raft and remote are nil
+	inflight     []*proposalBatch
+	drained      chan struct{}    // closed when inflight becomes empty, if not nil
+	senders      *batchSenderPool // nil before start
+	lastReleased chan struct{}    // released channel of this group's last batch, or nil
+	progress     proposalQueueProgress
 
 	commitLatency atomic.Int64 // moving average, ns
-	pool          sync.Pool    // of *pendingCall
+	pool          sync.Pool    // of *pendingProposal
 }
 
-// batchSenders is a set of goroutines that take turns submitting batches. When a
+// batchSenderPool is a set of goroutines that take turns submitting batches. When a
 // hung disk blocks them inside Raft, a new group takes over so that calls can be forwarded.
-type batchSenders struct {
+type batchSenderPool struct {
 	token   chan struct{} // held while building and submitting an entry
 	retired chan struct{} // closed when another group takes over
 }
 
-// callQueue holds calls waiting to be batched.
-type callQueue struct {
-	waiters []*pendingCall
+// proposalQueue holds calls waiting to be batched.
+type proposalQueue struct {
+	waiters []*pendingProposal
 	bytes   int
 	taken   int // number of batches that took from the queue
 }
 
-// maxWaitingBytes limits the memory a callQueue can use while the disk hangs.
+// maxWaitingBytes limits the memory a proposalQueue can use while the disk hangs.
 const maxWaitingBytes = 64 << 20
 
-// pendingCall is a proposed command awaiting its result. Values are pooled.
-type pendingCall struct {
+// pendingProposal is a proposed command awaiting its result. Values are pooled.
+type pendingProposal struct {
 	cmd    store.Command
 	size   int
 	adds   bool // see addsWork
-	queued bool // in a callQueue; guarded by batcher.mu
-	done   chan callResult
+	queued bool // in a proposalQueue; guarded by batcher.mu
+	done   chan proposalResult
 }
 
-type callResult struct {
+type proposalResult struct {
 	result store.Result
 	err    error
 }
 
-// batch is an in-flight log entry. Its body holds the callers' commands in order,
+// proposalBatch is an in-flight log entry. Its body holds the callers' commands in order,
 // followed by those that the Prepare hook added.
-type batch struct {
+type proposalBatch struct {
 	body      store.Batch
-	waiters   []*pendingCall
+	waiters   []*pendingProposal
 	data      []byte // the encoding submitted to Raft
 	started   time.Time
 	claimed   bool // results will be delivered; guarded by batcher.mu
@@ -94,15 +94,15 @@ type batch struct {
 	released chan struct{} // closed on claim or failure, so the next entry may be written
 }
 
-func newBatcher(n *Node) *batcher {
-	b := &batcher{node: n, rejectErr: ErrNotLeader, wakeup: newWakeSignal(), quit: make(chan struct{})}
-	b.pool.New = func() any { return &pendingCall{done: make(chan callResult, 1)} } // buffered so delivery never blocks
+func newCommandBatcher(n *Node) *commandBatcher {
+	b := &commandBatcher{node: n, rejectErr: ErrNotLeader, wakeup: newWakeSignal(), quit: make(chan struct{})}
+	b.pool.New = func() any { return &pendingProposal{done: make(chan proposalResult, 1)} } // buffered so delivery never blocks
 	return b
 }
 
 // start launches new sender goroutines and tells any previous senders to exit.
-func (b *batcher) start() {
-	s := &batchSenders{token: make(chan struct{}, 1), retired: make(chan struct{})}
+func (b *commandBatcher) start() {
+	s := &batchSenderPool{token: make(chan struct{}, 1), retired: make(chan struct{})}
 	s.token <- struct{}{}
 
 	b.mu.Lock()
@@ -120,9 +120,9 @@ func (b *batcher) start() {
 
 // abandon fails the in-flight batches with err and starts new senders. It is used
 // when the log hangs, since Raft may never resolve those batches.
-func (b *batcher) abandon(err error) {
+func (b *commandBatcher) abandon(err error) {
 	b.mu.Lock()
-	var left []*batch
+	var left []*proposalBatch
 	for _, bt := range b.inflight {
 		if bt.data != nil && !bt.claimed && !bt.abandoned { // forwarded batches have no data and are unaffected
 			bt.abandoned = true
@@ -138,7 +138,7 @@ func (b *batcher) abandon(err error) {
 }
 
 // propose queues a command and waits for its result.
-func (b *batcher) propose(ctx context.Context, cmd store.Command) (store.Result, error) {
+func (b *commandBatcher) propose(ctx context.Context, cmd store.Command) (store.Result, error) {
 	if err := ctx.Err(); err != nil {
 		return store.Result{}, err
 	}
@@ -169,7 +169,7 @@ func (b *batcher) propose(ctx context.Context, cmd store.Command) (store.Result,
 	}
 }
 
-func (b *batcher) release(w *pendingCall) {
+func (b *commandBatcher) release(w *pendingProposal) {
 	w.cmd = store.Command{}
 	b.pool.Put(w)
 }
@@ -233,12 +233,12 @@ func sizeOfSteps(a *store.AddSteps) int {
 
 // enqueue queues a call. Forwarded calls are never forwarded again. It fails with
 // ErrTooLarge, ErrOverloaded, ErrStorage, ErrNotLeader, ErrParked or ErrClosed.
-func (b *batcher) enqueue(cmd store.Command, forwarded bool) (*pendingCall, error) {
+func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingProposal, error) {
 	size, err := sizeOf(&cmd)
 	if err != nil {
 		return nil, err
 	}
-	w := b.pool.Get().(*pendingCall)
+	w := b.pool.Get().(*pendingProposal)
 	w.cmd, w.size, w.adds = cmd, size, addsWork(cmd.Kind)
 
 	var busy *OverloadedError
@@ -258,7 +258,7 @@ func (b *batcher) enqueue(cmd store.Command, forwarded bool) (*pendingCall, erro
 
 // admit queues a call and reports whether the queue was empty. A non-nil busy
 // rejects the call, unless the call will be forwarded to the leader.
-func (b *batcher) admit(w *pendingCall, forwarded bool, busy *OverloadedError) (first bool, err error) {
+func (b *commandBatcher) admit(w *pendingProposal, forwarded bool, busy *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.failure()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -283,7 +283,7 @@ func (b *batcher) admit(w *pendingCall, forwarded bool, busy *OverloadedError) (
 	return len(l.waiters) == 1, nil
 }
 
-func (b *batcher) queueOf(w *pendingCall) *callQueue {
+func (b *commandBatcher) queueOf(w *pendingProposal) *proposalQueue {
 	if w.adds {
 		return &b.intake
 	}
@@ -291,7 +291,7 @@ func (b *batcher) queueOf(w *pendingCall) *callQueue {
 }
 
 // kick makes the leader build a batch, and so call Prepare, even if no call is queued.
-func (b *batcher) kick() {
+func (b *commandBatcher) kick() {
 	b.mu.Lock()
 	updated := b.raft != nil && !b.kicked
 	b.kicked = b.kicked || updated
@@ -303,7 +303,7 @@ func (b *batcher) kick() {
 }
 
 // overloadedLocked returns the error for a full queue, with a retry estimate.
-func (b *batcher) overloadedLocked(w *pendingCall) error {
+func (b *commandBatcher) overloadedLocked(w *pendingProposal) error {
 	entries := int64(b.queueOf(w).bytes/b.node.cfg.MaxBatchBytes + 1)
 	delay := min(max(time.Duration(entries*b.commitLatency.Load()), 10*time.Millisecond), 5*time.Second)
 
@@ -314,14 +314,14 @@ func (b *batcher) overloadedLocked(w *pendingCall) error {
 }
 
 // load returns the number of queued calls and in-flight entries.
-func (b *batcher) load() (waiting, inflight int) {
+func (b *commandBatcher) load() (waiting, inflight int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.intake.waiters) + len(b.reports.waiters), len(b.inflight)
 }
 
 // withdraw removes w from its queue and reports whether it was still queued.
-func (b *batcher) withdraw(w *pendingCall) bool {
+func (b *commandBatcher) withdraw(w *pendingProposal) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -337,9 +337,9 @@ func (b *batcher) withdraw(w *pendingCall) bool {
 }
 
 // drain removes and returns all queued calls.
-func (l *callQueue) drain() []*pendingCall {
+func (l *proposalQueue) drain() []*pendingProposal {
 	waiters := l.waiters
-	*l = callQueue{}
+	*l = proposalQueue{}
 	for _, w := range waiters {
 		w.queued = false
 	}

@@ -32,9 +32,9 @@ func TestSizeOf_ApproximatesSteps(t *testing.T) {
 
 // An idle batcher must not pin its last entry, which may be megabytes.
 func TestBatcher_DoesNotRetainSubmittedBatch(t *testing.T) {
-	b, s := newBatcher(new(Node)), new(batchSenders)
+	b, s := newCommandBatcher(new(Node)), new(batchSenderPool)
 	b.senders = s
-	bt := &batch{released: make(chan struct{})}
+	bt := &proposalBatch{released: make(chan struct{})}
 	stored := weak.Make(bt)
 	if !b.markSubmitted(s, bt, []byte("entry")) {
 		t.Fatal("markSubmitted = false, want true")

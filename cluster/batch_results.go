@@ -13,7 +13,7 @@ import (
 // claim returns the in-flight batch whose encoding is data, or nil if another node
 // proposed the entry. The caller must deliver its results. Batches are matched by
 // the address of their data.
-func (b *batcher) claim(data []byte) *batch {
+func (b *commandBatcher) claim(data []byte) *proposalBatch {
 	if len(data) == 0 {
 		return nil
 	}
@@ -33,9 +33,9 @@ func (b *batcher) claim(data []byte) *batch {
 }
 
 // deliver sends the results of a claimed batch to its callers.
-func (b *batcher) deliver(bt *batch, results []store.Result) {
+func (b *commandBatcher) deliver(bt *proposalBatch, results []store.Result) {
 	for i, w := range bt.waiters {
-		w.done <- callResult{result: results[i]}
+		w.done <- proposalResult{result: results[i]}
 	}
 
 	took := time.Since(bt.started)
@@ -47,7 +47,7 @@ func (b *batcher) deliver(bt *batch, results []store.Result) {
 
 // finish removes bt from the in-flight list. If its entry was not applied, finish
 // fails its callers with err and returns true; the entry may still commit later.
-func (b *batcher) finish(bt *batch, err error) (dropped bool) {
+func (b *commandBatcher) finish(bt *proposalBatch, err error) (dropped bool) {
 	b.mu.Lock()
 	claimed, left := bt.claimed, bt.abandoned
 	if !claimed {
@@ -68,11 +68,11 @@ func (b *batcher) finish(bt *batch, err error) (dropped bool) {
 	return !claimed
 }
 
-func (bt *batch) fail(err error) { failAll(bt.waiters, err) }
+func (bt *proposalBatch) fail(err error) { failAll(bt.waiters, err) }
 
-func failAll(waiters []*pendingCall, err error) {
+func failAll(waiters []*pendingProposal, err error) {
 	for _, w := range waiters {
-		w.done <- callResult{err: err}
+		w.done <- proposalResult{err: err}
 	}
 }
 
@@ -91,7 +91,7 @@ func classify(err error) error {
 }
 
 // lead starts sending batches to r and requests an initial call to Prepare.
-func (b *batcher) lead(r *raft.Raft) {
+func (b *commandBatcher) lead(r *raft.Raft) {
 	b.mu.Lock()
 	b.raft, b.rejectErr, b.kicked = r, nil, true
 	b.mu.Unlock()
@@ -100,9 +100,9 @@ func (b *batcher) lead(r *raft.Raft) {
 }
 
 // reject fails queued and future calls with err. In-flight batches continue.
-func (b *batcher) reject(err error) {
+func (b *commandBatcher) reject(err error) {
 	b.mu.Lock()
-	var waiting []*pendingCall
+	var waiting []*pendingProposal
 	if b.raft != nil || b.remote == nil || !errors.Is(err, ErrNotLeader) { // otherwise they are forwarded
 		waiting = append(b.reports.drain(), b.intake.drain()...)
 	}
@@ -114,9 +114,9 @@ func (b *batcher) reject(err error) {
 
 // rejectThrottled fails the calls held back by Storage backpressure, unless they
 // can be forwarded to the leader.
-func (b *batcher) rejectThrottled(err error) {
+func (b *commandBatcher) rejectThrottled(err error) {
 	b.mu.Lock()
-	var held []*pendingCall
+	var held []*pendingProposal
 	if b.raft != nil || b.remote == nil {
 		held = b.intake.drain()
 	}
@@ -128,7 +128,7 @@ func (b *batcher) rejectThrottled(err error) {
 
 // idle returns a channel that is closed once no batch is in flight. Call reject
 // first, so that no new batch starts.
-func (b *batcher) idle() <-chan struct{} {
+func (b *commandBatcher) idle() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 

@@ -144,7 +144,7 @@ func (f *bootstrapper) discover(ctx context.Context) (initial []store.NodeRecord
 type dialResult struct {
 	peer Peer
 	conn net.Conn // nil after an error
-	w    welcome
+	w    handshakeResponse
 	err  error
 }
 
@@ -255,7 +255,7 @@ func (f *bootstrapper) blocker(reported *discoveryResult) string {
 
 // requestJoin requests membership from the leader named in w, reusing conn if its
 // peer is the leader.
-func (f *bootstrapper) requestJoin(ctx context.Context, conn net.Conn, w *welcome) (text string, done bool) {
+func (f *bootstrapper) requestJoin(ctx context.Context, conn net.Conn, w *handshakeResponse) (text string, done bool) {
 	if w.Leader == "" {
 		return "no known leader", false
 	}
@@ -309,7 +309,7 @@ func (f *bootstrapper) loadInitialMembers(log LogStore) error {
 
 // includes reports whether the sender of h is an initial member of the cluster and
 // still has its original data directory.
-func (f *bootstrapper) includes(h *hello) bool {
+func (f *bootstrapper) includes(h *handshakeRequest) bool {
 	return f.joined.Load() && slices.ContainsFunc(f.initialMembers, func(r store.NodeRecord) bool {
 		return r.ID == h.From && r.Incarnation == h.Incarnation
 	})

@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// callServer handles one follower's status frames, calls and queries on the leader.
-type callServer struct {
+// forwardingServer handles one follower's status frames, calls and queries on the leader.
+type forwardingServer struct {
 	node *Node
 	from string // ID of the follower
 	conn net.Conn
@@ -26,7 +26,7 @@ const maxConcurrentRequests = 8
 
 // serveCalls serves a follower until the connection closes.
 func (n *Node) serveCalls(conn net.Conn, from string) {
-	s := &callServer{node: n, from: from, conn: conn, out: newFrameWriter(conn), slot: make(chan struct{}, maxConcurrentRequests)}
+	s := &forwardingServer{node: n, from: from, conn: conn, out: newFrameWriter(conn), slot: make(chan struct{}, maxConcurrentRequests)}
 	for {
 		kind, body, err := receiveFrame(conn)
 		if err != nil {
@@ -43,7 +43,7 @@ func (n *Node) serveCalls(conn net.Conn, from string) {
 
 // handleFrame handles a status report or request from the follower. Requests are
 // served concurrently, so that a batch can queue while an earlier batch commits.
-func (s *callServer) handleFrame(kind frameKind, body []byte) error {
+func (s *forwardingServer) handleFrame(kind frameKind, body []byte) error {
 	switch kind { //nolint:exhaustive // only the dialer receives the other kinds
 	case frameStatus:
 		var status peerStatus
@@ -57,14 +57,14 @@ func (s *callServer) handleFrame(kind frameKind, body []byte) error {
 		})
 		return nil
 
-	case frameCalls:
-		req := new(callsRequest)
+	case frameForwardRequest:
+		req := new(forwardRequest)
 		if err := parseFrame(body, req); err != nil {
 			return err
 		}
 		s.slot <- struct{}{}
 		s.work.Go(func() {
-			s.reply(frameCallsReply, s.handleRequest(req))
+			s.reply(frameForwardResponse, s.handleRequest(req))
 			<-s.slot
 		})
 		return nil
@@ -72,12 +72,12 @@ func (s *callServer) handleFrame(kind frameKind, body []byte) error {
 	return fmt.Errorf("%w: unexpected frame type %d", errFrame, kind)
 }
 
-func (s *callServer) reply(kind frameKind, body marshaler) {
+func (s *forwardingServer) reply(kind frameKind, body msgpMarshaler) {
 	_ = s.out.send(kind, body) // a failure also ends the read loop
 }
 
-func (s *callServer) handleRequest(req *callsRequest) *callsReply {
-	reply := &callsReply{ID: req.ID}
+func (s *forwardingServer) handleRequest(req *forwardRequest) *forwardResponse {
+	reply := &forwardResponse{ID: req.ID}
 	var err error
 	switch {
 	case req.Read:
@@ -93,10 +93,10 @@ func (s *callServer) handleRequest(req *callsRequest) *callsReply {
 }
 
 // commit queues all forwarded calls before waiting for any, so that they share log entries.
-func (s *callServer) commit(calls [][]byte) []callOutcome {
+func (s *forwardingServer) commit(calls [][]byte) []forwardedCommandResult {
 	b := s.node.batcher
-	outcomes, results := make([]callOutcome, len(calls)), make([]store.Result, len(calls))
-	waiters := make([]*pendingCall, len(calls))
+	outcomes, results := make([]forwardedCommandResult, len(calls)), make([]store.Result, len(calls))
+	waiters := make([]*pendingProposal, len(calls))
 	for i, call := range calls {
 		body, err := store.DecodeBatch(call)
 		if err == nil && len(body.Commands) != 1 {
@@ -153,7 +153,7 @@ func failureOf(err error) uint8 {
 	}
 }
 
-func (o *callOutcome) fail(err error) {
+func (o *forwardedCommandResult) fail(err error) {
 	o.Failure = failureOf(err)
 	if err == nil {
 		return
@@ -171,7 +171,7 @@ func (o *callOutcome) fail(err error) {
 }
 
 // err reconstructs the error from its wire form.
-func (o *callOutcome) err() error {
+func (o *forwardedCommandResult) err() error {
 	switch o.Failure {
 	case failNone:
 		return nil

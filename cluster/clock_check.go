@@ -12,12 +12,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// clockCheck verifies a leader's wall clock against its peers.
+// clockSkewChecker verifies a leader's wall clock against its peers.
 //
 // The leader's wall clock drives cron ticks and, after a full cluster restart,
 // measures the downtime. Elapsed time never moves backward, so a clock that is
 // briefly years ahead would irreversibly start or expire every delayed run.
-type clockCheck struct {
+type clockSkewChecker struct {
 	node *Node
 	inst *raftInstance
 }
@@ -26,7 +26,7 @@ type clockCheck struct {
 // leadership if a quorum agrees on a different time. Peers are queried only if the
 // clock disagrees with the previous leader's, because a dead peer takes
 // probeTimeout to fail.
-func (c *clockCheck) beforeLeading() (leads, verified bool) {
+func (c *clockSkewChecker) beforeLeading() (leads, verified bool) {
 	n, members := c.node, c.inst.members()
 	if n.conns == nil || soleVoter(members, n.cfg.ID) {
 		return true, isSynchronized(n.cfg.Clock)
@@ -59,7 +59,7 @@ const (
 // settleLeap waits until the wall clock can be trusted, then corrects the estimated
 // downtime (the leap) that was added to elapsed time after a full cluster restart.
 // It returns early if leadership of term ends.
-func (c *clockCheck) settleLeap(term uint64) {
+func (c *clockSkewChecker) settleLeap(term uint64) {
 	n := c.node
 	ticker := time.NewTicker(clockCheckInterval)
 	defer ticker.Stop()
@@ -94,7 +94,7 @@ func (c *clockCheck) settleLeap(term uint64) {
 // baseline returns the timestamps from which to measure downtime. Only a sole voter
 // uses the last synchronized reading: in a larger cluster it may be from an old
 // leader, and peers have verified the later timestamps.
-func (c *clockCheck) baseline() *store.Meta {
+func (c *clockSkewChecker) baseline() *store.Meta {
 	n := c.node
 	meta := n.replica.meta()
 	if n.conns != nil && !soleVoter(c.inst.members(), n.cfg.ID) {
@@ -105,7 +105,7 @@ func (c *clockCheck) baseline() *store.Meta {
 
 // verified reports whether a quorum agrees with the local wall clock or, for a sole
 // voter, whether the clock is synchronized.
-func (c *clockCheck) verified() bool {
+func (c *clockSkewChecker) verified() bool {
 	n, members := c.node, c.inst.members()
 	if n.conns == nil || soleVoter(members, n.cfg.ID) {
 		return isSynchronized(n.cfg.Clock)
@@ -125,7 +125,7 @@ type clockSample struct {
 // samplePeers returns how far the local wall clock is ahead of the cluster's
 // median, and whether a quorum agrees on that median. It also updates this node's
 // estimate of the cluster's monotonic time from the responses.
-func (c *clockCheck) samplePeers(members raft.Configuration) (off int64, agreed bool) {
+func (c *clockSkewChecker) samplePeers(members raft.Configuration) (off int64, agreed bool) {
 	n := c.node
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
 	defer cancel()
@@ -165,7 +165,7 @@ func (c *clockCheck) samplePeers(members raft.Configuration) (off int64, agreed 
 }
 
 // samplePeer reads a peer's clocks from its handshake.
-func (c *clockCheck) samplePeer(ctx context.Context, id string) clockSample {
+func (c *clockSkewChecker) samplePeer(ctx context.Context, id string) clockSample {
 	n := c.node
 	for _, address := range n.conns.addresses(id) {
 		sent := n.cfg.Clock.Now().UnixNano()

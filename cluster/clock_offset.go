@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// offsetEstimator estimates how far the local wall clock is ahead of a peer's. Like
+// clockOffsetEstimator estimates how far the local wall clock is ahead of a peer's. Like
 // NTP's clock filter (RFC 5905 §10), it uses the recent sample with the shortest
 // round trip, whose error is at most half that trip.
-type offsetEstimator struct {
+type clockOffsetEstimator struct {
 	mu      sync.Mutex
-	samples [8]offsetSample
+	samples [8]clockOffsetSample
 	n       int
 
 	// Earlier estimates, one driftSpan apart, for measuring drift.
-	old, older offsetEstimate
+	old, older clockOffsetEstimate
 }
 
-type offsetEstimate struct {
+type clockOffsetEstimate struct {
 	at     time.Time // zero if unset
 	offset int64     // ns
 }
@@ -27,11 +27,11 @@ type offsetEstimate struct {
 // about 100 µs, it resolves about 2 ppm.
 const driftSpan = time.Minute
 
-type offsetSample struct{ offset, trip int64 } // ns
+type clockOffsetSample struct{ offset, trip int64 } // ns
 
 // add records a round trip: the local send time, the peer's wall time and the local
 // receive time, in ns. The sample is ignored if the local clock stepped back.
-func (o *offsetEstimator) add(sent, theirs, received int64) {
+func (o *clockOffsetEstimator) add(sent, theirs, received int64) {
 	trip := received - sent
 	if trip < 0 {
 		return
@@ -39,12 +39,12 @@ func (o *offsetEstimator) add(sent, theirs, received int64) {
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.samples[o.n%len(o.samples)] = offsetSample{sent + trip/2 - theirs, max(trip, 1)}
+	o.samples[o.n%len(o.samples)] = clockOffsetSample{sent + trip/2 - theirs, max(trip, 1)}
 	o.n++
 }
 
 // best returns the offset and its error margin in ns, or zeros without samples.
-func (o *offsetEstimator) best() (by, bound int64) {
+func (o *clockOffsetEstimator) best() (by, bound int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
@@ -52,13 +52,13 @@ func (o *offsetEstimator) best() (by, bound int64) {
 	if len(have) == 0 {
 		return 0, 0
 	}
-	s := slices.MinFunc(have, func(a, b offsetSample) int { return int(min(max(a.trip-b.trip, -1), 1)) })
+	s := slices.MinFunc(have, func(a, b clockOffsetSample) int { return int(min(max(a.trip-b.trip, -1), 1)) })
 	return s.offset, (s.trip + 1) / 2
 }
 
 // drift returns the offset's rate of change in s/s at monotonic time at. It is 0
 // during the first driftSpan.
-func (o *offsetEstimator) drift(at time.Time) float64 {
+func (o *clockOffsetEstimator) drift(at time.Time) float64 {
 	by, bound := o.best()
 	if bound == 0 {
 		return 0
@@ -69,9 +69,9 @@ func (o *offsetEstimator) drift(at time.Time) float64 {
 
 	switch {
 	case o.old.at.IsZero():
-		o.old = offsetEstimate{at, by}
+		o.old = clockOffsetEstimate{at, by}
 	case at.Sub(o.old.at) >= driftSpan:
-		o.older, o.old = o.old, offsetEstimate{at, by}
+		o.older, o.old = o.old, clockOffsetEstimate{at, by}
 	}
 
 	if o.older.at.IsZero() {

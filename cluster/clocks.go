@@ -17,7 +17,7 @@ import (
 type clusterClock struct {
 	id     string // local node ID
 	wall   Clock
-	anchor atomic.Pointer[clockAnchor] // nil until this process leads or receives elapsed time
+	anchor atomic.Pointer[clockReferencePoint] // nil until this process leads or receives elapsed time
 
 	mu      sync.Mutex // serializes updates and guards leading
 	leading bool       // while set, peers' readings are ignored
@@ -30,14 +30,14 @@ type clusterClock struct {
 	unsyncedAt atomic.Int64 // elapsed ns when the wall clock was last found unsynchronized
 }
 
-// clockAnchor ties elapsed time and a node's wall time to a local monotonic instant.
-type clockAnchor struct {
+// clockReferencePoint ties elapsed time and a node's wall time to a local monotonic instant.
+type clockReferencePoint struct {
 	elapsed, wall int64
 	node          string // source of wall
 	at            time.Time
 }
 
-func (k *clockAnchor) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
+func (k *clockReferencePoint) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
 
 // observe updates the estimate of the cluster's time from a peer's clock readings,
 // which are at most trip ns old. The estimate moves only if it contradicts them, so
@@ -56,7 +56,7 @@ func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 	if k := c.anchor.Load(); k != nil {
 		elapsed = min(max(k.elapsedAt(now), elapsed), elapsed+trip)
 	}
-	c.anchor.Store(&clockAnchor{elapsed, wall, node, now})
+	c.anchor.Store(&clockReferencePoint{elapsed, wall, node, now})
 }
 
 // maxUnverifiedLeap is the longest downtime, in ns, that is added to elapsed time
@@ -73,7 +73,7 @@ func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.leading = true
 	c.settled.Store(nil)
 
-	next := &clockAnchor{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
+	next := &clockReferencePoint{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
 
 	switch k := c.anchor.Load(); {
 	case k != nil:

@@ -38,12 +38,12 @@ type connManager struct {
 	open connSet // raw connections, since closing TLS can block
 
 	mu         sync.Mutex
-	advertised map[string]string       // self-reported address by node ID
-	failed     map[string]string       // last failed address by node ID
-	leaderHint string                  // leader most recently named by a peer
-	processes  map[string]peerIdentity // last accepted process by node ID
-	queries    map[string]*queryConn   // by node ID
-	layer      *streamLayer            // nil while Raft is not running
+	advertised map[string]string         // self-reported address by node ID
+	failed     map[string]string         // last failed address by node ID
+	leaderHint string                    // leader most recently named by a peer
+	processes  map[string]peerIdentity   // last accepted process by node ID
+	queries    map[string]*peerQueryConn // by node ID
+	layer      *raftStreamLayer          // nil while Raft is not running
 }
 
 // listen starts accepting connections. They are rejected or delayed until the node
@@ -52,7 +52,7 @@ func (n *Node) listen() error {
 	cfg := n.cfg.Cluster
 	l := &connManager{
 		node: n, cfg: cfg, network: cfg.Network, process: uuid.NewString(),
-		advertised: make(map[string]string), failed: make(map[string]string), processes: make(map[string]peerIdentity), queries: make(map[string]*queryConn),
+		advertised: make(map[string]string), failed: make(map[string]string), processes: make(map[string]peerIdentity), queries: make(map[string]*peerQueryConn),
 	}
 
 	if l.network == nil {
@@ -153,7 +153,7 @@ func (l *connManager) dial(ctx context.Context, id string, kind streamKind) (net
 	err := fmt.Errorf("no known address for node %q", id)
 	for _, address := range l.addresses(id) {
 		var conn net.Conn
-		var w welcome
+		var w handshakeResponse
 		conn, w, err = l.dialAddress(ctx, address, id, kind)
 
 		if w.From == id { // right node, even if it rejected the connection
@@ -171,10 +171,10 @@ func (l *connManager) dial(ctx context.Context, id string, kind streamKind) (net
 
 // dialAddress connects to address and performs the handshake. id is the expected
 // node, or "" for any. The peer's response is returned even if it is a rejection.
-func (l *connManager) dialAddress(ctx context.Context, address, id string, kind streamKind) (net.Conn, welcome, error) {
+func (l *connManager) dialAddress(ctx context.Context, address, id string, kind streamKind) (net.Conn, handshakeResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	var w welcome
+	var w handshakeResponse
 	conn, err := l.connect(ctx, address)
 	if err != nil {
 		return nil, w, &dialError{address, err}
@@ -185,10 +185,10 @@ func (l *connManager) dialAddress(ctx context.Context, address, id string, kind 
 	if err = l.authenticate(ctx, conn, true); err == nil {
 		h := l.newHello(kind)
 		h.To = id
-		_, err = conn.Write(appendFrame(nil, frameHello, &h))
+		_, err = conn.Write(appendFrame(nil, frameHandshakeRequest, &h))
 	}
 	if err == nil {
-		err = expectFrame(conn, maxHello, frameWelcome, &w)
+		err = expectFrame(conn, maxHello, frameHandshakeResponse, &w)
 	}
 	if err == nil {
 		err = w.err(address)
@@ -235,9 +235,9 @@ func (l *connManager) connect(ctx context.Context, address string) (*tls.Conn, e
 	return tls.Client(conn, l.clientTLS(address)), nil
 }
 
-func (l *connManager) newHello(kind streamKind) hello {
+func (l *connManager) newHello(kind streamKind) handshakeRequest {
 	n := l.node
-	return hello{
+	return handshakeRequest{
 		Stream: uint8(kind), Cluster: n.replica.meta().Cluster, From: n.cfg.ID, Incarnation: n.incarnation, Process: l.process, Address: l.address,
 	}
 }
@@ -277,7 +277,7 @@ func (l *connManager) handleConn(raw net.Conn) {
 
 // handshake authenticates and authorizes a dialer, and reports whether to serve the
 // connection.
-func (l *connManager) handshake(conn *tls.Conn) (*hello, bool) {
+func (l *connManager) handshake(conn *tls.Conn) (*handshakeRequest, bool) {
 	ctx, cancel := context.WithTimeout(l.ctx, handshakeTimeout)
 	defer cancel()
 	release := interruptOnDone(ctx, conn)
@@ -289,35 +289,35 @@ func (l *connManager) handshake(conn *tls.Conn) (*hello, bool) {
 
 	w := l.authorize(h)
 	w.Now, w.Elapsed = l.node.cfg.Clock.Now().UnixNano(), l.node.clocks.shareable()
-	_, err = conn.Write(appendFrame(nil, frameWelcome, &w))
+	_, err = conn.Write(appendFrame(nil, frameHandshakeResponse, &w))
 	return h, release() && err == nil && w.Rejection == accepted && streamKind(h.Stream) != streamProbe
 }
 
 // identify authenticates an incoming connection and reads its handshake request,
 // without revealing anything about the cluster.
-func (l *connManager) identify(ctx context.Context, conn *tls.Conn) (*hello, error) {
+func (l *connManager) identify(ctx context.Context, conn *tls.Conn) (*handshakeRequest, error) {
 	l.handshakes.add(conn.NetConn())
 	defer l.handshakes.remove(conn.NetConn())
 	if err := l.authenticate(ctx, conn, false); err != nil {
 		return nil, err
 	}
 
-	h := new(hello)
-	if err := expectFrame(conn, maxHello, frameHello, h); err != nil {
+	h := new(handshakeRequest)
+	if err := expectFrame(conn, maxHello, frameHandshakeRequest, h); err != nil {
 		return nil, err
 	}
 
 	err := l.verifyCertificate(conn, h)
 	if err != nil {
-		w := welcome{Rejection: rejectedCertificate, Text: err.Error()}
-		_, _ = conn.Write(appendFrame(nil, frameWelcome, &w))
+		w := handshakeResponse{Rejection: rejectedCertificate, Text: err.Error()}
+		_, _ = conn.Write(appendFrame(nil, frameHandshakeResponse, &w))
 	}
 	return h, err
 }
 
 // serve dispatches a connection by stream kind. It blocks until the stream ends or
 // Raft takes it over.
-func (l *connManager) serve(conn net.Conn, h *hello) {
+func (l *connManager) serve(conn net.Conn, h *handshakeRequest) {
 	switch streamKind(h.Stream) {
 	case streamRaft:
 		l.mu.Lock()

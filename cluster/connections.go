@@ -81,7 +81,7 @@ const (
 )
 
 // send writes a frame and closes the connection on error.
-func (f *frameWriter) send(kind frameKind, body marshaler) error {
+func (f *frameWriter) send(kind frameKind, body msgpMarshaler) error {
 	f.busy <- struct{}{}
 	defer f.busy.unlock()
 

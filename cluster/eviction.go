@@ -52,14 +52,14 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 }
 
 // exceeds reports whether bytes has reached one of the thresholds above.
-func (f *flusher) exceeds(bytes, threshold int64) bool {
+func (f *stateFlusher) exceeds(bytes, threshold int64) bool {
 	e := f.node.cfg.Eviction
 	return e != nil && bytes/threshold > int64(e.CacheBytes)
 }
 
 // setDirtyBytes records the payload size of the next flush, and wakes the
 // goroutines that are waiting for it to cross a threshold.
-func (f *flusher) setDirtyBytes(bytes int64) {
+func (f *stateFlusher) setDirtyBytes(bytes int64) {
 	before := f.dirtyBytes.Swap(bytes)
 	if f.exceeds(bytes, flushNowAt) && !f.exceeds(before, flushNowAt) {
 		f.wakeup.wake()
@@ -74,7 +74,7 @@ func (f *flusher) setDirtyBytes(bytes int64) {
 // Blocking calls is not enough: followers and log replay have no callers, and a
 // small entry can lease or expire many evicted runs. It does not block while
 // Storage is failing, so that the node can still transfer leadership.
-func (f *flusher) awaitCapacity() {
+func (f *stateFlusher) awaitCapacity() {
 	blocked := func() bool { return f.exceeds(f.dirtyBytes.Load(), blockApplyAt) && f.fault.Load() == nil }
 	for blocked() {
 		freed := f.capacityFreed.wait()
@@ -92,7 +92,7 @@ func (f *flusher) awaitCapacity() {
 }
 
 // writeLocked commits the pending flush with its evicted payloads.
-func (f *flusher) writeLocked() (err error) {
+func (f *stateFlusher) writeLocked() (err error) {
 	if f.loaded == nil {
 		if f.loaded, err = f.node.cfg.Eviction.LoadFlush(f.pending); err != nil {
 			return err
@@ -103,7 +103,7 @@ func (f *flusher) writeLocked() (err error) {
 
 // evictLocked evicts the runs of the committed flush, a few at a time so that
 // entries are applied meanwhile.
-func (f *flusher) evictLocked() {
+func (f *stateFlusher) evictLocked() {
 	r := f.node.replica
 	for more := f.node.cfg.Eviction != nil; more; runtime.Gosched() {
 		r.mu.Lock()

@@ -73,7 +73,7 @@ func TestApplyWindow_LimitsUnappliedBytes(t *testing.T) {
 		}
 	}
 
-	var w applyWindow
+	var w applyBacklogLimiter
 	for _, step := range []struct{ applied, commit, want uint64 }{
 		{0, 100, 4},
 		{0, 100, 4},

@@ -15,7 +15,7 @@ import (
 func WrapLog(c *Setup, wrap func(LogStore) LogStore) { c.wrapLog = wrap }
 
 // NewMemLog returns an in-memory log.
-func NewMemLog() LogStore { return newMemLog() }
+func NewMemLog() LogStore { return newMemoryLogStore() }
 
 // OpenLog opens the default log in dir.
 func OpenLog(dir string) (LogStore, error) { return openLog(dir, nil) }
@@ -31,7 +31,7 @@ func CanSkipDecode(b *store.Batch) bool { return canSkipDecode(b) }
 
 // Install restores a snapshot through the FSM.
 func (n *Node) Install(body io.ReadCloser) error {
-	return (&fsm{n, n.inst.Load().guard}).Restore(body)
+	return (&raftFSM{n, n.inst.Load().guard}).Restore(body)
 }
 
 // Entry reads a log entry as Raft would.

@@ -22,7 +22,7 @@ const (
 	flushBackoff  = 5 * time.Second       // maximum retry delay
 )
 
-// flusher writes state changes to Storage in the background.
+// stateFlusher writes state changes to Storage in the background.
 //
 // The log already makes changes durable, so Storage only has to be consistent at
 // some log index. About once a second, the flusher writes all dirty records and
@@ -34,19 +34,19 @@ const (
 //     both memory and the size of the next flush.
 //   - A failed flush is retried unchanged until it succeeds. Meanwhile calls are
 //     rejected or, in a cluster, go to a new leader; see autopilot.
-type flusher struct {
+type stateFlusher struct {
 	node *Node
 
-	wakeup   wakeSignal                      // makes run reschedule
-	quit     chan struct{}                   // closed to stop run
-	dirty    atomic.Bool                     // something changed since the last flush began
-	rows     atomic.Int64                    // not yet flushed
-	at       atomic.Pointer[storagePosition] // never nil
+	wakeup   wakeSignal                         // makes run reschedule
+	quit     chan struct{}                      // closed to stop run
+	dirty    atomic.Bool                        // something changed since the last flush began
+	rows     atomic.Int64                       // not yet flushed
+	at       atomic.Pointer[flushedLogPosition] // never nil
 	fault    atomic.Pointer[StorageError]
 	watchdog writeWatchdog // detects hung commits
 
-	dirtyBytes    atomic.Int64 // payload size of the next flush
-	capacityFreed broadcaster  // wakes awaitCapacity
+	dirtyBytes    atomic.Int64    // payload size of the next flush
+	capacityFreed broadcastSignal // wakes awaitCapacity
 
 	busy     chanLock // guards the fields below; held across Commit
 	pending  *store.Flush
@@ -60,25 +60,25 @@ type flusher struct {
 	copying sync.RWMutex // read-locked for Backup, write-locked for Restore
 }
 
-// storagePosition is the log position that Storage has reached.
-type storagePosition struct {
+// flushedLogPosition is the log position that Storage has reached.
+type flushedLogPosition struct {
 	index, term uint64
 	config      []byte
 }
 
-func newFlusher(n *Node) *flusher {
-	f := &flusher{node: n, wakeup: newWakeSignal(), busy: newChanLock(), quit: make(chan struct{})}
-	f.at.Store(&storagePosition{})
+func newStateFlusher(n *Node) *stateFlusher {
+	f := &stateFlusher{node: n, wakeup: newWakeSignal(), busy: newChanLock(), quit: make(chan struct{})}
+	f.at.Store(&flushedLogPosition{})
 	f.watchdog.limit = flushTimeout
 	f.watchdog.onTimeout = func() { f.recordFailure(errHung) }
 	return f
 }
 
-func (f *flusher) lock()   { f.busy <- struct{}{} }
-func (f *flusher) unlock() { f.busy.unlock() }
+func (f *stateFlusher) lock()   { f.busy <- struct{}{} }
+func (f *stateFlusher) unlock() { f.busy.unlock() }
 
 // changed records a state change and the number of unflushed rows.
-func (f *flusher) changed(st *store.State) {
+func (f *stateFlusher) changed(st *store.State) {
 	f.setDirtyBytes(int64(st.DirtyBytes()))
 	rows := st.Unflushed()
 	before := int(f.rows.Swap(int64(rows)))
@@ -91,22 +91,22 @@ func (f *flusher) changed(st *store.State) {
 
 // limits returns the numbers of unflushed rows at which to flush early (urgent) and
 // to minimize the pause between flushes (lag).
-func (f *flusher) limits() (urgent, lag int) {
+func (f *stateFlusher) limits() (urgent, lag int) {
 	bound := f.node.cfg.MaxUnflushed
 	return min(flushRows, bound/2), min(flushLag, bound/4*3)
 }
 
-func (f *flusher) failure() *StorageError { return f.fault.Load() }
+func (f *stateFlusher) failure() *StorageError { return f.fault.Load() }
 
 // full reports whether the unflushed rows or payloads have reached their limit, so
 // that new work must wait. It is false while Storage is failing, when calls are
 // rejected instead.
-func (f *flusher) full() bool {
+func (f *stateFlusher) full() bool {
 	return (f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), blockIntakeAt)) && f.fault.Load() == nil
 }
 
 // run schedules flushes until quit is closed.
-func (f *flusher) run() {
+func (f *stateFlusher) run() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 
@@ -123,7 +123,7 @@ func (f *flusher) run() {
 }
 
 // due returns the start time of the next flush.
-func (f *flusher) due() time.Time {
+func (f *stateFlusher) due() time.Time {
 	f.lock()
 	defer f.unlock()
 
@@ -152,14 +152,14 @@ func (f *flusher) due() time.Time {
 }
 
 // flush commits pending changes and performs one step of log truncation.
-func (f *flusher) flush() error {
+func (f *stateFlusher) flush() error {
 	f.lock()
 	defer f.unlock()
 	return f.flushLocked()
 }
 
 // flushContext is like flush, but stops waiting when ctx is done.
-func (f *flusher) flushContext(ctx context.Context) error {
+func (f *stateFlusher) flushContext(ctx context.Context) error {
 	if err := f.busy.lock(ctx); err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (f *flusher) flushContext(ctx context.Context) error {
 	}
 }
 
-func (f *flusher) flushLocked() error {
+func (f *stateFlusher) flushLocked() error {
 	f.takeLocked()
 	if f.pending != nil {
 		if err := f.commitLocked(); err != nil {
@@ -197,7 +197,7 @@ func (f *flusher) flushLocked() error {
 
 // takeLocked moves the state's unflushed changes into f.pending. It does nothing if
 // a flush is pending or the node has halted, as its state may then be inconsistent.
-func (f *flusher) takeLocked() {
+func (f *stateFlusher) takeLocked() {
 	if f.pending != nil || f.node.parking.err() != nil {
 		return
 	}
@@ -212,7 +212,7 @@ func (f *flusher) takeLocked() {
 	f.config = r.configuration
 }
 
-func (f *flusher) commitLocked() error {
+func (f *stateFlusher) commitLocked() error {
 	started := time.Now()
 	f.watchdog.begin()
 	err := f.writeLocked()
@@ -234,14 +234,14 @@ func (f *flusher) commitLocked() error {
 	}
 
 	f.failures = 0
-	f.at.Store(&storagePosition{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
+	f.at.Store(&flushedLogPosition{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
 	f.flushedLocked()
 	f.node.batcher.wakeup.wake() // release throttled calls
 	return nil
 }
 
 // flushedLocked lets the state release the flushed records.
-func (f *flusher) flushedLocked() {
+func (f *stateFlusher) flushedLocked() {
 	f.pending.Rest()
 
 	r := f.node.replica
@@ -254,7 +254,7 @@ func (f *flusher) flushedLocked() {
 }
 
 // recordFailure marks Storage as failing. The watchdog may call it during a Commit.
-func (f *flusher) recordFailure(err error) {
+func (f *stateFlusher) recordFailure(err error) {
 	fault := &StorageError{fmt.Errorf("flush: %w", err)}
 	if f.fault.Swap(fault) == nil {
 		f.node.log.Error("storage failed; rejecting calls until it recovers", keyError, err)
@@ -265,12 +265,12 @@ func (f *flusher) recordFailure(err error) {
 }
 
 // position returns the last log position flushed to Storage. It never blocks.
-func (f *flusher) position() storagePosition {
+func (f *stateFlusher) position() flushedLogPosition {
 	return *f.at.Load()
 }
 
 // flushThrough flushes until Storage has reached index.
-func (f *flusher) flushThrough(ctx context.Context, index uint64) error {
+func (f *stateFlusher) flushThrough(ctx context.Context, index uint64) error {
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -288,14 +288,14 @@ func (f *flusher) flushThrough(ctx context.Context, index uint64) error {
 }
 
 // load replaces the in-memory state with the contents of Storage.
-func (f *flusher) load() error {
+func (f *stateFlusher) load() error {
 	state, config, err := loadState(f.node.cfg.Storage, f.node.cfg.Eviction)
 	if err != nil {
 		return err
 	}
 
 	f.pending, f.loaded, f.config = nil, nil, nil
-	f.at.Store(&storagePosition{state.Meta().Index, state.Meta().Term, config})
+	f.at.Store(&flushedLogPosition{state.Meta().Index, state.Meta().Term, config})
 	f.rows.Store(0)
 	f.setDirtyBytes(0)
 	f.node.replica.replace(state, config)
@@ -303,7 +303,7 @@ func (f *flusher) load() error {
 }
 
 // replace installs a snapshot in Storage and reloads the state.
-func (f *flusher) replace(r io.Reader) error {
+func (f *stateFlusher) replace(r io.Reader) error {
 	f.copying.Lock()
 	defer f.copying.Unlock()
 	f.lock()

@@ -53,7 +53,7 @@ func (f *leaderConnector) run() {
 		conn, err := n.conns.dial(n.ctx, leader, streamCalls)
 		if err != nil {
 			f.leaderHint.Store(nil)
-			f.recordResult(err, waitReason{"unable to reach the leader, " + describeUnreachable(leader, err), waitWarnDelay})
+			f.recordResult(err, unavailableReason{"unable to reach the leader, " + describeUnreachable(leader, err), waitWarnDelay})
 			_ = awaitChange(n.ctx, changed) // the loop checks for shutdown
 			continue
 		}
@@ -126,16 +126,16 @@ func (f *leaderConnector) forwardTo(r *peerConn) {
 	own.Wait()
 }
 
-// A waitReason describes why a node is unavailable and how long to wait before
+// An unavailableReason describes why a node is unavailable and how long to wait before
 // logging a warning. The zero value means that the node is available.
-type waitReason struct {
+type unavailableReason struct {
 	reason    string
 	warnAfter time.Duration
 }
 
 // recordResult records why the node is unavailable after an attempt to reach its
 // peers, or halts the node if err shows that it can never rejoin.
-func (f *leaderConnector) recordResult(err error, waits waitReason) {
+func (f *leaderConnector) recordResult(err error, waits unavailableReason) {
 	n := f.node
 	switch {
 	case errors.Is(err, ErrDuplicateID), errors.Is(err, ErrNotMember):
@@ -150,8 +150,8 @@ func (f *leaderConnector) recordResult(err error, waits waitReason) {
 
 // discoverLeader queries all peers for the leader and explains why if there is
 // none. An error means that this node is a duplicate or was removed.
-func (f *leaderConnector) discoverLeader() (leader string, waits waitReason, err error) {
-	type response struct {
+func (f *leaderConnector) discoverLeader() (leader string, waits unavailableReason, err error) {
+	type leaderLookupResult struct {
 		id, leader string
 		err        error
 	}
@@ -160,11 +160,11 @@ func (f *leaderConnector) discoverLeader() (leader string, waits waitReason, err
 	defer cancel()
 
 	var queried sync.WaitGroup
-	responses := make(chan response, len(others)) // one per peer
+	responses := make(chan leaderLookupResult, len(others)) // one per peer
 	for id, addresses := range others {
 		queried.Go(func() {
 			leader, err := f.queryPeer(ctx, id, addresses)
-			responses <- response{id, leader, err}
+			responses <- leaderLookupResult{id, leader, err}
 		})
 	}
 	queried.Wait()
@@ -179,7 +179,7 @@ func (f *leaderConnector) discoverLeader() (leader string, waits waitReason, err
 		}
 	}
 	if leader != "" || err != nil {
-		return leader, waitReason{}, err
+		return leader, unavailableReason{}, err
 	}
 	return "", f.electionBlocker(missing), nil
 }
@@ -251,7 +251,7 @@ func (f *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 
 // electionBlocker explains why there is no leader, given the failures of
 // unreachable nodes by ID.
-func (f *leaderConnector) electionBlocker(failures map[string]error) waitReason {
+func (f *leaderConnector) electionBlocker(failures map[string]error) unavailableReason {
 	elect := f.latestVoters()
 	missing, lost := make(map[string]string), 0
 	for id, err := range failures {
@@ -263,21 +263,21 @@ func (f *leaderConnector) electionBlocker(failures map[string]error) waitReason 
 	}
 	if len(elect) == 0 { // just joined, or the log is closed
 		reason := strings.Join(append([]string{message.AwaitingLeaderContact}, slices.Sorted(maps.Values(missing))...), "; ")
-		return waitReason{reason, electionWarnDelay}
+		return unavailableReason{reason, electionWarnDelay}
 	}
 
 	maps.DeleteFunc(missing, func(id, _ string) bool { return !elect[id] })
 	here := len(elect) - len(missing)
 	reachable := describeReachable(here, len(elect), slices.Collect(maps.Values(missing)))
 	if 2*here > len(elect) {
-		return waitReason{fmt.Sprintf(message.AwaitingElection, reachable), electionWarnDelay}
+		return unavailableReason{fmt.Sprintf(message.AwaitingElection, reachable), electionWarnDelay}
 	}
 
 	remedy := message.QuorumRemedy
 	if 2*lost >= len(elect) {
 		remedy = message.QuorumUnrecoverable
 	}
-	return waitReason{fmt.Sprintf(message.AwaitingQuorum, reachable) + "; " + remedy, waitWarnDelay}
+	return unavailableReason{fmt.Sprintf(message.AwaitingQuorum, reachable) + "; " + remedy, waitWarnDelay}
 }
 
 // latestVoters returns the voters of the latest configuration, committed or not,

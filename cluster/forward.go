@@ -10,11 +10,11 @@ import (
 // wakeup per call would cost the leader more than the call itself.
 
 // follow sets or clears the connection to the leader, and reports whether it changed.
-func (b *batcher) follow(r *peerConn) (updated bool) {
+func (b *commandBatcher) follow(r *peerConn) (updated bool) {
 	b.mu.Lock()
 	updated = b.remote != r
 	b.remote = r
-	var waiting []*pendingCall
+	var waiting []*pendingProposal
 	if r == nil && b.raft == nil {
 		waiting = append(b.reports.drain(), b.intake.drain()...)
 	}
@@ -28,7 +28,7 @@ func (b *batcher) follow(r *peerConn) (updated bool) {
 }
 
 // leader returns the connection to the leader, or nil.
-func (b *batcher) leader() *peerConn {
+func (b *commandBatcher) leader() *peerConn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.remote
@@ -36,9 +36,9 @@ func (b *batcher) leader() *peerConn {
 
 // forward sends a batch to the leader. The caller holds the sender token. The
 // returned function waits for the reply and delivers it.
-func (b *batcher) forward(bt *batch, r *peerConn) (settle func()) {
+func (b *commandBatcher) forward(bt *proposalBatch, r *peerConn) (settle func()) {
 	req, err := b.request(bt)
-	var response <-chan *callsReply
+	var response <-chan *forwardResponse
 	if err == nil {
 		response, err = r.sendRequest(req)
 	}
@@ -63,9 +63,9 @@ func (b *batcher) forward(bt *batch, r *peerConn) (settle func()) {
 
 // request builds the message that forwards bt to the leader. Each call is encoded
 // separately, at the cluster's format level because the leader may run an older build.
-func (b *batcher) request(bt *batch) (*callsRequest, error) {
+func (b *commandBatcher) request(bt *proposalBatch) (*forwardRequest, error) {
 	level := b.node.replica.meta().Level
-	req := &callsRequest{Calls: make([][]byte, len(bt.waiters))}
+	req := &forwardRequest{Calls: make([][]byte, len(bt.waiters))}
 	for i, w := range bt.waiters {
 		var err error
 		body := store.Batch{Level: level, Commands: bt.body.Commands[i : i+1]}
@@ -77,7 +77,7 @@ func (b *batcher) request(bt *batch) (*callsRequest, error) {
 }
 
 // deliverReply sends the leader's results to the callers of a forwarded batch.
-func (b *batcher) deliverReply(bt *batch, reply *callsReply) {
+func (b *commandBatcher) deliverReply(bt *proposalBatch, reply *forwardResponse) {
 	if len(reply.Outcomes) != len(bt.waiters) {
 		b.finish(bt, outcomeUnknown(errFrame))
 		return
@@ -89,7 +89,7 @@ func (b *batcher) deliverReply(bt *batch, reply *callsReply) {
 
 	for i, w := range bt.waiters {
 		sent := &reply.Outcomes[i]
-		out := callResult{err: sent.err()}
+		out := proposalResult{err: sent.err()}
 		switch {
 		case out.err != nil:
 		case len(sent.Results) != 1:

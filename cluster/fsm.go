@@ -12,16 +12,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// fsm adapts the node to one Raft instance. Its methods run on Raft's apply
+// raftFSM adapts the node to one Raft instance. Its methods run on Raft's apply
 // goroutine and never panic.
-type fsm struct {
+type raftFSM struct {
 	node  *Node
-	guard *guardedLog
+	guard *faultHandlingLogStore
 }
 
 var (
-	_ raft.FSM                = (*fsm)(nil)
-	_ raft.ConfigurationStore = (*fsm)(nil)
+	_ raft.FSM                = (*raftFSM)(nil)
+	_ raft.ConfigurationStore = (*raftFSM)(nil)
 )
 
 // checksum returns the hash stored in an entry's Extensions. Raft itself does not
@@ -31,7 +31,7 @@ func checksum(data []byte) []byte {
 }
 
 // Apply implements [raft.FSM]. It returns nil or an error.
-func (f *fsm) Apply(l *raft.Log) any {
+func (f *raftFSM) Apply(l *raft.Log) any {
 	n := f.node
 	if f.guard.readFailed.Load() {
 		return errPoisoned // an earlier entry was unreadable; this one is replayed later
@@ -68,7 +68,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 }
 
 // batch decodes an entry, or reuses the original batch if this node proposed it.
-func (f *fsm) batch(l *raft.Log, own *batch) (b *store.Batch, err error) {
+func (f *raftFSM) batch(l *raft.Log, own *proposalBatch) (b *store.Batch, err error) {
 	if own != nil && canSkipDecode(&own.body) {
 		return &own.body, nil
 	}
@@ -110,7 +110,7 @@ func carriesRows(a *store.AddSteps) bool {
 }
 
 // StoreConfiguration implements [raft.ConfigurationStore].
-func (f *fsm) StoreConfiguration(index uint64, c raft.Configuration) {
+func (f *raftFSM) StoreConfiguration(index uint64, c raft.Configuration) {
 	r := f.node.replica
 	if f.guard.readFailed.Load() || f.node.parking.err() != nil || index <= r.applied.Load() {
 		return
@@ -125,10 +125,10 @@ func (f *fsm) StoreConfiguration(index uint64, c raft.Configuration) {
 }
 
 // Snapshot implements [raft.FSM].
-func (f *fsm) Snapshot() (raft.FSMSnapshot, error) { return storageSnapshot{f.node}, nil }
+func (f *raftFSM) Snapshot() (raft.FSMSnapshot, error) { return storageSnapshot{f.node}, nil }
 
 // Restore implements [raft.FSM] by installing a leader's snapshot.
-func (f *fsm) Restore(r io.ReadCloser) error {
+func (f *raftFSM) Restore(r io.ReadCloser) error {
 	err := f.node.parking.err()
 	if err == nil {
 		err = f.node.flusher.replace(r)

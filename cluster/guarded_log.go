@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// guardedLog wraps the log to contain disk faults. Unprotected, Raft would lead
+// faultHandlingLogStore wraps the log to contain disk faults. Unprotected, Raft would lead
 // again without an entry whose write failed, trust a retried fsync whose pages the
 // kernel has dropped, or panic on its own goroutine.
 //
@@ -26,9 +26,9 @@ import (
 //     (hashicorp/raft#697). If the log reached the snapshot's index, the guard
 //     latches to force a restart.
 //   - A hung write also latches, since Raft would wait forever and remain leader.
-type guardedLog struct {
+type faultHandlingLogStore struct {
 	inner LogStore
-	size  *logSize
+	size  *logSizeEstimator
 
 	faulted    chan struct{} // closed by the first fault
 	once       sync.Once
@@ -51,7 +51,7 @@ var errPoisoned = errors.New("log is disabled after a failed write")
 // errStaleTail restarts a Raft instance that still counts deleted entries.
 var errStaleTail = errors.New("snapshot replaced a log of equal or greater length")
 
-func newGuardedLog(inner LogStore, keep int64) (*guardedLog, error) {
+func newFaultHandlingLogStore(inner LogStore, keep int64) (*faultHandlingLogStore, error) {
 	first, err := inner.FirstIndex()
 	if err != nil {
 		return nil, corruptf("read first index of the log: %v", err)
@@ -61,7 +61,7 @@ func newGuardedLog(inner LogStore, keep int64) (*guardedLog, error) {
 		return nil, corruptf("read last index of the log: %v", err)
 	}
 
-	g := &guardedLog{inner: inner, size: newLogSize(keep, first, last, inner.Bytes()), faulted: make(chan struct{})}
+	g := &faultHandlingLogStore{inner: inner, size: newLogSizeEstimator(keep, first, last, inner.Bytes()), faulted: make(chan struct{})}
 	g.writes.limit = logWriteTimeout
 	g.writes.onTimeout = func() { g.latch(fmt.Errorf("write log: %w", errHung)) }
 	return g, nil
@@ -69,10 +69,10 @@ func newGuardedLog(inner LogStore, keep int64) (*guardedLog, error) {
 
 // IsMonotonic implements [raft.MonotonicLogStore]. It makes Raft empty the log
 // after installing a snapshot, even if the store tolerates gaps.
-func (g *guardedLog) IsMonotonic() bool { return true }
+func (g *faultHandlingLogStore) IsMonotonic() bool { return true }
 
 // latch records the first fault and disables the log.
-func (g *guardedLog) latch(err error) {
+func (g *faultHandlingLogStore) latch(err error) {
 	g.once.Do(func() {
 		g.fault = err
 		g.latched.Store(true)
@@ -81,7 +81,7 @@ func (g *guardedLog) latch(err error) {
 }
 
 // failed returns the error that disabled the log, or nil.
-func (g *guardedLog) failed() error {
+func (g *faultHandlingLogStore) failed() error {
 	if !g.latched.Load() {
 		return nil
 	}
@@ -90,11 +90,11 @@ func (g *guardedLog) failed() error {
 }
 
 // stalled reports whether a write has been in progress for longer than limit.
-func (g *guardedLog) stalled(limit time.Duration) bool { return g.writes.exceeds(limit) }
+func (g *faultHandlingLogStore) stalled(limit time.Duration) bool { return g.writes.exceeds(limit) }
 
 // write performs one log write and disables the log if it fails. A write that
 // completes after its timeout still returns its real result.
-func (g *guardedLog) write(what string, do func() error) error {
+func (g *faultHandlingLogStore) write(what string, do func() error) error {
 	if g.latched.Load() {
 		return errPoisoned
 	}
@@ -109,7 +109,7 @@ func (g *guardedLog) write(what string, do func() error) error {
 }
 
 // StoreLogs implements [raft.LogStore].
-func (g *guardedLog) StoreLogs(logs []*raft.Log) error {
+func (g *faultHandlingLogStore) StoreLogs(logs []*raft.Log) error {
 	err := g.write("write log", func() error { return g.inner.StoreLogs(logs) })
 
 	if err == nil {
@@ -119,10 +119,10 @@ func (g *guardedLog) StoreLogs(logs []*raft.Log) error {
 }
 
 // StoreLog implements [raft.LogStore].
-func (g *guardedLog) StoreLog(log *raft.Log) error { return g.StoreLogs([]*raft.Log{log}) }
+func (g *faultHandlingLogStore) StoreLog(log *raft.Log) error { return g.StoreLogs([]*raft.Log{log}) }
 
 // DeleteRange implements [raft.LogStore].
-func (g *guardedLog) DeleteRange(lo, hi uint64) error {
+func (g *faultHandlingLogStore) DeleteRange(lo, hi uint64) error {
 	err := g.write("truncate log", func() error { return g.inner.DeleteRange(lo, hi) })
 
 	if tail := g.tail.Load(); err == nil && tail != 0 && hi >= tail {
@@ -132,11 +132,13 @@ func (g *guardedLog) DeleteRange(lo, hi uint64) error {
 }
 
 // beginInstall durably records that a snapshot at index is about to replace the log.
-func (g *guardedLog) beginInstall(index uint64) error { return g.SetUint64(installedKey, index) }
+func (g *faultHandlingLogStore) beginInstall(index uint64) error {
+	return g.SetUint64(installedKey, index)
+}
 
 // finishInstall schedules a Raft restart if an installed snapshot replaced log
 // entries at or beyond its index. Call it before Raft empties the log.
-func (g *guardedLog) finishInstall(index uint64) {
+func (g *faultHandlingLogStore) finishInstall(index uint64) {
 	last, err := g.inner.LastIndex()
 	switch {
 	case err != nil:
@@ -147,26 +149,26 @@ func (g *guardedLog) finishInstall(index uint64) {
 }
 
 // startsBy reports whether the log starts at or before index.
-func (g *guardedLog) startsBy(index uint64) bool {
+func (g *faultHandlingLogStore) startsBy(index uint64) bool {
 	first, err := g.inner.FirstIndex()
 	return err == nil && first != 0 && first <= index
 }
 
 // has reports whether the log contains the entry with this index and term. By
 // Raft's log matching property, all earlier entries then match too.
-func (g *guardedLog) has(index, term uint64) bool {
+func (g *faultHandlingLogStore) has(index, term uint64) bool {
 	var l raft.Log
 	return !g.latched.Load() && g.inner.GetLog(index, &l) == nil && l.Index == index && l.Term == term
 }
 
 // Set implements [raft.StableStore]. Raft does not grant a vote that it fails to store.
-func (g *guardedLog) Set(key, value []byte) error {
+func (g *faultHandlingLogStore) Set(key, value []byte) error {
 	return g.write("save vote", func() error { return g.inner.Set(key, value) })
 }
 
 // SetUint64 implements [raft.StableStore]. Once Raft is running, a failure to save
 // the term is not returned, because Raft would panic.
-func (g *guardedLog) SetUint64(key []byte, n uint64) error {
+func (g *faultHandlingLogStore) SetUint64(key []byte, n uint64) error {
 	err := g.write("save term", func() error { return g.inner.SetUint64(key, n) })
 
 	if !bytes.Equal(key, termKey) {
@@ -180,10 +182,10 @@ func (g *guardedLog) SetUint64(key []byte, n uint64) error {
 }
 
 // Get implements [raft.StableStore].
-func (g *guardedLog) Get(key []byte) ([]byte, error) { return g.inner.Get(key) }
+func (g *faultHandlingLogStore) Get(key []byte) ([]byte, error) { return g.inner.Get(key) }
 
 // GetUint64 implements [raft.StableStore].
-func (g *guardedLog) GetUint64(key []byte) (uint64, error) {
+func (g *faultHandlingLogStore) GetUint64(key []byte) (uint64, error) {
 	n, err := g.inner.GetUint64(key)
 	if err == nil && bytes.Equal(key, termKey) {
 		g.term.Store(n)
@@ -192,12 +194,12 @@ func (g *guardedLog) GetUint64(key []byte) (uint64, error) {
 }
 
 // FirstIndex implements [raft.LogStore].
-func (g *guardedLog) FirstIndex() (uint64, error) { return g.inner.FirstIndex() }
+func (g *faultHandlingLogStore) FirstIndex() (uint64, error) { return g.inner.FirstIndex() }
 
 // quiet suppresses Raft's periodic wake-ups on a single node until end is called.
 // Raft reads the oldest log entry every ten seconds for a metric that is never
 // used. Nothing else reads applied entries on a single node, so GetLog can block that read.
-func (g *guardedLog) quiet() (end func()) {
+func (g *faultHandlingLogStore) quiet() (end func()) {
 	alone := make(chan struct{})
 	g.quietUntil.Store(&alone)
 	return func() {
@@ -207,11 +209,11 @@ func (g *guardedLog) quiet() (end func()) {
 }
 
 // LastIndex implements [raft.LogStore].
-func (g *guardedLog) LastIndex() (uint64, error) { return g.inner.LastIndex() }
+func (g *faultHandlingLogStore) LastIndex() (uint64, error) { return g.inner.LastIndex() }
 
 // GetLog implements [raft.LogStore]. It disables the log if an entry that should
 // exist is missing or unreadable.
-func (g *guardedLog) GetLog(index uint64, log *raft.Log) error {
+func (g *faultHandlingLogStore) GetLog(index uint64, log *raft.Log) error {
 	if alone := g.quietUntil.Load(); alone != nil && !g.expected(index) {
 		<-*alone
 	}
@@ -247,7 +249,7 @@ func (g *guardedLog) GetLog(index uint64, log *raft.Log) error {
 }
 
 // outside reports whether index lies outside the log. It is false on a read error.
-func (g *guardedLog) outside(index uint64) bool {
+func (g *faultHandlingLogStore) outside(index uint64) bool {
 	first, err := g.inner.FirstIndex()
 	if err != nil {
 		return false
@@ -258,7 +260,7 @@ func (g *guardedLog) outside(index uint64) bool {
 
 // expected reports whether the log entry is committed but not yet applied. Raft
 // panics if such an entry is missing.
-func (g *guardedLog) expected(index uint64) bool {
+func (g *faultHandlingLogStore) expected(index uint64) bool {
 	expects := g.expects.Load()
 	return expects != nil && (*expects)(index)
 }
@@ -295,7 +297,7 @@ func checkConfiguration(data []byte) (err error) {
 // truncate deletes up to truncateStep old entries that exceed the retained size and
 // precede durable, the flushed index. It reports whether more remain. Only the
 // flusher calls it.
-func (g *guardedLog) truncate(durable uint64) (more bool) {
+func (g *faultHandlingLogStore) truncate(durable uint64) (more bool) {
 	g.cut = max(g.cut, g.size.cut())
 	upTo := min(g.cut, durable-min(durable, minTrailing))
 

@@ -12,7 +12,7 @@ var installedKey = []byte("escapement.installed")
 
 // check returns ErrDamaged unless the log is consistent with Storage, covers all
 // applied entries and has a plausible term.
-func (g *guardedLog) check(at storagePosition, applied uint64) error {
+func (g *faultHandlingLogStore) check(at flushedLogPosition, applied uint64) error {
 	if err := g.checkStorage(at.index, at.term); err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (g *guardedLog) check(at storagePosition, applied uint64) error {
 // checkStorage verifies that the log continues from the position of Storage, with
 // no gap and the same term. If a crash interrupted a snapshot installation, it
 // empties the stale log instead.
-func (g *guardedLog) checkStorage(index, term uint64) error {
+func (g *faultHandlingLogStore) checkStorage(index, term uint64) error {
 	first, err := g.inner.FirstIndex()
 	if err != nil {
 		return corruptf("read first index of the log: %v", err)
@@ -71,13 +71,13 @@ func (g *guardedLog) checkStorage(index, term uint64) error {
 }
 
 // installed reports whether the last snapshot installation, complete or not, was at index.
-func (g *guardedLog) installed(index uint64) bool {
+func (g *faultHandlingLogStore) installed(index uint64) bool {
 	at, err := g.inner.GetUint64(installedKey)
 	return err == nil && at == index
 }
 
 // discard empties a log that a snapshot has superseded.
-func (g *guardedLog) discard(first, last uint64) error {
+func (g *faultHandlingLogStore) discard(first, last uint64) error {
 	if last == 0 {
 		return nil
 	}

@@ -9,11 +9,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-var _ raft.WithPreVote = (*transport)(nil)
+var _ raft.WithPreVote = (*raftTransport)(nil)
 
 // brokenLog injects errors and latency.
 type brokenLog struct {
-	*memLog
+	*memoryLogStore
 	fail error
 	slow time.Duration
 }
@@ -23,20 +23,20 @@ func (b *brokenLog) StoreLogs(logs []*raft.Log) error {
 	if b.fail != nil {
 		return b.fail
 	}
-	return b.memLog.StoreLogs(logs)
+	return b.memoryLogStore.StoreLogs(logs)
 }
 
 func (b *brokenLog) SetUint64(key []byte, n uint64) error {
 	if b.fail != nil {
 		return b.fail
 	}
-	return b.memLog.SetUint64(key, n)
+	return b.memoryLogStore.SetUint64(key, n)
 }
 
-func newBrokenLog(t *testing.T) (*brokenLog, *guardedLog) {
+func newBrokenLog(t *testing.T) (*brokenLog, *faultHandlingLogStore) {
 	t.Helper()
-	log := &brokenLog{memLog: newMemLog()}
-	g, err := newGuardedLog(log, 1<<20)
+	log := &brokenLog{memoryLogStore: newMemoryLogStore()}
+	g, err := newFaultHandlingLogStore(log, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func logs(indexes ...uint64) (l []*raft.Log) {
 
 func TestGuardedLog_LatchesOnFirstFailedWrite(t *testing.T) {
 	log, g := newBrokenLog(t)
-	(&transport{guard: g}).SetHeartbeatHandler(nil) // ends startup
+	(&raftTransport{guard: g}).SetHeartbeatHandler(nil) // ends startup
 	broken := errors.New("broken")
 	log.fail = broken
 	if err := g.StoreLogs(logs(1)); !errors.Is(err, broken) {
@@ -131,7 +131,7 @@ func TestTransport_SilentWhileWriteIsOverdue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, g := newBrokenLog(t)
 		inner := &countingTransport{loopbackTransport: newLoopback("a")}
-		trans := &transport{Transport: inner, guard: g, lease: time.Second}
+		trans := &raftTransport{Transport: inner, guard: g, lease: time.Second}
 		log.slow = 4 * time.Second
 		done := make(chan error)
 		go func() { done <- g.StoreLogs(logs(1)) }()
@@ -160,7 +160,7 @@ func TestTransport_SilentWhileWriteIsOverdue(t *testing.T) {
 func TestTransport_DisablesUnsafeFeatures(t *testing.T) {
 	log, g := newBrokenLog(t)
 	inner := &countingTransport{loopbackTransport: newLoopback("a")}
-	trans := &transport{Transport: inner, guard: g, lease: time.Second}
+	trans := &raftTransport{Transport: inner, guard: g, lease: time.Second}
 	trans.SetHeartbeatHandler(func(raft.RPC) {})
 	if inner.handlers != 0 {
 		t.Error("the heartbeat fast path is on (raft issue 695)")
@@ -186,7 +186,7 @@ func TestTransport_DisablesUnsafeFeatures(t *testing.T) {
 }
 
 func TestLogSize_CutsExcess(t *testing.T) {
-	s := newLogSize(1<<20, 1, 1000, 2<<20)
+	s := newLogSizeEstimator(1<<20, 1, 1000, 2<<20)
 	if got := s.cut(); got < 450 || got > 500 {
 		t.Errorf("cut of a log of twice the size: got %d, want nearly 500", got)
 	}
@@ -199,14 +199,14 @@ func TestLogSize_CutsExcess(t *testing.T) {
 	if got := s.cut(); got < 950 || got > 1050 {
 		t.Errorf("cut after another MiB: got %d, want about 1000", got)
 	}
-	if got := newLogSize(1<<20, 0, 0, 0).cut(); got != 0 {
+	if got := newLogSizeEstimator(1<<20, 0, 0, 0).cut(); got != 0 {
 		t.Errorf("cut of an empty log: got %d, want 0", got)
 	}
 }
 
 // Raft panics if a committed entry is missing.
 func TestGuardedLog_LatchesOnMissingCommittedEntry(t *testing.T) {
-	g, err := newGuardedLog(newMemLog(), 1)
+	g, err := newFaultHandlingLogStore(newMemoryLogStore(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

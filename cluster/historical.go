@@ -23,8 +23,8 @@ func Still(ctx context.Context, cfg Setup, state *store.State, rejection error) 
 	n := newNode(ctx, cfg)
 	n.cancel()
 	n.batcher.rejectErr = rejection
-	n.session.Store(&callSequencer{low: 1})
-	n.flusher.at.Store(&storagePosition{index: math.MaxUint64}) // there is nothing to flush
+	n.session.Store(&proposalSequencer{low: 1})
+	n.flusher.at.Store(&flushedLogPosition{index: math.MaxUint64}) // there is nothing to flush
 	n.replica.replace(state, nil)
 	n.replica.leading.Store(true)
 	return n, nil

@@ -120,7 +120,7 @@ func TestOnLead_BracketsPrepare(t *testing.T) {
 }
 
 func TestNode_StampsWallAndElapsedTime(t *testing.T) {
-	skewed := clock.NewSkewed(clock.System, 0)
+	skewed := clock.NewSkewedClock(clock.System, 0)
 	log := cluster.NewMemLog()
 	cfg := cluster.Setup{Clock: skewed, Storage: reusableStorage{memstore.New(memstore.Options{})}}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })

@@ -13,11 +13,11 @@ import (
 type peerIdentity struct{ process, incarnation string }
 
 // authorize builds the handshake response that accepts or rejects a connection.
-func (l *connManager) authorize(h *hello) welcome {
+func (l *connManager) authorize(h *handshakeRequest) handshakeResponse {
 	n := l.node
 	meta := n.replica.meta()
 	cluster := meta.Cluster
-	w := welcome{
+	w := handshakeResponse{
 		Cluster: cluster, From: n.cfg.ID, Incarnation: n.incarnation, Process: l.process, Level: n.cfg.MaxLevel,
 		Bootstrapped: n.bootstrapper.joined.Load(), Member: n.membership.isCurrentMember(meta, h), NonMember: n.membership.removed(meta, h),
 	}
@@ -57,7 +57,7 @@ func (l *connManager) authorize(h *hello) welcome {
 // claimID reports whether the sender of h may use its node ID, and if so records it
 // as the holder. A process with the member's registered data directory takes
 // precedence; otherwise the earlier process keeps the ID while it is alive.
-func (l *connManager) claimID(meta *store.Meta, h *hello) bool {
+func (l *connManager) claimID(meta *store.Meta, h *handshakeRequest) bool {
 	if h.From == l.node.cfg.ID {
 		return true
 	}
@@ -88,7 +88,7 @@ func (l *connManager) claimID(meta *store.Meta, h *hello) bool {
 // idInUse reports whether another live process uses the connecting peer's node ID.
 // If recorded is true, the peer has the member's registered data directory, and
 // only a process with the same directory ID counts.
-func (l *connManager) idInUse(h *hello, incarnation string, recorded bool) bool {
+func (l *connManager) idInUse(h *handshakeRequest, incarnation string, recorded bool) bool {
 	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 	defer cancel()
 
@@ -112,7 +112,7 @@ func (l *connManager) idInUse(h *hello, incarnation string, recorded bool) bool 
 const probeTimeout = time.Second
 
 // err returns the error for a rejected handshake, or nil.
-func (w *welcome) err(address string) error {
+func (w *handshakeResponse) err(address string) error {
 	switch w.Rejection {
 	case accepted:
 		return nil

@@ -14,13 +14,13 @@ import (
 // (hashicorp/raft#697). Such a snapshot is discarded and Raft gets a heartbeat from
 // the same sender instead. Its response is valid for the snapshot, since this node
 // already has all of its entries.
-func (t *transport) Consumer() <-chan raft.RPC {
+func (t *raftTransport) Consumer() <-chan raft.RPC {
 	out := make(chan raft.RPC)
 	go t.relay(t.Transport.Consumer(), out) // exits on Close
 	return out
 }
 
-func (t *transport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
+func (t *raftTransport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 	for {
 		select {
 		case rpc := <-in:
@@ -57,14 +57,14 @@ func (t *transport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 }
 
 // has reports whether the node already has every entry of a snapshot.
-func (t *transport) has(index, term uint64) bool {
+func (t *raftTransport) has(index, term uint64) bool {
 	return index <= t.applied() || t.guard.has(index, term)
 }
 
 // skipSnapshot discards a snapshot that this node does not need, and passes Raft a
 // heartbeat in its place. The heartbeat follows the transfer, because a successful
 // response also confirms the sender's leadership.
-func (t *transport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapshotRequest, out chan<- raft.RPC) {
+func (t *raftTransport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapshotRequest, out chan<- raft.RPC) {
 	if _, err := io.Copy(io.Discard, rpc.Reader); err != nil {
 		rpc.Respond(nil, err)
 		return
@@ -97,7 +97,7 @@ func (t *transport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapshotReq
 // It also skips the consistency check if the previous entry is applied but
 // compacted, which Raft would reject forever. Applied entries are in every later
 // leader's log, and Raft still checks the sender's term.
-func (t *transport) adjustAppend(req *raft.AppendEntriesRequest) {
+func (t *raftTransport) adjustAppend(req *raft.AppendEntriesRequest) {
 	req.LeaderCommitIndex = min(req.LeaderCommitIndex, req.PrevLogEntry+uint64(len(req.Entries)))
 
 	applied := t.applied()

@@ -16,8 +16,8 @@ import (
 // raftInstance is a running Raft with its open log. It is replaced after a log fault.
 type raftInstance struct {
 	raft     *raft.Raft
-	guard    *guardedLog
-	trans    *transport
+	guard    *faultHandlingLogStore
+	trans    *raftTransport
 	leaders  chan raft.Observation // signals a leader change
 	observer *raft.Observer
 	pending  *refCount      // unresolved Raft futures
@@ -74,7 +74,7 @@ func (inst *raftInstance) stop(clustered bool) {
 
 // startRaft validates the log against the state and starts Raft on it.
 func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
-	g, err := newGuardedLog(log, n.cfg.TrailingBytes)
+	g, err := newFaultHandlingLogStore(log, n.cfg.TrailingBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 		return nil, err
 	}
 
-	trans := &transport{guard: g, lease: n.cfg.Lease, applied: n.Applied, members: n.latestMembers, done: make(chan struct{})}
+	trans := &raftTransport{guard: g, lease: n.cfg.Lease, applied: n.Applied, members: n.latestMembers, done: make(chan struct{})}
 	defer func() { // Raft panics on I/O errors
 		if r := recover(); r != nil {
 			inst, err = nil, fmt.Errorf("%w: start raft: %v", ErrDamaged, r)
@@ -106,7 +106,7 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 			return nil, err
 		}
 	}
-	r, err := raft.NewRaft(raftConfig(&n.cfg, n.log), &fsm{n, g}, g, g, n.snaps, trans)
+	r, err := raft.NewRaft(raftConfig(&n.cfg, n.log), &raftFSM{n, g}, g, g, n.snaps, trans)
 	if err != nil {
 		return nil, fmt.Errorf("start raft: %w", err)
 	}
@@ -163,7 +163,7 @@ func memberIDs(members raft.Configuration) string {
 
 // bootstrap writes the initial configuration to an empty log, unless the node is
 // joining and will receive it from the leader.
-func (n *Node) bootstrap(g *guardedLog) error {
+func (n *Node) bootstrap(g *faultHandlingLogStore) error {
 	last, err := g.LastIndex()
 	if err != nil {
 		return corruptf("read last index of the log: %v", err)
@@ -187,7 +187,7 @@ func (n *Node) bootstrap(g *guardedLog) error {
 
 // bootstrap writes the first log entry. Unlike raft.BootstrapCluster, it resumes
 // after a crash between its two writes.
-func (g *guardedLog) bootstrap(members []string) error {
+func (g *faultHandlingLogStore) bootstrap(members []string) error {
 	term, err := g.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
 		return corruptf("read term of the log: %v", err)

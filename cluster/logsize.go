@@ -15,24 +15,24 @@ const minTrailing = 1024
 // for long.
 const truncateStep = 1024
 
-// logSize estimates the size of the log to decide where to truncate it. It groups
+// logSizeEstimator estimates the size of the log to decide where to truncate it. It groups
 // entries into chunks of 1/256 of the bytes to retain.
-type logSize struct {
+type logSizeEstimator struct {
 	mu     sync.Mutex
 	keep   int64
 	total  int64
-	chunks []logChunk // oldest first
+	chunks []logRangeSize // oldest first
 }
 
-type logChunk struct {
+type logRangeSize struct {
 	last  uint64 // index of its last entry
 	bytes int64
 }
 
-// newLogSize tracks a log whose entries first through last take up bytes, assumed
+// newLogSizeEstimator tracks a log whose entries first through last take up bytes, assumed
 // to be evenly spread. keep is the number of bytes to retain.
-func newLogSize(keep int64, first, last uint64, bytes int64) *logSize {
-	s := &logSize{keep: keep}
+func newLogSizeEstimator(keep int64, first, last uint64, bytes int64) *logSizeEstimator {
+	s := &logSizeEstimator{keep: keep}
 	if first == 0 || last < first {
 		return s
 	}
@@ -46,7 +46,7 @@ func newLogSize(keep int64, first, last uint64, bytes int64) *logSize {
 
 func entryBytes(l *raft.Log) int64 { return int64(len(l.Data)+len(l.Extensions)) + 64 }
 
-func (s *logSize) append(logs []*raft.Log) {
+func (s *logSizeEstimator) append(logs []*raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range logs {
@@ -54,7 +54,7 @@ func (s *logSize) append(logs []*raft.Log) {
 	}
 }
 
-func (s *logSize) add(last uint64, bytes int64) {
+func (s *logSizeEstimator) add(last uint64, bytes int64) {
 	s.total += bytes
 	if n := len(s.chunks); n > 0 && (s.chunks[n-1].bytes < s.keep/256 || s.chunks[n-1].last >= last) {
 		s.chunks[n-1].last = last
@@ -62,11 +62,11 @@ func (s *logSize) add(last uint64, bytes int64) {
 		return
 	}
 
-	s.chunks = append(s.chunks, logChunk{last, bytes})
+	s.chunks = append(s.chunks, logRangeSize{last, bytes})
 }
 
 // between estimates the size of the retained entries in (after, upTo].
-func (s *logSize) between(after, upTo uint64) (bytes int64) {
+func (s *logSizeEstimator) between(after, upTo uint64) (bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range s.chunks {
@@ -79,7 +79,7 @@ func (s *logSize) between(after, upTo uint64) (bytes int64) {
 
 // cut returns the last index to delete so that about keep bytes remain, or 0. It
 // counts those entries as deleted.
-func (s *logSize) cut() uint64 {
+func (s *logSizeEstimator) cut() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -29,24 +29,24 @@ const (
 	boltName     = "raft.db"
 )
 
-// logSource opens a node's log and reopens it after faults.
-type logSource struct {
+// logStoreOpener opens a node's log and reopens it after faults.
+type logStoreOpener struct {
 	dir  string
 	from func(dir string) (LogStore, error) // Setup.OpenLog; nil selects seglog
-	mem  *memLog                            // used when there is no directory
+	mem  *memoryLogStore                    // used when there is no directory
 	wrap func(LogStore) LogStore            // optional test hook
 	stop <-chan struct{}                    // closed on shutdown
 }
 
-func newLogSource(cfg *Setup, stop <-chan struct{}) logSource {
-	s := logSource{dir: cfg.Dir, from: cfg.OpenLog, wrap: cfg.wrapLog, stop: stop}
+func newLogSource(cfg *Setup, stop <-chan struct{}) logStoreOpener {
+	s := logStoreOpener{dir: cfg.Dir, from: cfg.OpenLog, wrap: cfg.wrapLog, stop: stop}
 	if cfg.Dir == "" && cfg.OpenLog == nil {
-		s.mem = newMemLog()
+		s.mem = newMemoryLogStore()
 	}
 	return s
 }
 
-func (s *logSource) open() (log LogStore, err error) {
+func (s *logStoreOpener) open() (log LogStore, err error) {
 	if s.mem != nil {
 		log = s.mem
 	} else if log, err = s.openWhenUnlocked(); err != nil {
@@ -62,7 +62,7 @@ func (s *logSource) open() (log LogStore, err error) {
 // may release it later than the lock on Storage.
 const lockReleaseTimeout = time.Second
 
-func (s *logSource) openWhenUnlocked() (log LogStore, err error) {
+func (s *logStoreOpener) openWhenUnlocked() (log LogStore, err error) {
 	again := time.NewTicker(lockReleaseTimeout / 20)
 	defer again.Stop()
 	for started := time.Now(); ; {

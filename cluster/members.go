@@ -11,15 +11,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// contactTracker holds the latest status that the leader received from each peer.
-type contactTracker struct {
+// peerStatusTracker holds the latest status that the leader received from each peer.
+type peerStatusTracker struct {
 	mu   sync.Mutex // guards byID
-	byID map[string]peerContact
+	byID map[string]lastPeerStatus
 
 	silent map[string]bool // nodes logged as unreachable; used only by autopilot
 }
 
-type peerContact struct {
+type lastPeerStatus struct {
 	status        peerStatus
 	at            time.Time
 	leaderApplied uint64 // the leader's applied index when status arrived
@@ -28,21 +28,23 @@ type peerContact struct {
 // contactTimeout is how long a node counts as alive after its last status.
 const contactTimeout = 3 * time.Second
 
-func newContactTracker() *contactTracker { return &contactTracker{byID: make(map[string]peerContact)} }
-
-func (c *contactTracker) record(id string, s *peerStatus, leaderApplied uint64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.byID[id] = peerContact{*s, time.Now(), leaderApplied}
+func newPeerStatusTracker() *peerStatusTracker {
+	return &peerStatusTracker{byID: make(map[string]lastPeerStatus)}
 }
 
-func (c *contactTracker) reset() {
+func (c *peerStatusTracker) record(id string, s *peerStatus, leaderApplied uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.byID[id] = lastPeerStatus{*s, time.Now(), leaderApplied}
+}
+
+func (c *peerStatusTracker) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	clear(c.byID)
 }
 
-func (c *contactTracker) last(id string) (peerContact, bool) {
+func (c *peerStatusTracker) last(id string) (lastPeerStatus, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last, ok := c.byID[id]
@@ -50,7 +52,7 @@ func (c *contactTracker) last(id string) (peerContact, bool) {
 }
 
 // recent returns a node's last status and whether it arrived within contactTimeout.
-func (c *contactTracker) recent(id string) (peerStatus, bool) {
+func (c *peerStatusTracker) recent(id string) (peerStatus, bool) {
 	last, ok := c.last(id)
 	return last.status, ok && time.Since(last.at) < contactTimeout
 }
@@ -58,7 +60,7 @@ func (c *contactTracker) recent(id string) (peerStatus, bool) {
 // caughtUp reports whether a node was within the promotion limits of the
 // leader when it last reported. Comparing with the leader's current index would
 // never promote a node while the log grows quickly.
-func (c *contactTracker) caughtUp(id string, log *logSize) bool {
+func (c *peerStatusTracker) caughtUp(id string, log *logSizeEstimator) bool {
 	last, _ := c.last(id)
 	return last.status.Applied > 0 && last.status.Applied+maxPromotionLag >= last.leaderApplied &&
 		log.between(last.status.Applied, last.leaderApplied) <= maxPromotionBytes

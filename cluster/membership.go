@@ -207,7 +207,7 @@ func requestMembership(ctx context.Context, conn net.Conn, req *joinRequest) (jo
 }
 
 // serve handles a join or removal request. Discovery connections close without sending one.
-func (m *membershipManager) serve(conn net.Conn, h *hello) {
+func (m *membershipManager) serve(conn net.Conn, h *handshakeRequest) {
 	_ = conn.SetDeadline(time.Now().Add(membershipTimeout)) // the read reports any failure
 	var req joinRequest
 	if err := expectFrame(conn, maxHello, frameJoin, &req); err != nil {
@@ -237,7 +237,7 @@ func (m *membershipManager) serve(conn net.Conn, h *hello) {
 
 // isCurrentMember reports whether the sender of h has a member's node ID and data
 // directory ID.
-func (m *membershipManager) isCurrentMember(meta *store.Meta, h *hello) bool {
+func (m *membershipManager) isCurrentMember(meta *store.Meta, h *handshakeRequest) bool {
 	if rec, ok := meta.Node(h.From); ok {
 		return rec.Incarnation == h.Incarnation
 	}
@@ -246,7 +246,7 @@ func (m *membershipManager) isCurrentMember(meta *store.Meta, h *hello) bool {
 
 // removed reports whether the sender of h is not a member or has lost its data
 // directory. Only the leader can be sure, so other nodes return false.
-func (m *membershipManager) removed(meta *store.Meta, h *hello) bool {
+func (m *membershipManager) removed(meta *store.Meta, h *handshakeRequest) bool {
 	inst := m.node.inst.Load()
 	if inst == nil || !m.node.Leading() {
 		return false

@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// memLog is an in-memory LogStore. Unlike raft.InmemStore, it keeps working after
+// memoryLogStore is an in-memory LogStore. Unlike raft.InmemStore, it keeps working after
 // being emptied. It shares entry data with Raft, which never modifies it.
-type memLog struct {
+type memoryLogStore struct {
 	mu      sync.RWMutex
 	first   uint64 // index of logs[0]
 	logs    []raft.Log
@@ -17,12 +17,12 @@ type memLog struct {
 	numbers map[string]uint64
 }
 
-func newMemLog() *memLog {
-	return &memLog{values: make(map[string][]byte), numbers: make(map[string]uint64)}
+func newMemoryLogStore() *memoryLogStore {
+	return &memoryLogStore{values: make(map[string][]byte), numbers: make(map[string]uint64)}
 }
 
 // FirstIndex implements [raft.LogStore].
-func (m *memLog) FirstIndex() (uint64, error) {
+func (m *memoryLogStore) FirstIndex() (uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if len(m.logs) == 0 {
@@ -32,13 +32,13 @@ func (m *memLog) FirstIndex() (uint64, error) {
 }
 
 // LastIndex implements [raft.LogStore].
-func (m *memLog) LastIndex() (uint64, error) {
+func (m *memoryLogStore) LastIndex() (uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.lastLocked(), nil
 }
 
-func (m *memLog) lastLocked() uint64 {
+func (m *memoryLogStore) lastLocked() uint64 {
 	if len(m.logs) == 0 {
 		return 0
 	}
@@ -46,7 +46,7 @@ func (m *memLog) lastLocked() uint64 {
 }
 
 // GetLog implements [raft.LogStore].
-func (m *memLog) GetLog(index uint64, log *raft.Log) error {
+func (m *memoryLogStore) GetLog(index uint64, log *raft.Log) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if len(m.logs) == 0 || index < m.first || index > m.lastLocked() {
@@ -57,11 +57,11 @@ func (m *memLog) GetLog(index uint64, log *raft.Log) error {
 }
 
 // StoreLog implements [raft.LogStore].
-func (m *memLog) StoreLog(log *raft.Log) error { return m.StoreLogs([]*raft.Log{log}) }
+func (m *memoryLogStore) StoreLog(log *raft.Log) error { return m.StoreLogs([]*raft.Log{log}) }
 
 // StoreLogs implements [raft.LogStore]. An entry overwrites the log from its index
 // on. After a gap, earlier entries are discarded.
-func (m *memLog) StoreLogs(logs []*raft.Log) error {
+func (m *memoryLogStore) StoreLogs(logs []*raft.Log) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, l := range logs {
@@ -78,7 +78,7 @@ func (m *memLog) StoreLogs(logs []*raft.Log) error {
 
 // DeleteRange implements [raft.LogStore] for a prefix or a suffix of the log,
 // the only ranges Raft deletes.
-func (m *memLog) DeleteRange(lo, hi uint64) error {
+func (m *memoryLogStore) DeleteRange(lo, hi uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	last := m.lastLocked()
@@ -100,7 +100,7 @@ func (m *memLog) DeleteRange(lo, hi uint64) error {
 }
 
 // Set implements [raft.StableStore].
-func (m *memLog) Set(key, value []byte) error {
+func (m *memoryLogStore) Set(key, value []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.values[string(key)] = slices.Clone(value)
@@ -108,14 +108,14 @@ func (m *memLog) Set(key, value []byte) error {
 }
 
 // Get implements [raft.StableStore].
-func (m *memLog) Get(key []byte) ([]byte, error) {
+func (m *memoryLogStore) Get(key []byte) ([]byte, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.values[string(key)], nil
 }
 
 // SetUint64 implements [raft.StableStore].
-func (m *memLog) SetUint64(key []byte, n uint64) error {
+func (m *memoryLogStore) SetUint64(key []byte, n uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.numbers[string(key)] = n
@@ -123,14 +123,14 @@ func (m *memLog) SetUint64(key []byte, n uint64) error {
 }
 
 // GetUint64 implements [raft.StableStore].
-func (m *memLog) GetUint64(key []byte) (uint64, error) {
+func (m *memoryLogStore) GetUint64(key []byte) (uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.numbers[string(key)], nil
 }
 
 // Bytes implements [LogStore].
-func (m *memLog) Bytes() int64 {
+func (m *memoryLogStore) Bytes() int64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var n int64
@@ -141,4 +141,4 @@ func (m *memLog) Bytes() int64 {
 }
 
 // Close implements [LogStore]. The contents remain for the next Raft instance.
-func (m *memLog) Close() error { return nil }
+func (m *memoryLogStore) Close() error { return nil }

@@ -46,22 +46,22 @@ type Node struct {
 	cfg Setup
 	log *slog.Logger
 
-	batcher *batcher
+	batcher *commandBatcher
 	inst    atomic.Pointer[raftInstance] // nil while the log is closed
 	replica *replica
-	flusher *flusher
+	flusher *stateFlusher
 	snaps   *snapshotStore
 	clocks  *clusterClock
 
-	session    atomic.Pointer[callSequencer] // deduplicates this node's calls
-	ackedIndex atomic.Uint64                 // highest index acknowledged for forwarded calls
+	session    atomic.Pointer[proposalSequencer] // deduplicates this node's calls
+	ackedIndex atomic.Uint64                     // highest index acknowledged for forwarded calls
 
 	health  diskHealth
 	parking *haltState
 	waits   *availabilityTracker // why the node is unavailable
-	changes broadcaster          // role, leader, fault or parking changed
+	changes broadcastSignal      // role, leader, fault or parking changed
 
-	supervisor  *supervisor
+	supervisor  *raftSupervisor
 	term        atomic.Uint64 // current or last term as leader
 	leaderSince atomic.Pointer[time.Time]
 	replaying   atomic.Bool // see Rehearse
@@ -73,7 +73,7 @@ type Node struct {
 	bootstrapper *bootstrapper
 	follower     *leaderConnector
 	commits      *commitNotifier
-	contacts     *contactTracker
+	contacts     *peerStatusTracker
 	membership   *membershipManager
 
 	replacedClusters []string // see FenceCluster
@@ -98,13 +98,13 @@ func newNode(ctx context.Context, cfg Setup) *Node {
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	n.parking, n.waits = newHaltState(n.log), &availabilityTracker{log: n.log}
 
-	n.batcher, n.flusher, n.snaps = newBatcher(n), newFlusher(n), &snapshotStore{node: n}
+	n.batcher, n.flusher, n.snaps = newCommandBatcher(n), newStateFlusher(n), &snapshotStore{node: n}
 	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.parking, onChange: n.flusher.changed}
-	n.supervisor = newSupervisor(n)
+	n.supervisor = newRaftSupervisor(n)
 
 	n.bootstrapper, n.follower = &bootstrapper{node: n}, &leaderConnector{node: n}
 	n.commits = &commitNotifier{node: n, wakeup: newWakeSignal()}
-	n.contacts, n.membership = newContactTracker(), &membershipManager{node: n, busy: newChanLock()}
+	n.contacts, n.membership = newPeerStatusTracker(), &membershipManager{node: n, busy: newChanLock()}
 	return n
 }
 

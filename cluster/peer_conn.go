@@ -21,14 +21,14 @@ type peerConn struct {
 	mu      sync.Mutex
 	err     error
 	next    uint64
-	pending map[uint64]chan *callsReply // by request ID
+	pending map[uint64]chan *forwardResponse // by request ID
 
-	clock offsetEstimator // local clock relative to the peer's
+	clock clockOffsetEstimator // local clock relative to the peer's
 }
 
 func newPeerConn(n *Node, conn net.Conn, peer string) *peerConn {
 	return &peerConn{
-		node: n, conn: conn, peer: peer, out: newFrameWriter(conn), closed: make(chan struct{}), pending: make(map[uint64]chan *callsReply),
+		node: n, conn: conn, peer: peer, out: newFrameWriter(conn), closed: make(chan struct{}), pending: make(map[uint64]chan *forwardResponse),
 	}
 }
 
@@ -56,7 +56,7 @@ func (r *peerConn) isClosed() bool {
 	}
 }
 
-func (r *peerConn) send(kind frameKind, body marshaler) error {
+func (r *peerConn) send(kind frameKind, body msgpMarshaler) error {
 	err := r.out.send(kind, body)
 	if err != nil {
 		r.fail(err)
@@ -66,8 +66,8 @@ func (r *peerConn) send(kind frameKind, body marshaler) error {
 
 // sendRequest sends req and returns a channel for the reply, which never arrives if
 // the connection closes first.
-func (r *peerConn) sendRequest(req *callsRequest) (<-chan *callsReply, error) {
-	response := make(chan *callsReply, 1)
+func (r *peerConn) sendRequest(req *forwardRequest) (<-chan *forwardResponse, error) {
+	response := make(chan *forwardResponse, 1)
 	r.mu.Lock()
 	if r.err != nil {
 		defer r.mu.Unlock()
@@ -78,11 +78,11 @@ func (r *peerConn) sendRequest(req *callsRequest) (<-chan *callsReply, error) {
 	r.pending[req.ID] = response
 	r.mu.Unlock()
 
-	return response, r.send(frameCalls, req)
+	return response, r.send(frameForwardRequest, req)
 }
 
 // roundTrip sends a read-only request and waits for the reply.
-func (r *peerConn) roundTrip(ctx context.Context, req *callsRequest) (*callsReply, error) {
+func (r *peerConn) roundTrip(ctx context.Context, req *forwardRequest) (*forwardResponse, error) {
 	response, err := r.sendRequest(req)
 	if err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func (r *peerConn) roundTrip(ctx context.Context, req *callsRequest) (*callsRepl
 	select {
 	case reply := <-response:
 		if reply.Failure != failNone {
-			return nil, (&callOutcome{Failure: reply.Failure, Text: "peer could not serve the query"}).err()
+			return nil, (&forwardedCommandResult{Failure: reply.Failure, Text: "peer could not serve the query"}).err()
 		}
 		return reply, nil
 	case <-r.closed:
@@ -125,8 +125,8 @@ func (r *peerConn) read() {
 
 func (r *peerConn) handleFrame(kind frameKind, body []byte) error {
 	switch kind { //nolint:exhaustive // only the dialer sends the other kinds
-	case frameCallsReply:
-		reply := new(callsReply)
+	case frameForwardResponse:
+		reply := new(forwardResponse)
 		if err := parseFrame(body, reply); err != nil {
 			return err
 		}

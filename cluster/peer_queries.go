@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// queryConn is an on-demand connection for queries to one peer, closed when idle.
+// peerQueryConn is an on-demand connection for queries to one peer, closed when idle.
 // It is separate from the call stream because a query can run slow application
 // code, such as a custom trigger.
-type queryConn struct {
+type peerQueryConn struct {
 	dialing chanLock
 	r       *peerConn // guarded by dialing; nil before the first query
 }
@@ -52,7 +52,7 @@ func (n *Node) queryNode(ctx context.Context, id string, query []byte) ([]byte, 
 		}
 
 		// The peer may have just closed an idle connection, so retry once on a new one.
-		reply, err := r.roundTrip(ctx, &callsRequest{Query: query})
+		reply, err := r.roundTrip(ctx, &forwardRequest{Query: query})
 		switch {
 		case err == nil:
 			return reply.Response, nil
@@ -67,7 +67,7 @@ func (l *connManager) dialQueries(ctx context.Context, id string) (*peerConn, er
 	l.mu.Lock()
 	q := l.queries[id]
 	if q == nil {
-		q = &queryConn{dialing: newChanLock()}
+		q = &peerQueryConn{dialing: newChanLock()}
 		l.queries[id] = q
 	}
 	l.mu.Unlock()
@@ -116,10 +116,10 @@ func (c *Setup) serveQueries(conn net.Conn) {
 	out := newFrameWriter(conn)
 	for {
 		kind, body, err := receiveFrame(conn)
-		if err != nil || kind != frameCalls {
+		if err != nil || kind != frameForwardRequest {
 			break
 		}
-		req := new(callsRequest)
+		req := new(forwardRequest)
 		if parseFrame(body, req) != nil {
 			break
 		}
@@ -127,13 +127,13 @@ func (c *Setup) serveQueries(conn net.Conn) {
 		select {
 		case slot <- struct{}{}:
 		default:
-			_ = out.send(frameCallsReply, &callsReply{ID: req.ID, Failure: failOverloaded}) // a failure also ends the read loop
+			_ = out.send(frameForwardResponse, &forwardResponse{ID: req.ID, Failure: failOverloaded}) // a failure also ends the read loop
 			continue
 		}
 		work.Go(func() {
 			defer func() { <-slot }()
 			response, err := c.handleQuery(req.Query)
-			_ = out.send(frameCallsReply, &callsReply{ID: req.ID, Response: response, Failure: failureOf(err)})
+			_ = out.send(frameForwardResponse, &forwardResponse{ID: req.ID, Response: response, Failure: failureOf(err)})
 		})
 	}
 	_ = conn.Close() // unblocks pending writes

@@ -2,9 +2,9 @@ package cluster
 
 import "time"
 
-// intakeProgress records when [Node.Strain] last saw the intake queue advance, so
+// proposalQueueProgress records when [Node.Strain] last saw the intake queue advance, so
 // that calls need no timestamps.
-type intakeProgress struct {
+type proposalQueueProgress struct {
 	since time.Time
 	taken int
 }
@@ -18,11 +18,11 @@ func (n *Node) Strain() time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.intake.bytes <= n.cfg.MaxBatchBytes {
-		b.progress = intakeProgress{}
+		b.progress = proposalQueueProgress{}
 		return 0
 	}
 	if b.progress.since.IsZero() || b.progress.taken != b.intake.taken {
-		b.progress = intakeProgress{time.Now(), b.intake.taken}
+		b.progress = proposalQueueProgress{time.Now(), b.intake.taken}
 	}
 	ahead := time.Duration(int64(b.intake.bytes/n.cfg.MaxBatchBytes) * b.commitLatency.Load())
 	return max(ahead, time.Since(b.progress.since))

@@ -23,7 +23,7 @@ func (n *Node) Confirmed(ctx context.Context) error {
 			index, err = n.readIndex(ctx)
 			return err
 		}
-		reply, err := n.queryLeader(ctx, &callsRequest{Read: true})
+		reply, err := n.queryLeader(ctx, &forwardRequest{Read: true})
 		if err == nil {
 			index = reply.Index
 		}
@@ -43,7 +43,7 @@ func (n *Node) Ask(ctx context.Context, query []byte) (response []byte, err erro
 			response, err = n.handleQuery(query)
 			return err
 		}
-		reply, err := n.queryLeader(ctx, &callsRequest{Query: query})
+		reply, err := n.queryLeader(ctx, &forwardRequest{Query: query})
 		if err == nil {
 			response = reply.Response
 		}
@@ -77,7 +77,7 @@ func (n *Node) handleQuery(query []byte) ([]byte, error) {
 
 // queryLeader sends a read-only request to the leader. It fails with ErrNotLeader
 // or the error of ctx.
-func (n *Node) queryLeader(ctx context.Context, req *callsRequest) (*callsReply, error) {
+func (n *Node) queryLeader(ctx context.Context, req *forwardRequest) (*forwardResponse, error) {
 	r := n.batcher.leader()
 	if r == nil {
 		return nil, ErrNotLeader

@@ -19,9 +19,9 @@ import (
 // an installed snapshot has superseded.
 func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
-		g, err := newGuardedLog(log, DefaultTrailingBytes)
+		g, err := newFaultHandlingLogStore(log, DefaultTrailingBytes)
 		if err == nil {
-			err = g.check(storagePosition{index: at.Index, term: at.Term}, at.Index)
+			err = g.check(flushedLogPosition{index: at.Index, term: at.Term}, at.Index)
 		}
 		var last uint64
 		if err == nil {

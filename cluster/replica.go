@@ -27,8 +27,8 @@ type replica struct {
 	applied atomic.Uint64 // last applied index; written under mu
 	leading atomic.Bool   // between OnLead(true) and OnLead(false); written under mu
 
-	watchers atomic.Int64 // waiters on advanced, to skip needless broadcasts
-	advanced broadcaster  // applied increased
+	watchers atomic.Int64    // waiters on advanced, to skip needless broadcasts
+	advanced broadcastSignal // applied increased
 
 	mu            sync.RWMutex
 	state         *store.State
@@ -126,7 +126,7 @@ func initSingleNode(b *store.Batch, known store.Meta, level uint16) {
 }
 
 func isSynchronized(c Clock) bool {
-	s, knows := c.(clock.Synchronised)
+	s, knows := c.(clock.SyncStatusReporter)
 	return knows && s.Synchronised()
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 // run builds and submits batches until shutdown or until a new group replaces s.
-func (b *batcher) run(s *batchSenders) {
+func (b *commandBatcher) run(s *batchSenderPool) {
 	for {
 		select {
 		case <-s.token:
@@ -54,7 +54,7 @@ const rejectedBackoff = 10 * time.Millisecond
 
 // backOff keeps a sender from spinning during a leadership transfer, when Raft
 // rejects each entry immediately and OnDrop triggers another. It returns false on quit.
-func (b *batcher) backOff() bool {
+func (b *commandBatcher) backOff() bool {
 	timer := time.NewTimer(rejectedBackoff)
 	defer timer.Stop()
 
@@ -68,7 +68,7 @@ func (b *batcher) backOff() bool {
 
 // nextBatch waits for calls and returns a batch with its destination: r or, if r is
 // nil, the leader's connection. The batch is nil when the sender must exit.
-func (b *batcher) nextBatch(s *batchSenders) (bt *batch, r *raft.Raft, to *peerConn) {
+func (b *commandBatcher) nextBatch(s *batchSenderPool) (bt *proposalBatch, r *raft.Raft, to *peerConn) {
 	for {
 		select {
 		case <-s.retired:
@@ -94,14 +94,14 @@ func (b *batcher) nextBatch(s *batchSenders) (bt *batch, r *raft.Raft, to *peerC
 	}
 }
 
-func (b *batcher) hasWork() bool {
+func (b *commandBatcher) hasWork() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.hasWorkLocked()
 }
 
 // hasWorkLocked reports whether a batch is due and can go to Raft or to a remote leader.
-func (b *batcher) hasWorkLocked() bool {
+func (b *commandBatcher) hasWorkLocked() bool {
 	if b.raft == nil && b.remote == nil {
 		return false
 	}
@@ -109,7 +109,7 @@ func (b *batcher) hasWorkLocked() bool {
 }
 
 // take builds a batch from the queued calls, or returns nil if there is no work.
-func (b *batcher) take() (bt *batch, r *raft.Raft, to *peerConn) {
+func (b *commandBatcher) take() (bt *proposalBatch, r *raft.Raft, to *peerConn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -118,7 +118,7 @@ func (b *batcher) take() (bt *batch, r *raft.Raft, to *peerConn) {
 	}
 	b.kicked = false
 
-	bt = &batch{started: time.Now(), released: make(chan struct{})}
+	bt = &proposalBatch{started: time.Now(), released: make(chan struct{})}
 	left := b.reports.move(bt, b.node.cfg.MaxBatchBytes)
 	if !b.node.flusher.full() {
 		b.intake.move(bt, left)
@@ -135,7 +135,7 @@ func (b *batcher) take() (bt *batch, r *raft.Raft, to *peerConn) {
 
 // move adds up to capacity bytes of calls to bt, and at least one call if bt is
 // empty. It returns the remaining capacity.
-func (l *callQueue) move(bt *batch, capacity int) (left int) {
+func (l *proposalQueue) move(bt *proposalBatch, capacity int) (left int) {
 	n := 0
 	for _, w := range l.waiters {
 		if w.size > capacity && (n > 0 || len(bt.waiters) > 0) {
@@ -155,7 +155,7 @@ func (l *callQueue) move(bt *batch, capacity int) (left int) {
 
 // send prepares, encodes and submits a batch. The caller holds the token. It
 // returns nil, nil for an empty batch.
-func (b *batcher) send(s *batchSenders, bt *batch, r *raft.Raft) (raft.ApplyFuture, error) {
+func (b *commandBatcher) send(s *batchSenderPool, bt *proposalBatch, r *raft.Raft) (raft.ApplyFuture, error) {
 	if !b.node.replica.prepare(&bt.body) {
 		return nil, ErrNotLeader
 	}
@@ -179,7 +179,7 @@ func (b *batcher) send(s *batchSenders, bt *batch, r *raft.Raft) (raft.ApplyFutu
 // Raft chooses at random between applying one entry and writing the next, and
 // writing first delays workers by an fsync. Only a single node waits; in a cluster
 // it would cost a round trip per entry.
-func (b *batcher) awaitPrevious(s *batchSenders) {
+func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	if b.node.cfg.Cluster != nil {
 		return
 	}
@@ -197,7 +197,7 @@ func (b *batcher) awaitPrevious(s *batchSenders) {
 
 // markSubmitted records that bt is being submitted to Raft as data. If a new group
 // has replaced s, it returns false and the caller must not submit bt.
-func (b *batcher) markSubmitted(s *batchSenders, bt *batch, data []byte) bool {
+func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.senders != s {

@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// callSequencer assigns the sequence numbers that let the state deduplicate retries.
-type callSequencer struct {
+// proposalSequencer assigns the sequence numbers that let the state deduplicate retries.
+type proposalSequencer struct {
 	id uint64
 
 	mu   sync.Mutex
@@ -19,7 +19,7 @@ type callSequencer struct {
 	done []bool // indexed by sequence number minus low
 }
 
-func (s *callSequencer) begin() uint64 {
+func (s *proposalSequencer) begin() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -28,7 +28,7 @@ func (s *callSequencer) begin() uint64 {
 }
 
 // end records that a call will not be retried.
-func (s *callSequencer) end(seq uint64) {
+func (s *proposalSequencer) end(seq uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -40,7 +40,7 @@ func (s *callSequencer) end(seq uint64) {
 }
 
 // acked returns the sequence number below which results may be discarded.
-func (s *callSequencer) acked() uint64 {
+func (s *proposalSequencer) acked() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.low
@@ -90,7 +90,7 @@ func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64,
 			return 0, err
 		}
 
-		n.session.Store(&callSequencer{id: res.N, low: 1})
+		n.session.Store(&proposalSequencer{id: res.N, low: 1})
 		return res.N, nil
 	}
 }

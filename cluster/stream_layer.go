@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// streamLayer implements [raft.StreamLayer]. Raft addresses are node IDs, resolved
+// raftStreamLayer implements [raft.StreamLayer]. Raft addresses are node IDs, resolved
 // on every dial.
-type streamLayer struct {
+type raftStreamLayer struct {
 	links *connManager
 	conns chan net.Conn
 	ctx   context.Context //nolint:containedctx // canceled with Raft to abort dials
@@ -19,8 +19,8 @@ type streamLayer struct {
 	open connSet // dialed and accepted
 }
 
-func (l *connManager) newLayer() *streamLayer {
-	y := &streamLayer{links: l, conns: make(chan net.Conn)}
+func (l *connManager) newLayer() *raftStreamLayer {
+	y := &raftStreamLayer{links: l, conns: make(chan net.Conn)}
 	y.ctx, y.end = context.WithCancel(l.ctx)
 	l.mu.Lock()
 	l.layer = y
@@ -29,7 +29,7 @@ func (l *connManager) newLayer() *streamLayer {
 }
 
 // offer passes a connection to Raft, or closes it if Raft has stopped.
-func (y *streamLayer) offer(conn net.Conn) {
+func (y *raftStreamLayer) offer(conn net.Conn) {
 	c := y.open.track(conn)
 	if c == nil {
 		return
@@ -43,7 +43,7 @@ func (y *streamLayer) offer(conn net.Conn) {
 }
 
 // Accept implements [net.Listener].
-func (y *streamLayer) Accept() (net.Conn, error) {
+func (y *raftStreamLayer) Accept() (net.Conn, error) {
 	select {
 	case c := <-y.conns:
 		return c, nil
@@ -54,7 +54,7 @@ func (y *streamLayer) Accept() (net.Conn, error) {
 
 // Close implements [net.Listener]. It also closes Raft's connections, on which Raft
 // would otherwise wait for a frozen peer.
-func (y *streamLayer) Close() error {
+func (y *raftStreamLayer) Close() error {
 	y.end()
 	y.open.close()
 
@@ -67,10 +67,10 @@ func (y *streamLayer) Close() error {
 }
 
 // Addr implements [net.Listener].
-func (y *streamLayer) Addr() net.Addr { return nodeAddr(y.links.node.cfg.ID) }
+func (y *raftStreamLayer) Addr() net.Addr { return nodeAddr(y.links.node.cfg.ID) }
 
 // Dial implements [raft.StreamLayer].
-func (y *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (y *raftStreamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(y.ctx, timeout)
 	defer cancel()
 	conn, err := y.links.dial(ctx, string(to), streamRaft)

@@ -11,20 +11,20 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// supervisor restarts Raft after log faults until the node shuts down or halts. A
+// raftSupervisor restarts Raft after log faults until the node shuts down or halts. A
 // failed write leaves the disk's contents unknown, so it waits until the directory
 // is writable and then reopens the log, as a process restart would.
-type supervisor struct {
+type raftSupervisor struct {
 	node *Node
-	log  logSource
+	log  logStoreOpener
 }
 
-func newSupervisor(n *Node) *supervisor {
-	return &supervisor{node: n, log: newLogSource(&n.cfg, n.stop)}
+func newRaftSupervisor(n *Node) *raftSupervisor {
+	return &raftSupervisor{node: n, log: newLogSource(&n.cfg, n.stop)}
 }
 
 // start starts Raft and supervises it in the background.
-func (s *supervisor) start() error {
+func (s *raftSupervisor) start() error {
 	inst, err := s.open()
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func (s *supervisor) start() error {
 }
 
 // open opens the log and starts Raft on it.
-func (s *supervisor) open() (*raftInstance, error) {
+func (s *raftSupervisor) open() (*raftInstance, error) {
 	log, err := s.log.open()
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func (s *supervisor) open() (*raftInstance, error) {
 }
 
 // run serves inst, if not nil, and starts a new Raft instance after each log fault.
-func (s *supervisor) run(inst *raftInstance) {
+func (s *raftSupervisor) run(inst *raftInstance) {
 	n := s.node
 	for inst != nil {
 		s.serve(inst)
@@ -81,7 +81,7 @@ func (s *supervisor) run(inst *raftInstance) {
 // next restarts Raft after a log fault: immediately if renew is set, which means
 // the disk is healthy, and otherwise with backoff. It returns nil if the node stops
 // or the log is corrupt.
-func (s *supervisor) next(fault error, renew bool) *raftInstance {
+func (s *raftSupervisor) next(fault error, renew bool) *raftInstance {
 	n := s.node
 	if renew {
 		n.log.Debug("restarting raft", keyError, fault)
@@ -110,7 +110,7 @@ const (
 
 // reopen retries with backoff until a new instance starts. It returns nil if the
 // node stops or the log is corrupt.
-func (s *supervisor) reopen() *raftInstance {
+func (s *raftSupervisor) reopen() *raftInstance {
 	n := s.node
 	for wait := minReopenDelay; ; wait = min(2*wait, maxReopenDelay) {
 		timer := time.NewTimer(wait)
@@ -137,7 +137,7 @@ func (s *supervisor) reopen() *raftInstance {
 }
 
 // rejection returns the error with which calls fail after a Raft instance has stopped.
-func (s *supervisor) rejection(inst *raftInstance) error {
+func (s *raftSupervisor) rejection(inst *raftInstance) error {
 	if err := s.node.stopErr(); err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (s *supervisor) rejection(inst *raftInstance) error {
 // close stops Raft and closes the log. The batcher must already reject calls.
 // In-flight entries are drained first, because Raft never resolves their futures
 // after shutdown.
-func (s *supervisor) close(inst *raftInstance) error {
+func (s *raftSupervisor) close(inst *raftInstance) error {
 	<-s.node.batcher.idle()
 	inst.stop(s.node.conns != nil)
 	s.node.inst.Store(nil) // before Close, to stop new readers
@@ -163,7 +163,7 @@ func (s *supervisor) close(inst *raftInstance) error {
 }
 
 // serve handles leadership changes until inst fails or the node stops.
-func (s *supervisor) serve(inst *raftInstance) {
+func (s *raftSupervisor) serve(inst *raftInstance) {
 	n := s.node
 	if n.conns != nil {
 		ctx, stop := context.WithCancel(n.conns.ctx)
@@ -204,7 +204,7 @@ func (s *supervisor) serve(inst *raftInstance) {
 
 // establishLeadership starts accepting proposals after an election and reports
 // whether it succeeded.
-func (s *supervisor) establishLeadership(inst *raftInstance) bool {
+func (s *raftSupervisor) establishLeadership(inst *raftInstance) bool {
 	n := s.node
 	term := inst.raft.CurrentTerm()
 
@@ -219,7 +219,7 @@ func (s *supervisor) establishLeadership(inst *raftInstance) bool {
 		}
 		return false // LeaderCh will signal again
 	}
-	check := &clockCheck{n, inst}
+	check := &clockSkewChecker{n, inst}
 	leads, verified := check.beforeLeading()
 	if !leads {
 		return false
@@ -247,7 +247,7 @@ func (s *supervisor) establishLeadership(inst *raftInstance) bool {
 }
 
 // lead starts the leader's background work and returns a function that stops it.
-func (s *supervisor) lead(inst *raftInstance) (end func()) {
+func (s *raftSupervisor) lead(inst *raftInstance) (end func()) {
 	n := s.node
 	if n.conns == nil {
 		return inst.guard.quiet()
@@ -257,7 +257,7 @@ func (s *supervisor) lead(inst *raftInstance) (end func()) {
 	n.contacts.reset() // contacts from an earlier term are stale
 	var work sync.WaitGroup
 	work.Go(func() { n.commits.run(ctx, inst) })
-	work.Go(func() { (&autopilot{n, inst}).run(ctx) })
+	work.Go(func() { (&raftAutopilot{n, inst}).run(ctx) })
 	return func() {
 		cancel()
 		work.Wait()

@@ -35,15 +35,15 @@ func (w wakeSignal) wake() {
 	}
 }
 
-// A broadcaster wakes all waiting goroutines. To avoid missing a change, call wait
+// A broadcastSignal wakes all waiting goroutines. To avoid missing a change, call wait
 // before checking the condition.
-type broadcaster struct {
+type broadcastSignal struct {
 	mu sync.Mutex
 	ch chan struct{}
 }
 
 // wait returns a channel that is closed by the next send.
-func (b *broadcaster) wait() <-chan struct{} {
+func (b *broadcastSignal) wait() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -53,7 +53,7 @@ func (b *broadcaster) wait() <-chan struct{} {
 	return b.ch
 }
 
-func (b *broadcaster) send() {
+func (b *broadcastSignal) send() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 

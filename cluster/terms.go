@@ -22,7 +22,7 @@ func rejectedf(format string, args ...any) error {
 }
 
 // checkTerm rejects an implausible term from a corrupt or malicious peer.
-func (g *guardedLog) checkTerm(term uint64) error {
+func (g *faultHandlingLogStore) checkTerm(term uint64) error {
 	if now := g.term.Load(); term > now && term-now > maxTermJump {
 		return rejectedf("peer sent implausible term %d; current term is %d", term, now)
 	}
@@ -31,7 +31,7 @@ func (g *guardedLog) checkTerm(term uint64) error {
 
 // checkStoredTerm returns ErrDamaged if the log's current term is implausible.
 // storage is the term of the last flushed entry.
-func (g *guardedLog) checkStoredTerm(storage uint64) error {
+func (g *faultHandlingLogStore) checkStoredTerm(storage uint64) error {
 	now, err := g.inner.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
 		return corruptf("read term of the log: %v", err)
@@ -57,7 +57,7 @@ func (g *guardedLog) checkStoredTerm(storage uint64) error {
 
 // checkCommand rejects RPCs that Raft must not process. That includes entries
 // from a future term, whose holder would win every election or never vote again.
-func (g *guardedLog) checkCommand(command any) error {
+func (g *faultHandlingLogStore) checkCommand(command any) error {
 	var term, last uint64
 	switch req := command.(type) {
 	case *raft.AppendEntriesRequest:

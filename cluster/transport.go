@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// transport wraps Raft's transport to avoid known defects. Numbers refer to
+// raftTransport wraps Raft's transport to avoid known defects. Numbers refer to
 // hashicorp/raft issues.
 //
 //   - It disables the heartbeat fast path, which races with the main loop (695).
@@ -21,14 +21,14 @@ import (
 //   - It drops stale snapshots (inbound.go) and implausible terms (terms.go).
 //
 // It must implement RequestPreVote, or Raft disables pre-votes.
-type transport struct {
+type raftTransport struct {
 	raft.Transport
-	guard   *guardedLog
+	guard   *faultHandlingLogStore
 	lease   time.Duration
 	applied func() uint64
 	members func() raft.Configuration // latest configuration, committed or not
 	done    chan struct{}             // closed by Close
-	window  applyWindow               // owned by relay
+	window  applyBacklogLimiter       // owned by relay
 
 	mu          sync.Mutex
 	closed      bool
@@ -44,21 +44,21 @@ type peerAck struct {
 
 var errWithheld = errors.New("RPC withheld because the local log or the peer is unavailable")
 
-func (t *transport) withheld() bool {
+func (t *raftTransport) withheld() bool {
 	return t.guard.latched.Load() || t.guard.stalled(t.lease)
 }
 
 // SetHeartbeatHandler implements [raft.Transport] and ignores the handler. Raft
 // calls it just before starting its goroutines, so it also marks the end of startup.
-func (t *transport) SetHeartbeatHandler(func(raft.RPC)) { t.guard.opened.Store(true) }
+func (t *raftTransport) SetHeartbeatHandler(func(raft.RPC)) { t.guard.opened.Store(true) }
 
 // AppendEntriesPipeline implements [raft.Transport].
-func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+func (t *raftTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
 // AppendEntries implements [raft.Transport].
-func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	heartbeat := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
 	if !heartbeat {
 		t.awaitPeer(id)
@@ -81,7 +81,7 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 	return err
 }
 
-func (t *transport) recordAck(id raft.ServerID, a peerAck) {
+func (t *raftTransport) recordAck(id raft.ServerID, a peerAck) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.acks == nil {
@@ -93,7 +93,7 @@ func (t *transport) recordAck(id raft.ServerID, a peerAck) {
 }
 
 // ackedSince reports whether a peer acknowledged a request sent in term at or after since.
-func (t *transport) ackedSince(id raft.ServerID, term uint64, since time.Time) bool {
+func (t *raftTransport) ackedSince(id raft.ServerID, term uint64, since time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	a, ok := t.acks[id]
@@ -105,7 +105,7 @@ func (t *transport) ackedSince(id raft.ServerID, term uint64, since time.Time) b
 const maxPeerWait = time.Minute
 
 // sendNotice sends a commit notice, failing immediately for an unreachable peer.
-func (t *transport) sendNotice(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) (taken bool, err error) {
+func (t *raftTransport) sendNotice(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) (taken bool, err error) {
 	t.mu.Lock()
 	lost := t.unreachable[id] != nil
 	t.mu.Unlock()
@@ -118,7 +118,7 @@ func (t *transport) sendNotice(id raft.ServerID, to raft.ServerAddress, args *ra
 }
 
 // awaitPeer blocks while a peer is unreachable.
-func (t *transport) awaitPeer(id raft.ServerID) {
+func (t *raftTransport) awaitPeer(id raft.ServerID) {
 	t.mu.Lock()
 	back := t.unreachable[id]
 	t.mu.Unlock()
@@ -133,7 +133,7 @@ func (t *transport) awaitPeer(id raft.ServerID) {
 	}
 }
 
-func (t *transport) setReachable(id raft.ServerID, reached bool) {
+func (t *raftTransport) setReachable(id raft.ServerID, reached bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch back := t.unreachable[id]; {
@@ -149,7 +149,7 @@ func (t *transport) setReachable(id raft.ServerID, reached bool) {
 }
 
 // InstallSnapshot implements [raft.Transport].
-func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *raftTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	if t.withheld() {
 		return errWithheld
 	}
@@ -160,7 +160,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, arg
 }
 
 // RequestVote implements [raft.Transport].
-func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+func (t *raftTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if t.withheld() {
 		return errWithheld
 	}
@@ -171,7 +171,7 @@ func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *r
 }
 
 // RequestPreVote implements [raft.WithPreVote].
-func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+func (t *raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	inner, ok := t.Transport.(raft.WithPreVote)
 	if !ok || t.withheld() {
 		return errWithheld
@@ -183,7 +183,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args
 }
 
 // Close implements [raft.WithClose].
-func (t *transport) Close() error {
+func (t *raftTransport) Close() error {
 	t.mu.Lock()
 	if !t.closed {
 		t.closed = true
@@ -201,7 +201,7 @@ func (t *transport) Close() error {
 }
 
 // elect starts an election immediately, so a sole voter need not wait for a timeout.
-func (t *transport) elect(id raft.ServerID) {
+func (t *raftTransport) elect(id raft.ServerID) {
 	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id),
 	}}

@@ -28,9 +28,9 @@ func (f *flakyTransport) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, ar
 	return nil
 }
 
-func newFlakyTransport() (*transport, *flakyTransport) {
+func newFlakyTransport() (*raftTransport, *flakyTransport) {
 	f := &flakyTransport{Transport: newLoopback("a"), down: true}
-	return &transport{Transport: f, guard: new(guardedLog), lease: time.Hour, done: make(chan struct{})}, f
+	return &raftTransport{Transport: f, guard: new(faultHandlingLogStore), lease: time.Hour, done: make(chan struct{})}, f
 }
 
 var (
@@ -38,7 +38,7 @@ var (
 	entries   = &raft.AppendEntriesRequest{PrevLogEntry: 7}
 )
 
-func (t *transport) send(args *raft.AppendEntriesRequest) error {
+func (t *raftTransport) send(args *raft.AppendEntriesRequest) error {
 	return t.AppendEntries("b", "b", args, new(raft.AppendEntriesResponse))
 }
 

@@ -41,10 +41,10 @@ const (
 type frameKind uint8
 
 const (
-	frameHello frameKind = iota + 1
-	frameWelcome
-	frameCalls       // callsRequest
-	frameCallsReply  // callsReply
+	frameHandshakeRequest frameKind = iota + 1
+	frameHandshakeResponse
+	frameForwardRequest
+	frameForwardResponse
 	frameStatus      // peerStatus, follower to leader
 	frameStatusReply // statusReply
 	frameJoin        // joinRequest
@@ -57,8 +57,8 @@ const (
 	maxFrame = 2 * MaxEntryBytes
 )
 
-// hello is the dialer's handshake request.
-type hello struct {
+// handshakeRequest is the dialer's handshake request.
+type handshakeRequest struct {
 	Stream      uint8  `msg:"s"`
 	Cluster     string `msg:"c"` // "" before joining
 	To          string `msg:"t"` // expected node ID, or "" for any
@@ -68,8 +68,8 @@ type hello struct {
 	Address     string `msg:"a"`
 }
 
-// welcome is the acceptor's handshake response.
-type welcome struct {
+// handshakeResponse is the acceptor's handshake response.
+type handshakeResponse struct {
 	Rejection     uint8  `msg:"r"`
 	Text          string `msg:"x"`
 	Cluster       string `msg:"c"`
@@ -98,24 +98,24 @@ const (
 	rejectedReplaced    // the dialer's cluster was replaced; see FenceCluster
 )
 
-// callsRequest carries forwarded calls, a read index request or a query.
-type callsRequest struct {
+// forwardRequest carries forwarded calls, a read index request or a query.
+type forwardRequest struct {
 	ID    uint64   `msg:"i"`
 	Read  bool     `msg:"r,omitempty"` // requests the index for a linearizable read
 	Calls [][]byte `msg:"c,zerocopy"`  // one encoded store.Batch per call
 	Query []byte   `msg:"q,omitempty"` // passed to Setup.OnAsk
 }
 
-// callsReply is the response to a callsRequest.
-type callsReply struct {
-	ID       uint64        `msg:"i"`
-	Index    uint64        `msg:"x"` // index at which the results are visible
-	Outcomes []callOutcome `msg:"o"`
-	Failure  uint8         `msg:"f,omitempty"` // for Read and Query
-	Response []byte        `msg:"w,omitempty"` // for Query
+// forwardResponse is the response to a forwardRequest.
+type forwardResponse struct {
+	ID       uint64                   `msg:"i"`
+	Index    uint64                   `msg:"x"` // index at which the results are visible
+	Outcomes []forwardedCommandResult `msg:"o"`
+	Failure  uint8                    `msg:"f,omitempty"` // for Read and Query
+	Response []byte                   `msg:"w,omitempty"` // for Query
 }
 
-type callOutcome struct {
+type forwardedCommandResult struct {
 	Results []store.Result `msg:"r"`
 	Failure uint8          `msg:"f,omitempty"`
 	Text    string         `msg:"t,omitempty"`
@@ -159,15 +159,15 @@ type joinReply struct {
 
 var errFrame = errors.New("malformed frame")
 
-type marshaler interface {
+type msgpMarshaler interface {
 	MarshalMsg(b []byte) ([]byte, error)
 }
 
-type unmarshaler interface {
+type msgpUnmarshaler interface {
 	UnmarshalMsg(b []byte) ([]byte, error)
 }
 
-func appendFrame(b []byte, kind frameKind, body marshaler) []byte {
+func appendFrame(b []byte, kind frameKind, body msgpMarshaler) []byte {
 	at := len(b)
 	b = append(b, 0, 0, 0, 0, byte(kind))
 
@@ -199,7 +199,7 @@ func readFrame(r io.Reader, limit int) (frameKind, []byte, error) {
 }
 
 // expectFrame reads a frame of one kind into v.
-func expectFrame(r io.Reader, limit int, kind frameKind, v unmarshaler) error {
+func expectFrame(r io.Reader, limit int, kind frameKind, v msgpUnmarshaler) error {
 	got, body, err := readFrame(r, limit)
 	if err != nil {
 		return err
@@ -210,7 +210,7 @@ func expectFrame(r io.Reader, limit int, kind frameKind, v unmarshaler) error {
 	return parseFrame(body, v)
 }
 
-func parseFrame(body []byte, v unmarshaler) error {
+func parseFrame(body []byte, v msgpUnmarshaler) error {
 	// Skip validates all lengths before the decoder allocates from them.
 	rest, err := msgp.Skip(body)
 	if err == nil {

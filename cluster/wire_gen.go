@@ -8,7 +8,7 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
-func (z *callOutcome) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *forwardedCommandResult) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
 	zb0001Len := uint32(4)
@@ -61,7 +61,7 @@ func (z *callOutcome) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *callOutcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *forwardedCommandResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -128,7 +128,7 @@ func (z *callOutcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *callOutcome) Msgsize() (s int) {
+func (z *forwardedCommandResult) Msgsize() (s int) {
 	s = 1 + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Results {
 		s += z.Results[za0001].Msgsize()
@@ -138,7 +138,7 @@ func (z *callOutcome) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *callsReply) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *forwardResponse) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
 	zb0001Len := uint32(5)
@@ -188,7 +188,7 @@ func (z *callsReply) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *callsReply) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *forwardResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -227,7 +227,7 @@ func (z *callsReply) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			if cap(z.Outcomes) >= int(zb0002) {
 				z.Outcomes = (z.Outcomes)[:zb0002]
 			} else {
-				z.Outcomes = make([]callOutcome, zb0002)
+				z.Outcomes = make([]forwardedCommandResult, zb0002)
 			}
 			for za0001 := range z.Outcomes {
 				bts, err = z.Outcomes[za0001].UnmarshalMsg(bts)
@@ -261,7 +261,7 @@ func (z *callsReply) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *callsReply) Msgsize() (s int) {
+func (z *forwardResponse) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Outcomes {
 		s += z.Outcomes[za0001].Msgsize()
@@ -271,7 +271,7 @@ func (z *callsReply) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *callsRequest) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *forwardRequest) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
 	zb0001Len := uint32(4)
@@ -314,7 +314,7 @@ func (z *callsRequest) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *callsRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *forwardRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -381,7 +381,7 @@ func (z *callsRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *callsRequest) Msgsize() (s int) {
+func (z *forwardRequest) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Calls {
 		s += msgp.BytesPrefixSize + len(z.Calls[za0001])
@@ -419,7 +419,7 @@ func (z frameKind) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *hello) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *handshakeRequest) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 7
 	// string "s"
@@ -447,7 +447,7 @@ func (z *hello) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *hello) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *handshakeRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -519,7 +519,7 @@ func (z *hello) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *hello) Msgsize() (s int) {
+func (z *handshakeRequest) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.StringPrefixSize + len(z.To) + 2 + msgp.StringPrefixSize + len(z.From) + 2 + msgp.StringPrefixSize + len(z.Incarnation) + 2 + msgp.StringPrefixSize + len(z.Process) + 2 + msgp.StringPrefixSize + len(z.Address)
 	return
 }
@@ -977,7 +977,7 @@ func (z streamKind) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *welcome) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *handshakeResponse) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
 	zb0001Len := uint32(14)
@@ -1047,7 +1047,7 @@ func (z *welcome) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *welcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *handshakeResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -1161,7 +1161,7 @@ func (z *welcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *welcome) Msgsize() (s int) {
+func (z *handshakeResponse) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Text) + 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.StringPrefixSize + len(z.From) + 2 + msgp.StringPrefixSize + len(z.Incarnation) + 2 + msgp.StringPrefixSize + len(z.Process) + 2 + msgp.Uint16Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Leader) + 2 + msgp.StringPrefixSize + len(z.LeaderAddress) + 2 + msgp.Int64Size + 2 + msgp.Int64Size
 	return
 }

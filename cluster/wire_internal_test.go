@@ -20,35 +20,35 @@ import (
 
 // bodies holds a populated example and a constructor for each frame kind.
 var bodies = map[frameKind]struct {
-	full  marshaler
-	empty func() unmarshaler
+	full  msgpMarshaler
+	empty func() msgpUnmarshaler
 }{
-	frameHello: {
-		&hello{'C', "cluster", "to", "from", "incarnation", "process", "a:1"},
-		func() unmarshaler { return new(hello) },
+	frameHandshakeRequest: {
+		&handshakeRequest{'C', "cluster", "to", "from", "incarnation", "process", "a:1"},
+		func() msgpUnmarshaler { return new(handshakeRequest) },
 	},
-	frameWelcome: {
-		&welcome{rejectedNode, "text", "cluster", "from", "incarnation", "process", 3, true, true, true, "leader", "l:1", 4, 5},
-		func() unmarshaler { return new(welcome) },
+	frameHandshakeResponse: {
+		&handshakeResponse{rejectedNode, "text", "cluster", "from", "incarnation", "process", 3, true, true, true, "leader", "l:1", 4, 5},
+		func() msgpUnmarshaler { return new(handshakeResponse) },
 	},
-	frameCalls: {
-		&callsRequest{ID: 7, Read: true, Calls: [][]byte{{1, 2}, {3}}, Query: []byte("q")},
-		func() unmarshaler { return new(callsRequest) },
+	frameForwardRequest: {
+		&forwardRequest{ID: 7, Read: true, Calls: [][]byte{{1, 2}, {3}}, Query: []byte("q")},
+		func() msgpUnmarshaler { return new(forwardRequest) },
 	},
-	frameCallsReply: {
-		&callsReply{ID: 7, Index: 9, Outcomes: []callOutcome{
+	frameForwardResponse: {
+		&forwardResponse{ID: 7, Index: 9, Outcomes: []forwardedCommandResult{
 			{Results: []store.Result{{Code: store.CodeConflict, Text: "t", N: 4}}},
 			{Failure: failOverloaded, Text: "log", Retry: 5},
 		}, Failure: failNotLeader, Response: []byte("w")},
-		func() unmarshaler { return new(callsReply) },
+		func() msgpUnmarshaler { return new(forwardResponse) },
 	},
 	frameStatus: {
 		&peerStatus{"incarnation", 5, 2, "a:1", true, -1, -2, 3, 1e-6, true},
-		func() unmarshaler { return new(peerStatus) },
+		func() msgpUnmarshaler { return new(peerStatus) },
 	},
-	frameStatusReply: {&statusReply{-1, 2, 3, true}, func() unmarshaler { return new(statusReply) }},
-	frameJoin:        {&joinRequest{2, true, "gone"}, func() unmarshaler { return new(joinRequest) }},
-	frameJoinReply:   {&joinReply{true, true, "text"}, func() unmarshaler { return new(joinReply) }},
+	frameStatusReply: {&statusReply{-1, 2, 3, true}, func() msgpUnmarshaler { return new(statusReply) }},
+	frameJoin:        {&joinRequest{2, true, "gone"}, func() msgpUnmarshaler { return new(joinRequest) }},
+	frameJoinReply:   {&joinReply{true, true, "text"}, func() msgpUnmarshaler { return new(joinReply) }},
 }
 
 func TestWire_FramesRoundTrip(t *testing.T) {
@@ -95,11 +95,11 @@ func TestWire_PreservesErrorClass(t *testing.T) {
 		{&StorageError{errors.New("full")}, []error{ErrStorage}},
 		{store.ErrFormat, nil},
 	} {
-		var sent, got callOutcome
+		var sent, got forwardedCommandResult
 		sent.fail(c.err)
-		reply := &callsReply{Outcomes: []callOutcome{sent}}
-		var read callsReply
-		if err := parseFrame(appendFrame(nil, frameCallsReply, reply)[5:], &read); err != nil {
+		reply := &forwardResponse{Outcomes: []forwardedCommandResult{sent}}
+		var read forwardResponse
+		if err := parseFrame(appendFrame(nil, frameForwardResponse, reply)[5:], &read); err != nil {
 			t.Fatal(err)
 		}
 		got = read.Outcomes[0]
@@ -113,7 +113,7 @@ func TestWire_PreservesErrorClass(t *testing.T) {
 			}
 		}
 	}
-	var o callOutcome
+	var o forwardedCommandResult
 	o.fail(&OverloadedError{"log", 3 * time.Second})
 	if over := new(OverloadedError); !errors.As(o.err(), &over) || over.RetryAfter != 3*time.Second || over.What != "log" {
 		t.Errorf("overloaded: %#v", o.err())
@@ -130,7 +130,7 @@ func TestWire_PreservesErrorClass(t *testing.T) {
 // FuzzHello covers the bytes that an unauthenticated peer controls.
 func FuzzHello(f *testing.F) {
 	want := authPreamble(slices.Concat(magic[:], []byte("the proof that only this one can give")[:sha256.Size]))
-	f.Add(appendFrame(want[:], frameHello, bodies[frameHello].full))
+	f.Add(appendFrame(want[:], frameHandshakeRequest, bodies[frameHandshakeRequest].full))
 	f.Add(slices.Concat(rejectionPreamble, []byte("\xff\xff\xff\xff\x01")))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -140,12 +140,12 @@ func FuzzHello(f *testing.F) {
 		} else if err != nil {
 			return
 		}
-		var h hello
-		if err := expectFrame(in, maxHello, frameHello, &h); err != nil {
+		var h handshakeRequest
+		if err := expectFrame(in, maxHello, frameHandshakeRequest, &h); err != nil {
 			return
 		}
-		again := new(hello)
-		if err := parseFrame(appendFrame(nil, frameHello, &h)[5:], again); err != nil || *again != h {
+		again := new(handshakeRequest)
+		if err := parseFrame(appendFrame(nil, frameHandshakeRequest, &h)[5:], again); err != nil || *again != h {
 			t.Errorf("%+v became %+v, %v", h, again, err)
 		}
 	})
@@ -175,7 +175,7 @@ func FuzzFrame(f *testing.F) {
 				continue
 			}
 			again := b.empty()
-			if err := parseFrame(appendFrame(nil, kind, v.(marshaler))[5:], again); err != nil {
+			if err := parseFrame(appendFrame(nil, kind, v.(msgpMarshaler))[5:], again); err != nil {
 				t.Errorf("kind %d does not round-trip: %v", kind, err)
 			}
 		}
@@ -237,16 +237,16 @@ func TestConnManager_AddressOrder(t *testing.T) {
 func TestConnManager_AuthorizesRaftStreams(t *testing.T) {
 	for _, test := range []struct {
 		name    string
-		h       hello
+		h       handshakeRequest
 		refused bool
 	}{
-		{"member", hello{From: "a", Incarnation: "right", Cluster: "cluster"}, false},
-		{"leader named by a peer", hello{From: "leads", Cluster: "cluster"}, false},
-		{"unknown node of this cluster", hello{From: "b", Cluster: "cluster"}, true},
-		{"other cluster", hello{From: "b", Cluster: "other"}, true},
-		{"unknown node without a cluster ID", hello{From: "b"}, true},
-		{"member without a cluster ID", hello{From: "a", Incarnation: "right"}, false},
-		{"wrong incarnation", hello{From: "a", Incarnation: "wrong"}, true},
+		{"member", handshakeRequest{From: "a", Incarnation: "right", Cluster: "cluster"}, false},
+		{"leader named by a peer", handshakeRequest{From: "leads", Cluster: "cluster"}, false},
+		{"unknown node of this cluster", handshakeRequest{From: "b", Cluster: "cluster"}, true},
+		{"other cluster", handshakeRequest{From: "b", Cluster: "other"}, true},
+		{"unknown node without a cluster ID", handshakeRequest{From: "b"}, true},
+		{"member without a cluster ID", handshakeRequest{From: "a", Incarnation: "right"}, false},
+		{"wrong incarnation", handshakeRequest{From: "a", Incarnation: "wrong"}, true},
 	} {
 		test.h.Stream, test.h.Process = uint8(streamRaft), "p"
 		l := newTestConnManager(t, Peer{"b", "given:1"})
@@ -258,7 +258,7 @@ func TestConnManager_AuthorizesRaftStreams(t *testing.T) {
 	l := newTestConnManager(t)
 	l.node.replica.state = store.NewState()
 	l.node.replica.publishMetaLocked()
-	if w := l.authorize(&hello{From: "b", Cluster: "cluster", Stream: uint8(streamRaft), Process: "p"}); w.Rejection != accepted {
+	if w := l.authorize(&handshakeRequest{From: "b", Cluster: "cluster", Stream: uint8(streamRaft), Process: "p"}); w.Rejection != accepted {
 		t.Errorf("node without a cluster rejected a peer: %d %s", w.Rejection, w.Text)
 	}
 }
@@ -266,11 +266,11 @@ func TestConnManager_AuthorizesRaftStreams(t *testing.T) {
 func TestConnManager_PrefersRecordedIncarnation(t *testing.T) {
 	l := newTestConnManager(t)
 	meta := l.node.replica.meta()
-	from := func(process, incarnation string) *hello {
-		return &hello{From: "a", Process: process, Incarnation: incarnation, Address: "at " + process}
+	from := func(process, incarnation string) *handshakeRequest {
+		return &handshakeRequest{From: "a", Process: process, Incarnation: incarnation, Address: "at " + process}
 	}
 	for i, step := range []struct {
-		h     *hello
+		h     *handshakeRequest
 		heard string
 	}{
 		{from("second", "wrong"), ""}, // the recorded incarnation is unreachable
@@ -288,7 +288,7 @@ func TestConnManager_PrefersRecordedIncarnation(t *testing.T) {
 }
 
 func TestOffset_UsesShortestRoundTrip(t *testing.T) {
-	var o offsetEstimator
+	var o clockOffsetEstimator
 	if by, bound := o.best(); by != 0 || bound != 0 {
 		t.Errorf("without samples: %d ± %d", by, bound)
 	}
@@ -317,7 +317,7 @@ func TestOffset_UsesShortestRoundTrip(t *testing.T) {
 }
 
 func TestOffset_MeasuresDrift(t *testing.T) {
-	var o offsetEstimator
+	var o clockOffsetEstimator
 	const minute = int64(time.Minute)
 	begin := time.Now()
 	see := func(at, ahead int64, want float64) {

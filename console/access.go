@@ -53,12 +53,12 @@ func intersectScope(asked, scope []string) ([]string, bool) {
 
 // hideConflictingRun removes the run ID from a unique key error if that run is
 // outside the caller's scope. Unique keys are shared across tenants.
-func hideConflictingRun(q *request, sched *scheduler.Scheduler, err error) error {
+func hideConflictingRun(q *apiRequest, sched *scheduler.Scheduler, err error) error {
 	e, held := errors.AsType[*scheduler.UniqueError](err)
 	if !held || q.scope.unrestricted() {
 		return err
 	}
-	if _, hidden := (&runPath{ID: e.Holder}).load(q, sched); hidden == nil {
+	if _, hidden := (&runPathParams{ID: e.Holder}).load(q, sched); hidden == nil {
 		return err
 	}
 	return fmt.Errorf("a run outside your scope holds the unique key: %w", scheduler.ErrConflict)

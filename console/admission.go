@@ -18,7 +18,7 @@ type admissionController struct {
 	sched   *scheduler.Scheduler
 	config  *Config
 	redact  *redactor
-	budget  *refreshBudget
+	budget  *cacheRefreshBudget
 	limiter userLimiter
 	csrf    http.CrossOriginProtection
 }
@@ -27,13 +27,13 @@ type admissionController struct {
 const requestTimeout = 30 * time.Second
 
 // begin creates the state of a request. The caller must call end.
-func (a *admissionController) begin(route route, w http.ResponseWriter, r *http.Request) (q *request, end func()) {
+func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *http.Request) (q *apiRequest, end func()) {
 	limit := requestTimeout
 	if route.streams() {
 		limit = math.MaxInt64
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
-	q = &request{w: w, route: route, budget: a.budget, started: time.Now(), from: remoteHost(r)}
+	q = &apiRequest{w: w, route: route, budget: a.budget, started: time.Now(), from: remoteHost(r)}
 
 	if a.config.User != nil {
 		q.user = a.config.User(r)
@@ -60,7 +60,7 @@ func (a *admissionController) begin(route route, w http.ResponseWriter, r *http.
 
 // check applies the checks that do not depend on the target: CSRF, content type,
 // read-only mode and the write rate limit.
-func (a *admissionController) check(q *request) error {
+func (a *admissionController) check(q *apiRequest) error {
 	if q.route.method != http.MethodGet {
 		if err := a.csrf.Check(q.http); err != nil {
 			return fmt.Errorf("%w: %w", errOrigin, err)
@@ -112,7 +112,7 @@ func (a *admissionController) catchUp(r *http.Request) error {
 
 // acquireSearch waits until the user has no other search in progress, and blocks
 // further searches until the request ends.
-func (a *admissionController) acquireSearch(q *request) error {
+func (a *admissionController) acquireSearch(q *apiRequest) error {
 	if len(q.cleanups) > 0 {
 		return nil // already held
 	}

@@ -20,13 +20,13 @@ import (
 type advisorProxy struct {
 	sched     *scheduler.Scheduler
 	admission *admissionController
-	denials   *denialLog
+	denials   *accessDenialLog
 	next      http.Handler
 }
 
 // ServeHTTP authorizes a request and forwards it to the advisor.
 func (p *advisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	route := route{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[noContent]()}
+	route := apiRoute{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[noContent]()}
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/ask"):
 		route.action = ReadInput                       // the model may quote run logs
@@ -72,7 +72,7 @@ func (p *advisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // rejectAsOf returns an error if the as_of parameter is set, because the advisor
 // serves only current data.
-func rejectAsOf(q *request) error {
+func rejectAsOf(q *apiRequest) error {
 	asOf, err := q.takeParam("as_of")
 	if asOf != "" {
 		return invalid("parameter as_of is not supported: the advisor has no historical view")
@@ -82,7 +82,7 @@ func rejectAsOf(q *request) error {
 
 // authorizeProposal requires the permissions that applying or reverting a proposal
 // manually would need.
-func (p *advisorProxy) authorizeProposal(q *request) error {
+func (p *advisorProxy) authorizeProposal(q *apiRequest) error {
 	r := q.http.Clone(q.ctx())
 	r.Method, r.Body, r.ContentLength = http.MethodGet, http.NoBody, 0
 	r.URL.Path, r.URL.RawPath, r.URL.RawQuery = path.Dir(r.URL.Path), "", ""
@@ -139,7 +139,7 @@ func (p *advisorProxy) authorizeProposal(q *request) error {
 }
 
 // authorizeSchedule authorizes a proposal that changes or runs a schedule.
-func (p *advisorProxy) authorizeSchedule(q *request, id string, set Fields, do string) error {
+func (p *advisorProxy) authorizeSchedule(q *apiRequest, id string, set Fields, do string) error {
 	prev, err := findSchedule(q.ctx(), p.sched, id)
 	if errors.Is(err, scheduler.ErrNotFound) {
 		prev, err = scheduler.Schedule{ID: id}, nil // the proposal creates it

@@ -22,7 +22,7 @@ type alertInput struct {
 	queues        []Queue
 	unschedulable []Run // one run for each task that no worker can run
 	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
-	proposals     []openProposal
+	proposals     []pendingProposal
 }
 
 // alertRules generate the overview's alerts. They are few, to avoid alert fatigue.

@@ -47,7 +47,7 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 		{"a short wait", alertInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Waiting: 5}, 59*time.Second)}}},
 		{"a task without a handler", alertInput{unschedulable: []Run{{Run: scheduler.Run{Task: "old.name"}}}}},
 		{"three waits on two signals", alertInput{signalWaits: []Run{person("editors"), person("editors"), person("legal")}}},
-		{"a proposal", alertInput{proposals: []openProposal{{Created: now}}}},
+		{"a proposal", alertInput{proposals: []pendingProposal{{Created: now}}}},
 	}
 	var got bytes.Buffer
 	for _, x := range examples {

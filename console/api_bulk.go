@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type bulkQuery struct {
+type bulkActionQuery struct {
 	runsFilter
 	Action string `query:"action"` // retry or cancel
 
@@ -29,7 +29,7 @@ type LeftAlone struct {
 	Reason string `json:"reason"` // "step" (follows its parent), "undone" (already compensated), "outcome unknown" (an interrupted at-most-once run), "not allowed", or the run's state
 }
 
-type bulkInput struct {
+type bulkActionInput struct {
 	runsFilter
 	Body bulkOptions `body:""`
 }
@@ -42,7 +42,7 @@ type bulkOptions struct {
 	Note  string `json:"note,omitempty"`
 }
 
-type operationPath struct {
+type operationPathParams struct {
 	ID scheduler.RunID `path:"id"`
 }
 

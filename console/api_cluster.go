@@ -33,11 +33,11 @@ type Node struct {
 	ClockDrift  float64 `json:"clock_drift,omitempty"`  // in seconds per second
 }
 
-type nodePath struct {
+type nodePathParams struct {
 	ID string `path:"id"`
 }
 
 // Settings lists the options configured on the serving node.
 type Settings struct {
-	Settings []bridge.Setting `json:"settings"`
+	Settings []bridge.EffectiveOption `json:"settings"`
 }

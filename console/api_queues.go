@@ -52,16 +52,16 @@ type Demand struct {
 	Work    string `json:"work"`    // estimated total duration of the due runs
 }
 
-type queuePath struct {
+type queuePathParams struct {
 	Name string `path:"name"`
 }
 
-type tenantPath struct {
+type tenantPathParams struct {
 	Name string `path:"name"`
 }
 
 type queueInput struct {
-	queuePath
+	queuePathParams
 	Body queueLimitsPatch `body:""`
 }
 
@@ -84,7 +84,7 @@ type queueLimitsPatch struct {
 }
 
 type tenantInput struct {
-	tenantPath
+	tenantPathParams
 	Body tenantLimits `body:""`
 }
 
@@ -105,17 +105,17 @@ type Calendars struct {
 	Calendars []string `json:"calendars"`
 }
 
-type calendarPath struct {
+type calendarPathParams struct {
 	Name string `path:"name"`
 }
 
 type calendarInput struct {
-	Name string   `path:"name"`
-	Body calendar `body:""`
+	Name string             `path:"name"`
+	Body calendarDefinition `body:""`
 }
 
-// calendar excludes the union of its parts.
-type calendar struct {
+// calendarDefinition excludes the union of its parts.
+type calendarDefinition struct {
 	Except []calendarExclusion `json:"except"`
 }
 

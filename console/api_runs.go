@@ -57,7 +57,7 @@ type Runs struct {
 	Results []scheduler.EnqueueResult `json:"results,omitempty"` // with skip_duplicates: one per requested run; "runs" then omits the duplicates
 }
 
-type runPath struct {
+type runPathParams struct {
 	ID scheduler.RunID `path:"id"`
 
 	run scheduler.Run // set by target
@@ -120,7 +120,7 @@ type enqueueManyRequest struct {
 }
 
 type signalInput struct {
-	runPath
+	runPathParams
 	Name  string          `path:"name"`
 	Value json.RawMessage `body:""` // for an approval {"approved": true, "note": "…"}; "by" is the user
 }

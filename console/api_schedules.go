@@ -61,7 +61,7 @@ type Findings struct {
 	Findings []Finding `json:"findings"`
 }
 
-type schedulePath struct {
+type schedulePathParams struct {
 	ID string `path:"id"`
 
 	schedule scheduler.Schedule // set by target
@@ -74,12 +74,12 @@ type upsertScheduleInput struct {
 }
 
 type updateScheduleInput struct {
-	schedulePath
+	schedulePathParams
 	Fields Fields `body:""` // omitted fields are unchanged; null restores the default
 }
 
 type backfillInput struct {
-	schedulePath
+	schedulePathParams
 	Body backfillRequest `body:""`
 }
 
@@ -96,7 +96,7 @@ type Backfilled struct {
 }
 
 type rollbackInput struct {
-	schedulePath
+	schedulePathParams
 	Body rollbackRequest `body:""`
 }
 

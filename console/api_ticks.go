@@ -3,7 +3,7 @@ package console
 import "time"
 
 type ticksQuery struct {
-	schedulePath
+	schedulePathParams
 	From time.Time `query:"from"` // start of the range; default: 14 days before to for ticks, 30 for days
 	To   time.Time `query:"to"`   // end of the range, exclusive; default: now
 }
@@ -43,7 +43,7 @@ type Day struct {
 }
 
 type explainTickQuery struct {
-	schedulePath
+	schedulePathParams
 	At time.Time `query:"at"` // the time to explain
 }
 

@@ -17,7 +17,7 @@ type WorkflowTask struct {
 	At       *Step  `json:"at,omitempty"`       // current step of the newest run
 }
 
-type workflowPath struct {
+type workflowPathParams struct {
 	Name string          `path:"name"`
 	ID   scheduler.RunID `path:"id"`
 

@@ -49,7 +49,7 @@ type Changed struct {
 	ValueOmitted bool             `json:"value_omitted,omitempty"` // the value exceeded 2 KiB and was not stored
 }
 
-func (h *auditHandler) list(q *request, in auditQuery) (Audit, error) {
+func (h *auditHandler) list(q *apiRequest, in auditQuery) (Audit, error) {
 	out := Audit{Changes: []Changed{}}
 	if !q.scope.unrestricted() {
 		return out, errForbidden // entries may name out-of-scope resources
@@ -94,7 +94,7 @@ type exportQuery struct {
 }
 
 // export returns a recording for schedulertest.Replay.
-func (h *auditHandler) export(q *request, in exportQuery) (*streamResponse, error) {
+func (h *auditHandler) export(q *apiRequest, in exportQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, fmt.Errorf("%w: export requires an unrestricted scope", errForbidden)
 	}

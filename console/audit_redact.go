@@ -13,7 +13,7 @@ import (
 var filterTerm = regexp.MustCompile(`("(?:\\.|[^"\\])*"|[^\s="]+)=("(?:\\.|[^"\\])*"?|\S*)`)
 
 // redactEvent returns e without the parts that the caller may not see.
-func redactEvent(q *request, e scheduler.Event) scheduler.Event {
+func redactEvent(q *apiRequest, e scheduler.Event) scheduler.Event {
 	// A search text is a fragment of an input, from any task.
 	e.Filter = filterTerm.ReplaceAllStringFunc(e.Filter, func(term string) string {
 		name := filterTerm.FindStringSubmatch(term)[1]

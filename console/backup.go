@@ -19,7 +19,7 @@ type backupHandler struct {
 
 var errBackupDisabled = fmt.Errorf("%w: backup downloads require AllowBackup in console.Config", errForbidden)
 
-func (h *backupHandler) download(q *request, _ noContent) (*streamResponse, error) {
+func (h *backupHandler) download(q *apiRequest, _ noContent) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, fmt.Errorf("%w: a backup requires an unrestricted scope", errForbidden)
 	}
@@ -43,7 +43,7 @@ func (h *backupHandler) download(q *request, _ noContent) (*streamResponse, erro
 		ctx, cancel := h.shutdown.watch(q.http)
 		defer cancel()
 
-		body := &trackingWriter{w: w}
+		body := &writeTracker{w: w}
 		err := h.sched.Backup(ctx, body)
 		switch {
 		case err == nil:
@@ -59,14 +59,14 @@ func (h *backupHandler) download(q *request, _ noContent) (*streamResponse, erro
 	return &streamResponse{media: "application/octet-stream", file: name, write: write}, nil
 }
 
-// A trackingWriter records whether it has been written to.
-type trackingWriter struct {
+// A writeTracker records whether it has been written to.
+type writeTracker struct {
 	w    io.Writer
 	used bool
 }
 
 // Write implements [io.Writer].
-func (t *trackingWriter) Write(data []byte) (int, error) {
+func (t *writeTracker) Write(data []byte) (int, error) {
 	t.used = true
 	return t.w.Write(data)
 }

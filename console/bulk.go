@@ -15,16 +15,16 @@ type bulkHandler struct {
 	sched  *scheduler.Scheduler
 	config *Config
 	redact *redactor
-	runner *bulkRunner
+	runner *bulkOperationRunner
 	keys   *idempotencyTable
 }
 
 // target returns the authorization target, made of the filter's single-valued fields.
-func (in *bulkInput) target(*handlerSet, *request) (Target, error) {
+func (in *bulkActionInput) target(*handlerSet, *apiRequest) (Target, error) {
 	return in.runsFilter.asTarget(), nil
 }
 
-func (in *bulkQuery) target(*handlerSet, *request) (Target, error) {
+func (in *bulkActionQuery) target(*handlerSet, *apiRequest) (Target, error) {
 	return in.runsFilter.asTarget(), nil
 }
 
@@ -96,7 +96,7 @@ func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *
 	return why
 }
 
-func (h *bulkHandler) preview(q *request, in bulkQuery) (Preview, error) {
+func (h *bulkHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error) {
 	out := Preview{Examples: []Run{}}
 	verb, ok := bulkActions[in.Action]
 	if !ok {
@@ -145,18 +145,18 @@ func (h *bulkHandler) preview(q *request, in bulkQuery) (Preview, error) {
 }
 
 // authorizeBulk requires both [Bulk] and the underlying action.
-func (q *request) authorizeBulk(action Action, on Target) error {
+func (q *apiRequest) authorizeBulk(action Action, on Target) error {
 	if err := q.authorize(Bulk, on); err != nil {
 		return err
 	}
 	return q.authorize(action, on)
 }
 
-func (h *bulkHandler) retry(q *request, in bulkInput) (Operation, error) {
+func (h *bulkHandler) retry(q *apiRequest, in bulkActionInput) (Operation, error) {
 	return h.start(q, "retry", in)
 }
 
-func (h *bulkHandler) cancel(q *request, in bulkInput) (Operation, error) {
+func (h *bulkHandler) cancel(q *apiRequest, in bulkActionInput) (Operation, error) {
 	return h.start(q, "cancel", in)
 }
 
@@ -164,7 +164,7 @@ func (h *bulkHandler) cancel(q *request, in bulkInput) (Operation, error) {
 const confirmThreshold = 100
 
 // start validates a bulk action and starts it in the background.
-func (h *bulkHandler) start(q *request, action string, in bulkInput) (Operation, error) {
+func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (Operation, error) {
 	if in.runsFilter.empty() {
 		return Operation{}, invalid("a bulk action requires at least one filter")
 	}
@@ -181,7 +181,7 @@ func (h *bulkHandler) start(q *request, action string, in bulkInput) (Operation,
 
 	later := q.http.WithContext(context.WithoutCancel(q.ctx())) // the operation outlives the request
 	may := h.config.runAuthorizer(later, bulkActions[action].action)
-	preview, err := h.preview(q, bulkQuery{runsFilter: in.runsFilter, Action: action, allowed: may})
+	preview, err := h.preview(q, bulkActionQuery{runsFilter: in.runsFilter, Action: action, allowed: may})
 	if err != nil {
 		return Operation{}, err
 	}
@@ -218,8 +218,8 @@ func (h *bulkHandler) start(q *request, action string, in bulkInput) (Operation,
 
 // existing returns the operation that an earlier request started with the same
 // idempotency key.
-func (h *bulkHandler) existing(q *request, id scheduler.RunID, action string) (Operation, error) {
-	o, err := h.runner.status(q, operationPath{ID: id})
+func (h *bulkHandler) existing(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
+	o, err := h.runner.status(q, operationPathParams{ID: id})
 	if err == nil && (o.Action != action || o.Filter != q.http.URL.RawQuery) {
 		return Operation{}, errKeyUsed
 	}

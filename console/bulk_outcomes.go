@@ -13,7 +13,7 @@ import (
 // trackOutcomes polls the runs that a finished operation retried and publishes
 // their results. It returns when all have finished, the scheduler stops, or
 // operationRetention has passed.
-func (b *bulkRunner) trackOutcomes(ctx context.Context, o *bulkOperation) {
+func (b *bulkOperationRunner) trackOutcomes(ctx context.Context, o *bulkOperation) {
 	ctx, cancel := context.WithTimeout(ctx, operationRetention)
 	defer cancel()
 	o.mu.Lock()

@@ -35,7 +35,7 @@ type bulkOperation struct {
 
 var errStopped = errors.New(message.BulkStopped)
 
-func newOperation(q *request, id scheduler.RunID, action string, in *bulkInput) *bulkOperation {
+func newOperation(q *apiRequest, id scheduler.RunID, action string, in *bulkActionInput) *bulkOperation {
 	o := &bulkOperation{states: in.State, first: in.Body.First, rate: in.Body.Rate, state: Operation{
 		ID: id, Action: action, Filter: q.http.URL.RawQuery, State: "running", User: q.user, Note: in.Body.Note, Began: time.Now().UTC(),
 	}}
@@ -54,7 +54,7 @@ func (o *bulkOperation) snapshot() Operation {
 }
 
 // run executes an operation, newest runs first, and publishes its outcome.
-func (b *bulkRunner) run(o *bulkOperation, f runMatcher) {
+func (b *bulkOperationRunner) run(o *bulkOperation, f runMatcher) {
 	err := b.applyAll(o, f)
 	o.finish(err)
 	b.publish(context.WithoutCancel(o.ctx), o)
@@ -64,7 +64,7 @@ func (b *bulkRunner) run(o *bulkOperation, f runMatcher) {
 
 // publish stores an operation's progress so that any node can report it. A version
 // conflict usually means that another node has requested a stop.
-func (b *bulkRunner) publish(ctx context.Context, o *bulkOperation) {
+func (b *bulkOperationRunner) publish(ctx context.Context, o *bulkOperation) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	o.published = time.Now()
@@ -106,7 +106,7 @@ func (o *bulkOperation) finish(err error) {
 	}
 }
 
-func (b *bulkRunner) applyAll(o *bulkOperation, f runMatcher) error {
+func (b *bulkOperationRunner) applyAll(o *bulkOperation, f runMatcher) error {
 	if started := o.state.Began.Add(time.Millisecond); f.To.IsZero() || f.To.After(started) {
 		f.To = started // exclude runs enqueued after the start
 	}
@@ -143,7 +143,7 @@ func (o *bulkOperation) batchSize() int {
 
 // applyBatch applies the action and waits until the next batch may start. Runs
 // whose state changed in the meantime are not counted.
-func (b *bulkRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID) error {
+func (b *bulkOperationRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID) error {
 	first := o.state.Done == 0 && len(ids) == o.first
 	done, err := node.ChangeMany(o.ctx, func(yield func(scheduler.RunID, error) bool) {
 		for _, id := range ids {
@@ -192,7 +192,7 @@ var errFirstBatch = errors.New(message.BulkSampleFailed)
 
 // awaitSuccess waits for the initial batch to succeed. It gives up at the first
 // failed attempt rather than waiting for retries.
-func (b *bulkRunner) awaitSuccess(o *bulkOperation, ids []scheduler.RunID) error {
+func (b *bulkOperationRunner) awaitSuccess(o *bulkOperation, ids []scheduler.RunID) error {
 	for _, id := range ids {
 		for {
 			r, err := b.sched.Get(o.ctx, id)
@@ -217,9 +217,9 @@ func (b *bulkRunner) awaitSuccess(o *bulkOperation, ids []scheduler.RunID) error
 	return nil
 }
 
-// A bulkRunner executes this node's bulk operations and shares their progress with
+// A bulkOperationRunner executes this node's bulk operations and shares their progress with
 // other nodes through records.
-type bulkRunner struct {
+type bulkOperationRunner struct {
 	sched   *scheduler.Scheduler
 	records *records.Space[Operation]
 
@@ -232,7 +232,7 @@ const (
 	operationRetention = time.Hour // in memory, after finishing
 )
 
-func (b *bulkRunner) find(id scheduler.RunID) *bulkOperation {
+func (b *bulkOperationRunner) find(id scheduler.RunID) *bulkOperation {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.all[id]
@@ -240,7 +240,7 @@ func (b *bulkRunner) find(id scheduler.RunID) *bulkOperation {
 
 // register claims an operation's ID by creating its record. It returns false if a
 // duplicate request on any node did so first.
-func (b *bulkRunner) register(ctx context.Context, o *bulkOperation) (bool, error) {
+func (b *bulkOperationRunner) register(ctx context.Context, o *bulkOperation) (bool, error) {
 	added, err := b.add(o)
 	if !added {
 		return false, err
@@ -256,7 +256,7 @@ func (b *bulkRunner) register(ctx context.Context, o *bulkOperation) (bool, erro
 
 // add tracks o and returns true, unless o is a duplicate or too many operations are
 // running.
-func (b *bulkRunner) add(o *bulkOperation) (added bool, err error) {
+func (b *bulkOperationRunner) add(o *bulkOperation) (added bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.all == nil {
@@ -285,7 +285,7 @@ func (b *bulkRunner) add(o *bulkOperation) (added bool, err error) {
 }
 
 // prune deletes the records of operations that have not been updated for a day.
-func (b *bulkRunner) prune(ctx context.Context) {
+func (b *bulkOperationRunner) prune(ctx context.Context) {
 	for r, err := range b.records.All(ctx) {
 		if err == nil && time.Since(r.Changed) > 24*time.Hour {
 			_ = b.records.Delete(ctx, r.Key, r.Version) // retried by the next operation
@@ -297,7 +297,7 @@ func (b *bulkRunner) prune(ctx context.Context) {
 // presumed dead.
 const abandonedAfter = time.Minute
 
-func (b *bulkRunner) status(q *request, in operationPath) (Operation, error) {
+func (b *bulkOperationRunner) status(q *apiRequest, in operationPathParams) (Operation, error) {
 	_, r, err := b.lookup(q, in.ID)
 	if err == nil && r.Version != 0 && r.Value.Ended.IsZero() && time.Since(r.Changed) > abandonedAfter {
 		r.Value.State, r.Value.Reason, r.Value.Ended = "stopped", message.BulkNodeLost, r.Changed
@@ -307,7 +307,7 @@ func (b *bulkRunner) status(q *request, in operationPath) (Operation, error) {
 
 // lookup returns an operation's record, and the operation itself if it runs on this
 // node. Users with a restricted scope find only their own.
-func (b *bulkRunner) lookup(q *request, id scheduler.RunID) (*bulkOperation, records.Record[Operation], error) {
+func (b *bulkOperationRunner) lookup(q *apiRequest, id scheduler.RunID) (*bulkOperation, records.Record[Operation], error) {
 	var r records.Record[Operation]
 	var err error
 	o := b.find(id)
@@ -322,7 +322,7 @@ func (b *bulkRunner) lookup(q *request, id scheduler.RunID) (*bulkOperation, rec
 	return o, r, err
 }
 
-func (b *bulkRunner) stop(q *request, in operationPath) (Operation, error) {
+func (b *bulkOperationRunner) stop(q *apiRequest, in operationPathParams) (Operation, error) {
 	o, r, err := b.lookup(q, in.ID)
 	if o != nil {
 		o.cancel(errStopped)

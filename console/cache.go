@@ -11,18 +11,18 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A cache holds one expensive value that all requests share. Concurrent requests
+// A cachedValue holds one expensive value that all requests share. Concurrent requests
 // wait for a single refresh.
-type cache[T any] struct{ untypedCache }
+type cachedValue[T any] struct{ untypedCache }
 
 // get is the typed form of [untypedCache.get].
-func (c *cache[T]) get(q *request, ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
+func (c *cachedValue[T]) get(q *apiRequest, ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
 	found, err := c.untypedCache.get(q, ttl, func(ctx context.Context) (any, error) { return load(ctx) })
 	value, _ := found.(T) // nil before the first refresh
 	return value, err
 }
 
-// An untypedCache implements [cache] without generics, so it is compiled once.
+// An untypedCache implements [cachedValue] without generics, so it is compiled once.
 type untypedCache struct {
 	mu         sync.Mutex // guards the fields below
 	loaded     time.Time  // when the refresh that produced value started
@@ -41,7 +41,7 @@ const shortTTL = 2 * time.Second
 // A refresh runs in the background and can take a minute on a cold start. If the
 // request's time runs out first, get returns the stale value, or errSlow if there
 // is none. A later call gets the refresh's result or error.
-func (c *untypedCache) get(q *request, ttl time.Duration, load func(context.Context) (any, error)) (value any, err error) {
+func (c *untypedCache) get(q *apiRequest, ttl time.Duration, load func(context.Context) (any, error)) (value any, err error) {
 	requested := time.Now()
 	for {
 		c.mu.Lock()
@@ -95,7 +95,7 @@ func (c *untypedCache) ttlLocked(ttl time.Duration) time.Duration {
 
 // refresh loads the value. It converts a panic to an error, since a panic on a
 // background goroutine would crash the application.
-func (c *untypedCache) refresh(ctx context.Context, budget *refreshBudget, ttl time.Duration, load func(context.Context) (any, error)) (err error) {
+func (c *untypedCache) refresh(ctx context.Context, budget *cacheRefreshBudget, ttl time.Duration, load func(context.Context) (any, error)) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			budget.log.ErrorContext(ctx, "console cache refresh panicked", slog.Any(keyPanic, cause), slog.String(keyStack, string(debug.Stack())))
@@ -139,7 +139,7 @@ func (c *untypedCache) finish(busy chan struct{}, err error) {
 
 // cachedIfUnrestricted returns the result of load. It caches the result only for
 // users with an unrestricted scope, who all see the same data.
-func cachedIfUnrestricted[T any](q *request, c *cache[T], ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
+func cachedIfUnrestricted[T any](q *apiRequest, c *cachedValue[T], ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
 	if q.scope.unrestricted() {
 		return c.get(q, ttl, load)
 	}
@@ -150,7 +150,7 @@ func cachedIfUnrestricted[T any](q *request, c *cache[T], ttl time.Duration, loa
 const maxCacheWait = 2 * time.Second
 
 // awaitRefresh reports whether a refresh finished within the request's wait limit.
-func (q *request) awaitRefresh(busy <-chan struct{}) bool {
+func (q *apiRequest) awaitRefresh(busy <-chan struct{}) bool {
 	select {
 	case <-busy:
 		return true
@@ -168,7 +168,7 @@ func (q *request) awaitRefresh(busy <-chan struct{}) bool {
 }
 
 // allowPartial suppresses errSlow and marks the response as partial.
-func (q *request) allowPartial(err error) error {
+func (q *apiRequest) allowPartial(err error) error {
 	if errors.Is(err, errSlow) {
 		q.partial = true
 		return nil
@@ -179,24 +179,24 @@ func (q *request) allowPartial(err error) error {
 // A cacheMap holds one cache per key.
 type cacheMap[K comparable, T any] struct {
 	mu  sync.Mutex // guards all
-	all map[K]*cache[T]
+	all map[K]*cachedValue[T]
 }
 
-func (c *cacheMap[K, T]) entry(key K) *cache[T] {
+func (c *cacheMap[K, T]) entry(key K) *cachedValue[T] {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.all == nil || len(c.all) > 10_000 { // entries are not evicted individually
-		c.all = make(map[K]*cache[T])
+		c.all = make(map[K]*cachedValue[T])
 	}
 	if c.all[key] == nil {
-		c.all[key] = new(cache[T])
+		c.all[key] = new(cachedValue[T])
 	}
 	return c.all[key]
 }
 
-// A refreshBudget limits the CPU time of all cache refreshes together. As refreshes
+// A cacheRefreshBudget limits the CPU time of all cache refreshes together. As refreshes
 // get more expensive under load, it extends every TTL.
-type refreshBudget struct {
+type cacheRefreshBudget struct {
 	spawn func(func(context.Context)) bool // runs a function in the background and reports whether it could; may be nil
 	log   *slog.Logger
 
@@ -238,14 +238,14 @@ const (
 
 // extend returns ttl, lengthened in proportion to how far cache refreshes exceed
 // their CPU budget.
-func (t *refreshBudget) extend(ttl time.Duration) time.Duration {
+func (t *cacheRefreshBudget) extend(ttl time.Duration) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return min(time.Duration(float64(ttl)*max(1, t.cores/cpuBudget)), max(ttl, maxTTL))
 }
 
 // record updates a cache's estimated CPU use after a refresh that took d.
-func (t *refreshBudget) record(key any, d, ttl time.Duration) {
+func (t *cacheRefreshBudget) record(key any, d, ttl time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()

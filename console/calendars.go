@@ -12,7 +12,7 @@ type calendarHandler struct {
 	sched *scheduler.Scheduler
 }
 
-func (h *calendarHandler) list(q *request, _ noContent) (Calendars, error) {
+func (h *calendarHandler) list(q *apiRequest, _ noContent) (Calendars, error) {
 	names, err := h.sched.Calendars(q.ctx())
 	if names == nil {
 		names = []string{}
@@ -20,7 +20,7 @@ func (h *calendarHandler) list(q *request, _ noContent) (Calendars, error) {
 	return Calendars{Calendars: names}, err
 }
 
-func (h *calendarHandler) get(q *request, in calendarPath) (out calendar, err error) {
+func (h *calendarHandler) get(q *apiRequest, in calendarPathParams) (out calendarDefinition, err error) {
 	c, err := h.sched.Calendar(q.ctx(), in.Name)
 	if err != nil {
 		return out, err
@@ -34,7 +34,7 @@ func (h *calendarHandler) get(q *request, in calendarPath) (out calendar, err er
 
 var errCalendarScope = fmt.Errorf("%w: calendars are shared, so changing one requires an unrestricted scope", errForbidden)
 
-func (h *calendarHandler) set(q *request, in calendarInput) (noContent, error) {
+func (h *calendarHandler) set(q *apiRequest, in calendarInput) (noContent, error) {
 	if !q.scope.unrestricted() {
 		return noContent{}, errCalendarScope
 	}
@@ -48,7 +48,7 @@ func (h *calendarHandler) set(q *request, in calendarInput) (noContent, error) {
 	return noContent{}, h.sched.SetCalendar(q.ctx(), in.Name, scheduler.Calendars(parts...))
 }
 
-func (h *calendarHandler) delete(q *request, in calendarPath) (noContent, error) {
+func (h *calendarHandler) delete(q *apiRequest, in calendarPathParams) (noContent, error) {
 	if !q.scope.unrestricted() {
 		return noContent{}, errCalendarScope
 	}

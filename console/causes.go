@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-func (h *statsHandler) causes(q *request, in failureCausesQuery) (Causes, error) {
+func (h *statsHandler) causes(q *apiRequest, in failureCausesQuery) (Causes, error) {
 	f, err := in.runsFilter.matcher(q)
 	if err != nil || f.none {
 		return Causes{Causes: []Cause{}}, err

@@ -15,7 +15,7 @@ type clusterHandler struct {
 
 var errClusterScope = fmt.Errorf("%w: cluster status requires an unrestricted scope", errForbidden)
 
-func (h *clusterHandler) health(q *request, _ noContent) (scheduler.Health, error) {
+func (h *clusterHandler) health(q *apiRequest, _ noContent) (scheduler.Health, error) {
 	if !q.scope.unrestricted() {
 		return scheduler.Health{}, errClusterScope
 	}
@@ -26,7 +26,7 @@ func (h *clusterHandler) health(q *request, _ noContent) (scheduler.Health, erro
 	return health, nil
 }
 
-func (h *clusterHandler) get(q *request, _ noContent) (out Cluster, err error) {
+func (h *clusterHandler) get(q *apiRequest, _ noContent) (out Cluster, err error) {
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
@@ -44,7 +44,7 @@ func (h *clusterHandler) get(q *request, _ noContent) (out Cluster, err error) {
 	return out, err
 }
 
-func clusterMembers(q *request, sched *scheduler.Scheduler, health *scheduler.Health) ([]Node, error) {
+func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, health *scheduler.Health) ([]Node, error) {
 	rows := []Node{}
 	nodes, err := sched.Nodes(q.ctx())
 	applied, silent := make(map[string]uint64), make(map[string]time.Duration)
@@ -69,6 +69,6 @@ func clusterMembers(q *request, sched *scheduler.Scheduler, health *scheduler.He
 	return rows, err
 }
 
-func (h *clusterHandler) removeNode(q *request, in nodePath) (noContent, error) {
+func (h *clusterHandler) removeNode(q *apiRequest, in nodePathParams) (noContent, error) {
 	return noContent{}, h.sched.RemoveNode(q.ctx(), in.ID)
 }

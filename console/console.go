@@ -21,8 +21,8 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		log.Warn("console has no authentication and must not be put behind a proxy; set Password, Token or Authorize in console.Config")
 	}
 
-	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &denialLog{sched: s}}
-	rt.admission = &admissionController{sched: s, config: &c, redact: &redactor{&c}, budget: &refreshBudget{spawn: newSpawner(s), log: log}}
+	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s}}
+	rt.admission = &admissionController{sched: s, config: &c, redact: &redactor{&c}, budget: &cacheRefreshBudget{spawn: newSpawner(s), log: log}}
 
 	for i, r := range rt.live.routes {
 		rt.mux.Handle(r.method+" /api/v1/"+r.path, rt.routeHandler(i))
@@ -47,7 +47,7 @@ type router struct {
 	config    *Config
 	mux       *http.ServeMux // matches paths relative to the mount point
 	admission *admissionController
-	denials   *denialLog
+	denials   *accessDenialLog
 	live      *handlerSet
 }
 
@@ -89,7 +89,7 @@ func (rt *router) routeHandler(i int) http.HandlerFunc {
 	}
 }
 
-func (rt *router) dispatch(q *request, i int) (any, error) {
+func (rt *router) dispatch(q *apiRequest, i int) (any, error) {
 	if err := rt.admission.check(q); err != nil {
 		return nil, err
 	}

@@ -12,17 +12,17 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A denialLog records denied requests in the audit log, or in the application log
+// An accessDenialLog records denied requests in the audit log, or in the application log
 // for unnamed users. The first denial on a target is written immediately. Repeats
 // are counted and written about once a minute, so a client cannot flood the log.
-type denialLog struct {
+type accessDenialLog struct {
 	sched *scheduler.Scheduler
 
-	mu      sync.Mutex                   // guards repeats
-	repeats map[denialKey]map[string]int // by target
+	mu      sync.Mutex                         // guards repeats
+	repeats map[accessDenialKey]map[string]int // by target
 }
 
-type denialKey struct {
+type accessDenialKey struct {
 	user   string
 	action Action
 }
@@ -41,11 +41,11 @@ const (
 const denialFlushInterval = 55 * time.Second
 
 // record logs err if it is an access denial.
-func (d *denialLog) record(q *request, err error) {
+func (d *accessDenialLog) record(q *apiRequest, err error) {
 	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errOrigin) && !errors.Is(err, errUnauthorized) {
 		return
 	}
-	key := denialKey{cmp.Or(q.user, q.from), q.route.action}
+	key := accessDenialKey{cmp.Or(q.user, q.from), q.route.action}
 	target, first := d.count(key, deniedTarget(q.target))
 	if !first {
 		return
@@ -60,7 +60,7 @@ func (d *denialLog) record(q *request, err error) {
 
 // count records a denied request. It returns the target it was counted under ("" if
 // too many are tracked) and whether this is that target's first denial.
-func (d *denialLog) count(key denialKey, target string) (_ string, first bool) {
+func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	targets := d.repeats[key]
@@ -69,7 +69,7 @@ func (d *denialLog) count(key denialKey, target string) (_ string, first bool) {
 			return "", false
 		}
 		if d.repeats == nil {
-			d.repeats = make(map[denialKey]map[string]int)
+			d.repeats = make(map[accessDenialKey]map[string]int)
 		}
 		targets = make(map[string]int)
 		d.repeats[key] = targets
@@ -88,7 +88,7 @@ func (d *denialLog) count(key denialKey, target string) (_ string, first bool) {
 
 // flushRepeats periodically logs the number of repeated denials for a target, until
 // they stop. It flushes immediately on shutdown.
-func (d *denialLog) flushRepeats(ctx context.Context, q *request, reason error, key denialKey, target string) {
+func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key accessDenialKey, target string) {
 	wait := time.NewTicker(denialFlushInterval)
 	defer wait.Stop()
 	for {
@@ -106,7 +106,7 @@ func (d *denialLog) flushRepeats(ctx context.Context, q *request, reason error, 
 
 // take returns and resets the number of unlogged denials for a target. If there are
 // none, it stops tracking the target.
-func (d *denialLog) take(key denialKey, target string) int {
+func (d *accessDenialLog) take(key accessDenialKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	n := d.repeats[key][target]
@@ -116,13 +116,13 @@ func (d *denialLog) take(key denialKey, target string) int {
 	return n
 }
 
-func (d *denialLog) forgetLocked(key denialKey, target string) {
+func (d *accessDenialLog) forgetLocked(key accessDenialKey, target string) {
 	if delete(d.repeats[key], target); len(d.repeats[key]) == 0 {
 		delete(d.repeats, key)
 	}
 }
 
-func (d *denialLog) write(q *request, reason error, target string, times int) {
+func (d *accessDenialLog) write(q *apiRequest, reason error, target string, times int) {
 	action := strings.ReplaceAll(string(q.route.action), "_", " ")
 	if q.user != "" {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx()), time.Second) // this delays the response

@@ -22,7 +22,7 @@ type enqueueHandler struct {
 	keys  *idempotencyTable
 }
 
-func (in *enqueueInput) target(v *handlerSet, _ *request) (Target, error) {
+func (in *enqueueInput) target(v *handlerSet, _ *apiRequest) (Target, error) {
 	in.Body.applyDefaults(v.sched)
 	return in.Body.asTarget(), nil
 }
@@ -42,7 +42,7 @@ func (s *enqueueRequest) asTarget() Target {
 
 // enqueue creates a run. Its ID comes from the idempotency key, so a retried
 // request returns the original run.
-func (h *enqueueHandler) enqueue(q *request, in enqueueInput) (Run, error) {
+func (h *enqueueHandler) enqueue(q *apiRequest, in enqueueInput) (Run, error) {
 	if in.Body.ID.IsZero() {
 		id, err := h.keys.resolve(q)
 		if err != nil {
@@ -79,7 +79,7 @@ func (s *enqueueRequest) matches(r *scheduler.Run) bool {
 
 // result builds the response to an enqueue request. If the idempotency key was used
 // before, it returns the earlier run, provided that same reports a match.
-func (h *enqueueHandler) result(q *request, key, id scheduler.RunID, same func(*scheduler.Run) bool, err error) (Run, error) {
+func (h *enqueueHandler) result(q *apiRequest, key, id scheduler.RunID, same func(*scheduler.Run) bool, err error) (Run, error) {
 	switch {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):
 		p := problemOf(err)
@@ -97,7 +97,7 @@ func (h *enqueueHandler) result(q *request, key, id scheduler.RunID, same func(*
 }
 
 // repeated returns the run that an earlier request with the same key enqueued.
-func (h *enqueueHandler) repeated(q *request, key scheduler.RunID, same func(*scheduler.Run) bool) (Run, error) {
+func (h *enqueueHandler) repeated(q *apiRequest, key scheduler.RunID, same func(*scheduler.Run) bool) (Run, error) {
 	r, err := h.sched.Get(q.ctx(), key)
 	if err != nil {
 		return Run{}, err
@@ -121,7 +121,7 @@ func sameJSON(a, b json.RawMessage) bool {
 	return errA == nil && errB == nil && bytes.Equal(x, y)
 }
 
-func (h *enqueueHandler) enqueueMany(q *request, in enqueueManyInput) (Runs, error) {
+func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, error) {
 	keyed := q.idempotencyKey() != ""
 	key, err := h.batchKey(q)
 	if err != nil {
@@ -177,7 +177,7 @@ func (h *enqueueHandler) enqueueMany(q *request, in enqueueManyInput) (Runs, err
 
 // batchKey resolves a batch's idempotency key. For compatibility it accepts an
 // expired UUIDv7, which it treats as an opaque key unless it has already created runs.
-func (h *enqueueHandler) batchKey(q *request) (scheduler.RunID, error) {
+func (h *enqueueHandler) batchKey(q *apiRequest) (scheduler.RunID, error) {
 	key, err := scheduler.ParseRunID(q.idempotencyKey())
 	if err != nil || !keyExpired(key) {
 		return h.keys.resolve(q)
@@ -198,7 +198,7 @@ func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
 }
 
 // repeatedBatch returns the runs that an earlier, identical request enqueued.
-func (h *enqueueHandler) repeatedBatch(q *request, key scheduler.RunID, batch []enqueueRequest) (out Runs, err error) {
+func (h *enqueueHandler) repeatedBatch(q *apiRequest, key scheduler.RunID, batch []enqueueRequest) (out Runs, err error) {
 	if _, err := h.sched.Get(q.ctx(), batchRunID(key, len(batch))); err == nil {
 		return Runs{}, errKeyUsed // the original batch was longer
 	}
@@ -221,7 +221,7 @@ func isIDConflict(err error) bool {
 }
 
 // again enqueues a copy of a run.
-func (h *enqueueHandler) again(q *request, in runPath) (Run, error) {
+func (h *enqueueHandler) again(q *apiRequest, in runPathParams) (Run, error) {
 	id, err := h.keys.resolve(q)
 	if err != nil {
 		return Run{}, err
@@ -309,7 +309,7 @@ func (s *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 	return opts, nil
 }
 
-func (h *enqueueHandler) runSchedule(q *request, in schedulePath) (Run, error) {
+func (h *enqueueHandler) runSchedule(q *apiRequest, in schedulePathParams) (Run, error) {
 	id, err := h.keys.resolve(q)
 	if err != nil {
 		return Run{}, err

@@ -8,7 +8,7 @@ import (
 
 // enqueueEach enqueues a batch without its duplicates. key is the batch's resolved
 // idempotency key.
-func (h *enqueueHandler) enqueueEach(q *request, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
+func (h *enqueueHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
 	results, err := h.sched.EnqueueEach(q.ctx(), calls)
 	if err != nil {
 		return Runs{}, err
@@ -46,10 +46,10 @@ func (h *enqueueHandler) enqueueEach(q *request, key scheduler.RunID, batch []en
 }
 
 // mayIdentify reports whether a run's ID may be revealed to the caller.
-func (h *enqueueHandler) mayIdentify(q *request, id scheduler.RunID) bool {
+func (h *enqueueHandler) mayIdentify(q *apiRequest, id scheduler.RunID) bool {
 	if q.scope.unrestricted() {
 		return true
 	}
-	_, err := (&runPath{ID: id}).load(q, h.sched)
+	_, err := (&runPathParams{ID: id}).load(q, h.sched)
 	return err == nil
 }

@@ -20,7 +20,7 @@ type eventHandler struct {
 	feed     changeFeed
 }
 
-func (h *eventHandler) subscribe(q *request, in eventsQuery) (*streamResponse, error) {
+func (h *eventHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse, error) {
 	if len(in.Topics) == 0 {
 		in.Topics = []string{"runs", "schedules", "queues", "health"}
 	}
@@ -65,13 +65,13 @@ func (h *eventHandler) subscribe(q *request, in eventsQuery) (*streamResponse, e
 }
 
 // inScope reports whether a topic is a single run or schedule in the caller's scope.
-func (h *eventHandler) inScope(q *request, t *topicSubscription) (may bool) {
+func (h *eventHandler) inScope(q *apiRequest, t *topicSubscription) (may bool) {
 	var err error
 	switch {
 	case !t.run.IsZero():
-		_, err = (&runPath{ID: t.run}).load(q, h.sched)
+		_, err = (&runPathParams{ID: t.run}).load(q, h.sched)
 	case t.schedule != "":
-		_, err = (&schedulePath{ID: t.schedule}).load(q, h.sched)
+		_, err = (&schedulePathParams{ID: t.schedule}).load(q, h.sched)
 	default:
 		return false
 	}
@@ -93,7 +93,7 @@ func writeMessage(w io.Writer, event string, m *Message) error {
 }
 
 // listen sends change events until ctx is done, the scheduler shuts down or send fails.
-func (h *eventHandler) listen(ctx context.Context, l *subscriber, send func(event string, m *Message) error) error {
+func (h *eventHandler) listen(ctx context.Context, l *feedSubscriber, send func(event string, m *Message) error) error {
 	next := time.NewTicker(pollInterval)
 	defer next.Stop()
 	quiet := time.Now()
@@ -129,7 +129,7 @@ func (h *eventHandler) listen(ctx context.Context, l *subscriber, send func(even
 }
 
 // journal long-polls for events and returns them as JSON Lines.
-func (h *eventHandler) journal(q *request, in journalQuery) (*streamResponse, error) {
+func (h *eventHandler) journal(q *apiRequest, in journalQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, errForbidden
 	}

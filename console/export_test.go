@@ -18,7 +18,7 @@ type Route struct {
 	Input        reflect.Type
 }
 
-func routes() []route { return routeTable(new(handlerSet)) }
+func routes() []apiRoute { return routeTable(new(handlerSet)) }
 
 func Routes() (all []Route) {
 	for _, r := range routes() {
@@ -52,8 +52,8 @@ func MaskJSON(data string) string {
 
 // Caches is a set of caches that share a refresh budget.
 type Caches struct {
-	all  refreshBudget
-	each [10]cache[noContent]
+	all  cacheRefreshBudget
+	each [10]cachedValue[noContent]
 }
 
 // RefreshInBackground makes refreshes asynchronous.
@@ -64,7 +64,7 @@ func (m *Caches) RefreshInBackground() {
 
 // Get reads cache i and calls load if it is stale.
 func (m *Caches) Get(i int, age time.Duration, load func()) error {
-	q := &request{http: new(http.Request), budget: &m.all, started: time.Now()}
+	q := &apiRequest{http: new(http.Request), budget: &m.all, started: time.Now()}
 	_, err := m.each[i].get(q, age, func(context.Context) (noContent, error) { load(); return noContent{}, nil })
 	return err
 }
@@ -72,7 +72,7 @@ func (m *Caches) Get(i int, age time.Duration, load func()) error {
 // OpenViews requests all times before loading any, and returns how many views were loaded.
 func OpenViews(ctx context.Context, s *scheduler.Scheduler, times ...time.Time) (opened int) {
 	views := newLiveView(s, new(Config)).history
-	var all []*viewEntry
+	var all []*historicalViewEntry
 	for _, t := range times {
 		x, _ := views.entry(t)
 		all = append(all, x)

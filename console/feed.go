@@ -30,15 +30,15 @@ type changeFeed struct {
 	limiter streamLimiter
 
 	mu          sync.Mutex // guards the fields below
-	subscribers map[*subscriber]bool
+	subscribers map[*feedSubscriber]bool
 	index       uint64    // last log index read
 	polled      time.Time // time of the last poll
 	flood       bool      // the last poll skipped events
 	health      string    // see healthSummary
 }
 
-// A subscriber is the feed's state for one stream.
-type subscriber struct {
+// A feedSubscriber is the feed's state for one stream.
+type feedSubscriber struct {
 	topics  []*topicSubscription
 	release func() // releases its stream permit
 }
@@ -86,7 +86,7 @@ func (t *topicSubscription) matches(e *scheduler.Event) bool {
 
 // subscribe adds a stream that has seen the log up to the given index, or 0 if it
 // is new. The caller must unsubscribe.
-func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topicSubscription, seen uint64) (*subscriber, error) {
+func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topicSubscription, seen uint64) (*feedSubscriber, error) {
 	release, err := f.limiter.acquire(user)
 	if err != nil {
 		return nil, fmt.Errorf("%w: poll instead", err)
@@ -96,9 +96,9 @@ func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topic
 	if len(f.subscribers) == 0 { // the feed was idle; skip to the present
 		f.index, f.health, f.flood = f.sched.Health(ctx).Applied, f.healthSummary(ctx), false
 	}
-	l := &subscriber{topics: topics, release: release}
+	l := &feedSubscriber{topics: topics, release: release}
 	if f.subscribers == nil {
-		f.subscribers = make(map[*subscriber]bool)
+		f.subscribers = make(map[*feedSubscriber]bool)
 	}
 	f.subscribers[l] = true
 
@@ -109,7 +109,7 @@ func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topic
 	return l, nil
 }
 
-func (f *changeFeed) unsubscribe(l *subscriber) {
+func (f *changeFeed) unsubscribe(l *feedSubscriber) {
 	l.release()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -118,7 +118,7 @@ func (f *changeFeed) unsubscribe(l *subscriber) {
 
 // next returns the topics that changed since the previous call, and the log index
 // read so far.
-func (f *changeFeed) next(ctx context.Context, l *subscriber) (changed []*Message, index uint64, err error) {
+func (f *changeFeed) next(ctx context.Context, l *feedSubscriber) (changed []*Message, index uint64, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	pause := pollInterval / 2
@@ -174,7 +174,7 @@ func (f *changeFeed) notifyLocked(which func(*topicSubscription) bool) {
 	}
 }
 
-func (l *subscriber) markChanged(which func(*topicSubscription) bool) {
+func (l *feedSubscriber) markChanged(which func(*topicSubscription) bool) {
 	for _, t := range l.topics {
 		t.changed = t.changed || which(t)
 	}

@@ -43,7 +43,7 @@ func newIdempotencyTable(s *scheduler.Scheduler) *idempotencyTable {
 }
 
 // resolve returns the ID for a request's key, or a new ID if it has none.
-func (t *idempotencyTable) resolve(q *request) (scheduler.RunID, error) {
+func (t *idempotencyTable) resolve(q *apiRequest) (scheduler.RunID, error) {
 	if q.idempotencyKey() == "" {
 		return scheduler.NewRunID(), nil
 	}
@@ -104,11 +104,11 @@ func findOrAddKey(bucket []byte, hash [keyHashSize]byte) (id scheduler.RunID, up
 
 func keyExpired(id scheduler.RunID) bool { return time.Since(id.Time()) > keyLifetime }
 
-func (q *request) idempotencyKey() string { return q.http.Header.Get("Idempotency-Key") }
+func (q *apiRequest) idempotencyKey() string { return q.http.Header.Get("Idempotency-Key") }
 
 // signalKey returns the request's idempotency key, hashed if it is too long or has
 // invalid characters.
-func (q *request) signalKey() string {
+func (q *apiRequest) signalKey() string {
 	key := q.idempotencyKey()
 	if !isValidName(key) {
 		return fmt.Sprintf("%x", sha256.Sum256([]byte(key)))

@@ -16,23 +16,23 @@ const (
 // at a time.
 type userLimiter struct {
 	mu    sync.Mutex // guards users and its values
-	users map[string]*userUsage
+	users map[string]*userRateLimitState
 }
 
-type userUsage struct {
+type userRateLimitState struct {
 	windowStart time.Time // start of the current one-second window
 	writes      int       // writes in that window
 	searching   chan struct{}
 }
 
-func (b *userLimiter) usageLocked(user string) *userUsage {
+func (b *userLimiter) usageLocked(user string) *userRateLimitState {
 	if b.users == nil || len(b.users) > maxTrackedUsers {
 		// A user with a search in progress may briefly get a second one.
-		b.users = make(map[string]*userUsage)
+		b.users = make(map[string]*userRateLimitState)
 	}
 	u := b.users[user]
 	if u == nil {
-		u = &userUsage{searching: make(chan struct{}, 1)}
+		u = &userRateLimitState{searching: make(chan struct{}, 1)}
 		b.users[user] = u
 	}
 	return u

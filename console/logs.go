@@ -18,7 +18,7 @@ type logHandler struct {
 }
 
 type logQuery struct {
-	runPath
+	runPathParams
 	Attempt int    `query:"attempt"` // only this attempt
 	Last    int    `query:"last"`    // only the last N lines
 	Text    string `query:"text"`    // case-insensitive substring filter, applied after last
@@ -35,7 +35,7 @@ var logFormats = map[string]struct {
 	"text":   {"text/plain; charset=utf-8", writeText},
 }
 
-func (h *logHandler) get(q *request, in logQuery) (*streamResponse, error) {
+func (h *logHandler) get(q *apiRequest, in logQuery) (*streamResponse, error) {
 	form, known := logFormats[in.As]
 	if !known {
 		return nil, invalid("parameter as must be text or events, got %q", in.As)

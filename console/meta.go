@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
-// metaHandler describes the server, its configuration and its API.
-type metaHandler struct {
+// metadataHandler describes the server, its configuration and its API.
+type metadataHandler struct {
 	sched    *scheduler.Scheduler
 	now      func() time.Time
 	config   *Config
@@ -22,7 +22,7 @@ type metaHandler struct {
 // globalFeatures require an unrestricted scope.
 var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "settings"}
 
-func (h *metaHandler) get(q *request, _ noContent) (Meta, error) {
+func (h *metadataHandler) get(q *apiRequest, _ noContent) (Meta, error) {
 	health := h.sched.Health(q.ctx())
 	m := Meta{
 		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
@@ -69,12 +69,12 @@ func OpenAPI() []byte {
 }
 
 // openapi serves the document that openapi_test.go generates from the route table.
-func (h *metaHandler) openapi(*request, noContent) (json.RawMessage, error) {
+func (h *metadataHandler) openapi(*apiRequest, noContent) (json.RawMessage, error) {
 	return assets()["openapi.json"].plain, nil
 }
 
 // listFeatures returns the sorted value of [Meta.Features] for an unrestricted user.
-func listFeatures(s *scheduler.Scheduler, routes []route, advisor bool) (features []string) {
+func listFeatures(s *scheduler.Scheduler, routes []apiRoute, advisor bool) (features []string) {
 	for _, r := range routes {
 		segment, _, _ := strings.Cut(r.path, "/")
 		features = append(features, segment)
@@ -82,14 +82,14 @@ func listFeatures(s *scheduler.Scheduler, routes []route, advisor bool) (feature
 	if advisor {
 		features = append(features, "advisor")
 	}
-	if slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithBackups" && !o.Usual }) {
+	if slices.ContainsFunc(internals.Settings(s), func(o bridge.EffectiveOption) bool { return o.Name == "WithBackups" && !o.Usual }) {
 		features = append(features, "past") // as_of is supported
 	}
 	slices.Sort(features)
 	return slices.Compact(features)
 }
 
-func (h *metaHandler) settings(q *request, _ noContent) (Settings, error) {
+func (h *metadataHandler) settings(q *apiRequest, _ noContent) (Settings, error) {
 	if !q.scope.unrestricted() {
 		return Settings{}, errForbidden
 	}
@@ -108,7 +108,7 @@ func (h *metaHandler) settings(q *request, _ noContent) (Settings, error) {
 		{"AllowBackup", h.config.AllowBackup},
 		{"Path", h.config.Path != ""},
 	} {
-		s := bridge.Setting{Name: "console.Config." + own.name, Usual: !own.set}
+		s := bridge.EffectiveOption{Name: "console.Config." + own.name, Usual: !own.set}
 		if own.set {
 			s.Value = "on"
 		}

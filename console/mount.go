@@ -57,14 +57,14 @@ func escapedSuffix(raw, rest string) string {
 	return ""
 }
 
-type mountPathKey struct{}
+type mountPathContextKey struct{}
 
 func withMount(ctx context.Context, mount string) context.Context {
-	return context.WithValue(ctx, mountPathKey{}, mount)
+	return context.WithValue(ctx, mountPathContextKey{}, mount)
 }
 
 // mountPath returns the mount path that the router stored in r's context.
 func mountPath(r *http.Request) string {
-	mount, _ := r.Context().Value(mountPathKey{}).(string)
+	mount, _ := r.Context().Value(mountPathContextKey{}).(string)
 	return mount
 }

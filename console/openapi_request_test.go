@@ -7,7 +7,7 @@ import (
 )
 
 // headerParameters describes the request headers that a route accepts.
-func headerParameters(r *route) (params []any) {
+func headerParameters(r *apiRoute) (params []any) {
 	add := func(name, typ, about string) {
 		params = append(params, object{"name": name, "in": "header", "schema": object{"type": typ}, "description": about})
 	}

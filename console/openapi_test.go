@@ -189,7 +189,7 @@ func (d *document) whole() object {
 	}
 }
 
-func (d *document) operation(r *route) object {
+func (d *document) operation(r *apiRoute) object {
 	op := object{"summary": r.summary, "x-action": r.action, "operationId": operationID.ReplaceAllString(strings.ToLower(r.method)+"-"+r.path, "-")}
 	var params []any
 	d.input(r.in, &params, op)
@@ -330,6 +330,7 @@ func (d *document) scheduleFields() object {
 var releasedSchemaNames = map[string]string{
 	"backfillRequest":        "Backfill",
 	"bulkOptions":            "Bulk",
+	"calendarDefinition":     "Calendar",
 	"calendarExclusion":      "CalendarPart",
 	"enqueueManyRequest":     "Submissions",
 	"enqueueRequest":         "Submission",

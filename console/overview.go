@@ -21,16 +21,16 @@ type overviewHandler struct {
 	schedules *scheduleHandler
 	advisor   http.Handler // may be nil
 
-	causes      cache[[]Cause]
-	signalWaits cache[[]signalWait]
-	running     cache[[]scheduler.Run]
-	proposals   cache[[]openProposal]
+	causes      cachedValue[[]Cause]
+	signalWaits cachedValue[[]stepAwaitingSignal]
+	running     cachedValue[[]scheduler.Run]
+	proposals   cachedValue[[]pendingProposal]
 }
 
 // overviewWindow is the period that the overview's metrics cover.
 const overviewWindow = 15 * time.Minute
 
-func (h *overviewHandler) get(q *request, _ noContent) (Overview, error) {
+func (h *overviewHandler) get(q *apiRequest, _ noContent) (Overview, error) {
 	ctx := q.ctx()
 	out := Overview{Next: []NextTick{}, Longest: []Run{}, States: make(map[string]int)}
 	s := &alertInput{now: h.now(), health: h.sched.Health(ctx)}
@@ -65,7 +65,7 @@ func (h *overviewHandler) get(q *request, _ noContent) (Overview, error) {
 }
 
 // loadAlertInput loads the failures, schedules and pending signals that alert rules need.
-func (h *overviewHandler) loadAlertInput(q *request, s *alertInput) (err error) {
+func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertInput) (err error) {
 	f, err := runsFilter{}.matcher(q)
 	if err != nil || f.none {
 		return err
@@ -91,12 +91,12 @@ func (h *overviewHandler) loadAlertInput(q *request, s *alertInput) (err error) 
 	s.schedules = all.Schedules
 
 	f.FinishedSince, f.States = time.Time{}, []scheduler.RunState{scheduler.Blocked}
-	steps, err := cachedIfUnrestricted(q, &h.signalWaits, shortTTL, func(ctx context.Context) (steps []signalWait, err error) {
+	steps, err := cachedIfUnrestricted(q, &h.signalWaits, shortTTL, func(ctx context.Context) (steps []stepAwaitingSignal, err error) {
 		err = forEachRun(ctx, h.sched, f.RunFilter, func(r *scheduler.Run) {
 			if r.Signal == "" {
 				return
 			}
-			step := signalWait{step: *r, workflow: r.Task}
+			step := stepAwaitingSignal{step: *r, workflow: r.Task}
 			if parent, err := h.sched.Get(ctx, r.Parent); err == nil {
 				step.workflow = parent.Task
 			}
@@ -112,8 +112,8 @@ func (h *overviewHandler) loadAlertInput(q *request, s *alertInput) (err error) 
 	return q.allowPartial(err)
 }
 
-// A signalWait is a step that awaits a signal, with the name of its workflow.
-type signalWait struct {
+// A stepAwaitingSignal is a step that awaits a signal, with the name of its workflow.
+type stepAwaitingSignal struct {
 	step     scheduler.Run
 	workflow string
 }
@@ -137,7 +137,7 @@ func nextTicks(schedules []Schedule) []NextTick {
 	return next[:min(len(next), 10)]
 }
 
-func (h *overviewHandler) longestRunning(q *request) ([]Run, error) {
+func (h *overviewHandler) longestRunning(q *apiRequest) ([]Run, error) {
 	rows := []Run{}
 	f, err := runsFilter{State: []string{"running"}}.matcher(q)
 	if err != nil || f.none {
@@ -159,7 +159,7 @@ func (h *overviewHandler) longestRunning(q *request) ([]Run, error) {
 	return rows, q.allowPartial(err)
 }
 
-func (h *overviewHandler) addMetrics(q *request, out *Overview) error {
+func (h *overviewHandler) addMetrics(q *apiRequest, out *Overview) error {
 	f, err := runsFilter{}.matcher(q)
 	if err != nil || f.none {
 		return err
@@ -199,14 +199,14 @@ func (h *overviewHandler) addMetrics(q *request, out *Overview) error {
 	return q.allowPartial(err)
 }
 
-// An openProposal is an advisor proposal that awaits review.
-type openProposal struct {
+// A pendingProposal is an advisor proposal that awaits review.
+type pendingProposal struct {
 	Created time.Time
 }
 
 // openProposals returns the proposals awaiting review, or nil if the advisor fails
 // or is slow. A late response is cached for the next request.
-func (h *overviewHandler) openProposals(q *request) []openProposal {
+func (h *overviewHandler) openProposals(q *apiRequest) []pendingProposal {
 	if h.advisor == nil || !q.scope.unrestricted() {
 		return nil
 	}
@@ -214,7 +214,7 @@ func (h *overviewHandler) openProposals(q *request) []openProposal {
 	const maxWait = 100 * time.Millisecond
 	shortWait := *q
 	shortWait.started = time.Now().Add(maxWait - maxCacheWait)
-	list, err := h.proposals.get(&shortWait, shortTTL, func(ctx context.Context) ([]openProposal, error) {
+	list, err := h.proposals.get(&shortWait, shortTTL, func(ctx context.Context) ([]pendingProposal, error) {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout) // a hung call would block all later refreshes
 		defer cancel()
 
@@ -226,7 +226,7 @@ func (h *overviewHandler) openProposals(q *request) []openProposal {
 			return nil, err
 		}
 
-		var answer struct{ List []openProposal }
+		var answer struct{ List []pendingProposal }
 		if said.status != http.StatusOK {
 			return nil, nil
 		}

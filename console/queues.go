@@ -19,15 +19,15 @@ type queueHandler struct {
 	now   func() time.Time
 	stats *statsCache
 
-	heads       cache[oldestReadyRuns]
-	stateCounts cache[[]Count]
+	heads       cachedValue[oldestReadyRuns]
+	stateCounts cachedValue[[]Count]
 }
 
 var errQueueScope = fmt.Errorf("%w: the queue is shared with tenants outside your scope", errForbidden)
 
 // target returns the queue's authorization target. An out-of-scope queue is not
 // found, and users restricted to certain tenants may not change a queue.
-func (p *queuePath) target(_ *handlerSet, q *request) (Target, error) {
+func (p *queuePathParams) target(_ *handlerSet, q *apiRequest) (Target, error) {
 	on := Target{Queue: p.Name}
 	switch {
 	case !matchesAny(q.scope.Queues, p.Name):
@@ -38,7 +38,7 @@ func (p *queuePath) target(_ *handlerSet, q *request) (Target, error) {
 	return on, nil
 }
 
-func (h *queueHandler) list(q *request, _ noContent) (Queues, error) {
+func (h *queueHandler) list(q *apiRequest, _ noContent) (Queues, error) {
 	all, _, err := h.backlog(q)
 	if err == nil {
 		err = h.addThroughput(q, all)
@@ -56,7 +56,7 @@ func (h *queueHandler) list(q *request, _ noContent) (Queues, error) {
 }
 
 // addStateCounts breaks down each queue's waiting runs, counting only those in scope.
-func (h *queueHandler) addStateCounts(q *request, queues []Queue) error {
+func (h *queueHandler) addStateCounts(q *apiRequest, queues []Queue) error {
 	f, err := runsFilter{State: []string{"ready", "scheduled", "retrying", "assigned", "running"}}.matcher(q)
 	if err != nil || f.none {
 		return err
@@ -83,7 +83,7 @@ func (h *queueHandler) addStateCounts(q *request, queues []Queue) error {
 }
 
 // addThroughput adds each queue's finished runs per minute for the last hour.
-func (h *queueHandler) addThroughput(q *request, queues []Queue) error {
+func (h *queueHandler) addThroughput(q *apiRequest, queues []Queue) error {
 	f, err := runsFilter{}.matcher(q)
 	if err != nil || f.none {
 		return err
@@ -109,7 +109,7 @@ func (h *queueHandler) addThroughput(q *request, queues []Queue) error {
 
 var finalStates = []string{"succeeded", "failed", "canceled", "expired", "skipped"}
 
-func (h *queueHandler) get(q *request, in queuePath) (Queue, error) {
+func (h *queueHandler) get(q *apiRequest, in queuePathParams) (Queue, error) {
 	all, _, err := h.backlog(q)
 	if err != nil {
 		return Queue{}, err
@@ -159,7 +159,7 @@ func (h *queueHandler) loadHeads(ctx context.Context) (oldestReadyRuns, error) {
 
 // backlog returns the queues in scope, and the oldest run of each task that no
 // worker can run.
-func (h *queueHandler) backlog(q *request) (queues []Queue, unschedulable []Run, err error) {
+func (h *queueHandler) backlog(q *apiRequest) (queues []Queue, unschedulable []Run, err error) {
 	stats, err := h.sched.Stats(q.ctx())
 	if err != nil {
 		return nil, nil, err
@@ -196,7 +196,7 @@ func (h *queueHandler) backlog(q *request) (queues []Queue, unschedulable []Run,
 
 var errDemandScope = fmt.Errorf("%w: worker demand requires access to all tenants", errForbidden)
 
-func (h *queueHandler) demand(q *request, in workerDemandQuery) (Demands, error) {
+func (h *queueHandler) demand(q *apiRequest, in workerDemandQuery) (Demands, error) {
 	if len(q.scope.Tenants) > 0 {
 		return Demands{}, errDemandScope
 	}
@@ -230,13 +230,13 @@ func queueVersion(q scheduler.Queue) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-func (p *queuePath) checkVersion(v *handlerSet, q *request) error {
+func (p *queuePathParams) checkVersion(v *handlerSet, q *apiRequest) error {
 	_, err := v.queues.queueForUpdate(q, *p)
 	return err
 }
 
 // queueForUpdate returns a queue's latest settings, provided they match If-Match.
-func (h *queueHandler) queueForUpdate(q *request, in queuePath) (scheduler.Queue, error) {
+func (h *queueHandler) queueForUpdate(q *apiRequest, in queuePathParams) (scheduler.Queue, error) {
 	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just changed them
 	current, err := h.get(q, in)
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
@@ -248,8 +248,8 @@ func (h *queueHandler) queueForUpdate(q *request, in queuePath) (scheduler.Queue
 	return current.Queue(), nil
 }
 
-func (h *queueHandler) update(q *request, in queueInput) (Queue, error) {
-	next, err := h.queueForUpdate(q, in.queuePath)
+func (h *queueHandler) update(q *apiRequest, in queueInput) (Queue, error) {
+	next, err := h.queueForUpdate(q, in.queuePathParams)
 	if err != nil {
 		return Queue{}, err
 	}
@@ -270,7 +270,7 @@ func (h *queueHandler) update(q *request, in queueInput) (Queue, error) {
 	if err := h.sched.SetQueue(q.ctx(), in.Name, next); err != nil {
 		return Queue{}, err
 	}
-	return h.get(q, in.queuePath)
+	return h.get(q, in.queuePathParams)
 }
 
 func setIfPresent[T any](field, to *T) {
@@ -279,14 +279,14 @@ func setIfPresent[T any](field, to *T) {
 	}
 }
 
-func (h *queueHandler) pause(q *request, in queuePath) (Queue, error) {
+func (h *queueHandler) pause(q *apiRequest, in queuePathParams) (Queue, error) {
 	if err := h.sched.PauseQueue(q.ctx(), in.Name); err != nil {
 		return Queue{}, err
 	}
 	return h.get(q, in)
 }
 
-func (h *queueHandler) resume(q *request, in queuePath) (Queue, error) {
+func (h *queueHandler) resume(q *apiRequest, in queuePathParams) (Queue, error) {
 	if err := h.sched.ResumeQueue(q.ctx(), in.Name); err != nil {
 		return Queue{}, err
 	}

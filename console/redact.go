@@ -137,7 +137,7 @@ func maskText(text string) string {
 }
 
 // change redacts a difference between two versions of a schedule.
-func (rd *redactor) change(q *request, prev, is Target, c scheduler.Change) Change {
+func (rd *redactor) change(q *apiRequest, prev, is Target, c scheduler.Change) Change {
 	out := Change{Field: c.Field, From: masked, To: masked}
 	if isSecretField(c.Field) || rd.config.Mask != nil && rd.config.Mask(is.Task, c.Field) {
 		return out
@@ -210,7 +210,7 @@ func (rd *redactor) steps(authorize func(Action, Target) error, on Target, list 
 }
 
 // definition returns a schedule's redacted definition.
-func (rd *redactor) definition(q *request, s *scheduler.Schedule) (fields Fields, err error) {
+func (rd *redactor) definition(q *apiRequest, s *scheduler.Schedule) (fields Fields, err error) {
 	if err = json.Unmarshal(rd.maskJSON(s.Task, s.Definition()), &fields); err != nil {
 		return nil, fmt.Errorf("decode schedule definition: %w", err)
 	}

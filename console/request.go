@@ -18,11 +18,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 )
 
-// A request holds the identity, permissions and response metadata of one API call.
-type request struct {
+// An apiRequest holds the identity, permissions and response metadata of one API call.
+type apiRequest struct {
 	http   *http.Request
 	w      http.ResponseWriter
-	route  route
+	route  apiRoute
 	user   string
 	from   string // network address
 	scope  Scope
@@ -32,7 +32,7 @@ type request struct {
 	location string // of the created resource, relative to api/v1
 	version  string // resource version for the ETag, if any
 
-	budget        *refreshBudget
+	budget        *cacheRefreshBudget
 	started       time.Time
 	partial       bool // some statistics are still loading
 	authorize     func(Action, Target) error
@@ -43,12 +43,12 @@ type request struct {
 	payloads func(*scheduler.Run) (input, result json.RawMessage) // see [redactor.payloadReader]
 }
 
-func (q *request) ctx() context.Context { return q.http.Context() }
+func (q *apiRequest) ctx() context.Context { return q.http.Context() }
 
 // anonymousRequest wraps a request that was denied before routing, so that the
 // denial can be logged.
-func anonymousRequest(r *http.Request) *request {
-	return &request{http: r, route: route{action: Read}, from: remoteHost(r)}
+func anonymousRequest(r *http.Request) *apiRequest {
+	return &apiRequest{http: r, route: apiRoute{action: Read}, from: remoteHost(r)}
 }
 
 func remoteHost(r *http.Request) string {
@@ -59,16 +59,16 @@ func remoteHost(r *http.Request) string {
 }
 
 // withAuthor attributes the changes made with ctx to the request's user.
-func (q *request) withAuthor(ctx context.Context, note string) context.Context {
+func (q *apiRequest) withAuthor(ctx context.Context, note string) context.Context {
 	return node.WithAuthor(ctx, q.user, note, q.from)
 }
 
 // limitKey identifies the caller for rate limiting.
-func (q *request) limitKey() string { return cmp.Or(q.user, q.from) }
+func (q *apiRequest) limitKey() string { return cmp.Or(q.user, q.from) }
 
 // respond writes a handler's output. The ETag is the resource version, if any,
 // followed by a hash of the body.
-func (q *request) respond(out any) {
+func (q *apiRequest) respond(out any) {
 	if _, empty := out.(noContent); empty {
 		q.w.WriteHeader(http.StatusNoContent)
 		return
@@ -103,20 +103,20 @@ func (q *request) respond(out any) {
 }
 
 // matchesVersion reports whether If-Match is absent or names version, alone or in an ETag.
-func (q *request) matchesVersion(version string) bool {
+func (q *apiRequest) matchesVersion(version string) bool {
 	read := q.ifMatch()
 	return read == "" || read == "*" || read == version
 }
 
 // ifMatch returns the version part of the If-Match header.
-func (q *request) ifMatch() string {
+func (q *apiRequest) ifMatch() string {
 	header := strings.TrimPrefix(q.http.Header.Get("If-Match"), "W/") // compressing proxies weaken ETags
 	version, _, _ := strings.Cut(strings.Trim(header, `"`), ".")
 	return version
 }
 
 // takeParam removes a query parameter from the request and returns its value.
-func (q *request) takeParam(name string) (string, error) {
+func (q *apiRequest) takeParam(name string) (string, error) {
 	query, err := httpbind.ParseQuery(q.http.URL.RawQuery)
 	if err != nil {
 		return "", &invalidRequestError{err}

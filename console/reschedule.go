@@ -6,7 +6,7 @@ import (
 )
 
 type rescheduleInput struct {
-	runPath
+	runPathParams
 	Body rescheduleRequest `body:""`
 }
 
@@ -27,7 +27,7 @@ func (in *rescheduleInput) validate() error {
 	return in.Body.asEnqueue().validate("")
 }
 
-func (h *runHandler) reschedule(q *request, in rescheduleInput) (Run, error) {
+func (h *runHandler) reschedule(q *apiRequest, in rescheduleInput) (Run, error) {
 	if in.Body == (rescheduleRequest{}) {
 		return Run{}, invalid("set at least one of at, in, priority and queue")
 	}

@@ -3,7 +3,7 @@ package console
 import "github.com/escapement-go/scheduler"
 
 type retryStepsInput struct {
-	runPath
+	runPathParams
 	Body retryStepsRequest `body:""`
 }
 
@@ -12,9 +12,9 @@ type retryStepsRequest struct {
 	Steps []scheduler.RunID `json:"steps"` // IDs of unsuccessful steps of the run or its child workflows
 }
 
-func (h *runHandler) retrySteps(q *request, in retryStepsInput) (Run, error) {
+func (h *runHandler) retrySteps(q *apiRequest, in retryStepsInput) (Run, error) {
 	for _, id := range in.Body.Steps { // steps may be in out-of-scope queues
-		if _, err := (&runPath{ID: id}).load(q, h.sched); err != nil {
+		if _, err := (&runPathParams{ID: id}).load(q, h.sched); err != nil {
 			return Run{}, err
 		}
 	}

@@ -5,32 +5,32 @@ import (
 	"strings"
 )
 
-// A route is one endpoint of the HTTP API. The route table drives the mux,
+// An apiRoute is one endpoint of the HTTP API. The route table drives the mux,
 // authorization, openapi.json and the UI's generated types.
-type route struct {
+type apiRoute struct {
 	method  string
 	path    string // relative to api/v1
 	action  Action
 	summary string
 
 	in, out reflect.Type
-	handle  func(q *request, in any) (any, error) // in points to an admitted input
+	handle  func(q *apiRequest, in any) (any, error) // in points to an admitted input
 }
 
 // on declares a route, taking its input and output types from the handler.
-func on[In, Out any](pattern string, action Action, summary string, handler func(*request, In) (Out, error)) route {
+func on[In, Out any](pattern string, action Action, summary string, handler func(*apiRequest, In) (Out, error)) apiRoute {
 	method, path, _ := strings.Cut(pattern, " ")
-	return route{
+	return apiRoute{
 		method: method, path: path, action: action, summary: summary, in: reflect.TypeFor[In](), out: reflect.TypeFor[Out](),
-		handle: func(q *request, in any) (any, error) { return handler(q, *in.(*In)) },
+		handle: func(q *apiRequest, in any) (any, error) { return handler(q, *in.(*In)) },
 	}
 }
 
-func (r *route) streams() bool { return r.out == reflect.TypeFor[*streamResponse]() }
+func (r *apiRoute) streams() bool { return r.out == reflect.TypeFor[*streamResponse]() }
 
 // routeTable returns every API route, bound to the handlers of v.
-func routeTable(v *handlerSet) []route {
-	return []route{
+func routeTable(v *handlerSet) []apiRoute {
+	return []apiRoute{
 		on("GET meta", Read, "Get server information and the caller's permissions.", v.meta.get),
 		on("GET openapi.json", Read, "Get this OpenAPI 3.1 document.", v.meta.openapi),
 		on("GET events", Read, "Stream change notifications as server-sent events.", v.events.subscribe),

@@ -20,10 +20,12 @@ type runHandler struct {
 	stats *statsCache
 }
 
-func (p *runPath) target(v *handlerSet, q *request) (Target, error) { return p.load(q, v.sched) }
+func (p *runPathParams) target(v *handlerSet, q *apiRequest) (Target, error) {
+	return p.load(q, v.sched)
+}
 
 // load fetches the run, treating an out-of-scope run as not found.
-func (p *runPath) load(q *request, sched *scheduler.Scheduler) (Target, error) {
+func (p *runPathParams) load(q *apiRequest, sched *scheduler.Scheduler) (Target, error) {
 	r, err := sched.Get(q.ctx(), p.ID)
 	if err != nil {
 		return Target{Run: p.ID}, err
@@ -35,11 +37,11 @@ func (p *runPath) load(q *request, sched *scheduler.Scheduler) (Target, error) {
 	return runTarget(&r), nil
 }
 
-func (h *runHandler) get(q *request, in runPath) (Run, error) {
+func (h *runHandler) get(q *apiRequest, in runPathParams) (Run, error) {
 	return q.runDetail(in.run), nil
 }
 
-func (h *runHandler) explain(q *request, in runPath) (Explanation, error) {
+func (h *runHandler) explain(q *apiRequest, in runPathParams) (Explanation, error) {
 	e, err := explainRun(q, h.sched, in.ID)
 	if err != nil {
 		return Explanation{}, err
@@ -54,7 +56,7 @@ var scopedGateReasons = map[string]string{
 }
 
 // explainRun explains a run, omitting secrets and out-of-scope runs.
-func explainRun(q *request, sched *scheduler.Scheduler, id scheduler.RunID) (scheduler.Explanation, error) {
+func explainRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID) (scheduler.Explanation, error) {
 	e, err := sched.Explain(q.ctx(), id)
 	if !q.scope.unrestricted() {
 		e.Ahead = 0
@@ -72,7 +74,7 @@ func explainRun(q *request, sched *scheduler.Scheduler, id scheduler.RunID) (sch
 }
 
 // reloadRun fetches a run for the response to an update. A non-nil err is returned as is.
-func reloadRun(q *request, sched *scheduler.Scheduler, id scheduler.RunID, err error) (Run, error) {
+func reloadRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID, err error) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
@@ -83,11 +85,11 @@ func reloadRun(q *request, sched *scheduler.Scheduler, id scheduler.RunID, err e
 	return q.runDetail(r), nil
 }
 
-func (h *runHandler) retry(q *request, in runPath) (Run, error) {
+func (h *runHandler) retry(q *apiRequest, in runPathParams) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, h.sched.RetryNow(q.ctx(), in.ID))
 }
 
-func (h *runHandler) cancel(q *request, in runPath) (Run, error) {
+func (h *runHandler) cancel(q *apiRequest, in runPathParams) (Run, error) {
 	err := h.sched.Cancel(q.ctx(), in.ID)
 	if errors.Is(err, scheduler.ErrConflict) {
 		// Canceling is idempotent.
@@ -98,15 +100,15 @@ func (h *runHandler) cancel(q *request, in runPath) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, err)
 }
 
-func (h *runHandler) pause(q *request, in runPath) (Run, error) {
+func (h *runHandler) pause(q *apiRequest, in runPathParams) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, h.sched.PauseRun(q.ctx(), in.ID))
 }
 
-func (h *runHandler) resume(q *request, in runPath) (Run, error) {
+func (h *runHandler) resume(q *apiRequest, in runPathParams) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, h.sched.ResumeRun(q.ctx(), in.ID))
 }
 
-func (h *runHandler) signal(q *request, in signalInput) (Run, error) {
+func (h *runHandler) signal(q *apiRequest, in signalInput) (Run, error) {
 	req := scheduler.SignalRequest{Run: in.ID, Name: in.Name, Value: withApprover(in.Value, q.user), Key: q.signalKey()}
 	_, err := h.sched.SendSignal(q.ctx(), req)
 	if errors.Is(err, scheduler.ErrFormatLevel) {
@@ -147,7 +149,7 @@ func withApprover(value json.RawMessage, user string) json.RawMessage {
 }
 
 // runSummary is like runDetail but omits payloads and attempts, for use in lists.
-func (q *request) runSummary(r scheduler.Run) Run {
+func (q *apiRequest) runSummary(r scheduler.Run) Run {
 	row := q.runDetail(r)
 	row.Input, row.Result, row.Published, row.UnreadSignals, row.Attempts = nil, nil, nil, nil, nil
 	row.Error, _, _ = strings.Cut(row.Error, "\n")
@@ -155,7 +157,7 @@ func (q *request) runSummary(r scheduler.Run) Run {
 }
 
 // runDetail returns a run, redacted for the caller.
-func (q *request) runDetail(r scheduler.Run) Run {
+func (q *apiRequest) runDetail(r scheduler.Run) Run {
 	cause := r.Cause()
 	r.Error, r.Note = maskText(r.Error), maskText(r.Note)
 	r.Attempts = slices.Clone(r.Attempts)

@@ -30,7 +30,7 @@ type runMatcher struct {
 }
 
 // matcher parses the filter and restricts it to the caller's scope.
-func (f runsFilter) matcher(q *request) (runMatcher, error) {
+func (f runsFilter) matcher(q *apiRequest) (runMatcher, error) {
 	c := runMatcher{RunFilter: scheduler.RunFilter{
 		Tasks: f.Task, Workers: f.Worker, Schedule: f.Schedule, Parent: f.Parent, Meta: f.Meta, Cause: f.Cause, From: f.From, To: f.To,
 	}, text: []byte(f.Text)}

@@ -19,7 +19,7 @@ const (
 	searchTime = 250 * time.Millisecond
 )
 
-func (h *runHandler) list(q *request, in runsQuery) (RunPage, error) {
+func (h *runHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 	if len(in.ID) > 0 {
 		page, err := h.listByID(q, in.ID)
 		page.Runs = page.Runs[:min(len(page.Runs), clampOrDefault(in.Limit, maxPageSize, maxPageSize))]
@@ -59,7 +59,7 @@ func (h *runHandler) list(q *request, in runsQuery) (RunPage, error) {
 }
 
 // fill scans for matching runs until the page is full or searchTime has passed.
-func (h *runHandler) fill(q *request, page *RunPage, f *runMatcher, filter runsFilter, limit int) error {
+func (h *runHandler) fill(q *apiRequest, page *RunPage, f *runMatcher, filter runsFilter, limit int) error {
 	started, scanned := time.Now(), 0
 	for part := range timeSlices(f.RunFilter, h.now()) {
 		for r, err := range h.sched.Runs(q.ctx(), part) {
@@ -125,7 +125,7 @@ func lowestID(t time.Time) (id scheduler.RunID) {
 }
 
 // listByID returns the runs with the given IDs or ID suffixes, skipping unknown ones.
-func (h *runHandler) listByID(q *request, ids []string) (RunPage, error) {
+func (h *runHandler) listByID(q *apiRequest, ids []string) (RunPage, error) {
 	if len(ids) > defaultPageSize {
 		return RunPage{}, invalid("got %d IDs; the maximum is %d", len(ids), defaultPageSize)
 	}
@@ -159,7 +159,7 @@ const minIDSuffix = 6
 
 // findBySuffix scans for up to searchTime and returns the ten newest runs with an
 // ID suffix. Prefixes would be ambiguous, as they are timestamps.
-func (h *runHandler) findBySuffix(q *request, end string) (found []Run, err error) {
+func (h *runHandler) findBySuffix(q *apiRequest, end string) (found []Run, err error) {
 	end = strings.ToLower(end)
 	if len(end) < minIDSuffix || strings.Trim(end, "0123456789abcdef-") != "" {
 		return nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", end, minIDSuffix)

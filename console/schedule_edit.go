@@ -19,7 +19,7 @@ type scheduleEditor struct {
 	schedules *scheduleHandler // renders the result
 }
 
-func (in *upsertScheduleInput) target(*handlerSet, *request) (Target, error) {
+func (in *upsertScheduleInput) target(*handlerSet, *apiRequest) (Target, error) {
 	if err := cmp.Or(in.Body.resolveAlias("name", "task"), in.Body.resolveAlias("payload", "input")); err != nil {
 		return Target{}, err
 	}
@@ -28,7 +28,7 @@ func (in *upsertScheduleInput) target(*handlerSet, *request) (Target, error) {
 }
 
 // upsert creates a schedule or updates the one with the same ID.
-func (h *scheduleEditor) upsert(q *request, in upsertScheduleInput) (Schedule, error) {
+func (h *scheduleEditor) upsert(q *apiRequest, in upsertScheduleInput) (Schedule, error) {
 	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just created it
 	prev, err := findSchedule(q.ctx(), h.sched, in.id)
 	switch {
@@ -48,12 +48,12 @@ func (h *scheduleEditor) upsert(q *request, in upsertScheduleInput) (Schedule, e
 	return h.setFields(q, &prev, in.Body)
 }
 
-func (h *scheduleEditor) update(q *request, in updateScheduleInput) (Schedule, error) {
+func (h *scheduleEditor) update(q *apiRequest, in updateScheduleInput) (Schedule, error) {
 	return h.setFields(q, &in.schedule, in.Fields)
 }
 
 // setFields applies fields to a schedule, whose version is 0 if it is new.
-func (h *scheduleEditor) setFields(q *request, prev *scheduler.Schedule, fields Fields) (Schedule, error) {
+func (h *scheduleEditor) setFields(q *apiRequest, prev *scheduler.Schedule, fields Fields) (Schedule, error) {
 	if fields == nil {
 		fields = make(Fields) // the body was empty
 	}
@@ -105,30 +105,30 @@ func (h *scheduleEditor) setFields(q *request, prev *scheduler.Schedule, fields 
 	return h.reload(q, prev.ID, locateFieldError(err, body))
 }
 
-func (h *scheduleEditor) pause(q *request, in schedulePath) (Schedule, error) {
+func (h *scheduleEditor) pause(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	return h.reload(q, in.ID, h.sched.PauseSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) resume(q *request, in schedulePath) (Schedule, error) {
+func (h *scheduleEditor) resume(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	return h.reload(q, in.ID, h.sched.ResumeSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) promote(q *request, in schedulePath) (Schedule, error) {
+func (h *scheduleEditor) promote(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	if err := h.authorizeVersion(q, &in.schedule, in.schedule.Trial); err != nil {
 		return Schedule{}, err
 	}
 	return h.reload(q, in.ID, h.sched.PromoteSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) revert(q *request, in schedulePath) (Schedule, error) {
+func (h *scheduleEditor) revert(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	return h.reload(q, in.ID, h.sched.RevertSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) delete(q *request, in schedulePath) (noContent, error) {
+func (h *scheduleEditor) delete(q *apiRequest, in schedulePathParams) (noContent, error) {
 	return noContent{}, h.sched.DeleteSchedule(q.ctx(), in.ID)
 }
 
-func (h *scheduleEditor) backfill(q *request, in backfillInput) (Backfilled, error) {
+func (h *scheduleEditor) backfill(q *apiRequest, in backfillInput) (Backfilled, error) {
 	var pace time.Duration
 	if in.Body.Pace != "" {
 		var err error
@@ -140,7 +140,7 @@ func (h *scheduleEditor) backfill(q *request, in backfillInput) (Backfilled, err
 	return Backfilled{Ticks: n}, err
 }
 
-func (h *scheduleEditor) rollback(q *request, in rollbackInput) (Schedule, error) {
+func (h *scheduleEditor) rollback(q *apiRequest, in rollbackInput) (Schedule, error) {
 	if err := h.authorizeVersion(q, &in.schedule, in.Body.Version); err != nil {
 		return Schedule{}, err
 	}
@@ -148,7 +148,7 @@ func (h *scheduleEditor) rollback(q *request, in rollbackInput) (Schedule, error
 }
 
 // authorizeVersion checks that the caller may activate a version of a schedule.
-func (h *scheduleEditor) authorizeVersion(q *request, s *scheduler.Schedule, version int) error {
+func (h *scheduleEditor) authorizeVersion(q *apiRequest, s *scheduler.Schedule, version int) error {
 	for v, err := range h.sched.ScheduleVersions(q.ctx(), s.ID) {
 		if err != nil {
 			return err
@@ -165,13 +165,13 @@ func (h *scheduleEditor) authorizeVersion(q *request, s *scheduler.Schedule, ver
 	return nil // the scheduler reports an unknown version
 }
 
-func (p *schedulePath) checkVersion(v *handlerSet, q *request) error {
+func (p *schedulePathParams) checkVersion(v *handlerSet, q *apiRequest) error {
 	return v.editor.checkVersion(q, &p.schedule)
 }
 
 // checkVersion evaluates If-Match for a schedule. On a mismatch, the problem lists
 // the intervening changes.
-func (h *scheduleEditor) checkVersion(q *request, s *scheduler.Schedule) error {
+func (h *scheduleEditor) checkVersion(q *apiRequest, s *scheduler.Schedule) error {
 	if q.matchesVersion(strconv.Itoa(s.Version)) {
 		return nil
 	}
@@ -179,7 +179,7 @@ func (h *scheduleEditor) checkVersion(q *request, s *scheduler.Schedule) error {
 	p := problemOf(fmt.Errorf("%w: the current version is %d", errChanged, s.Version))
 	p.Version = s.Version
 	read, _ := strconv.Atoi(q.ifMatch())
-	all, _ := h.schedules.versions(q, schedulePath{ID: s.ID, schedule: *s}) // the details are optional
+	all, _ := h.schedules.versions(q, schedulePathParams{ID: s.ID, schedule: *s}) // the details are optional
 	for _, v := range all.Versions {
 		if v.Version == s.Version {
 			p.By = v.Author
@@ -192,11 +192,11 @@ func (h *scheduleEditor) checkVersion(q *request, s *scheduler.Schedule) error {
 }
 
 // reload returns a schedule after a change, or err if the change failed.
-func (h *scheduleEditor) reload(q *request, id string, err error) (Schedule, error) {
+func (h *scheduleEditor) reload(q *apiRequest, id string, err error) (Schedule, error) {
 	if err != nil {
 		return Schedule{}, err
 	}
-	p := schedulePath{ID: id}
+	p := schedulePathParams{ID: id}
 	if _, err := p.load(q, h.sched); err != nil {
 		return Schedule{}, err
 	}

@@ -23,7 +23,7 @@ type restoreScheduleRequest struct {
 
 // target loads the schedule as of the requested time and returns its authorization
 // target. The handler authorizes the current schedule.
-func (in *restoreInput) target(v *handlerSet, q *request) (Target, error) {
+func (in *restoreInput) target(v *handlerSet, q *apiRequest) (Target, error) {
 	on := Target{Schedule: in.ID}
 	if in.Body.At.IsZero() {
 		return on, fmt.Errorf("%w: field at is required", scheduler.ErrNotFound)
@@ -45,7 +45,7 @@ func (in *restoreInput) target(v *handlerSet, q *request) (Target, error) {
 }
 
 // restore recreates or reverts a schedule from a historical view.
-func (h *scheduleEditor) restore(q *request, in restoreInput) (Schedule, error) {
+func (h *scheduleEditor) restore(q *apiRequest, in restoreInput) (Schedule, error) {
 	var fields Fields
 	_ = json.Unmarshal(in.historical.Definition(), &fields)      // always valid
 	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just recreated it

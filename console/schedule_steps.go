@@ -23,7 +23,7 @@ func (f Fields) stepTarget(of Target) Target {
 }
 
 // authorizeWithSteps checks scope and permission for a target and each of its steps.
-func (q *request) authorizeWithSteps(action Action, on Target, steps []Fields) error {
+func (q *apiRequest) authorizeWithSteps(action Action, on Target, steps []Fields) error {
 	all := []Target{on}
 	for _, s := range steps {
 		all = append(all, s.stepTarget(on))

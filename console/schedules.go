@@ -22,14 +22,16 @@ type scheduleHandler struct {
 	redact *redactor
 	ticks  *tickHandler
 
-	lintCache cache[[]Finding]
+	lintCache cachedValue[[]Finding]
 	stats     cacheMap[scheduleStatsKey, scheduleStats]
 }
 
-func (p *schedulePath) target(v *handlerSet, q *request) (Target, error) { return p.load(q, v.sched) }
+func (p *schedulePathParams) target(v *handlerSet, q *apiRequest) (Target, error) {
+	return p.load(q, v.sched)
+}
 
 // load fetches the schedule, treating an out-of-scope schedule as not found.
-func (p *schedulePath) load(q *request, sched *scheduler.Scheduler) (Target, error) {
+func (p *schedulePathParams) load(q *apiRequest, sched *scheduler.Scheduler) (Target, error) {
 	s, err := findSchedule(q.ctx(), sched, p.ID)
 	if err == nil && !q.scope.contains(s.Tenant, s.Queue) {
 		s, err = scheduler.Schedule{}, scheduler.ErrNotFound
@@ -52,7 +54,7 @@ func findSchedule(ctx context.Context, sched *scheduler.Scheduler, id string) (s
 	return scheduler.Schedule{}, scheduler.ErrNotFound
 }
 
-func schedulesInScope(q *request, sched *scheduler.Scheduler) iter.Seq2[scheduler.Schedule, error] {
+func schedulesInScope(q *apiRequest, sched *scheduler.Scheduler) iter.Seq2[scheduler.Schedule, error] {
 	return func(yield func(scheduler.Schedule, error) bool) {
 		for s, err := range sched.Schedules(q.ctx()) {
 			if (err != nil || q.scope.contains(s.Tenant, s.Queue)) && !yield(s, err) {
@@ -68,7 +70,7 @@ const (
 	defaultUpcomingTicks = 6
 )
 
-func (h *scheduleHandler) list(q *request, in schedulesQuery) (Schedules, error) {
+func (h *scheduleHandler) list(q *apiRequest, in schedulesQuery) (Schedules, error) {
 	past, coming := clampOrDefault(in.Last, defaultRecentTicks, 200), clampOrDefault(in.Soon, defaultUpcomingTicks, 50)
 	out := Schedules{Schedules: []Schedule{}}
 	findings, err := h.findings(q)
@@ -94,7 +96,7 @@ func findingsOf(all []Finding, id string) []Finding {
 	return slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return f.Schedule != id })
 }
 
-func (h *scheduleHandler) get(q *request, in schedulePath) (Schedule, error) {
+func (h *scheduleHandler) get(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	row, err := h.summarize(q, in.schedule, defaultRecentTicks, defaultUpcomingTicks)
 	if err != nil {
 		return row, err
@@ -110,7 +112,7 @@ func (h *scheduleHandler) get(q *request, in schedulePath) (Schedule, error) {
 }
 
 // summarize returns the API form of s, with its recent and upcoming ticks.
-func (h *scheduleHandler) summarize(q *request, s scheduler.Schedule, past, coming int) (Schedule, error) {
+func (h *scheduleHandler) summarize(q *apiRequest, s scheduler.Schedule, past, coming int) (Schedule, error) {
 	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(&s, coming)}
 	if len(row.Soon) > 0 {
 		row.Zone = row.Soon[0].Location().String()
@@ -144,7 +146,7 @@ func describeTrigger(t scheduler.Trigger) Words {
 }
 
 // versions returns the retained versions that are in scope, newest first.
-func (h *scheduleHandler) versions(q *request, in schedulePath) (Versions, error) {
+func (h *scheduleHandler) versions(q *apiRequest, in schedulePathParams) (Versions, error) {
 	out := Versions{Versions: []Version{}}
 	before := Target{Schedule: in.ID} // target of the previous version
 	for v, err := range h.sched.ScheduleVersions(q.ctx(), in.ID) {
@@ -179,7 +181,7 @@ func (h *scheduleHandler) versions(q *request, in schedulePath) (Versions, error
 
 // findings returns the schedule linter's results. They are cached for a minute,
 // because linting reads up to 10,000 runs.
-func (h *scheduleHandler) findings(q *request) ([]Finding, error) {
+func (h *scheduleHandler) findings(q *apiRequest) ([]Finding, error) {
 	return h.lintCache.get(q, time.Minute, func(ctx context.Context) ([]Finding, error) {
 		all, err := h.sched.Lint(ctx)
 		found := []Finding{}
@@ -190,7 +192,7 @@ func (h *scheduleHandler) findings(q *request) ([]Finding, error) {
 	})
 }
 
-func (h *scheduleHandler) lint(q *request, _ noContent) (Findings, error) {
+func (h *scheduleHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
 	all, err := h.findings(q)
 	if err != nil || q.scope.unrestricted() {
 		return Findings{Findings: all}, err
@@ -207,7 +209,7 @@ func (h *scheduleHandler) lint(q *request, _ noContent) (Findings, error) {
 
 // markChangedSince flags the schedules of a historical view that have since been
 // changed or deleted.
-func (h *scheduleHandler) markChangedSince(q *request, rows []Schedule) error {
+func (h *scheduleHandler) markChangedSince(q *apiRequest, rows []Schedule) error {
 	if h.live == nil {
 		return nil
 	}

@@ -20,17 +20,17 @@ import (
 //go:embed dist
 var dist embed.FS
 
-// An asset is an embedded file. Its URL includes its hash, so browsers can cache it
+// A staticAsset is an embedded file. Its URL includes its hash, so browsers can cache it
 // indefinitely.
-type asset struct {
+type staticAsset struct {
 	plain, zipped []byte
 	hash          string
 }
 
 // assets loads and compresses dist once per process, which avoids committing
 // compressed copies.
-var assets = sync.OnceValue(func() map[string]*asset {
-	all := make(map[string]*asset)
+var assets = sync.OnceValue(func() map[string]*staticAsset {
+	all := make(map[string]*staticAsset)
 	err := fs.WalkDir(dist, "dist", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -44,7 +44,7 @@ var assets = sync.OnceValue(func() map[string]*asset {
 		_, _ = zip.Write(data)                                       // buffer writes cannot fail
 		_ = zip.Close()
 		sum := sha256.Sum256(data)
-		all[strings.TrimPrefix(name, "dist/")] = &asset{plain: data, zipped: zipped.Bytes(), hash: hex.EncodeToString(sum[:6])}
+		all[strings.TrimPrefix(name, "dist/")] = &staticAsset{plain: data, zipped: zipped.Bytes(), hash: hex.EncodeToString(sum[:6])}
 		return nil
 	})
 	if err != nil {

@@ -17,11 +17,11 @@ type statsHandler struct {
 	stats *statsCache
 
 	causeCache cacheMap[string, []Cause] // by filter
-	taskCounts cache[[]Count]
-	forecast   cache[[]scheduler.Count]
+	taskCounts cachedValue[[]Count]
+	forecast   cachedValue[[]scheduler.Count]
 }
 
-func (h *statsHandler) tally(q *request, in runCountsQuery) (Tally, error) {
+func (h *statsHandler) tally(q *apiRequest, in runCountsQuery) (Tally, error) {
 	f, err := in.runsFilter.matcher(q)
 	if err != nil {
 		return Tally{}, err
@@ -35,7 +35,7 @@ func (h *statsHandler) tally(q *request, in runCountsQuery) (Tally, error) {
 	return out, err
 }
 
-func (h *statsHandler) pulse(q *request, in activityQuery) (Pulse, error) {
+func (h *statsHandler) pulse(q *apiRequest, in activityQuery) (Pulse, error) {
 	minutes := clampOrDefault(in.Minutes, 60, 24*60)
 	now := h.now().UTC()
 	out := Pulse{From: now.Truncate(time.Minute).Add(time.Duration(1-minutes) * time.Minute), Minutes: make([]Minute, minutes), Soon: []Coming{}}
@@ -89,7 +89,7 @@ func (h *statsHandler) pulse(q *request, in activityQuery) (Pulse, error) {
 }
 
 // tasks lists the tasks of the last day's runs, schedules and workers.
-func (h *statsHandler) tasks(q *request, _ noContent) (Tasks, error) {
+func (h *statsHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
 	f, err := runsFilter{From: h.now().AddDate(0, 0, -1)}.matcher(q)
 	if err != nil {

@@ -15,15 +15,15 @@ type statsCache struct {
 	now   func() time.Time
 
 	counts           cacheMap[string, []Count] // by filter
-	completedMinutes cache[minuteCounts]
-	currentMinutes   cache[[]Count]
-	startDelays      cache[[]time.Duration]
-	baselineMetrics  cache[*UsualFigures]
-	baselineFailures cache[map[string]int] // by cause
+	completedMinutes cachedValue[runCountsByMinute]
+	currentMinutes   cachedValue[[]Count]
+	startDelays      cachedValue[[]time.Duration]
+	baselineMetrics  cachedValue[*UsualFigures]
+	baselineFailures cachedValue[map[string]int] // by cause
 }
 
 // count is countRuns, cached by filter where possible.
-func (sc *statsCache) count(q *request, filter *runsFilter, f runMatcher, by ...string) ([]Count, error) {
+func (sc *statsCache) count(q *apiRequest, filter *runsFilter, f runMatcher, by ...string) ([]Count, error) {
 	if !f.native() {
 		return countRuns(q.ctx(), sc.sched, f, by...)
 	}
@@ -32,7 +32,7 @@ func (sc *statsCache) count(q *request, filter *runsFilter, f runMatcher, by ...
 
 // lastHour counts the last hour's runs by minute, state and queue. This needs a
 // scan, so completed minutes are cached for a minute and only the tail is refreshed often.
-func (sc *statsCache) lastHour(q *request, f runMatcher) ([]Count, error) {
+func (sc *statsCache) lastHour(q *apiRequest, f runMatcher) ([]Count, error) {
 	count := func(ctx context.Context, from, to time.Time) ([]Count, error) {
 		part := f
 		part.From, part.To = from, to
@@ -44,9 +44,9 @@ func (sc *statsCache) lastHour(q *request, f runMatcher) ([]Count, error) {
 		return count(q.ctx(), started, time.Time{})
 	}
 
-	before, err := sc.completedMinutes.get(q, time.Minute, func(ctx context.Context) (minuteCounts, error) {
+	before, err := sc.completedMinutes.get(q, time.Minute, func(ctx context.Context) (runCountsByMinute, error) {
 		counts, err := count(ctx, started, minute)
-		return minuteCounts{counts, minute}, err
+		return runCountsByMinute{counts, minute}, err
 	})
 	if err != nil {
 		return nil, err
@@ -56,15 +56,15 @@ func (sc *statsCache) lastHour(q *request, f runMatcher) ([]Count, error) {
 	return slices.Concat(before.counts, slices.DeleteFunc(slices.Clone(now), func(c Count) bool { return !newer(c) })), err
 }
 
-// minuteCounts holds per-minute run counts up to a cutoff time.
-type minuteCounts struct {
+// runCountsByMinute holds per-minute run counts up to a cutoff time.
+type runCountsByMinute struct {
 	counts []Count
 	until  time.Time
 }
 
 // lateness returns the start delays of recent runs that succeeded on their first
 // attempt, sampling up to 1,000.
-func (sc *statsCache) lateness(q *request, f runMatcher) ([]time.Duration, error) {
+func (sc *statsCache) lateness(q *apiRequest, f runMatcher) ([]time.Duration, error) {
 	f.From, f.States, f.Limit = sc.now().Add(-overviewWindow), []scheduler.RunState{scheduler.Succeeded}, 1000
 	return cachedIfUnrestricted(q, &sc.startDelays, shortTTL, func(ctx context.Context) (late []time.Duration, err error) {
 		for r, err := range sc.sched.Runs(ctx, f.RunFilter) {
@@ -86,7 +86,7 @@ const baselineDays = 7
 
 // baseline returns the metrics for this hour on previous days, or nil without a day
 // of history.
-func (sc *statsCache) baseline(q *request, f runMatcher) (*UsualFigures, error) {
+func (sc *statsCache) baseline(q *apiRequest, f runMatcher) (*UsualFigures, error) {
 	hour := sc.now().UTC().Truncate(time.Hour)
 	f.From, f.To = hour.AddDate(0, 0, -baselineDays), hour
 	return cachedIfUnrestricted(q, &sc.baselineMetrics, baselineTTL, func(ctx context.Context) (*UsualFigures, error) {
@@ -96,7 +96,7 @@ func (sc *statsCache) baseline(q *request, f runMatcher) (*UsualFigures, error) 
 }
 
 // baselineCauses counts the last day's failures by cause.
-func (sc *statsCache) baselineCauses(q *request) (map[string]int, error) {
+func (sc *statsCache) baselineCauses(q *apiRequest) (map[string]int, error) {
 	return sc.baselineFailures.get(q, baselineTTL, func(ctx context.Context) (map[string]int, error) {
 		f := scheduler.RunFilter{From: sc.now().AddDate(0, 0, -1), States: []scheduler.RunState{scheduler.Failed}}
 		counts, err := sc.sched.Count(ctx, f, "cause")

@@ -22,7 +22,7 @@ type streamResponse struct {
 	file  string // download file name; "" to display inline
 }
 
-func (s *streamResponse) send(q *request) {
+func (s *streamResponse) send(q *apiRequest) {
 	h := q.w.Header()
 	h.Set("Content-Type", s.media)
 	h.Set("Cache-Control", "no-store")

@@ -14,14 +14,14 @@ type tenantHandler struct {
 
 // target returns the tenant's authorization target. Users restricted to certain
 // queues can see no tenant, because a tenant spans queues.
-func (p *tenantPath) target(_ *handlerSet, q *request) (Target, error) {
+func (p *tenantPathParams) target(_ *handlerSet, q *apiRequest) (Target, error) {
 	if len(q.scope.Queues) > 0 || !matchesAny(q.scope.Tenants, p.Name) {
 		return Target{Tenant: p.Name}, scheduler.ErrNotFound
 	}
 	return Target{Tenant: p.Name}, nil
 }
 
-func (h *tenantHandler) get(q *request, in tenantPath) (scheduler.TenantStats, error) {
+func (h *tenantHandler) get(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
 	stats, err := h.sched.Stats(q.ctx())
 	for _, t := range stats.Tenants {
 		if t.Name == in.Name {
@@ -34,7 +34,7 @@ func (h *tenantHandler) get(q *request, in tenantPath) (scheduler.TenantStats, e
 // errTenantScope keeps tenants from raising their own quotas.
 var errTenantScope = fmt.Errorf("%w: changing tenant limits requires an unrestricted scope", errForbidden)
 
-func (h *tenantHandler) set(q *request, in tenantInput) (scheduler.TenantStats, error) {
+func (h *tenantHandler) set(q *apiRequest, in tenantInput) (scheduler.TenantStats, error) {
 	if !q.scope.unrestricted() {
 		return scheduler.TenantStats{}, errTenantScope
 	}
@@ -46,17 +46,17 @@ func (h *tenantHandler) set(q *request, in tenantInput) (scheduler.TenantStats, 
 	if err := h.sched.SetTenant(q.ctx(), in.Name, scheduler.Tenant(in.Body)); err != nil {
 		return scheduler.TenantStats{}, err
 	}
-	return h.get(q, in.tenantPath)
+	return h.get(q, in.tenantPathParams)
 }
 
-func (h *tenantHandler) pause(q *request, in tenantPath) (scheduler.TenantStats, error) {
+func (h *tenantHandler) pause(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
 	if err := h.sched.PauseTenant(q.ctx(), in.Name); err != nil {
 		return scheduler.TenantStats{}, err
 	}
 	return h.get(q, in)
 }
 
-func (h *tenantHandler) resume(q *request, in tenantPath) (scheduler.TenantStats, error) {
+func (h *tenantHandler) resume(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
 	if err := h.sched.ResumeTenant(q.ctx(), in.Name); err != nil {
 		return scheduler.TenantStats{}, err
 	}

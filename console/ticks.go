@@ -90,7 +90,7 @@ func (h *tickHandler) withRun(ctx context.Context, s *scheduler.Schedule, t sche
 	return out, d, nil
 }
 
-func (h *tickHandler) list(q *request, in ticksQuery) (Ticks, error) {
+func (h *tickHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
 	now := h.now()
 	to := in.To
 	if to.IsZero() {
@@ -138,7 +138,7 @@ func (h *tickHandler) list(q *request, in ticksQuery) (Ticks, error) {
 	return out, nil
 }
 
-func (h *tickHandler) days(q *request, in ticksQuery) (Days, error) {
+func (h *tickHandler) days(q *apiRequest, in ticksQuery) (Days, error) {
 	out := Days{Zone: "UTC", Days: []Day{}}
 	to := in.To
 	if to.IsZero() {
@@ -199,7 +199,7 @@ func (d *Day) add(t *Tick, late time.Duration) {
 
 // tickNear returns the time of the first tick within a millisecond after at (a
 // second, if at has no fraction), or else at. Users rarely give nanoseconds.
-func (h *tickHandler) tickNear(q *request, id string, at time.Time) (time.Time, error) {
+func (h *tickHandler) tickNear(q *apiRequest, id string, at time.Time) (time.Time, error) {
 	within := time.Millisecond
 	if at.Nanosecond() == 0 {
 		within = time.Second
@@ -213,7 +213,7 @@ func (h *tickHandler) tickNear(q *request, id string, at time.Time) (time.Time, 
 	return at, nil
 }
 
-func (h *tickHandler) explain(q *request, in explainTickQuery) (TickAnswer, error) {
+func (h *tickHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, error) {
 	if in.At.IsZero() {
 		return TickAnswer{}, invalid("parameter at is required")
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A validator is a route input with constraints that decoding cannot check. It
+// An inputValidator is a route input with constraints that decoding cannot check. It
 // rejects the values and combinations that its handler would otherwise ignore.
-type validator interface{ validate() error }
+type inputValidator interface{ validate() error }
 
 func (in *enqueueInput) validate() error { return in.Body.validate("") }
 
@@ -69,7 +69,7 @@ func (s *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.Sch
 	return cmp.Or(queue, tenant)
 }
 
-func (in *bulkInput) validate() error {
+func (in *bulkActionInput) validate() error {
 	b := &in.Body
 	return cmp.Or(checkNonNegative("first", b.First), checkNonNegative("rate", b.Rate), checkNonNegative("count", b.Count))
 }
@@ -147,13 +147,13 @@ func countTrue(conditions ...bool) (n int) {
 
 // A versionedInput addresses a resource that supports If-Match.
 type versionedInput interface {
-	checkVersion(*handlerSet, *request) error
+	checkVersion(*handlerSet, *apiRequest) error
 }
 
 // checkPreconditions evaluates the conditional headers of a write. A condition
 // that the route cannot evaluate is an error: the client relies on it to prevent
 // a lost update.
-func checkPreconditions(q *request, v *handlerSet, in any) error {
+func checkPreconditions(q *apiRequest, v *handlerSet, in any) error {
 	if q.route.method == http.MethodGet {
 		return nil
 	}

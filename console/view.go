@@ -16,10 +16,10 @@ import (
 // handlers need no special support for historical requests.
 type handlerSet struct {
 	sched   *scheduler.Scheduler
-	routes  []route
-	history *viewCache // nil in a historical view
+	routes  []apiRoute
+	history *historicalViewCache // nil in a historical view
 
-	meta      *metaHandler
+	meta      *metadataHandler
 	events    *eventHandler
 	logs      *logHandler
 	overview  *overviewHandler
@@ -27,7 +27,7 @@ type handlerSet struct {
 	runs      *runHandler
 	enqueues  *enqueueHandler
 	bulk      *bulkHandler
-	runner    *bulkRunner
+	runner    *bulkOperationRunner
 	schedules *scheduleHandler
 	editor    *scheduleEditor
 	ticks     *tickHandler
@@ -46,7 +46,7 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *handlerSet {
 
 	readOnly := *c
 	readOnly.ReadOnly = true
-	v.history = &viewCache{load: func(ctx context.Context, t time.Time) (*handlerSet, error) {
+	v.history = &historicalViewCache{load: func(ctx context.Context, t time.Time) (*handlerSet, error) {
 		snapshot, err := s.At(ctx, t)
 		if err != nil {
 			return nil, err
@@ -64,13 +64,13 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSe
 	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, new(shutdownWatcher)
 	v := &handlerSet{
 		sched:     s,
-		meta:      &metaHandler{sched: s, now: now, config: c},
+		meta:      &metadataHandler{sched: s, now: now, config: c},
 		events:    &eventHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s}},
 		logs:      &logHandler{sched: s, shutdown: shutdown},
 		reports:   &statsHandler{sched: s, now: now, stats: stats},
 		runs:      &runHandler{sched: s, now: now, stats: stats},
 		enqueues:  &enqueueHandler{sched: s, keys: newIdempotencyTable(s)},
-		runner:    &bulkRunner{sched: s, records: records.Open[Operation](s, "console.operations")},
+		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, "console.operations")},
 		ticks:     &tickHandler{sched: s, now: now},
 		workflows: &workflowHandler{sched: s, index: workflowIndex{sched: s, now: now}},
 		queues:    &queueHandler{sched: s, now: now, stats: stats},
@@ -88,20 +88,20 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSe
 	return v
 }
 
-// A resourceInput names the resource that [Config.Authorize] decides on. If the
+// An authorizableInput names the resource that [Config.Authorize] decides on. If the
 // resource cannot be loaded, target returns the known fields along with the error.
-type resourceInput interface {
-	target(*handlerSet, *request) (Target, error)
+type authorizableInput interface {
+	target(*handlerSet, *apiRequest) (Target, error)
 }
 
 // admit decodes and validates a route's input, then authorizes its target.
-func (v *handlerSet) admit(q *request, in any) error {
+func (v *handlerSet) admit(q *apiRequest, in any) error {
 	q.w.Header().Set("Escapement-Index", strconv.FormatUint(v.sched.Health(q.ctx()).Applied, 10))
 	if err := bind(q.http, in); err != nil {
 		return err
 	}
 
-	if input, ok := in.(validator); ok {
+	if input, ok := in.(inputValidator); ok {
 		if err := input.validate(); err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (v *handlerSet) admit(q *request, in any) error {
 
 	var on Target
 	var missing error
-	if input, ok := in.(resourceInput); ok {
+	if input, ok := in.(authorizableInput); ok {
 		on, missing = input.target(v, q)
 	}
 	q.target = on
@@ -125,7 +125,7 @@ func (v *handlerSet) admit(q *request, in any) error {
 
 // selectView removes the as_of parameter from the request and returns the handlers
 // for that time, or v if it is empty.
-func (v *handlerSet) selectView(q *request) (*handlerSet, error) {
+func (v *handlerSet) selectView(q *apiRequest) (*handlerSet, error) {
 	text, err := q.takeParam("as_of")
 	if text == "" { // a historical page sends an empty as_of to address the present
 		return v, err

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// A viewCache is an LRU cache of the historical views requested with as_of.
-type viewCache struct {
+// A historicalViewCache is an LRU cache of the historical views requested with as_of.
+type historicalViewCache struct {
 	load    func(context.Context, time.Time) (*handlerSet, error)
 	loading sync.Mutex // serializes loads, which use a lot of memory
 
-	mu      sync.Mutex   // guards entries and their expiry timers
-	entries []*viewEntry // most recently used last
+	mu      sync.Mutex             // guards entries and their expiry timers
+	entries []*historicalViewEntry // most recently used last
 }
 
-type viewEntry struct {
+type historicalViewEntry struct {
 	at     time.Time
 	ready  chan struct{} // closed once view and err are set
 	view   *handlerSet
@@ -32,7 +32,7 @@ const (
 
 // open returns the view at t. Concurrent requests share one load, which does not
 // block views that are already cached.
-func (p *viewCache) open(ctx context.Context, t time.Time) (*handlerSet, error) {
+func (p *historicalViewCache) open(ctx context.Context, t time.Time) (*handlerSet, error) {
 	x, first := p.entry(t)
 	if first {
 		p.fill(ctx, x)
@@ -46,7 +46,7 @@ func (p *viewCache) open(ctx context.Context, t time.Time) (*handlerSet, error) 
 }
 
 // entry finds or creates the entry for t. If first is true, the caller must call fill.
-func (p *viewCache) entry(t time.Time) (x *viewEntry, first bool) {
+func (p *historicalViewCache) entry(t time.Time) (x *historicalViewEntry, first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, x := range p.entries {
@@ -65,13 +65,13 @@ func (p *viewCache) entry(t time.Time) (x *viewEntry, first bool) {
 		}
 		p.entries = p.entries[1:]
 	}
-	x = &viewEntry{at: t, ready: make(chan struct{})}
+	x = &historicalViewEntry{at: t, ready: make(chan struct{})}
 	p.entries = append(p.entries, x)
 	return x, true
 }
 
 // fill loads a view, even if the request that triggered it is canceled.
-func (p *viewCache) fill(ctx context.Context, x *viewEntry) {
+func (p *historicalViewCache) fill(ctx context.Context, x *historicalViewEntry) {
 	defer close(x.ready)
 	p.loading.Lock()
 	defer p.loading.Unlock()
@@ -93,13 +93,13 @@ func (p *viewCache) fill(ctx context.Context, x *viewEntry) {
 	}
 }
 
-func (p *viewCache) contains(x *viewEntry) bool {
+func (p *historicalViewCache) contains(x *historicalViewEntry) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Contains(p.entries, x)
 }
 
-func (p *viewCache) remove(x *viewEntry) {
+func (p *historicalViewCache) remove(x *historicalViewEntry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range p.entries {

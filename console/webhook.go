@@ -75,7 +75,7 @@ func WithWebhook(w Webhook) scheduler.Option {
 	w.Delay, w.Header = cmp.Or(w.Delay, 30*time.Second), w.Header.Clone()
 
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
-		(&notifier{sched: s, hook: w}).run(ctx)
+		(&webhookNotifier{sched: s, hook: w}).run(ctx)
 		return nil
 	})
 }

@@ -27,23 +27,23 @@ const (
 	keyWebhookError = "error"
 )
 
-// A notifier serves one webhook on one node.
-type notifier struct {
+// A webhookNotifier serves one webhook on one node.
+type webhookNotifier struct {
 	sched *scheduler.Scheduler
 	hook  Webhook
 }
 
 // An alertSource provides alerts and the storage for their delivery status.
 type alertSource struct {
-	store   notify.Store[Need]
+	store   notify.IncidentStore[Need]
 	active  func(context.Context) bool // whether this node is responsible now
-	observe func(context.Context) (notify.Observation[Need], error)
+	observe func(context.Context) (notify.ActiveProblems[Need], error)
 }
 
 // run watches the cluster and this node until ctx is done. The two are
 // independent, because replicated writes block without a quorum.
-func (n *notifier) run(ctx context.Context) {
-	observer := newAlertObserver(n.sched)
+func (n *webhookNotifier) run(ctx context.Context) {
+	observer := newAlertEvaluator(n.sched)
 	space := fmt.Sprintf("console.webhook.%.8x", sha256.Sum256([]byte(n.hook.URL)))
 
 	var wg sync.WaitGroup
@@ -56,22 +56,22 @@ func (n *notifier) run(ctx context.Context) {
 	wg.Wait()
 }
 
-func (n *notifier) isSettledLeader(ctx context.Context) bool {
+func (n *webhookNotifier) isSettledLeader(ctx context.Context) bool {
 	h := n.sched.Health(ctx)
 	// Abs tolerates a clock that was set back since the election.
 	return h.OK && h.Role == "leader" && !h.LeaderSince.IsZero() && time.Since(h.LeaderSince).Abs() >= takeoverDelay
 }
 
 // watch checks a source periodically and delivers its notifications.
-func (n *notifier) watch(ctx context.Context, source alertSource) {
+func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 	// A request in flight at shutdown gets a moment to finish and be recorded.
 	deliveryCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { clock.Sleep(deliveryCtx, time.Second); cancel() })
 	defer stop()
 
-	sender := &notify.Sender{URL: n.hook.URL, Header: n.hook.Header, Transport: n.hook.Transport}
-	tracker := &notify.Tracker[Need]{Store: source.store, Delay: n.hook.Delay}
+	sender := &notify.WebhookSender{URL: n.hook.URL, Header: n.hook.Header, Transport: n.hook.Transport}
+	tracker := &notify.IncidentTracker[Need]{Store: source.store, Delay: n.hook.Delay}
 	tracker.Send = func(ctx context.Context, incident notify.Incident[Need]) error {
 		if !source.active(ctx) {
 			return errors.New("this node is no longer the leader")
@@ -102,7 +102,7 @@ func (n *notifier) watch(ctx context.Context, source alertSource) {
 	}
 }
 
-func (n *notifier) send(ctx context.Context, sender *notify.Sender, incident notify.Incident[Need]) error {
+func (n *webhookNotifier) send(ctx context.Context, sender *notify.WebhookSender, incident notify.Incident[Need]) error {
 	msg := Notification{
 		ID: incident.ID, Status: "firing", Source: n.hook.Source, ConsoleURL: n.hook.ConsoleURL,
 		FiredAt: incident.Opened, ResolvedAt: incident.Resolved, Alert: incident.Problem,

@@ -15,14 +15,14 @@ import (
 	"github.com/escapement-go/scheduler/internal/notify"
 )
 
-// An alertObserver evaluates the overview's alert rules outside of a request.
-type alertObserver struct {
+// An alertEvaluator evaluates the overview's alert rules outside of a request.
+type alertEvaluator struct {
 	sched     *scheduler.Scheduler
 	overview  *overviewHandler
 	admission *admissionController
 }
 
-func newAlertObserver(s *scheduler.Scheduler) *alertObserver {
+func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
 	config := &Config{Authorize: func(_ *http.Request, a Action, _ Target) error {
 		if a != Read {
 			return errForbidden // keeps inputs and results out of notifications
@@ -31,15 +31,15 @@ func newAlertObserver(s *scheduler.Scheduler) *alertObserver {
 	}}
 	// Without a spawn function, caches refresh synchronously. A partial result
 	// would resolve alerts by mistake.
-	budget := &refreshBudget{log: internals.Node(s).Logger()}
-	return &alertObserver{
+	budget := &cacheRefreshBudget{log: internals.Node(s).Logger()}
+	return &alertEvaluator{
 		sched: s, overview: newView(s, config, time.Now).overview,
 		admission: &admissionController{sched: s, config: config, redact: &redactor{config}, budget: budget},
 	}
 }
 
 // observeReadiness reports a problem if this node is unexpectedly not ready.
-func (o *alertObserver) observeReadiness(ctx context.Context) (seen notify.Observation[Need], _ error) {
+func (o *alertEvaluator) observeReadiness(ctx context.Context) (seen notify.ActiveProblems[Need], _ error) {
 	switch h := o.sched.Health(ctx); {
 	case slices.Contains(h.Reasons, message.NodeShuttingDown):
 		seen.KeepOpen = func(string, Need) bool { return true }
@@ -52,7 +52,7 @@ func (o *alertObserver) observeReadiness(ctx context.Context) (seen notify.Obser
 }
 
 // observeCluster returns the overview's alerts and the warnings of all ready nodes.
-func (o *alertObserver) observeCluster(ctx context.Context) (seen notify.Observation[Need], err error) {
+func (o *alertEvaluator) observeCluster(ctx context.Context) (seen notify.ActiveProblems[Need], err error) {
 	alerts, err := o.workloadAlerts(ctx)
 	if err != nil {
 		return seen, err
@@ -87,12 +87,12 @@ func (o *alertObserver) observeCluster(ctx context.Context) (seen notify.Observa
 // redundant ones.
 //
 //nolint:contextcheck // q carries the context
-func (o *alertObserver) workloadAlerts(ctx context.Context) (alerts []Need, err error) {
+func (o *alertEvaluator) workloadAlerts(ctx context.Context) (alerts []Need, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "/", http.NoBody)
 	if err != nil {
 		return nil, err
 	}
-	q, end := o.admission.begin(route{method: http.MethodGet, action: Read}, nil, r)
+	q, end := o.admission.begin(apiRoute{method: http.MethodGet, action: Read}, nil, r)
 	defer end()
 	q.http = r // loading a large history may exceed the request timeout
 

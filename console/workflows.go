@@ -16,8 +16,8 @@ type workflowHandler struct {
 	index workflowIndex
 }
 
-func (p *workflowPath) target(v *handlerSet, q *request) (Target, error) {
-	run := runPath{ID: p.ID}
+func (p *workflowPathParams) target(v *handlerSet, q *apiRequest) (Target, error) {
+	run := runPathParams{ID: p.ID}
 	on, err := run.load(q, v.sched)
 	if err == nil && run.run.Task != p.Name {
 		return on, scheduler.ErrNotFound
@@ -26,7 +26,7 @@ func (p *workflowPath) target(v *handlerSet, q *request) (Target, error) {
 	return on, err
 }
 
-func (h *workflowHandler) get(q *request, in workflowPath) (Workflow, error) {
+func (h *workflowHandler) get(q *apiRequest, in workflowPathParams) (Workflow, error) {
 	f, err := runsFilter{Parent: in.ID}.matcher(q) // steps may be in out-of-scope queues
 	if err != nil {
 		return Workflow{}, err
@@ -113,7 +113,7 @@ func (f *workflowIndex) names(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-func (h *workflowHandler) list(q *request, _ noContent) (Workflows, error) {
+func (h *workflowHandler) list(q *apiRequest, _ noContent) (Workflows, error) {
 	out := Workflows{Workflows: []WorkflowTask{}}
 	list, err := h.index.list(q.ctx())
 	if err != nil {
@@ -131,7 +131,7 @@ func (h *workflowHandler) list(q *request, _ noContent) (Workflows, error) {
 	return out, nil
 }
 
-func (h *workflowHandler) addRecentRuns(q *request, w WorkflowTask) (WorkflowTask, error) {
+func (h *workflowHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (WorkflowTask, error) {
 	w.Runs = []Run{}
 	f, err := runsFilter{Task: []string{w.Task}, Schedule: w.Schedule}.matcher(q)
 	if err != nil || f.none {

@@ -15,7 +15,7 @@ func (g *Graph) Build(edges []Edge) error {
 		return &CycleError{Path: next.cycle(order)}
 	}
 
-	next.order = slices.Repeat([]orderEntry{{}}, len(next.names))
+	next.order = slices.Repeat([]topoOrderEntry{{}}, len(next.names))
 	next.insert(root, order)
 	*g = *next
 	return nil

@@ -11,10 +11,10 @@ import (
 type Graph struct {
 	ids   map[string]int32
 	names []string
-	out   [][]int32    // dependents
-	in    [][]int32    // dependencies
-	order []orderEntry // topological order, as a circular list through root
-	free  []int32      // indexes of removed nodes
+	out   [][]int32        // dependents
+	in    [][]int32        // dependencies
+	order []topoOrderEntry // topological order, as a circular list through root
+	free  []int32          // indexes of removed nodes
 
 	round   uint32 // current search number
 	forward []int32
@@ -28,7 +28,7 @@ const root = 0
 func New() *Graph {
 	return &Graph{
 		ids: make(map[string]int32), names: make([]string, 1), out: make([][]int32, 1), in: make([][]int32, 1),
-		order: make([]orderEntry, 1),
+		order: make([]topoOrderEntry, 1),
 	}
 }
 
@@ -60,7 +60,7 @@ func (g *Graph) add(name string) int32 {
 		g.names[n] = name
 	} else {
 		g.names, g.out, g.in = append(g.names, name), append(g.out, nil), append(g.in, nil)
-		g.order = append(g.order, orderEntry{})
+		g.order = append(g.order, topoOrderEntry{})
 	}
 	g.ids[name] = n
 

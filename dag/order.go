@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// An orderEntry is a node's element in the topologically ordered linked list.
-type orderEntry struct {
+// A topoOrderEntry is a node's element in the topologically ordered linked list.
+type topoOrderEntry struct {
 	label      uint64 // increases in topological order
 	next, prev int32
 	seen       uint32 // last search to visit the node: 2 × round forward, 2 × round + 1 backward

@@ -21,25 +21,25 @@ func (a *heapItem[P]) before(b *heapItem[P]) bool {
 	return a.due < b.due || a.due == b.due && a.seq < b.seq
 }
 
-// frontHeap is a 4-ary heap, stored in chunks so that growing it never copies.
+// nearTimerHeap is a 4-ary heap, stored in chunks so that growing it never copies.
 // Canceled timers leave stale items, because tracking positions would cost a cache
 // miss per swap.
-type frontHeap[P any] struct {
+type nearTimerHeap[P any] struct {
 	chunks []*[frontChunk]heapItem[P]
 	end    int // the items are at [frontTop, end)
 	stale  int // items whose timer was canceled or rescheduled
 }
 
-func (f *frontHeap[P]) clear() { f.end, f.stale = frontTop, 0 }
+func (f *nearTimerHeap[P]) clear() { f.end, f.stale = frontTop, 0 }
 
-func (f *frontHeap[P]) len() int { return f.end - frontTop }
+func (f *nearTimerHeap[P]) len() int { return f.end - frontTop }
 
-func (f *frontHeap[P]) at(i int) *heapItem[P] { return &f.chunks[i>>frontBits][i&frontMask] }
+func (f *nearTimerHeap[P]) at(i int) *heapItem[P] { return &f.chunks[i>>frontBits][i&frontMask] }
 
-func (f *frontHeap[P]) first() *heapItem[P] { return f.at(frontTop) }
+func (f *nearTimerHeap[P]) first() *heapItem[P] { return f.at(frontTop) }
 
 // push adds an item in O(log n), or O(1) on average if it is due later than most.
-func (f *frontHeap[P]) push(it heapItem[P]) {
+func (f *nearTimerHeap[P]) push(it heapItem[P]) {
 	if f.end>>frontBits >= len(f.chunks) {
 		f.chunks = append(f.chunks, new([frontChunk]heapItem[P]))
 	}
@@ -57,7 +57,7 @@ func (f *frontHeap[P]) push(it heapItem[P]) {
 }
 
 // pop removes the earliest item. The heap must not be empty.
-func (f *frontHeap[P]) pop() heapItem[P] {
+func (f *nearTimerHeap[P]) pop() heapItem[P] {
 	top := *f.first()
 	f.end--
 	if f.end > frontTop {
@@ -67,7 +67,7 @@ func (f *frontHeap[P]) pop() heapItem[P] {
 }
 
 // down places an item in the heap by sifting down from the vacant index i.
-func (f *frontHeap[P]) down(i int, it heapItem[P]) {
+func (f *nearTimerHeap[P]) down(i int, it heapItem[P]) {
 	hole := f.at(i)
 	for {
 		i = 4 * (i - 2)
@@ -92,7 +92,7 @@ func (f *frontHeap[P]) down(i int, it heapItem[P]) {
 }
 
 // build restores the heap order.
-func (f *frontHeap[P]) build() {
+func (f *nearTimerHeap[P]) build() {
 	if f.len() < 2 {
 		return
 	}

@@ -29,10 +29,10 @@ const (
 
 var _ [chunkSize - headCount]struct{} // the heads fit in the first chunk
 
-// wheelLevels partitions time: level l holds [edge[l], edge[l+1]), and the front
+// timingWheelLevels partitions time: level l holds [edge[l], edge[l+1]), and the front
 // heap everything before edge[0]. When an edge advances past a slot, the slot's
 // timers cascade to lower levels.
-type wheelLevels struct {
+type timingWheelLevels struct {
 	edge     [levelCount]uint64 // in ticks
 	draining [levelCount]bool   // the slot just below edge may still hold timers
 	safe     uint64             // everything due before this tick is in the front heap
@@ -40,8 +40,8 @@ type wheelLevels struct {
 	occupied [headCount / 64]uint64 // bitmap of non-empty lists
 }
 
-func (v *wheelLevels) init(tick uint64) {
-	*v = wheelLevels{}
+func (v *timingWheelLevels) init(tick uint64) {
+	*v = timingWheelLevels{}
 	for l := range levelCount {
 		v.edge[l] = (slotNumber(l, tick) + 2) * slotTicks(l)
 	}
@@ -91,7 +91,7 @@ func headOf(l int, slot uint64) uint32 {
 }
 
 // firstOccupied returns the number of the earliest non-empty slot of level l.
-func (v *wheelLevels) firstOccupied(l int) (slot uint64, ok bool) {
+func (v *timingWheelLevels) firstOccupied(l int) (slot uint64, ok bool) {
 	slot = slotNumber(l, v.edge[l])
 	first, count := headsUp+(l-1)*slotsUp, slotsUp
 	if l == 0 {
@@ -108,7 +108,7 @@ func (v *wheelLevels) firstOccupied(l int) (slot uint64, ok bool) {
 }
 
 // firstBit returns the index of the first non-empty list in [from, to), or -1.
-func (v *wheelLevels) firstBit(from, to int) int {
+func (v *timingWheelLevels) firstBit(from, to int) int {
 	for i := from &^ 63; i < to; i += 64 {
 		word := v.occupied[i/64]
 		if i < from {
@@ -126,7 +126,7 @@ func (v *wheelLevels) firstBit(from, to int) int {
 
 // nextMove returns the next time at which timers must cascade to a lower level,
 // which is one slot width before their slot begins.
-func (v *wheelLevels) nextMove() (at int64, ok bool) {
+func (v *timingWheelLevels) nextMove() (at int64, ok bool) {
 	first := uint64(math.MaxUint64)
 	for l := range levelCount {
 		if slot, ok := v.firstOccupied(l); ok {
@@ -139,7 +139,7 @@ func (v *wheelLevels) nextMove() (at int64, ok bool) {
 	return nanosOf(first), true
 }
 
-func (v *wheelLevels) setSafe() {
+func (v *timingWheelLevels) setSafe() {
 	v.safe = math.MaxUint64
 	for l := range levelCount {
 		edge := v.edge[l]

@@ -21,9 +21,9 @@ const (
 	maxIndex = isFree    // exclusive upper bound of timer indexes
 )
 
-// A timerLink is a timer's node in a slot's circular list. Cancel touches only
+// A timerListNode is a timer's node in a slot's circular list. Cancel touches only
 // these 12 bytes, so they are stored apart from the payload for cache locality.
-type timerLink struct {
+type timerListNode struct {
 	gen  uint32 // incremented on reuse, to detect stale handles
 	next uint32
 	prev uint32
@@ -35,9 +35,9 @@ type timerEntry[P any] struct {
 	payload P
 }
 
-// A slab stores timers in pointer-free chunks, addressed by index.
-type slab[P any] struct {
-	links   []*[chunkSize]timerLink
+// A timerSlab stores timers in pointer-free chunks, addressed by index.
+type timerSlab[P any] struct {
+	links   []*[chunkSize]timerListNode
 	entries []*[chunkSize]timerEntry[P] // entries[0] is nil: heads carry nothing
 	free    uint32                      // head of the free list, or 0
 	fresh   uint32                      // the first index that was never used
@@ -47,8 +47,8 @@ type slab[P any] struct {
 	nSpent int
 }
 
-func (s *slab[P]) init() {
-	s.links = append(s.links, new([chunkSize]timerLink))
+func (s *timerSlab[P]) init() {
+	s.links = append(s.links, new([chunkSize]timerListNode))
 	s.entries = append(s.entries, nil)
 	s.fresh = firstIndex
 	heads := s.links[0]
@@ -58,20 +58,20 @@ func (s *slab[P]) init() {
 }
 
 // clearLists resets all list heads.
-func (s *slab[P]) clearLists() {
+func (s *timerSlab[P]) clearLists() {
 	heads := s.links[0]
 	for i := range heads {
 		heads[i].next, heads[i].prev = uint32(i), uint32(i)
 	}
 }
 
-func (s *slab[P]) link(i uint32) *timerLink { return &s.links[i>>chunkBits][i&chunkMask] }
+func (s *timerSlab[P]) link(i uint32) *timerListNode { return &s.links[i>>chunkBits][i&chunkMask] }
 
-func (s *slab[P]) entry(i uint32) *timerEntry[P] { return &s.entries[i>>chunkBits][i&chunkMask] }
+func (s *timerSlab[P]) entry(i uint32) *timerEntry[P] { return &s.entries[i>>chunkBits][i&chunkMask] }
 
 // take unlinks up to len(into) timers from the list at head, stores their indexes
 // and returns the count. It walks from both ends, so cache misses overlap.
-func (s *slab[P]) take(head uint32, into []uint32) (n int) {
+func (s *timerSlab[P]) take(head uint32, into []uint32) (n int) {
 	h := s.link(head)
 	a, b := h.next, h.prev
 	for n < len(into) && a != head {
@@ -102,7 +102,7 @@ func (s *slab[P]) take(head uint32, into []uint32) (n int) {
 }
 
 // live reports whether h refers to a pending timer. Foreign handles do not panic.
-func (s *slab[P]) live(h Handle) bool {
+func (s *timerSlab[P]) live(h Handle) bool {
 	s.collect()
 	if h.index >= s.fresh {
 		return false
@@ -112,7 +112,7 @@ func (s *slab[P]) live(h Handle) bool {
 }
 
 // alloc reserves storage for a timer and returns its index.
-func (s *slab[P]) alloc() uint32 {
+func (s *timerSlab[P]) alloc() uint32 {
 	s.collect()
 	if i := s.free; i != 0 {
 		s.free = s.link(i).next
@@ -127,16 +127,16 @@ func (s *slab[P]) alloc() uint32 {
 	return i
 }
 
-func (s *slab[P]) grow() {
+func (s *timerSlab[P]) grow() {
 	if s.fresh >= maxIndex&^chunkMask {
 		panic("engine: too many timers")
 	}
-	s.links = append(s.links, new([chunkSize]timerLink))
+	s.links = append(s.links, new([chunkSize]timerListNode))
 	s.entries = append(s.entries, new([chunkSize]timerEntry[P]))
 }
 
 // release puts an unlinked timer on the free list, invalidating its handle.
-func (s *slab[P]) release(i uint32) {
+func (s *timerSlab[P]) release(i uint32) {
 	l := s.link(i)
 	l.gen++
 	l.next, l.prev = s.free, isFree
@@ -144,7 +144,7 @@ func (s *slab[P]) release(i uint32) {
 }
 
 // spend marks an expired timer's storage for release, which happens in batches.
-func (s *slab[P]) spend(i uint32) {
+func (s *timerSlab[P]) spend(i uint32) {
 	if s.nSpent == len(s.spent) {
 		s.collect()
 	}
@@ -153,13 +153,13 @@ func (s *slab[P]) spend(i uint32) {
 }
 
 // collect frees the popped timers that spend has queued.
-func (s *slab[P]) collect() {
+func (s *timerSlab[P]) collect() {
 	if s.nSpent > 0 {
 		s.releaseSpent()
 	}
 }
 
-func (s *slab[P]) releaseSpent() {
+func (s *timerSlab[P]) releaseSpent() {
 	for _, i := range s.spent[:s.nSpent] {
 		s.release(i)
 	}

@@ -15,9 +15,9 @@ const (
 //	 level 5 ──▶ … ──▶ level 1 ──▶ level 0 ──▶ front heap ──▶ Pop
 //	10.6 years          20 s        100 ms     exact order
 type Wheel[P any] struct {
-	slab[P]
-	wheelLevels
-	front frontHeap[P]
+	timerSlab[P]
+	timingWheelLevels
+	front nearTimerHeap[P]
 	seq   uint64 // sequence number of the last timer set; breaks ties in due time
 	n     int    // pending timers
 
@@ -31,7 +31,7 @@ type Wheel[P any] struct {
 // performance but not results.
 func New[P any](now int64) *Wheel[P] {
 	w := &Wheel[P]{stepsBusy: stepsWhileBusy, stepsIdle: stepsWhileIdle}
-	w.slab.init()
+	w.timerSlab.init()
 	w.place(now)
 	return w
 }
@@ -40,7 +40,7 @@ func New[P any](now int64) *Wheel[P] {
 func (w *Wheel[P]) place(now int64) {
 	w.clearLists()
 	w.tick = tickOf(now)
-	w.wheelLevels.init(w.tick)
+	w.timingWheelLevels.init(w.tick)
 	w.behind = false
 	w.front.clear()
 }

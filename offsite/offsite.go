@@ -67,11 +67,11 @@ func WithBackups(cfg Config) scheduler.Option {
 	if err := cmp.Or(err, policyErr); err != nil {
 		return root.InvalidOption(fmt.Errorf("off-site backups: %w", err))
 	}
-	return root.Offsite(func() backup.Offsite { return objstore.NewUploader(bucket, policy) })
+	return root.Offsite(func() backup.OffsiteUploader { return objstore.NewUploader(bucket, policy) })
 }
 
-func (c *Config) policy() (p objstore.Policy, err error) {
-	p = objstore.Policy{
+func (c *Config) policy() (p objstore.UploadPolicy, err error) {
+	p = objstore.UploadPolicy{
 		SyncInterval:     cmp.Or(c.SyncInterval, time.Second),
 		SnapshotInterval: cmp.Or(c.SnapshotInterval, 6*time.Hour),
 		Retention:        cmp.Or(c.Retention, 7*24*time.Hour),

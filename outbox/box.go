@@ -28,7 +28,7 @@ type Box struct {
 	err      error                                       // configuration error, returned by every call
 
 	ids       node.IDGenerator
-	onceCalls onceTracker
+	onceCalls idempotencyKeyTracker
 
 	mu     sync.Mutex // guards relays
 	relays map[*relay]struct{}

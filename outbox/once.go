@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// querier is a [sql.DB] or a [sql.Tx].
-type querier interface {
+// sqlQuerier is a [sql.DB] or a [sql.Tx].
+type sqlQuerier interface {
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 }
 
@@ -90,7 +90,7 @@ func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f
 }
 
 // loadResult decodes a stored result into out and reports whether one exists.
-func (b *Box) loadResult(ctx context.Context, from querier, run scheduler.RunID, name string, out any) (known bool, err error) {
+func (b *Box) loadResult(ctx context.Context, from sqlQuerier, run scheduler.RunID, name string, out any) (known bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	found, err := from.QueryContext(ctx, b.sql("SELECT result FROM {box}_done WHERE run = ? AND name = ?"), run.String(), name)

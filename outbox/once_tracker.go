@@ -10,45 +10,45 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A onceTracker detects [Once] names that are reused within an attempt, typically
+// An idempotencyKeyTracker detects [Once] names that are reused within an attempt, typically
 // by a loop whose later iterations are then skipped.
 //
 // Entries live until their attempt is garbage collected. The context cannot
 // signal its end, since callers may shorten or detach it.
-type onceTracker struct {
+type idempotencyKeyTracker struct {
 	mu     sync.Mutex // guards counts
-	counts map[weak.Pointer[worker.Execution]]map[onceCall]int
+	counts map[weak.Pointer[worker.Execution]]map[idempotencyKey]int
 }
 
-// A onceCall identifies a stored result within a run.
-type onceCall struct {
+// An idempotencyKey identifies a stored result within a run.
+type idempotencyKey struct {
 	db   *sql.DB
 	name string
 }
 
 // record counts a successful [Once] call and warns the first time an attempt reuses name.
-func (t *onceTracker) record(ctx context.Context, db *sql.DB, name string) {
-	if x := worker.Current(ctx); x != nil && t.increment(x, onceCall{db, name}) == 2 {
+func (t *idempotencyKeyTracker) record(ctx context.Context, db *sql.DB, name string) {
+	if x := worker.Current(ctx); x != nil && t.increment(x, idempotencyKey{db, name}) == 2 {
 		x.Logger().WarnContext(ctx, "outbox.Once name reused within an attempt; returning the first result without repeating the writes", keyName, name)
 	}
 }
 
-func (t *onceTracker) increment(x *worker.Execution, call onceCall) int {
+func (t *idempotencyKeyTracker) increment(x *worker.Execution, call idempotencyKey) int {
 	attempt := weak.Make(x)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.counts == nil {
-		t.counts = make(map[weak.Pointer[worker.Execution]]map[onceCall]int)
+		t.counts = make(map[weak.Pointer[worker.Execution]]map[idempotencyKey]int)
 	}
 	if t.counts[attempt] == nil {
-		t.counts[attempt] = make(map[onceCall]int)
+		t.counts[attempt] = make(map[idempotencyKey]int)
 		runtime.AddCleanup(x, t.forget, attempt)
 	}
 	t.counts[attempt][call]++
 	return t.counts[attempt][call]
 }
 
-func (t *onceTracker) forget(attempt weak.Pointer[worker.Execution]) {
+func (t *idempotencyKeyTracker) forget(attempt weak.Pointer[worker.Execution]) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.counts, attempt)

@@ -65,7 +65,7 @@ func (r *relay) claimRows(ctx context.Context) ([]claimedRow, error) {
 
 // read selects a batch and then loads its bodies. A single query would transfer all
 // 1,000 bodies even if only a few fit, and could time out.
-func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]claimedRow, error) {
+func (r *relay) read(ctx context.Context, tx sqlQuerier, now time.Time) ([]claimedRow, error) {
 	rows, err := r.selectDue(ctx, tx, now)
 	if err != nil || len(rows) == 0 {
 		return nil, err
@@ -96,7 +96,7 @@ func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]claimedR
 }
 
 // selectDue locks due rows and returns one batch of them, without bodies.
-func (r *relay) selectDue(ctx context.Context, tx querier, now time.Time) ([]claimedRow, error) {
+func (r *relay) selectDue(ctx context.Context, tx sqlQuerier, now time.Time) ([]claimedRow, error) {
 	found, err := tx.QueryContext(ctx,
 		r.box.sql("SELECT id, task, length(body), tried, tries FROM {box} WHERE due <= ? ORDER BY due, id LIMIT ?")+r.box.lockClause(), now.UnixMilli(), r.batchSize)
 	if err != nil {
@@ -196,7 +196,7 @@ func resolve(rows []*claimedRow, n int, err error) []*claimedRow {
 // settle deletes delivered rows and reschedules the rest.
 func (r *relay) settle(ctx context.Context, rows []claimedRow) error {
 	var done, later, unsure []claimedRow
-	rejected := make(map[rejection][]claimedRow)
+	rejected := make(map[rowRetryState][]claimedRow)
 	now := r.now()
 	for _, row := range rows {
 		switch {
@@ -246,8 +246,8 @@ const (
 	maxReason = 1000        // bytes
 )
 
-// A rejection is the retry state stored for a rejected row.
-type rejection struct {
+// A rowRetryState is the retry state stored for a rejected row.
+type rowRetryState struct {
 	due    int64 // next try in Unix milliseconds
 	tries  int
 	reason string
@@ -256,10 +256,10 @@ type rejection struct {
 // rejectionOf returns a rejected row's retry state, with exponential backoff from
 // one second. Even an unknown task is retried for a while, since a deploy may be
 // adding its handler. Temporary errors are retried indefinitely.
-func rejectionOf(row claimedRow, now time.Time) rejection {
+func rejectionOf(row claimedRow, now time.Time) rowRetryState {
 	reason := strings.ReplaceAll(row.err.Error(), "\x00", "")
 	reason = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
-	rej := rejection{tries: row.tries + 1, reason: reason}
+	rej := rowRetryState{tries: row.tries + 1, reason: reason}
 
 	wait := time.Second << min(row.tries, maxTries)
 	switch permanent := isPermanent(row.err); {
@@ -281,7 +281,7 @@ func isPermanent(err error) bool {
 }
 
 // reject logs and stores a rejection.
-func (r *relay) reject(ctx context.Context, rej rejection, rows []claimedRow) error {
+func (r *relay) reject(ctx context.Context, rej rowRetryState, rows []claimedRow) error {
 	first := rows[0]
 	switch {
 	case rej.due == never:

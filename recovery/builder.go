@@ -15,16 +15,16 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A builder creates a new data directory from a source.
-type builder struct {
+// A dataDirBuilder creates a new data directory from a source.
+type dataDirBuilder struct {
 	dir, source string
 	opts        Options
 
-	issued backup.IssuedIDs
+	issued backup.IDHighWaterMarks
 	report Report
 }
 
-func (b *builder) build(ctx context.Context) error {
+func (b *dataDirBuilder) build(ctx context.Context) error {
 	if b.opts.NodeID != "" {
 		if err := runspec.CheckName("node ID", b.opts.NodeID); err != nil {
 			return err
@@ -53,14 +53,14 @@ func (b *builder) build(ctx context.Context) error {
 	return nil
 }
 
-func (b *builder) buildFromBackup(ctx context.Context) error {
+func (b *dataDirBuilder) buildFromBackup(ctx context.Context) error {
 	plan, err := b.openBackup(ctx, b.source)
 	if err != nil {
 		return err
 	}
 	defer plan.Snapshot.Close() //nolint:errcheck // read-only
 
-	b.report.Node, err = node.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ backup.IssuedIDs, err error) {
+	b.report.Node, err = node.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ backup.IDHighWaterMarks, err error) {
 		if err = b.applyBackup(ctx, plan, db); err == nil {
 			err = b.report.describe(db)
 		}
@@ -74,7 +74,7 @@ func (b *builder) buildFromBackup(ctx context.Context) error {
 	return nil
 }
 
-func (b *builder) openBackup(ctx context.Context, location string) (*backup.RestorePlan, error) {
+func (b *dataDirBuilder) openBackup(ctx context.Context, location string) (*backup.RestorePlan, error) {
 	source, err := b.opts.openLocation(location)
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (b *builder) openBackup(ctx context.Context, location string) (*backup.Rest
 
 // applyBackup fills db from a plan and verifies its rows, since backups copy
 // corrupt history unchanged.
-func (b *builder) applyBackup(ctx context.Context, plan *backup.RestorePlan, db *boltstore.Store) (err error) {
+func (b *dataDirBuilder) applyBackup(ctx context.Context, plan *backup.RestorePlan, db *boltstore.Store) (err error) {
 	if b.report.Replayed, err = plan.Apply(ctx, db, b.opts.progress); err != nil {
 		return err
 	}

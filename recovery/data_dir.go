@@ -20,18 +20,18 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A sourceDir reads a stopped node's data directory. Opening a database or log
+// A dataDirReader reads a stopped node's data directory. Opening a database or log
 // repairs and migrates it, so only copies are ever opened.
-type sourceDir struct {
+type dataDirReader struct {
 	path     string
-	progress backup.Progress
+	progress backup.ProgressFunc
 }
 
 func isDataDir(path string) bool {
-	return path != "" && sourceDir{path: path}.hasAny(node.StateFile, node.IDFile, node.BoltLogFile, filepath.Join(node.SegmentLogDir, "meta"))
+	return path != "" && dataDirReader{path: path}.hasAny(node.StateFile, node.IDFile, node.BoltLogFile, filepath.Join(node.SegmentLogDir, "meta"))
 }
 
-func (d sourceDir) hasAny(names ...string) bool {
+func (d dataDirReader) hasAny(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		_, err := os.Stat(filepath.Join(d.path, name))
 		return err == nil
@@ -39,7 +39,7 @@ func (d sourceDir) hasAny(names ...string) bool {
 }
 
 // lock keeps a node from opening the directory until unlock is called.
-func (d sourceDir) lock() (unlock func(), err error) {
+func (d dataDirReader) lock() (unlock func(), err error) {
 	var files []*os.File
 	unlock = func() {
 		for _, f := range files {
@@ -61,7 +61,7 @@ func (d sourceDir) lock() (unlock func(), err error) {
 }
 
 // nodeID returns the node's ID, or "" if it is unreadable.
-func (d sourceDir) nodeID() string {
+func (d dataDirReader) nodeID() string {
 	id, _ := os.ReadFile(filepath.Join(d.path, node.IDFile))
 	return strings.TrimSpace(string(id))
 }
@@ -69,10 +69,10 @@ func (d sourceDir) nodeID() string {
 // mayBeLegacy reports whether the directory lacks the files that every release
 // after a39920b writes. Only state.db records that a log follows that release's
 // rules, so such a log cannot be replayed without it.
-func (d sourceDir) mayBeLegacy() bool { return !d.hasAny("in-use-by", "starts") }
+func (d dataDirReader) mayBeLegacy() bool { return !d.hasAny("in-use-by", "starts") }
 
 // read passes the contents of a file to consume. A missing file is corruption.
-func (d sourceDir) read(ctx context.Context, name string, consume func(io.Reader) error) error {
+func (d dataDirReader) read(ctx context.Context, name string, consume func(io.Reader) error) error {
 	f, err := os.Open(filepath.Join(d.path, name))
 	if errors.Is(err, os.ErrNotExist) {
 		return &store.CorruptError{Reason: "file is missing"}
@@ -88,7 +88,7 @@ func (d sourceDir) read(ctx context.Context, name string, consume func(io.Reader
 	return consume(d.progress.Reader(ctx, "reading "+name, f, info.Size()))
 }
 
-func (d sourceDir) copyFile(ctx context.Context, name, toDir string) error {
+func (d dataDirReader) copyFile(ctx context.Context, name, toDir string) error {
 	to := filepath.Join(toDir, name)
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (d sourceDir) copyFile(ctx context.Context, name, toDir string) error {
 }
 
 // openLog copies the Raft log to scratch and opens the copy.
-func (d sourceDir) openLog(ctx context.Context, scratch string) (cluster.LogStore, error) {
+func (d dataDirReader) openLog(ctx context.Context, scratch string) (cluster.LogStore, error) {
 	if d.hasAny(node.BoltLogFile) {
 		if err := d.copyFile(ctx, node.BoltLogFile, scratch); err != nil {
 			return nil, err

@@ -104,7 +104,7 @@ func Restore(ctx context.Context, dir, location string, opts Options) (*Report, 
 }
 
 func rebuild(ctx context.Context, op, dir, source string, opts Options) (*Report, error) {
-	b := &builder{dir: dir, source: source, opts: opts}
+	b := &dataDirBuilder{dir: dir, source: source, opts: opts}
 	if err := b.build(ctx); err != nil {
 		return nil, opError(op, source, err)
 	}
@@ -130,7 +130,7 @@ func Verify(ctx context.Context, source string, opts Options) (*Report, error) {
 	}
 
 	if len(report.Problems) > 0 {
-		err = &node.RemedyError{Err: fmt.Errorf("%w: %s", node.ErrCorrupt, report.Problems[0]), Remedy: report.Remedy}
+		err = &node.ErrorWithHint{Err: fmt.Errorf("%w: %s", node.ErrCorrupt, report.Problems[0]), Remedy: report.Remedy}
 	}
 	return report, opError("verify", source, err)
 }
@@ -142,14 +142,14 @@ func dryRun(ctx context.Context, source string, opts Options) (*Report, error) {
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // temporary files
 
-	b := &builder{dir: dir, source: source, opts: opts}
+	b := &dataDirBuilder{dir: dir, source: source, opts: opts}
 	err = b.build(ctx)
 	report := &b.report
 	if !isDataDir(source) && len(report.Members) > 1 {
 		report.Node = "" // generated for the working copy
 	}
 
-	switch failure, hasRemedy := errors.AsType[*node.RemedyError](err); {
+	switch failure, hasRemedy := errors.AsType[*node.ErrorWithHint](err); {
 	case hasRemedy:
 		report.Remedy = failure.Remedy
 	case node.IsCorruption(err):
@@ -209,10 +209,10 @@ func ListBackups(ctx context.Context, location string, opts Options) ([]History,
 	return list, nil
 }
 
-func (o *Options) openLocation(location string) (backup.Source, error) {
+func (o *Options) openLocation(location string) (backup.RestoreSource, error) {
 	if isURL(location) {
 		bucket, err := s3.New(location, o.Credentials, o.Transport)
-		return objstore.Source{Bucket: bucket}, err
+		return objstore.RestoreSource{Bucket: bucket}, err
 	}
 
 	switch info, err := os.Stat(location); {
@@ -223,9 +223,9 @@ func (o *Options) openLocation(location string) (backup.Source, error) {
 	case info.Name() == node.StateFile || isDataDir(location):
 		return nil, fmt.Errorf("this is a node's data and not a backup; run `escapement recover` on the data directory: %w", store.ErrInvalid)
 	case info.IsDir():
-		return backup.Dir(location), nil
+		return backup.DirSource(location), nil
 	}
-	return backup.File(location), nil
+	return backup.FileSource(location), nil
 }
 
 func isURL(location string) bool { return strings.Contains(location, "://") }

@@ -20,22 +20,22 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A salvager rebuilds the latest state that a data directory allows: it loads the
+// A stateRebuilder rebuilds the latest state that a data directory allows: it loads the
 // best available base state and applies the log to it.
-type salvager struct {
-	*builder
-	from sourceDir
+type stateRebuilder struct {
+	*dataDirBuilder
+	from dataDirReader
 	db   *boltstore.Store // of the new directory
 	log  cluster.LogStore // a copy; nil if corrupt
 
 	logApplied bool // the log was applied to its end
 }
 
-func (b *builder) buildFromDataDir(ctx context.Context) error {
+func (b *dataDirBuilder) buildFromDataDir(ctx context.Context) error {
 	if !b.opts.At.IsZero() {
 		return fmt.Errorf("a time can be selected only in a backup location: %w", store.ErrInvalid)
 	}
-	s := &salvager{builder: b, from: sourceDir{b.source, b.opts.progress}}
+	s := &stateRebuilder{dataDirBuilder: b, from: dataDirReader{b.source, b.opts.progress}}
 	unlock, err := s.from.lock()
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func (b *builder) buildFromDataDir(ctx context.Context) error {
 		s.addProblem(node.IDFile, errors.New("file is missing or invalid"))
 	}
 
-	b.report.Node, err = node.CreateDataDir(b.dir, cmp.Or(b.opts.NodeID, id), func(db *boltstore.Store) (backup.IssuedIDs, error) {
+	b.report.Node, err = node.CreateDataDir(b.dir, cmp.Or(b.opts.NodeID, id), func(db *boltstore.Store) (backup.IDHighWaterMarks, error) {
 		s.db = db
 		err := s.rebuildState(ctx)
 		if err == nil {
@@ -63,7 +63,7 @@ func (b *builder) buildFromDataDir(ctx context.Context) error {
 	return err
 }
 
-func (s *salvager) rebuildState(ctx context.Context) (err error) {
+func (s *stateRebuilder) rebuildState(ctx context.Context) (err error) {
 	scratch := filepath.Join(s.dir, node.ScratchDir)
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 
@@ -89,7 +89,7 @@ func (s *salvager) rebuildState(ctx context.Context) (err error) {
 }
 
 // loadBase fills the database from state.db or, if that is corrupt, a substitute.
-func (s *salvager) loadBase(ctx context.Context) error {
+func (s *stateRebuilder) loadBase(ctx context.Context) error {
 	var empty bytes.Buffer
 	if _, _, err := s.db.Backup(&empty); err != nil {
 		return err
@@ -124,7 +124,7 @@ func (s *salvager) loadBase(ctx context.Context) error {
 	return s.unrecoverable()
 }
 
-func (s *salvager) logIsComplete() bool {
+func (s *stateRebuilder) logIsComplete() bool {
 	if s.log == nil || s.from.mayBeLegacy() {
 		return false
 	}
@@ -133,7 +133,7 @@ func (s *salvager) logIsComplete() bool {
 }
 
 // loadBackup restores the latest backup, and checks that the log belongs to it.
-func (s *salvager) loadBackup(ctx context.Context) error {
+func (s *stateRebuilder) loadBackup(ctx context.Context) error {
 	plan, err := s.openBackup(ctx, s.opts.Backups)
 	if err == nil {
 		err = s.applyBackup(ctx, plan, s.db)
@@ -154,7 +154,7 @@ func (s *salvager) loadBackup(ctx context.Context) error {
 }
 
 // logEntries yields the log up to the first corrupt entry.
-func (s *salvager) logEntries(after store.Meta) iter.Seq2[store.Entry, error] {
+func (s *stateRebuilder) logEntries(after store.Meta) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		if s.log == nil {
 			return
@@ -174,7 +174,7 @@ func (s *salvager) logEntries(after store.Meta) iter.Seq2[store.Entry, error] {
 
 // finish completes the report, copies the run logs, and fences the old cluster
 // along with those that it had replaced.
-func (s *salvager) finish(ctx context.Context) error {
+func (s *stateRebuilder) finish(ctx context.Context) error {
 	r := &s.report
 	if s.db.Stats().Index == 0 {
 		if len(r.Problems) > 0 {
@@ -208,7 +208,7 @@ func (s *salvager) finish(ctx context.Context) error {
 	return cluster.FenceCluster(s.dir, r.Cluster)
 }
 
-func (s *salvager) warnOfNewerBackups(ctx context.Context) {
+func (s *stateRebuilder) warnOfNewerBackups(ctx context.Context) {
 	if s.opts.Backups == "" {
 		return
 	}
@@ -224,22 +224,22 @@ func (s *salvager) warnOfNewerBackups(ctx context.Context) {
 	}
 }
 
-func (s *salvager) addProblem(file string, err error) {
+func (s *stateRebuilder) addProblem(file string, err error) {
 	s.report.Problems = append(s.report.Problems, file+": "+err.Error())
 }
 
 // unrecoverable returns the error for a directory that cannot be rebuilt.
-func (s *salvager) unrecoverable() error {
+func (s *stateRebuilder) unrecoverable() error {
 	remedy := s.recoverRemedy("LOCATION")
 	if s.log == nil || s.opts.Backups != "" {
 		remedy = rejoinRemedy + "`escapement restore LOCATION NEW_DIR`"
 	}
-	return &node.RemedyError{Err: fmt.Errorf("%w: %s", node.ErrCorrupt, strings.Join(s.report.Problems, "; ")), Remedy: remedy}
+	return &node.ErrorWithHint{Err: fmt.Errorf("%w: %s", node.ErrCorrupt, strings.Join(s.report.Problems, "; ")), Remedy: remedy}
 }
 
 const rejoinRemedy = "if other nodes still have a quorum, restart this one with an empty data directory; otherwise run "
 
-func (b *builder) recoverRemedy(backups string) string {
+func (b *dataDirBuilder) recoverRemedy(backups string) string {
 	command := "escapement recover " + node.ShellQuote(b.source) + " NEW_DIR"
 	if backups != "" {
 		command += " --backups " + node.ShellQuote(backups)

@@ -57,7 +57,7 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
 			scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
 		}, opts...)
-		s.opts = append(s.opts, internals.Override(bridge.Overrides{SingleNode: true})) // networking does not work in virtual time
+		s.opts = append(s.opts, internals.Override(bridge.TestOverrides{SingleNode: true})) // networking does not work in virtual time
 		s.start()
 		t.Cleanup(s.stop)
 		f(t, s)

@@ -23,7 +23,7 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	s.admission.changes = s.admission.changes[:0]
 	s.finisher.batched = 0
 	if s.meta.Legacy != nil && b.Level >= Level2 {
-		legacyRules{s}.finishMigration()
+		legacyCommandHandler{s}.finishMigration()
 	}
 
 	results := make([]Result, len(b.Commands))
@@ -70,7 +70,7 @@ func (s *State) applyOnce(c *Command) Result {
 // apply executes a command and, if it has an author, audits it.
 func (s *State) apply(c *Command) Result {
 	if s.meta.Legacy != nil {
-		return legacyRules{s}.applyCommand(c)
+		return legacyCommandHandler{s}.applyCommand(c)
 	}
 	if c.By == nil {
 		return s.execute(c)
@@ -146,7 +146,7 @@ func (s *State) execute(c *Command) Result {
 	case KindResumeRun:
 		return s.finisher.pauseRun(c.Run, false)
 	case KindPutRecord:
-		return s.recordTable.put(c.Record)
+		return s.documentTable.put(c.Record)
 	case KindRefused:
 		return Result{} // only writes to the audit log
 	}
@@ -156,9 +156,9 @@ func (s *State) execute(c *Command) Result {
 // prune drops history segments, schedule tombstones and expired unique keys.
 func (s *State) prune(p *Prune) Result {
 	for _, key := range p.Segments {
-		if seg := s.segmentTable.segments[key]; seg != nil && !s.Pinned(key) {
+		if seg := s.historySegmentTable.segments[key]; seg != nil && !s.Pinned(key) {
 			parents, steps := s.stepIndex.workflows(key.Time)
-			s.segmentTable.drop(seg, parents, steps)
+			s.historySegmentTable.drop(seg, parents, steps)
 		}
 	}
 
@@ -170,7 +170,7 @@ func (s *State) prune(p *Prune) Result {
 		}
 	}
 
-	s.uniqueTable.free()
+	s.uniqueKeyTable.free()
 	if len(p.Segments) > 0 {
 		s.emit(Event{Kind: EventPruned})
 	}

@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// attemptRules grants leases and applies reports, lost leases and yields.
+// attemptCommandHandler grants leases and applies reports, lost leases and yields.
 //
 // Every lease has a fence that increases across all runs. A report is accepted only
 // with the run's current fence, so a worker that was wrongly presumed lost cannot
 // change the run.
-type attemptRules struct {
-	*base
+type attemptCommandHandler struct {
+	*sharedState
 	queues    *queueTable
 	sessions  *sessionTable
 	runs      *runTable
 	schedules *scheduleTable
-	finisher  *finisher
-	steps     *stepRules
+	finisher  *runFinalizer
+	steps     *stepCommandHandler
 }
 
 // maxAhead is how early a run may be leased, in ns: the leader's maximum lead time
@@ -36,7 +36,7 @@ const crashAdvice = ": nobody knows how far it came; RetryNow runs it again, if 
 const outcomeUnknown = "outcome unknown: the at-most-once run was interrupted; check its side effects before retrying it"
 
 // lease grants the eligible runs to a session.
-func (s *attemptRules) lease(l *Lease) Result {
+func (s *attemptCommandHandler) lease(l *Lease) Result {
 	ses := s.sessions.byID[l.Session]
 	if ses == nil || ses.Ended || ses.Stops {
 		return Result{Code: CodeSessionGone}
@@ -49,7 +49,7 @@ func (s *attemptRules) lease(l *Lease) Result {
 }
 
 // grant leases a run to a session under the next fence.
-func (s *attemptRules) grant(session uint64, id RunID) Code {
+func (s *attemptCommandHandler) grant(session uint64, id RunID) Code {
 	r := s.runs.LiveRun(id)
 	switch {
 	case r == nil:
@@ -88,7 +88,7 @@ func (s *attemptRules) grant(session uint64, id RunID) Code {
 }
 
 // complete applies each of a worker's reports independently.
-func (s *attemptRules) complete(c *Complete) Result {
+func (s *attemptCommandHandler) complete(c *Complete) Result {
 	var res Result
 	for i := range c.Reports {
 		res.setItem(i, len(c.Reports), s.report(c.Session, &c.Reports[i]))
@@ -97,7 +97,7 @@ func (s *attemptRules) complete(c *Complete) Result {
 }
 
 // report ends an attempt, then finishes or reschedules its run.
-func (s *attemptRules) report(session uint64, rep *Report) Code {
+func (s *attemptCommandHandler) report(session uint64, rep *Report) Code {
 	r := s.runs.LiveRun(rep.Run)
 	if r == nil || r.State != Running || r.Fence != rep.Fence || r.Session != session {
 		s.finisher.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
@@ -166,7 +166,7 @@ func (s *attemptRules) report(session uint64, rep *Report) Code {
 }
 
 // fail records an unsuccessful attempt, then finishes or reschedules the run.
-func (s *attemptRules) fail(r, n *Run, rep *Report, final bool) {
+func (s *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = n.more()
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
 		n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
@@ -219,7 +219,7 @@ func (s *attemptRules) fail(r, n *Run, rep *Report, final bool) {
 }
 
 // reschedule makes the run pending again, due after delay ns.
-func (s *attemptRules) reschedule(r, n *Run, outcome Outcome, delay int64) {
+func (s *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int64) {
 	n.Clock = Elapsed
 	n.Due = s.after(delay)
 	if outcome == OutcomeInterrupted { // keep its queue position, even if the wall clock was set back
@@ -234,7 +234,7 @@ func (s *attemptRules) reschedule(r, n *Run, outcome Outcome, delay int64) {
 }
 
 // requeue makes a run pending, or cancels it if it is orphaned or superseded.
-func (s *attemptRules) requeue(r, n *Run, outcome Outcome) {
+func (s *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	s.runs.requeue(r, n, outcome)
 	s.finisher.cancelIfOrphaned(n.ID)
 	if n.DebounceState() != nil {
@@ -247,7 +247,7 @@ func (s *attemptRules) requeue(r, n *Run, outcome Outcome) {
 const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.
-func (s *attemptRules) endLease(e *EndLease) Result {
+func (s *attemptCommandHandler) endLease(e *EndLease) Result {
 	r := s.runs.LiveRun(e.Run)
 	if r == nil || r.State != Running || r.Fence != e.Fence {
 		s.finisher.handlerStopped(RevokedLease{e.Run, e.Fence, s.finisher.stepIndex.revoked[e.Fence].Session})
@@ -278,7 +278,7 @@ func (s *attemptRules) endLease(e *EndLease) Result {
 	return Result{}
 }
 
-func (s *attemptRules) checkpoint(c *Checkpoint) Result {
+func (s *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
 	r := s.runs.LiveRun(c.Run)
 	if r == nil || r.State != Running || r.Fence != c.Fence {
 		return Result{Code: CodeStale, Run: c.Run}
@@ -292,7 +292,7 @@ func (s *attemptRules) checkpoint(c *Checkpoint) Result {
 }
 
 // yield releases or reacquires the concurrency permit of a waiting handler.
-func (s *attemptRules) yield(y *Yield) Result {
+func (s *attemptCommandHandler) yield(y *Yield) Result {
 	r := s.runs.LiveRun(y.Run)
 	if r == nil || r.State != Running || r.Fence != y.Fence {
 		return Result{Code: CodeStale, Run: y.Run}
@@ -313,7 +313,7 @@ func (s *attemptRules) yield(y *Yield) Result {
 	return Result{}
 }
 
-func (s *attemptRules) setPermit(r *Run, p RunPlace, kind EventKind) {
+func (s *attemptCommandHandler) setPermit(r *Run, p RunPlace, kind EventKind) {
 	n := *r
 	n.Place = p
 	s.runs.replace(r, &n)
@@ -323,7 +323,7 @@ func (s *attemptRules) setPermit(r *Run, p RunPlace, kind EventKind) {
 // resume hands the permits that the last command freed to resuming handlers, oldest
 // lease first. It runs before the next command, so they take precedence over new
 // leases. A paused queue does not block them, since they have already started.
-func (s *attemptRules) resume() {
+func (s *attemptCommandHandler) resume() {
 	for _, q := range s.queues.freed {
 		for i := 0; i < len(q.resuming) && s.queues.hasCapacity(q, Low); {
 			if r := s.runs.LiveRun(q.resuming[i].run); s.queues.fits(s.queues.of(r.Spec), r) {

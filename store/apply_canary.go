@@ -23,7 +23,7 @@ func (sc *Schedule) usesCanary(nominal int64) bool {
 }
 
 // startCanary deploys the spec, input and metadata of n as a canary of old.
-func (s *scheduleRules) startCanary(old, n *Schedule, p *PutSchedule) Result {
+func (s *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	c := *p.Canary
 	same := n.definition()
 	same.Spec, same.Input, same.Meta = old.Spec, old.Input, old.Meta
@@ -54,7 +54,7 @@ func (s *scheduleRules) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	return Result{N: c.Version}
 }
 
-func (s *scheduleRules) endCanary(c *EndCanary) Result {
+func (s *scheduleCommandHandler) endCanary(c *EndCanary) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
@@ -78,7 +78,7 @@ func (s *scheduleRules) endCanary(c *EndCanary) Result {
 }
 
 // resolveCanary promotes or drops the canary of n and records the outcome.
-func (s *scheduleRules) resolveCanary(n *Schedule, promote bool, how string) {
+func (s *scheduleCommandHandler) resolveCanary(n *Schedule, promote bool, how string) {
 	c := n.Canary
 	s.saveVersion(&ScheduleVersion{
 		Number: n.Number, Version: c.Version, At: c.At, Author: c.Author, Note: c.Note, Trial: how, Schedule: n.canaryDefinition(),
@@ -91,7 +91,7 @@ func (s *scheduleRules) resolveCanary(n *Schedule, promote bool, how string) {
 
 // scoreCanary counts the finished run r toward the canary thresholds of schedule n,
 // and promotes or reverts the canary once a threshold is reached.
-func (s *scheduleRules) scoreCanary(n *Schedule, r *Run) {
+func (s *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
 	c := n.Canary
 	if c == nil || r.More.Version != c.Version || r.State == Canceled {
 		return
@@ -116,14 +116,14 @@ func (s *scheduleRules) scoreCanary(n *Schedule, r *Run) {
 }
 
 // saveVersion stores a schedule version, retaining only the last MaxVersions.
-func (s *scheduleRules) saveVersion(v *ScheduleVersion) {
+func (s *scheduleCommandHandler) saveVersion(v *ScheduleVersion) {
 	s.dirty.Versions[VersionKey{v.Number, v.Version}] = v
 	if v.Version > MaxVersions {
 		s.dirty.Versions[VersionKey{v.Number, v.Version - MaxVersions}] = nil
 	}
 }
 
-func (s *scheduleRules) deleteVersions(sc *Schedule) {
+func (s *scheduleCommandHandler) deleteVersions(sc *Schedule) {
 	for v := sc.Last; v > 0 && v+MaxVersions > sc.Last; v-- {
 		s.dirty.Versions[VersionKey{sc.Number, v}] = nil
 	}

@@ -2,7 +2,7 @@ package store
 
 import "slices"
 
-// Cleanup steps are those with [StepUndo] or [StepFinally]. [finisher.conclude]
+// Cleanup steps are those with [StepUndo] or [StepFinally]. [runFinalizer.conclude]
 // releases them. This file covers their adoption by an ancestor, their failures
 // and retries, and the key that a run holds while they execute.
 
@@ -76,7 +76,7 @@ func (s *stepIndex) insertCleanup(r *Run) {
 }
 
 // updateSteps applies change to a copy of a run's workflow state and stores the copy.
-func (s *finisher) updateSteps(r *Run, change func(*Steps)) {
+func (s *runFinalizer) updateSteps(r *Run, change func(*Steps)) {
 	n := *r
 	n.More = r.more()
 	change(n.steps())
@@ -85,13 +85,13 @@ func (s *finisher) updateSteps(r *Run, change func(*Steps)) {
 
 // neededByCleanup reports whether a step that has started is allowed to finish
 // after its run has failed or was canceled, because cleanup needs its result.
-func (s *finisher) neededByCleanup(step *Run) bool {
+func (s *runFinalizer) neededByCleanup(step *Run) bool {
 	return s.stepIndex.neededBy(step, StepUndo) || s.AtLevel(Level2) && s.stepIndex.neededBy(step, StepFinally)
 }
 
 // handOverUndo moves the [StepUndo] steps of a child that has succeeded to its
 // parent, where they take the child's position.
-func (s *finisher) handOverUndo(child *Run, f *stepGroup) {
+func (s *runFinalizer) handOverUndo(child *Run, f *workflowStepSet) {
 	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool {
 		r := s.stepIndex.liveStep(id)
 		if r == nil || r.Step.When != StepUndo {
@@ -111,7 +111,7 @@ func (s *finisher) handOverUndo(child *Run, f *stepGroup) {
 // inherit transfers a finished step's revoked leases and cleanup failures to the
 // run that owns it. A regular step also counts as progress, which resets the
 // owner's retry budget.
-func (s *finisher) inherit(step *Run) {
+func (s *runFinalizer) inherit(step *Run) {
 	leases := s.stepIndex.stillRevoked(s.stepIndex.leasesForOwner[step.ID])
 	delete(s.stepIndex.leasesForOwner, step.ID)
 	owner := s.runs.LiveRun(step.Step.Owner())
@@ -152,7 +152,7 @@ func (s *finisher) inherit(step *Run) {
 
 // mayRetryCleanup rejects a retry that would execute the work of a run and its
 // cleanup concurrently.
-func (s *finisher) mayRetryCleanup(row *Run) Result {
+func (s *runFinalizer) mayRetryCleanup(row *Run) Result {
 	if s.stepIndex.LateSteps(row.ID) > 0 {
 		return Result{Code: CodeConflict, Run: row.ID, Text: "its cleanup is being retried"}
 	}
@@ -168,9 +168,9 @@ func (s *finisher) mayRetryCleanup(row *Run) Result {
 //
 // A finished owner stays finished. Reviving it would report its outcome twice, and
 // would fail if a newer run has taken its unique key or its schedule.
-func (s *finisher) retryCleanup(n *Run) {
+func (s *runFinalizer) retryCleanup(n *Run) {
 	step := *n.Step
-	step.node = &stepNode{run: n.ID}
+	step.node = &stepGraphNode{run: n.ID}
 	if own := s.stepIndex.byParent[n.ID]; own != nil {
 		step.node = own.parent
 	}
@@ -187,7 +187,7 @@ func (s *finisher) retryCleanup(n *Run) {
 
 // continueRetries releases the next retried cleanup step of a finished run,
 // unless one is in progress.
-func (s *finisher) continueRetries(owner RunID) {
+func (s *runFinalizer) continueRetries(owner RunID) {
 	f := s.stepIndex.byParent[owner]
 	if f == nil {
 		return
@@ -215,7 +215,7 @@ func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Step
 
 // mayHoldKey reports whether a run may keep its concurrency key during cleanup.
 // That could deadlock if one of its steps has a key too, or waits for an unrelated run.
-func (s *finisher) mayHoldKey(r *Run) bool {
+func (s *runFinalizer) mayHoldKey(r *Run) bool {
 	if r.Key == "" || s.runs.queues.peek(r.Spec.Queue).KeyLimit == 0 || !s.stepIndex.hasCleanup(r.ID) {
 		return false
 	}
@@ -235,8 +235,8 @@ func (s *stepIndex) waitsForUnrelated(r *Run) bool {
 }
 
 // releaseKeys releases the concurrency keys that a run and its ancestors hold
-// during cleanup, to avoid a deadlock; see [finisher.mayHoldKey].
-func (s *finisher) releaseKeys(id RunID) {
+// during cleanup, to avoid a deadlock; see [runFinalizer.mayHoldKey].
+func (s *runFinalizer) releaseKeys(id RunID) {
 	for r := s.runs.LiveRun(id); r != nil; r = s.runs.LiveRun(r.Step.Owner()) {
 		if r.HoldsKey() {
 			s.updateSteps(r, func(st *Steps) { st.HoldsKey = false })

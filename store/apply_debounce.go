@@ -41,7 +41,7 @@ func (r *Run) setDebounce(d DebounceState) {
 
 // debounceDue returns the elapsed time at which call c makes a run due, given the
 // time of the run's first call.
-func (s *base) debounceDue(c *Debounce, since int64) int64 {
+func (s *sharedState) debounceDue(c *Debounce, since int64) int64 {
 	due := s.after(c.Delay)
 	if c.MaxDelay > 0 && c.MaxDelay < due-since {
 		return since + c.MaxDelay
@@ -50,7 +50,7 @@ func (s *base) debounceDue(c *Debounce, since int64) int64 {
 }
 
 // addDebounced stores the new run r as its key's current run or follow-up.
-func (s *enqueuer) addDebounced(r *Run, c *Debounce) {
+func (s *enqueueCommandHandler) addDebounced(r *Run, c *Debounce) {
 	now := s.meta.Elapsed
 	behind := s.uniques.debounced.add(r.Spec, c.Key, r.ID)
 	r.setDebounce(DebounceState{Key: c.Key, Calls: 1, Since: now, Due: s.debounceDue(c, now), Behind: behind})
@@ -61,7 +61,7 @@ func (s *enqueuer) addDebounced(r *Run, c *Debounce) {
 }
 
 // merge updates the unstarted run r with the input and options of a later call.
-func (s *enqueuer) merge(r *Run, call *NewRun, spec *Spec) {
+func (s *enqueueCommandHandler) merge(r *Run, call *NewRun, spec *Spec) {
 	n := *r
 	n.Spec, n.Input, n.More = spec, nilIfEmpty(call.Input), r.more()
 	n.More.Meta, n.More.Trace, n.More.Rescheduled = call.Meta, call.Trace, s.meta.Wall
@@ -82,7 +82,7 @@ func (s *enqueuer) merge(r *Run, call *NewRun, spec *Spec) {
 // cancelIfSuperseded cancels a run that is waiting to retry after an error, if it has
 // a follow-up. Otherwise a bad input would block its correction until the retries
 // are exhausted. A workflow with steps continues, since canceling would compensate it.
-func (s *finisher) cancelIfSuperseded(id RunID) {
+func (s *runFinalizer) cancelIfSuperseded(id RunID) {
 	r := s.runs.LiveRun(id)
 	if r == nil || r.State != Scheduled || r.Failures+r.More.Unread == 0 || r.hasSteps() {
 		return
@@ -97,7 +97,7 @@ func (r *Run) hasSteps() bool { return r.Steps() != nil && r.Steps().Added > 0 }
 
 // releaseDebounceKey removes the finished run r from its key. The key passes to
 // continuation, r's unpublished continue-as-new run, or if that is nil to the follow-up.
-func (s *finisher) releaseDebounceKey(r, continuation *Run) {
+func (s *runFinalizer) releaseDebounceKey(r, continuation *Run) {
 	var heir RunID
 	if continuation != nil {
 		heir, continuation.More.Debounce = continuation.ID, r.More.Debounce

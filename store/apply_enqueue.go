@@ -2,21 +2,21 @@ package store
 
 import "fmt"
 
-// enqueuer admits new runs and revives finished runs that are retried.
-type enqueuer struct {
-	*base
-	history       *segmentTable
+// enqueueCommandHandler admits new runs and revives finished runs that are retried.
+type enqueueCommandHandler struct {
+	*sharedState
+	history       *historySegmentTable
 	sessions      *sessionTable
 	runs          *runTable
-	uniques       *uniqueTable
+	uniques       *uniqueKeyTable
 	stepIndex     *stepIndex
 	schedules     *scheduleTable
-	scheduleRules *scheduleRules
-	finisher      *finisher
+	scheduleRules *scheduleCommandHandler
+	finisher      *runFinalizer
 }
 
 // enqueue atomically adds runs.
-func (s *enqueuer) enqueue(e *Enqueue) Result {
+func (s *enqueueCommandHandler) enqueue(e *Enqueue) Result {
 	specs, err := s.specs.internAll(e.Specs)
 	if err != nil {
 		return Result{Code: CodeInvalid, Text: err.Error()}
@@ -54,7 +54,7 @@ func (s *enqueuer) enqueue(e *Enqueue) Result {
 	return res
 }
 
-func (s *enqueuer) add(n *NewRun, spec *Spec) {
+func (s *enqueueCommandHandler) add(n *NewRun, spec *Spec) {
 	r := &Run{
 		ID: n.ID, Spec: spec, Input: nilIfEmpty(n.Input), Key: n.Key,
 		Clock: n.Clock, Due: n.Due, Created: s.meta.Wall,
@@ -90,7 +90,7 @@ func (s *enqueuer) add(n *NewRun, spec *Spec) {
 }
 
 // retryNow expedites a pending run or revives a finished one.
-func (s *enqueuer) retryNow(c *RunCommand) Result {
+func (s *enqueueCommandHandler) retryNow(c *RunCommand) Result {
 	if r := s.runs.LiveRun(c.ID); r != nil {
 		return s.expedite(r)
 	}
@@ -103,7 +103,7 @@ func (s *enqueuer) retryNow(c *RunCommand) Result {
 
 // expedite makes a live run and the retries of its steps due now. A run that is
 // blocked by steps, its schedule or its debounce key keeps waiting.
-func (s *enqueuer) expedite(r *Run) Result {
+func (s *enqueueCommandHandler) expedite(r *Run) Result {
 	switch n, more := s.finisher.expedite(r, true); {
 	case more:
 		return Result{Code: CodeOutdated, Run: r.ID} // the next call handles the rest
@@ -132,7 +132,7 @@ func (s *enqueuer) expedite(r *Run) Result {
 }
 
 // mayRevive checks whether a finished run may be retried.
-func (s *enqueuer) mayRevive(c *RunCommand) Result {
+func (s *enqueueCommandHandler) mayRevive(c *RunCommand) Result {
 	if c.Row == nil {
 		return Result{Code: CodeNotFound, Run: c.ID}
 	}
@@ -183,7 +183,7 @@ func (s *enqueuer) mayRevive(c *RunCommand) Result {
 
 // revive makes a validated finished run live again, with the same ID, input and
 // attempt history.
-func (s *enqueuer) revive(c *RunCommand) {
+func (s *enqueueCommandHandler) revive(c *RunCommand) {
 	n := *c.Row
 	n.Spec = s.specs.share(n.Spec)
 	n.State, n.Clock, n.Due = Scheduled, Elapsed, s.meta.Elapsed
@@ -230,7 +230,7 @@ type duplicateChecker struct {
 	ids       []NewRun
 	known     map[RunID]struct{}
 	holders   map[string]RunID
-	debounced map[debounceHash]earlierCalls
+	debounced map[debounceKeyHash]debounceBatchState
 }
 
 // id reports whether run i repeats an earlier ID. Call it for each i in order.

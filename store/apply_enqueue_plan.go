@@ -20,7 +20,7 @@ func (e *Enqueue) debounces() bool {
 //
 // A generated ID can only collide with a call that reuses it explicitly, so it is
 // checked against recent runs only if such a call was applied since AsOf.
-func (s *enqueuer) plan(e *Enqueue, specs []*Spec) (res Result) {
+func (s *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 	named := e.Named || e.AsOf < s.meta.Named
 	if named && e.AsOf < s.meta.Forgotten {
 		return Result{Code: CodeOutdated}
@@ -66,7 +66,7 @@ func (s *enqueuer) plan(e *Enqueue, specs []*Spec) (res Result) {
 }
 
 // uniqueHolder returns the run or earlier call that holds n's unique key.
-func (s *enqueuer) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, bool) {
+func (s *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, bool) {
 	key := spec.ScopeUnique(n.Unique)
 	if holder, held := s.uniques.UniqueHolder(spec.Task, key, s.meta.Elapsed); held {
 		return holder, true
@@ -74,8 +74,8 @@ func (s *enqueuer) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateChecker) (
 	return seen.holder(uniqueKey(spec.Task, key), n.ID)
 }
 
-// earlierCalls summarizes a command's preceding calls with one debounce key.
-type earlierCalls struct {
+// debounceBatchState summarizes a command's preceding calls with one debounce key.
+type debounceBatchState struct {
 	run     RunID // the run that they create or update
 	relayed RunID // the highest ID among those from an outbox
 }
@@ -83,7 +83,7 @@ type earlierCalls struct {
 // debounceTarget returns the run that a debounced call updates, or the zero ID if it
 // needs a new run. With [CodeStale], the call is outdated and has no effect. With
 // [CodeConflict], it was applied before and its key has no live run.
-func (s *enqueuer) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
+func (s *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
 	h := s.uniques.debounced.hash(spec, n.Debounce.Key)
 	earlier := seen.debounced[h]
 	target := earlier.run
@@ -113,9 +113,9 @@ func (s *enqueuer) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker)
 
 	if len(seen.ids) > 1 {
 		if seen.debounced == nil {
-			seen.debounced = make(map[debounceHash]earlierCalls, len(seen.ids))
+			seen.debounced = make(map[debounceKeyHash]debounceBatchState, len(seen.ids))
 		}
-		seen.debounced[h] = earlierCalls{cmp.Or(target, n.ID), earlier.relayed}
+		seen.debounced[h] = debounceBatchState{cmp.Or(target, n.ID), earlier.relayed}
 	}
 	return target, OK
 }

@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// finisher moves runs to a final state on completion, cancellation or expiry.
+// runFinalizer moves runs to a final state on completion, cancellation or expiry.
 //
 // A workflow finishes in two phases. When its handler is done, the outcome is
 // stored in Steps.Ending. The run becomes final after its steps have finished and
 // its cleanup steps have run one at a time.
 //
-// Finishing a run may release or finish others. [finisher.followUp] processes them
+// Finishing a run may release or finish others. [runFinalizer.followUp] processes them
 // from work lists after each command, which avoids deep recursion.
-type finisher struct {
-	*base
-	history       *segmentTable
+type runFinalizer struct {
+	*sharedState
+	history       *historySegmentTable
 	runs          *runTable
-	uniques       *uniqueTable
+	uniques       *uniqueKeyTable
 	stepIndex     *stepIndex
-	scheduleRules *scheduleRules
+	scheduleRules *scheduleCommandHandler
 
 	finished   []*Run  // finished steps whose dependents are not yet notified; empty between commands
 	concluding []RunID // runs to pass to conclude; empty between commands
@@ -30,7 +30,7 @@ type finisher struct {
 
 // cancelRun cancels a run on request and records the author. A held lock stays
 // live, because it cannot safely be granted until its holder has stopped.
-func (s *finisher) cancelRun(c *RunCommand, by *Author) Result {
+func (s *runFinalizer) cancelRun(c *RunCommand, by *Author) Result {
 	r := s.runs.LiveRun(c.ID)
 	if r == nil {
 		return c.notLive()
@@ -68,7 +68,7 @@ func (s *finisher) cancelRun(c *RunCommand, by *Author) Result {
 }
 
 // expire finishes the runs whose deadline has passed.
-func (s *finisher) expire(e *Expire) Result {
+func (s *runFinalizer) expire(e *Expire) Result {
 	for _, id := range e.Runs {
 		r := s.runs.LiveRun(id)
 		if r == nil || r.More == nil {
@@ -109,7 +109,7 @@ func (c *RunCommand) notLive() Result {
 	return Result{Code: CodeNotFound, Run: c.ID}
 }
 
-func (s *finisher) pauseRun(c *RunCommand, pause bool) Result {
+func (s *runFinalizer) pauseRun(c *RunCommand, pause bool) Result {
 	r := s.runs.LiveRun(c.ID)
 	if r == nil {
 		return c.notLive()
@@ -121,7 +121,7 @@ func (s *finisher) pauseRun(c *RunCommand, pause bool) Result {
 // cancel cancels a live run, resuming it first so that cleanup can start. A run
 // that is already cleaning up is not affected, so a repeated call cannot abort
 // compensation.
-func (s *finisher) cancel(r *Run, reason string) {
+func (s *runFinalizer) cancel(r *Run, reason string) {
 	r = s.pause(r, false)
 	if s.cleaningUp(r) {
 		return
@@ -135,7 +135,7 @@ func (s *finisher) cancel(r *Run, reason string) {
 
 // timeOut fails a run at its total timeout, regardless of remaining attempts. Its
 // handler and steps are canceled and its compensation runs.
-func (s *finisher) timeOut(r *Run) {
+func (s *runFinalizer) timeOut(r *Run) {
 	if st := r.Steps(); st != nil && st.Ending != 0 && s.stepIndex.byParent[r.ID].live == 0 {
 		if s.AtLevel(Level2) { // a deadline that has passed would mask [Steps].StopBy
 			n := *r
@@ -157,7 +157,7 @@ func (s *finisher) timeOut(r *Run) {
 }
 
 // pause pauses or resumes a run and returns its current record.
-func (s *finisher) pause(r *Run, pause bool) *Run {
+func (s *runFinalizer) pause(r *Run, pause bool) *Run {
 	if st := r.Steps(); pause == (st != nil && st.Paused) {
 		return r
 	}
@@ -175,7 +175,7 @@ func (s *finisher) pause(r *Run, pause bool) *Run {
 }
 
 // finish replaces the live run r with the final record n, once r has no live steps.
-func (s *finisher) finish(r, n *Run, outcome Outcome) {
+func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
 	if r.Steps() != nil && s.deferFinish(r, n, outcome) {
 		return
 	}
@@ -183,7 +183,7 @@ func (s *finisher) finish(r, n *Run, outcome Outcome) {
 }
 
 // finalize moves the live run r to the history as n.
-func (s *finisher) finalize(r, n *Run, outcome Outcome) {
+func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = s.meta.Wall, s.meta.Index, PlaceHeld
 	s.passOnRevoked(r, n, outcome)
 	if n.More != nil && n.More.Schedule != "" {
@@ -220,7 +220,7 @@ func (s *finisher) finalize(r, n *Run, outcome Outcome) {
 
 // deferFinish reports whether r must wait for its steps or its canceled handler.
 // If so, it records the outcome from the final record n and keeps the run live.
-func (s *finisher) deferFinish(r, n *Run, outcome Outcome) bool {
+func (s *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
 	f := s.stepIndex.byParent[r.ID]
 	awaitsHandler := r.Waits().Inline && len(s.revokedBy(r, outcome)) > 0
 	if f == nil || f.live+f.liveCleanup == 0 && !awaitsHandler && (n.Steps() == nil || n.Steps().Follow.IsZero()) {
@@ -264,7 +264,7 @@ func (s *finisher) deferFinish(r, n *Run, outcome Outcome) bool {
 
 // cancelUnusedWaits cancels the signal waits among steps that no live step needs.
 // The handler has returned, so they could block the run forever.
-func (s *finisher) cancelUnusedWaits(steps []RunID) {
+func (s *runFinalizer) cancelUnusedWaits(steps []RunID) {
 	for _, id := range steps {
 		if r := s.stepIndex.liveStep(id); r != nil && r.Step.Kind == StepSignal && !s.stepIndex.needed(r) {
 			s.cancel(r, "canceled: its run's handler has returned without it")
@@ -276,7 +276,7 @@ func (s *finisher) cancelUnusedWaits(steps []RunID) {
 // unused part of limit. A started step whose result cleanup needs may finish, even
 // if it is suspended or retrying. If an undo step has no needs, all executing steps
 // may finish, at any depth.
-func (s *finisher) cancelSteps(f *stepGroup, limit int) (left int) {
+func (s *runFinalizer) cancelSteps(f *workflowStepSet, limit int) (left int) {
 	blanketUndo := s.stepIndex.hasBlanketUndo(f)
 	for _, id := range f.steps {
 		r := s.stepIndex.liveStep(id)
@@ -300,7 +300,7 @@ func (s *finisher) cancelSteps(f *stepGroup, limit int) (left int) {
 }
 
 // orphaned reports whether r is a regular step of an unsuccessful run.
-func (s *finisher) orphaned(r *Run) bool {
+func (s *runFinalizer) orphaned(r *Run) bool {
 	if r.Step == nil || r.Step.When != StepNow {
 		return false
 	}
@@ -310,7 +310,7 @@ func (s *finisher) orphaned(r *Run) bool {
 
 // blocksCleanup reports whether r is a regular step, at any depth, of a failed or
 // canceled run. Cleanup waits for such a step, so it is not retried.
-func (s *finisher) blocksCleanup(r *Run) bool {
+func (s *runFinalizer) blocksCleanup(r *Run) bool {
 	for ; r != nil && r.Step != nil && r.Step.When == StepNow; r = s.runs.LiveRun(r.Step.Parent) {
 		if s.orphaned(r) {
 			return true
@@ -322,7 +322,7 @@ func (s *finisher) blocksCleanup(r *Run) bool {
 // expedite makes the pending retries of a run and its descendants due now. Delays
 // requested by handlers are kept unless all is set. It returns the number of runs
 // changed and whether the per-entry limit left any out.
-func (s *finisher) expedite(run *Run, all bool) (n int, more bool) {
+func (s *runFinalizer) expedite(run *Run, all bool) (n int, more bool) {
 	for r := range s.stepIndex.Tree(run.ID) {
 		if r.State != Scheduled || !r.begun() || r.Due == Never || r.Asked && !all || s.until(r) <= 0 {
 			continue
@@ -341,21 +341,21 @@ func (s *finisher) expedite(run *Run, all bool) (n int, more bool) {
 
 // cancelIfOrphaned cancels a pending step of a failed or canceled run, unless a
 // cleanup step needs its result.
-func (s *finisher) cancelIfOrphaned(id RunID) {
+func (s *runFinalizer) cancelIfOrphaned(id RunID) {
 	if r := s.runs.LiveRun(id); r != nil && r.State != Running && s.orphaned(r) && !s.neededByCleanup(r) {
 		s.cancel(r, canceledWithParent)
 	}
 }
 
 // cleaningUp reports whether a run only waits for its cleanup.
-func (s *finisher) cleaningUp(r *Run) bool {
+func (s *runFinalizer) cleaningUp(r *Run) bool {
 	st := r.Steps()
 	return st != nil && (st.Ending > Succeeded || st.Ending == Succeeded && s.stepIndex.byParent[r.ID].live == 0)
 }
 
 // continueCanceling cancels the next batch of steps of workflows that were too
 // large to cancel in one log entry.
-func (s *finisher) continueCanceling() {
+func (s *runFinalizer) continueCanceling() {
 	for left := maxCancelBatch; left > 0 && len(s.stepIndex.canceling) > 0; {
 		id := s.stepIndex.canceling[0]
 		r := s.runs.LiveRun(id)

@@ -4,7 +4,7 @@ import "slices"
 
 // followUp propagates the effects of finished steps to their dependents and
 // parents, repeating until no more runs finish.
-func (s *finisher) followUp() {
+func (s *runFinalizer) followUp() {
 	if len(s.stopped) > 0 {
 		s.settleStopped()
 	}
@@ -24,7 +24,7 @@ func (s *finisher) followUp() {
 }
 
 // stepFinished releases a step's dependents, or skips them if it did not succeed.
-func (s *finisher) stepFinished(n *Run) {
+func (s *runFinalizer) stepFinished(n *Run) {
 	t := n.Step.node
 	t.open = 0
 	for _, other := range t.dependents {
@@ -56,7 +56,7 @@ func (s *finisher) stepFinished(n *Run) {
 }
 
 // skip ends a step that can never start.
-func (s *finisher) skip(r *Run, reason string) {
+func (s *runFinalizer) skip(r *Run, reason string) {
 	n := *r
 	n.State, n.More = Skipped, r.more()
 	n.More.Error = "skipped: " + reason
@@ -64,7 +64,7 @@ func (s *finisher) skip(r *Run, reason string) {
 }
 
 // release unblocks a run that was waiting for steps.
-func (s *finisher) release(r *Run) {
+func (s *runFinalizer) release(r *Run) {
 	n := *r
 	if st := r.Steps(); st != nil && len(st.Awaits) > 0 {
 		n.More = r.more()
@@ -85,7 +85,7 @@ func (s *finisher) release(r *Run) {
 
 // makeDue sets the due time and deadlines of a step whose dependencies have
 // succeeded, modifying r in place. Timers and signal waits get no due time.
-func (s *finisher) makeDue(r *Run) {
+func (s *runFinalizer) makeDue(r *Run) {
 	due := s.after(r.Step.Delay)
 	timed := r.Step.At != 0 && r.Step.At > s.meta.Wall
 	if timed {
@@ -109,7 +109,7 @@ func (s *finisher) makeDue(r *Run) {
 }
 
 // notifyParent applies the outcome of a finished step to its owner.
-func (s *finisher) notifyParent(n *Run) {
+func (s *runFinalizer) notifyParent(n *Run) {
 	f, parent := n.Step.node.group, s.runs.LiveRun(n.Step.Owner())
 	if parent == nil {
 		return
@@ -158,7 +158,7 @@ func (s *finisher) notifyParent(n *Run) {
 
 // conclude advances a run whose handler and regular steps are done. It releases
 // cleanup steps one at a time in reverse order, then finalizes the run.
-func (s *finisher) conclude(id RunID) {
+func (s *runFinalizer) conclude(id RunID) {
 	r, f := s.runs.LiveRun(id), s.stepIndex.byParent[id]
 	if r == nil || r.Steps().Ending == 0 || f.live > 0 {
 		return
@@ -211,7 +211,7 @@ func (s *finisher) conclude(id RunID) {
 }
 
 // recordCleanup records the work that a cleanup step reverts, for a later retry of the run.
-func (s *finisher) recordCleanup(r *Run, step *Step) {
+func (s *runFinalizer) recordCleanup(r *Run, step *Step) {
 	undoes := step.When == StepUndo
 	if undoes && r.Steps().Undone || !undoes && len(step.Needs) == 0 {
 		return

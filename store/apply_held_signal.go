@@ -34,13 +34,13 @@ func (r *Run) needsVerdict(message *Signal) bool {
 
 // canGetVerdict reports whether the handler that declared a wait is still
 // available to validate a signal.
-func (s *finisher) canGetVerdict(wait *Run) bool {
+func (s *runFinalizer) canGetVerdict(wait *Run) bool {
 	return wait.Step.Guard() == GuardReplay || s.runs.LiveRun(wait.Step.Parent).Steps().Ending != Succeeded
 }
 
 // acceptHeld accepts the held signals that can no longer get a verdict, because
 // they arrived just as the run's handler returned.
-func (s *finisher) acceptHeld(run *Run) {
+func (s *runFinalizer) acceptHeld(run *Run) {
 	for _, held := range run.Waits().Held {
 		if wait := s.stepIndex.liveStep(held.Step); wait == nil || !s.canGetVerdict(wait) {
 			s.applyVerdict(s.runs.LiveRun(run.ID), &SignalVerdict{Number: held.Number})
@@ -49,7 +49,7 @@ func (s *finisher) acceptHeld(run *Run) {
 }
 
 // receive completes a ready wait with a signal, or holds the signal for a verdict.
-func (s *finisher) receive(wait *Run, message Signal) {
+func (s *runFinalizer) receive(wait *Run, message Signal) {
 	if !wait.needsVerdict(&message) || !s.canGetVerdict(wait) {
 		s.completeWait(wait, message)
 		return
@@ -75,7 +75,7 @@ func (s *finisher) receive(wait *Run, message Signal) {
 // wakeForVerdict reschedules a handler that is suspended or has returned, if a
 // signal was held since it was last woken. Waking it once per signal avoids a
 // busy loop with code that no longer declares the wait.
-func (s *finisher) wakeForVerdict(id RunID) {
+func (s *runFinalizer) wakeForVerdict(id RunID) {
 	r := s.runs.LiveRun(id)
 	if r == nil || !r.Waits().WakeHandler || !r.suspended() || s.cleaningUp(r) {
 		return
@@ -96,7 +96,7 @@ func (s *finisher) wakeForVerdict(id RunID) {
 
 // applyVerdict completes the wait that holds a signal, or sets the signal aside
 // and reopens the wait. A repeated verdict has no effect.
-func (s *finisher) applyVerdict(run *Run, v *SignalVerdict) {
+func (s *runFinalizer) applyVerdict(run *Run, v *SignalVerdict) {
 	at := slices.IndexFunc(run.Waits().Held, func(h HeldSignal) bool { return h.Number == v.Number })
 	if at < 0 {
 		return
@@ -128,7 +128,7 @@ func (s *finisher) applyVerdict(run *Run, v *SignalVerdict) {
 }
 
 // guardWait sets the guard of one of a run's signal waits, unless it has finished.
-func (s *finisher) guardWait(run RunID, g *WaitGuard) {
+func (s *runFinalizer) guardWait(run RunID, g *WaitGuard) {
 	wait := s.runs.LiveRun(g.Step)
 	if wait == nil || !wait.IsSignalWait() || wait.Step.Parent != run {
 		return

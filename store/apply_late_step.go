@@ -25,7 +25,7 @@ func (r *Run) AcceptsLateSteps(fence uint64) bool {
 }
 
 // recipient returns the run that a command adds steps to, or else a rejection.
-func (s *stepRules) recipient(a *AddSteps) (*Run, Code) {
+func (s *stepCommandHandler) recipient(a *AddSteps) (*Run, Code) {
 	r, late := s.runs.LiveRun(a.Run), a.Late
 	if r != nil && r.Fence == a.Fence && (r.State == Running || s.acceptsRevoked(r, a)) {
 		return r, OK
@@ -50,7 +50,7 @@ func (s *stepRules) recipient(a *AddSteps) (*Run, Code) {
 
 // amend replaces a finished run's history row with n after its canceled handler
 // added steps. It emits no event, because the outcome was already reported.
-func (s *stepRules) amend(n *Run, a *AddSteps) {
+func (s *stepCommandHandler) amend(n *Run, a *AddSteps) {
 	st := n.More.Steps
 	for i := range a.Steps {
 		step := &a.Steps[i]

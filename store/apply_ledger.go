@@ -1,15 +1,15 @@
 package store
 
-// tickLedger records exactly one outcome per tick, both as a history row and in
+// tickOutcomeRecorder records exactly one outcome per tick, both as a history row and in
 // [Schedule].Decided. Its methods modify a schedule copy that the caller stores.
-type tickLedger struct {
-	*base
-	history *segmentTable
+type tickOutcomeRecorder struct {
+	*sharedState
+	history *historySegmentTable
 }
 
 // record stores the outcome of one or more ticks. It marks them as final in the
 // schedule, unless they may still fire after the clock is set back.
-func (s *tickLedger) record(n *Schedule, t Tick) {
+func (s *tickOutcomeRecorder) record(n *Schedule, t Tick) {
 	s.announce(n, &t)
 
 	rows := s.splitLoose(n, t)
@@ -24,21 +24,21 @@ func (s *tickLedger) record(n *Schedule, t Tick) {
 	n.decide(t)
 }
 
-// write stores the outcome of ticks that [tickLedger.reserve] has already marked as
+// write stores the outcome of ticks that [tickOutcomeRecorder.reserve] has already marked as
 // decided.
-func (s *tickLedger) write(n *Schedule, t Tick) {
+func (s *tickOutcomeRecorder) write(n *Schedule, t Tick) {
 	s.announce(n, &t)
 	s.writeTick(t)
 }
 
 // reserve marks ticks as decided before their outcome is known.
-func (s *tickLedger) reserve(n *Schedule, from, to int64) {
+func (s *tickOutcomeRecorder) reserve(n *Schedule, from, to int64) {
 	s.splitLoose(n, Tick{From: from, To: to})
 	n.decide(Tick{From: from, To: to})
 }
 
 // announce fills in the ledger number, version and timestamps of t, and emits a tick event.
-func (s *tickLedger) announce(n *Schedule, t *Tick) {
+func (s *tickOutcomeRecorder) announce(n *Schedule, t *Tick) {
 	if t.Schedule == 0 {
 		t.Schedule, _ = n.Ledgers()
 	}
@@ -49,7 +49,7 @@ func (s *tickLedger) announce(n *Schedule, t *Tick) {
 	s.emit(Event{Kind: EventTick, Schedule: n, Tick: t})
 }
 
-func (s *tickLedger) writeTick(t Tick) {
+func (s *tickOutcomeRecorder) writeTick(t Tick) {
 	seg := s.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
 	s.dirty.Ticks = append(s.dirty.Ticks, TickRow{seg, t})
 }
@@ -57,7 +57,7 @@ func (s *tickLedger) writeTick(t Tick) {
 // splitLoose returns the ledger rows to write for t, and removes its ticks from the
 // schedule's provisional outcomes, n.Loose. Rows are keyed by their last tick, so t
 // is split wherever a provisional row ends, in order to overwrite that row.
-func (s *tickLedger) splitLoose(n *Schedule, t Tick) (rows []Tick) {
+func (s *tickOutcomeRecorder) splitLoose(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {
 		if l.To < t.From || t.To < l.From {

@@ -10,7 +10,7 @@ func (r *Run) Published() *Published {
 
 // publishState replaces the published state of a leased run. A duplicate that
 // arrives after a newer value is ignored.
-func (s *stepRules) publishState(r *Run, p Published) Result {
+func (s *stepCommandHandler) publishState(r *Run, p Published) Result {
 	p.Fence = r.Fence
 	if last := r.Published(); last == nil || last.Fence != p.Fence || last.Seq < p.Seq {
 		s.stepIndex.ensure(r.ID)

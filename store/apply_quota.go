@@ -7,15 +7,15 @@ import (
 
 // Quotas reject only new work. Retries, steps and reports of admitted runs are exempt.
 
-// quotaDemand is the number of runs that a command adds to a queue or tenant.
-type quotaDemand struct {
+// quotaRequest is the number of runs that a command adds to a queue or tenant.
+type quotaRequest struct {
 	q    *queueState
 	runs int
 	low  bool // some have Low priority
 }
 
 // demands totals a command's runs per queue and tenant, in spec order.
-func (s *queueTable) demands(specs []*Spec, runs []NewRun) []*quotaDemand {
+func (s *queueTable) demands(specs []*Spec, runs []NewRun) []*quotaRequest {
 	each := make([]int, len(specs))
 	for i := range runs {
 		if int(runs[i].Spec) < len(each) {
@@ -23,13 +23,13 @@ func (s *queueTable) demands(specs []*Spec, runs []NewRun) []*quotaDemand {
 		}
 	}
 
-	var all []*quotaDemand
-	byName := make(map[string]*quotaDemand)
+	var all []*quotaRequest
+	byName := make(map[string]*quotaRequest)
 	for i, spec := range specs {
 		for _, name := range [...]string{spec.Queue, TenantQueue(spec.Tenant)} {
 			d := byName[name]
 			if d == nil {
-				d = &quotaDemand{q: s.peek(name)}
+				d = &quotaRequest{q: s.peek(name)}
 				byName[name] = d
 				all = append(all, d)
 			}
@@ -97,7 +97,7 @@ func (s *queueTable) fullReason(q *queueState, more int) string {
 
 // lowLimit returns the backlog at which the queue rejects Low runs, reserving the
 // rest for higher priorities. It is 0 for tenants and if no limit applies.
-func (d *quotaDemand) lowLimit() int {
+func (d *quotaRequest) lowLimit() int {
 	if _, is := d.q.OfTenant(); is || !d.low {
 		return 0
 	}
@@ -105,7 +105,7 @@ func (d *quotaDemand) lowLimit() int {
 }
 
 // lowFullReason explains why the queue cannot accept the Low runs, or returns "".
-func (d *quotaDemand) lowFullReason() string {
+func (d *quotaRequest) lowFullReason() string {
 	limit := d.lowLimit()
 	if limit == 0 || d.q.waiting+d.runs <= limit {
 		return ""

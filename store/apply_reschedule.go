@@ -7,7 +7,7 @@ import (
 )
 
 // reschedule changes a pending run's due time, priority or queue.
-func (s *enqueuer) reschedule(c *Reschedule) Result {
+func (s *enqueueCommandHandler) reschedule(c *Reschedule) Result {
 	r := s.runs.LiveRun(c.ID)
 	switch {
 	case c.Clock > Wall || c.Priority > Critical || c.Queue == Locks:
@@ -25,7 +25,7 @@ func (s *enqueuer) reschedule(c *Reschedule) Result {
 	}
 	n.Spec = s.specs.share(spec)
 	if spec.Queue != r.Spec.Queue {
-		to := quotaDemand{q: s.runs.queues.peek(spec.Queue), runs: 1, low: spec.Priority == Low}
+		to := quotaRequest{q: s.runs.queues.peek(spec.Queue), runs: 1, low: spec.Priority == Low}
 		if reason := cmp.Or(s.runs.queues.fullReason(to.q, 1), to.lowFullReason()); reason != "" {
 			return Result{Code: CodeQuota, Of: spec.Queue, Text: reason, N: uint64(time.Second)}
 		}
@@ -58,7 +58,7 @@ func (c *Reschedule) obstacle(r *Run) string {
 
 // setDue gives the unpublished record n a due time, specified as in [NewRun]. It
 // returns the elapsed time at which n can start.
-func (s *enqueuer) setDue(n *Run, clock Clock, due int64) (elapsed int64) {
+func (s *enqueueCommandHandler) setDue(n *Run, clock Clock, due int64) (elapsed int64) {
 	delay := due
 	if clock == Wall {
 		delay = max(due, 0) - s.meta.Wall

@@ -4,7 +4,7 @@ import "slices"
 
 // mayBlockResumed validates [WaitUpdate].ResumeAfter. added holds the steps that
 // the same command adds or resumes.
-func (s *stepRules) mayBlockResumed(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
+func (s *stepCommandHandler) mayBlockResumed(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {
 			when, ok := added[need]
@@ -24,7 +24,7 @@ func (s *stepRules) mayBlockResumed(run RunID, u *WaitUpdate, added map[RunID]St
 
 // blockResumed makes a child workflow that has just resumed wait for its new
 // needs, or skips it if one of them has failed.
-func (s *stepRules) blockResumed(run RunID, after *NewStep) {
+func (s *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
 	r := s.runs.LiveRun(after.Run.ID)
 	if r == nil || r.Step == nil || r.Step.Parent != run || r.State != Scheduled || r.Due == Never {
 		return // the command is a duplicate
@@ -44,7 +44,7 @@ func (s *stepRules) blockResumed(run RunID, after *NewStep) {
 	s.runs.publish(r, &n, EventRescheduled)
 
 	// Dependents stay ordered by number, as in a state loaded from disk.
-	number := func(t *stepNode) int {
+	number := func(t *stepGraphNode) int {
 		if step := s.runs.LiveRun(t.run); step != nil && step.Step != nil {
 			return int(step.Step.Number)
 		}
@@ -52,7 +52,7 @@ func (s *stepRules) blockResumed(run RunID, after *NewStep) {
 	}
 	for _, id := range n.Step.Needs {
 		if need := s.runs.LiveRun(id); need != nil && need.Step != nil {
-			slices.SortStableFunc(need.Step.node.dependents, func(a, b *stepNode) int { return number(a) - number(b) })
+			slices.SortStableFunc(need.Step.node.dependents, func(a, b *stepGraphNode) int { return number(a) - number(b) })
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 // Canceling a run revokes its lease at once, but its handler keeps executing
 // until it notices. Cleanup must not overtake that handler, so the lease is
 // recorded in [Steps].Revoked of the nearest live run: the run itself while it
-// has live steps, then its parent, and so on. [finisher.conclude] releases no
+// has live steps, then its parent, and so on. [runFinalizer.conclude] releases no
 // cleanup step while that list has entries. An entry is removed when the worker
 // reports the attempt, when the worker is lost, or after [StopTimeout].
 //
@@ -85,7 +85,7 @@ func (s *stepIndex) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
 
 // revokedBy returns r's lease if outcome cancels or times out a running attempt,
 // and nil otherwise or below format level 2.
-func (s *finisher) revokedBy(r *Run, outcome Outcome) []RevokedLease {
+func (s *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !s.AtLevel(Level2) {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (s *finisher) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 
 // awaitStop delays a run's cleanup until the canceled handlers with the given
 // leases return, or [StopTimeout] passes. It modifies st in place.
-func (s *finisher) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
+func (s *runFinalizer) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	if s.passed(st.StopBy) {
 		s.stepIndex.forgetRevoked(st.Revoked...)
 		st.Revoked = nil
@@ -109,7 +109,7 @@ func (s *finisher) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 
 // passOnRevoked removes the list of still-running canceled handlers from r's final
 // record, n. If r is a step, the list is saved for its parent to wait on.
-func (s *finisher) passOnRevoked(r, n *Run, outcome Outcome) {
+func (s *runFinalizer) passOnRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
 		leases = s.stepIndex.stillRevoked(st.Revoked)
@@ -130,7 +130,7 @@ func (s *finisher) passOnRevoked(r, n *Run, outcome Outcome) {
 
 // handlerStopped records that the handler of a revoked lease has returned or
 // was lost. Other leases are ignored.
-func (s *finisher) handlerStopped(l RevokedLease) {
+func (s *runFinalizer) handlerStopped(l RevokedLease) {
 	if !s.stepIndex.Revoked(l) {
 		return
 	}
@@ -140,7 +140,7 @@ func (s *finisher) handlerStopped(l RevokedLease) {
 
 // settleStopped removes the leases of stopped handlers from their runs, with one
 // update per run, so that cleanup can proceed.
-func (s *finisher) settleStopped() {
+func (s *runFinalizer) settleStopped() {
 	slices.SortFunc(s.stopped, RunID.Compare)
 	for _, id := range slices.Compact(s.stopped) {
 		if r := s.runs.LiveRun(id); r != nil {
@@ -164,8 +164,8 @@ func (r *Run) stopDeadline() int64 {
 // leases and cancels the steps that were given that long to finish.
 //
 // If there were none of either, it releases the run's concurrency key, to break any
-// deadlock that [finisher.mayHoldKey] could not detect.
-func (s *finisher) stopWaiting(r *Run) {
+// deadlock that [runFinalizer.mayHoldKey] could not detect.
+func (s *runFinalizer) stopWaiting(r *Run) {
 	s.stepIndex.forgetRevoked(r.Steps().Revoked...)
 	s.updateSteps(r, func(st *Steps) {
 		st.HoldsKey = st.HoldsKey && (len(st.Revoked) > 0 || s.stepIndex.hasWork(r.ID))
@@ -198,7 +198,7 @@ func (s *stepIndex) hasWork(id RunID) bool {
 // acceptsRevoked reports whether steps may be added under a revoked lease. A
 // handler that is stopping may still record its cleanup and the inline steps
 // that it has completed, but it starts nothing.
-func (s *stepRules) acceptsRevoked(r *Run, a *AddSteps) bool {
+func (s *stepCommandHandler) acceptsRevoked(r *Run, a *AddSteps) bool {
 	entry := s.stepIndex.revoked[a.Fence]
 	return entry.Run == r.ID && entry.holder == r.ID && a.Publish == nil && SurvivesCancel(a.Steps)
 }

@@ -6,23 +6,23 @@ import (
 	"slices"
 )
 
-// scheduleRules defines, pauses and arms schedules, and tracks the outcomes of
-// their runs. [startRules] decides their ticks.
+// scheduleCommandHandler defines, pauses and arms schedules, and tracks the outcomes of
+// their runs. [scheduledRunCreator] decides their ticks.
 //
 // A *Schedule parameter named n is an unpublished copy, which the method may modify
 // and the caller publishes.
-type scheduleRules struct {
-	*base
+type scheduleCommandHandler struct {
+	*sharedState
 	queues    *queueTable
 	sessions  *sessionTable
 	calendars *calendarTable
 	runs      *runTable
 	schedules *scheduleTable
-	ledger    *tickLedger
+	ledger    *tickOutcomeRecorder
 }
 
 // put creates or updates a schedule, or starts a canary.
-func (s *scheduleRules) put(p *PutSchedule) Result {
+func (s *scheduleCommandHandler) put(p *PutSchedule) Result {
 	n := *p.Schedule.definition()
 	n.App, n.Gen, n.Paused, n.Declared = p.Schedule.App, p.Schedule.Gen, p.Schedule.Paused, p.Declared
 	if res := s.check(&n); res.Code != OK {
@@ -73,7 +73,7 @@ func (s *scheduleRules) put(p *PutSchedule) Result {
 }
 
 // checkQuota checks the tenant's schedule and call quotas. old may be nil.
-func (s *scheduleRules) checkQuota(old, n *Schedule) Result {
+func (s *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	tenant := n.Spec.Tenant
 	q, more := s.queues.ensure(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
 	if limit := s.queues.limits(q).MaxSchedules; more && limit > 0 && s.schedules.owned[tenant] >= int(limit) {
@@ -86,14 +86,14 @@ func (s *scheduleRules) checkQuota(old, n *Schedule) Result {
 }
 
 // chargeCall counts a schedule update against the tenant's call quota.
-func (s *scheduleRules) chargeCall(n *Schedule) {
+func (s *scheduleCommandHandler) chargeCall(n *Schedule) {
 	if n.Declared == 0 {
 		s.queues.chargeCalls(s.queues.ensure(TenantQueue(n.Spec.Tenant)), 1)
 	}
 }
 
 // check rejects an empty ID and unknown tasks or calendars.
-func (s *scheduleRules) check(n *Schedule) Result {
+func (s *scheduleCommandHandler) check(n *Schedule) Result {
 	if n.ID == "" {
 		return Result{Code: CodeInvalid, Text: "schedule ID is empty"}
 	}
@@ -110,7 +110,7 @@ func (s *scheduleRules) check(n *Schedule) Result {
 
 // create initializes the tick state of n. It inherits the number, versions and
 // decided ticks of a tombstone with the same ID, so that no tick runs twice.
-func (s *scheduleRules) create(n *Schedule, next, before int64) {
+func (s *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 	n.CreatedAt, n.Next = s.meta.Wall, next
 	if n.Paused {
 		n.PausedAt, n.Pause.From = s.meta.Wall, s.now(n.Trigger.TickClock())
@@ -141,7 +141,7 @@ func (s *scheduleRules) create(n *Schedule, next, before int64) {
 
 // change turns the new definition n into the next version of old, keeping the tick
 // history and dropping any canary. next is the first tick of n's trigger.
-func (s *scheduleRules) change(n, old *Schedule, next int64) {
+func (s *scheduleCommandHandler) change(n, old *Schedule, next int64) {
 	def, app, gen, sum := n.definition(), n.App, n.Gen, n.Declared
 	*n = *old
 	n.Trigger, n.Spec, n.Input, n.Meta = def.Trigger, def.Spec, def.Input, def.Meta
@@ -213,7 +213,7 @@ func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 // refreshUnstarted copies the schedule's new input and options to its unstarted
 // runs. After an outage, catch-up runs are created before a new release, which may
 // correct their input, declares its schedules.
-func (s *scheduleRules) refreshUnstarted(n *Schedule) {
+func (s *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 	for _, id := range n.Live {
 		r := s.runs.LiveRun(id)
 		if r == nil || r.begun() {
@@ -249,7 +249,7 @@ func sameRequirements(a, b *Spec) bool {
 
 // switchTrigger restarts n's tick tracking at the current time after a trigger
 // change. Each clock has its own ledger, so a change of clock also swaps ledgers.
-func (s *scheduleRules) switchTrigger(n, old *Schedule) {
+func (s *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 	was, is := old.Trigger.TickClock(), n.Trigger.TickClock()
 	if was != is {
 		if n.Pause = (Span{}); n.Paused {
@@ -275,7 +275,7 @@ func (s *scheduleRules) switchTrigger(n, old *Schedule) {
 
 // redeclare records a declaration that leaves the definition unchanged. Newly
 // declaring the active definition reverts a canary.
-func (s *scheduleRules) redeclare(sc, as *Schedule) {
+func (s *scheduleCommandHandler) redeclare(sc, as *Schedule) {
 	n := *sc
 	n.declaredBy(as.App, as.Gen, as.Declared)
 	if n.Declared != sc.Declared && n.Canary != nil && SameDefinition(sc, as) {
@@ -287,7 +287,7 @@ func (s *scheduleRules) redeclare(sc, as *Schedule) {
 	s.schedules.publish(&n)
 }
 
-func (s *scheduleRules) pause(p *PauseSchedule) Result {
+func (s *scheduleCommandHandler) pause(p *PauseSchedule) Result {
 	old := s.schedules.Schedule(p.ID)
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: p.ID}
@@ -317,7 +317,7 @@ func (s *scheduleRules) pause(p *PauseSchedule) Result {
 
 // startingSoon returns the ns until the last of the schedule's runs that were
 // created ahead of time becomes due, or 0 if there are none.
-func (s *scheduleRules) startingSoon(sc *Schedule) (ns uint64) {
+func (s *scheduleCommandHandler) startingSoon(sc *Schedule) (ns uint64) {
 	for _, id := range sc.Live {
 		r := s.runs.LiveRun(id)
 		if r == nil {
@@ -335,7 +335,7 @@ const triggerChanged = "the trigger was changed"
 
 // dropQueuedTicks records the queued ticks of n as missed. Manual starts, retries
 // and backfills stay queued.
-func (s *scheduleRules) dropQueuedTicks(n *Schedule, reason string) {
+func (s *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
 	var requested []Wait
 	for _, w := range n.Waiting {
 		if w.Kind.OfTrigger() {
@@ -349,7 +349,7 @@ func (s *scheduleRules) dropQueuedTicks(n *Schedule, reason string) {
 
 // dropOverdueTicks records an outcome for the overdue ticks of n before its trigger
 // is removed.
-func (s *scheduleRules) dropOverdueTicks(n *Schedule, reason string) {
+func (s *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
 	now := s.now(n.Trigger.TickClock())
 	if n.Next == 0 || n.Next > now {
 		return
@@ -367,7 +367,7 @@ func (s *scheduleRules) dropOverdueTicks(n *Schedule, reason string) {
 
 // armDelay sets the next tick of a fixed-delay schedule, or clears it while the
 // schedule has unfinished runs.
-func (s *scheduleRules) armDelay(n *Schedule) {
+func (s *scheduleCommandHandler) armDelay(n *Schedule) {
 	n.Next = 0
 	if len(n.Live) > 0 || n.exhausted() {
 		return
@@ -382,14 +382,14 @@ func (s *scheduleRules) armDelay(n *Schedule) {
 }
 
 // retire clears the next and queued ticks of a schedule that reached MaxRuns.
-func (s *scheduleRules) retire(n *Schedule) {
+func (s *scheduleCommandHandler) retire(n *Schedule) {
 	n.Next = 0
 	s.dropQueuedTicks(n, "the schedule had made its last run")
 }
 
 // setFailureStreak records on the finishing run r how many runs of its schedule
 // have failed in a row, including r if it failed. It modifies r in place.
-func (s *scheduleRules) setFailureStreak(r *Run) {
+func (s *scheduleCommandHandler) setFailureStreak(r *Run) {
 	failing := uint32(0)
 	if sc := s.schedules.of(r); sc != nil && (r.State == Failed || r.State == Succeeded) {
 		failing = sc.Failing
@@ -405,7 +405,7 @@ func (s *scheduleRules) setFailureStreak(r *Run) {
 
 // removeFinishedRun removes r from its schedule. This may set the next tick of the
 // schedule or its dependents, and promote or revert a canary.
-func (s *scheduleRules) removeFinishedRun(r *Run) {
+func (s *scheduleCommandHandler) removeFinishedRun(r *Run) {
 	old := s.schedules.of(r)
 	if old == nil {
 		s.recordSuccessInTombstone(r)
@@ -450,7 +450,7 @@ func (s *scheduleRules) removeFinishedRun(r *Run) {
 
 // recordSuccessInTombstone records a successful run of a deleted schedule, so that
 // a recreated schedule does not cover the same time range again.
-func (s *scheduleRules) recordSuccessInTombstone(r *Run) {
+func (s *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
 	if r.State != Succeeded || r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
 		return
 	}
@@ -461,7 +461,7 @@ func (s *scheduleRules) recordSuccessInTombstone(r *Run) {
 
 // addRetriedRun adds r back to its schedule, queued if the overlap policy
 // requires. It may modify r, which the caller then stores.
-func (s *scheduleRules) addRetriedRun(r *Run) {
+func (s *scheduleCommandHandler) addRetriedRun(r *Run) {
 	old := s.schedules.of(r)
 	if old == nil {
 		s.addRetriedRunToTombstone(r)
@@ -480,7 +480,7 @@ func (s *scheduleRules) addRetriedRun(r *Run) {
 
 // addRetriedRunToTombstone records a retried run of a deleted schedule, so that a
 // recreated schedule counts it as live.
-func (s *scheduleRules) addRetriedRunToTombstone(r *Run) {
+func (s *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
 	if r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
 		return
 	}
@@ -491,14 +491,14 @@ func (s *scheduleRules) addRetriedRunToTombstone(r *Run) {
 
 // advanceDone sets n.Done, the nominal time of the latest success. It moves
 // backward only from the future, which means that the clock was corrected.
-func (s *scheduleRules) advanceDone(n *Schedule, nominal int64) {
+func (s *scheduleCommandHandler) advanceDone(n *Schedule, nominal int64) {
 	if nominal > n.Done || n.Done > s.now(n.Trigger.TickClock())+maxAhead {
 		n.Done = nominal
 	}
 }
 
 // nominal returns a run's nominal or creation time on the trigger's clock.
-func (s *scheduleRules) nominal(sc *Schedule, r *Run) int64 {
+func (s *scheduleCommandHandler) nominal(sc *Schedule, r *Run) int64 {
 	if r.More.Nominal != 0 {
 		return r.More.Nominal
 	}
@@ -507,7 +507,7 @@ func (s *scheduleRules) nominal(sc *Schedule, r *Run) int64 {
 
 // rearm reschedules the next tick of each listed schedule, skipping schedules that
 // have changed since the leader read them.
-func (s *scheduleRules) rearm(m *Rearm) Result {
+func (s *scheduleCommandHandler) rearm(m *Rearm) Result {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]
 		old := s.schedules.Schedule(t.Schedule)

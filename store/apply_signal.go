@@ -17,7 +17,7 @@ const (
 )
 
 // signal delivers a signal unless its idempotency key was seen before.
-func (s *stepRules) signal(c *SendSignal, by *Author) Result {
+func (s *stepCommandHandler) signal(c *SendSignal, by *Author) Result {
 	r := s.runs.LiveRun(c.Run)
 	if r == nil {
 		return Result{Code: CodeNotFound, Run: c.Run}
@@ -49,7 +49,7 @@ func (s *stepRules) signal(c *SendSignal, by *Author) Result {
 }
 
 // enqueueWithSignal enqueues runs and signals the first in one command.
-func (s *stepRules) enqueueWithSignal(e *Enqueue, by *Author) Result {
+func (s *stepCommandHandler) enqueueWithSignal(e *Enqueue, by *Author) Result {
 	res := s.enqueuer.enqueue(e)
 	if res.Code != OK || len(e.Runs) == 0 {
 		return res
@@ -58,7 +58,7 @@ func (s *stepRules) enqueueWithSignal(e *Enqueue, by *Author) Result {
 }
 
 // deliver completes the step that waits for a signal, or buffers the signal.
-func (s *stepRules) deliver(r *Run, message Signal) Result {
+func (s *stepCommandHandler) deliver(r *Run, message Signal) Result {
 	if r.IsSignalWait() {
 		switch {
 		case r.Spec.Task != message.Name:
@@ -90,7 +90,7 @@ func (s *stepRules) deliver(r *Run, message Signal) Result {
 // bypassesHandler reports whether a signal sent to the step wait takes effect
 // before run's handler reads it. If not, validation is left to the handler, whose
 // signal type may have changed since it declared the step.
-func (s *stepRules) bypassesHandler(run, wait *Run) bool {
+func (s *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || s.stepIndex.needed(wait)
 }
 
@@ -119,7 +119,7 @@ func wrongShape(wait *Run) Result {
 }
 
 // buffer appends a signal to the inbox of a run or step.
-func (s *stepRules) buffer(r *Run, message Signal) Result {
+func (s *stepCommandHandler) buffer(r *Run, message Signal) Result {
 	n := *r
 	n.More = r.more()
 	st := n.steps()
@@ -141,7 +141,7 @@ func (s *stepRules) buffer(r *Run, message Signal) Result {
 
 // findWait returns the first step that is ready for a signal. If there is none,
 // it returns one that is still blocked by its needs, or nil.
-func (s *stepRules) findWait(run RunID, name string) (blocked *Run) {
+func (s *stepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
 	f := s.stepIndex.byParent[run]
 	if f == nil || f.signals == 0 {
 		return nil
@@ -161,7 +161,7 @@ func (s *stepRules) findWait(run RunID, name string) (blocked *Run) {
 
 // receiveBuffered completes a ready signal wait from its own inbox or its run's, if
 // possible. Buffered signals of the wrong shape are set aside.
-func (s *finisher) receiveBuffered(r *Run) {
+func (s *runFinalizer) receiveBuffered(r *Run) {
 	if own := r.Answer(); own != nil {
 		s.receive(r, *own)
 		return
@@ -187,7 +187,7 @@ func (s *finisher) receiveBuffered(r *Run) {
 }
 
 // completeWait completes a signal wait and records the sender.
-func (s *finisher) completeWait(r *Run, message Signal) {
+func (s *runFinalizer) completeWait(r *Run, message Signal) {
 	n := *r
 	n.State, n.More = Succeeded, r.more()
 	n.More.Result = nilIfEmpty(message.Value)

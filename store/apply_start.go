@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// startRules creates the runs of schedules for ticks, manual starts and queued starts.
-type startRules struct {
-	*base
+// scheduledRunCreator creates the runs of schedules for ticks, manual starts and queued starts.
+type scheduledRunCreator struct {
+	*sharedState
 	runs          *runTable
 	calendars     *calendarTable
 	schedules     *scheduleTable
-	ledger        *tickLedger
-	scheduleRules *scheduleRules
-	finisher      *finisher
+	ledger        *tickOutcomeRecorder
+	scheduleRules *scheduleCommandHandler
+	finisher      *runFinalizer
 }
 
 // runNow starts or queues a manual run of a schedule.
-func (s *startRules) runNow(c *RunNow) Result {
+func (s *scheduledRunCreator) runNow(c *RunNow) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
@@ -63,7 +63,7 @@ func (s *startRules) runNow(c *RunNow) Result {
 const quotaRetryDelay = int64(10 * time.Second)
 
 // start releases as many queued starts as the overlap policy allows.
-func (s *startRules) start(c *StartCommand) Result {
+func (s *scheduledRunCreator) start(c *StartCommand) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
@@ -123,7 +123,7 @@ func (s *startRules) start(c *StartCommand) Result {
 
 // startRun releases a queued run. A manual run adopts the schedule's current input
 // and options; a revived run keeps its own.
-func (s *startRules) startRun(n *Schedule, w *Wait, start RunNow) {
+func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	r := s.runs.LiveRun(w.Run)
 	next := *r
 	next.Due, next.More = s.meta.Elapsed, r.more()
@@ -140,7 +140,7 @@ func (s *startRules) startRun(n *Schedule, w *Wait, start RunNow) {
 }
 
 // startTick starts a queued tick and records its outcome.
-func (s *startRules) startTick(n *Schedule, w *Wait, start RunNow) {
+func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
 	clock := n.TriggerOf(w).TickClock()
 	t := Tick{
 		Schedule: n.ledgerOn(clock), From: start.Nominal, To: start.Nominal, Outcome: TickRan, Run: start.Run,
@@ -176,7 +176,7 @@ func (s *startRules) startTick(n *Schedule, w *Wait, start RunNow) {
 }
 
 // lapsed reports whether a queued tick has waited too long to run.
-func (s *startRules) lapsed(sc *Schedule, w *Wait, tick int64) bool {
+func (s *scheduledRunCreator) lapsed(sc *Schedule, w *Wait, tick int64) bool {
 	return sc.lapsed(w, s.now(sc.TriggerOf(w).TickClock())-tick)
 }
 
@@ -215,7 +215,7 @@ func (sc *Schedule) tooOld(w *Wait, late int64) bool {
 	return w.Kind == WaitMissed && sc.CatchUp != CatchUpAll && sc.MaxAge > 0 && late > sc.MaxAge
 }
 
-func (s *startRules) backfill(c *Backfill) Result {
+func (s *scheduledRunCreator) backfill(c *Backfill) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
@@ -243,7 +243,7 @@ func (s *startRules) backfill(c *Backfill) Result {
 }
 
 // deleteSchedule removes a schedule and its queued starts.
-func (s *startRules) deleteSchedule(d *DeleteSchedule) Result {
+func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 	const reason = "the schedule was deleted"
 	old := s.schedules.Schedule(d.ID)
 	switch {
@@ -288,7 +288,7 @@ const lateAfter = int64(10e9)
 
 // cancelCatchUp cancels the unstarted catch-up runs of a deleted schedule. After an
 // outage, the leader creates them before the new program can remove the schedule.
-func (s *startRules) cancelCatchUp(sc *Schedule, reason string) {
+func (s *scheduledRunCreator) cancelCatchUp(sc *Schedule, reason string) {
 	for _, id := range sc.Live {
 		r := s.runs.LiveRun(id)
 		if r == nil || r.begun() || !r.More.Late {
@@ -301,7 +301,7 @@ func (s *startRules) cancelCatchUp(sc *Schedule, reason string) {
 
 // newRun returns a run of sc that is due now, without adding it to the state. A zero
 // nominal time means a manual start.
-func (s *startRules) newRun(sc *Schedule, of RunNow) *Run {
+func (s *scheduledRunCreator) newRun(sc *Schedule, of RunNow) *Run {
 	r := &Run{
 		ID: of.Run, Spec: sc.Spec, Input: sc.Input, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
 		More: &RunMore{Meta: sc.Meta, Schedule: sc.ID, Version: sc.Version, Nominal: of.Nominal},
@@ -330,14 +330,14 @@ func (s *startRules) newRun(sc *Schedule, of RunNow) *Run {
 // clampPeriod gives a new run an empty data interval (Since to Nominal) if a later
 // manual run has already covered it. A success dated in the future, by a wrong
 // clock, is ignored.
-func (s *startRules) clampPeriod(n *Schedule, r *Run) {
+func (s *scheduledRunCreator) clampPeriod(n *Schedule, r *Run) {
 	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxAhead {
 		m.Since = m.Nominal
 	}
 }
 
 // spawn stores the new run r and adds it to n.Live. The caller stores n.
-func (s *startRules) spawn(n *Schedule, r *Run) {
+func (s *scheduledRunCreator) spawn(n *Schedule, r *Run) {
 	r.setDeadline(r.Due)
 	s.runs.replace(nil, r)
 	n.Live = append(slices.Clip(n.Live), r.ID)
@@ -346,7 +346,7 @@ func (s *startRules) spawn(n *Schedule, r *Run) {
 
 // queueRun stores the new run r and queues it behind the schedule's active runs. It
 // starts no earlier than notBefore, in ns elapsed.
-func (s *startRules) queueRun(n *Schedule, r *Run, notBefore int64) {
+func (s *scheduledRunCreator) queueRun(n *Schedule, r *Run, notBefore int64) {
 	r.Due, r.More.ExpireAt = Never, 0
 	s.runs.publish(nil, r, EventEnqueued)
 	n.wait(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
@@ -355,7 +355,7 @@ func (s *startRules) queueRun(n *Schedule, r *Run, notBefore int64) {
 // replaceLive cancels the schedule's live runs and any queued replacement. It
 // reports whether a new run may start now, which it cannot while canceled runs
 // still have cleanup steps. The caller stores n.
-func (s *startRules) replaceLive(n *Schedule) (free bool) {
+func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID
 	for _, id := range n.Live {

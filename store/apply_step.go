@@ -2,18 +2,18 @@ package store
 
 import "slices"
 
-// stepRules adds steps, suspends handlers and delivers signals.
-type stepRules struct {
-	*base
+// stepCommandHandler adds steps, suspends handlers and delivers signals.
+type stepCommandHandler struct {
+	*sharedState
 	sessions  *sessionTable
 	runs      *runTable
 	stepIndex *stepIndex
-	finisher  *finisher
-	enqueuer  *enqueuer
+	finisher  *runFinalizer
+	enqueuer  *enqueueCommandHandler
 }
 
 // add atomically adds steps to a run.
-func (s *stepRules) add(a *AddSteps) Result {
+func (s *stepCommandHandler) add(a *AddSteps) Result {
 	r, code := s.recipient(a)
 	if code != OK {
 		return Result{Code: code, Run: a.Run}
@@ -53,7 +53,7 @@ func (s *stepRules) add(a *AddSteps) Result {
 	}
 	first := st.Added
 	st.Added += uint32(len(a.Steps))
-	f, nodes := s.stepIndex.ensure(r.ID), make([]stepNode, len(a.Steps))
+	f, nodes := s.stepIndex.ensure(r.ID), make([]stepGraphNode, len(a.Steps))
 	if r.State.Final() {
 		s.amend(&n, a)
 	} else {
@@ -80,7 +80,7 @@ func (s *stepRules) add(a *AddSteps) Result {
 }
 
 // mayAdd validates all steps before any is added, so no rollback is needed.
-func (s *stepRules) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
+func (s *stepCommandHandler) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 	if st := r.Steps(); len(a.Steps) > MaxSteps || st != nil && int(st.Added)+len(a.Steps) > MaxSteps {
 		return Result{Code: CodeFull, Run: r.ID, Text: "a run has at most 1,000,000 steps"}
 	}
@@ -149,7 +149,7 @@ func (s *stepRules) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 // tooManyBlocked reports whether a would exceed maxBlocked, which bounds the steps
 // that one entry may release or skip. Suspended steps do not count. It recounts the
 // steps only when the cached upper bound is too high.
-func (s *stepRules) tooManyBlocked(r *Run, a *AddSteps) bool {
+func (s *stepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
 	waiting := 0
 	for i := range a.Steps {
 		if len(a.Steps[i].Open()) > 0 {
@@ -173,7 +173,7 @@ func (s *stepRules) tooManyBlocked(r *Run, a *AddSteps) bool {
 }
 
 // addOne adds a validated step, which inherits its parent's Meta.
-func (s *stepRules) addOne(n *NewStep, spec *Spec, f *stepGroup, t *stepNode, number uint32, more *RunMore) {
+func (s *stepCommandHandler) addOne(n *NewStep, spec *Spec, f *workflowStepSet, t *stepGraphNode, number uint32, more *RunMore) {
 	t.run = n.Run.ID
 	step := n.Step
 	step.Parent, step.Number, step.Adoption, step.node = f.parent.run, number, nil, t
@@ -219,7 +219,7 @@ func (s *stepRules) addOne(n *NewStep, spec *Spec, f *stepGroup, t *stepNode, nu
 
 // suspend ends the lease of a handler that waits for steps. Only the run's own live
 // regular steps are awaited, since others would never release it.
-func (s *stepRules) suspend(r, n *Run, rep *Report) {
+func (s *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 	n.More = r.more()
 	st := n.steps()
 	st.Awaits = slices.DeleteFunc(slices.Clone(rep.Awaits), func(id RunID) bool {
@@ -240,7 +240,7 @@ func (s *stepRules) suspend(r, n *Run, rep *Report) {
 
 // followStep records the step that supplies a run's result. It returns false if the
 // step finished before the handler saw its outcome.
-func (s *stepRules) followStep(n *Run, rep *Report) bool {
+func (s *stepCommandHandler) followStep(n *Run, rep *Report) bool {
 	if !rep.Followed && s.runs.LiveRun(rep.Follow) == nil {
 		return false
 	}
@@ -251,7 +251,7 @@ func (s *stepRules) followStep(n *Run, rep *Report) bool {
 
 // mayFollow reports whether r can take its result from the run id, which must be
 // finished or a non-cleanup step of r.
-func (s *stepRules) mayFollow(r *Run, id RunID) bool {
+func (s *stepCommandHandler) mayFollow(r *Run, id RunID) bool {
 	other := s.runs.LiveRun(id)
 	return other == nil || other.Step != nil && other.Step.Parent == r.ID && other.Step.When == StepNow
 }

@@ -18,7 +18,7 @@ const TooOld = "it was older than the schedule allows"
 const WasPaused = "the schedule was paused"
 
 // tick records the outcomes of a schedule's due ticks and sets its next tick.
-func (s *startRules) tick(t *TickCommand) Result {
+func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 	old := s.schedules.Schedule(t.Schedule)
 	switch {
 	case old == nil:
@@ -64,7 +64,7 @@ func (s *startRules) tick(t *TickCommand) Result {
 
 // fire applies the overlap policy and quotas to the tick at t.Nominal. It creates a
 // run, queues the tick, or records why the tick did not run.
-func (s *startRules) fire(n *Schedule, t *TickCommand) {
+func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	tick := Tick{From: t.Nominal, To: t.Nominal, Reason: t.Reason}
 	clock := n.Trigger.TickClock()
 	r := s.newRun(n, RunNow{Nominal: t.Nominal, Run: t.Run, Limit: t.Limit, Before: t.Before})
@@ -142,7 +142,7 @@ func (s *startRules) fire(n *Schedule, t *TickCommand) {
 
 // checkQuota returns a rejection if the queue or tenant cannot accept another run
 // of n, or else nil. Pending runs that it would replace are discounted.
-func (s *startRules) checkQuota(spec *Spec, n *Schedule, verdict overlapDecision) *Result {
+func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, verdict overlapDecision) *Result {
 	for _, q := range s.runs.queues.of(spec) {
 		more := 1
 		if verdict == startsInstead {
@@ -165,7 +165,7 @@ func (s *startRules) checkQuota(spec *Spec, n *Schedule, verdict overlapDecision
 //
 // A run keeps its due time if its handler chose it, or if its input is undecodable,
 // which takes a deploy to fix.
-func (s *startRules) expedite(live []RunID, delay int64) (by RunID, status string) {
+func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (by RunID, status string) {
 	var r *Run
 	for _, id := range live {
 		switch other := s.runs.LiveRun(id); {

@@ -33,7 +33,7 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 
 // mayUpdateWaits validates a.Waits and adds the child workflows that it resumes to
 // needable, the valid dependencies. Under a revoked lease, only Handled applies.
-func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
+func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
 		return Result{}
@@ -111,7 +111,7 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 
 // updateWaitSteps cancels the signal waits that u withdraws, redelivers their
 // signals, applies its guard and verdict, and resumes the child workflows it lists.
-func (s *stepRules) updateWaitSteps(run RunID, u *WaitUpdate) {
+func (s *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
 		if r := s.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
 			n := *r
@@ -142,7 +142,7 @@ func (s *stepRules) updateWaitSteps(run RunID, u *WaitUpdate) {
 
 // resumeChild makes a retried child workflow live again, and marks its outcome as
 // not yet handled by the parent.
-func (s *finisher) resumeChild(n *Run) {
+func (s *runFinalizer) resumeChild(n *Run) {
 	parent, step := s.runs.LiveRun(n.Step.Parent), *n.Step
 	step.More, step.node = step.More.Clone(), s.stepIndex.ensure(n.ID).parent
 	step.More.Resumed, n.Step = parent.More.Revived, &step
@@ -178,7 +178,7 @@ func (s *stepIndex) stopAwaiting(r *Run) {
 	for _, id := range r.Steps().Awaits {
 		if step := s.liveStep(id); step != nil {
 			t := step.Step.node
-			t.dependents = slices.DeleteFunc(t.dependents, func(other *stepNode) bool { return other.run == r.ID })
+			t.dependents = slices.DeleteFunc(t.dependents, func(other *stepGraphNode) bool { return other.run == r.ID })
 		}
 	}
 }
@@ -195,7 +195,7 @@ func (r *Run) continues() bool {
 
 // successor builds the continue-as-new run that replaces n, or returns nil. It
 // modifies n, moving the unread signals to the new run, and stores neither.
-func (s *finisher) successor(n *Run) *Run {
+func (s *runFinalizer) successor(n *Run) *Run {
 	if !n.continues() || s.runs.LiveRun(n.Waits().Next.Run) != nil {
 		return nil
 	}
@@ -216,7 +216,7 @@ func (s *finisher) successor(n *Run) *Run {
 
 // startSuccessor stores a continue-as-new run. Its predecessor was already
 // admitted, so no quota applies.
-func (s *finisher) startSuccessor(next *Run) {
+func (s *runFinalizer) startSuccessor(next *Run) {
 	if next.More.Unique != "" {
 		s.uniques.hold(next)
 	}
@@ -229,7 +229,7 @@ func (s *finisher) startSuccessor(next *Run) {
 
 // cancelSuccessor marks the pending continue-as-new run of r, which is still
 // cleaning up, to be canceled as soon as it is created.
-func (s *finisher) cancelSuccessor(r *Run, reason string) {
+func (s *runFinalizer) cancelSuccessor(r *Run, reason string) {
 	s.updateSteps(s.pause(r, false), func(st *Steps) {
 		w := st.waits()
 		w.Next = new(*w.Next)

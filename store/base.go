@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// base is shared by all components of a [State]: the log position, the clocks, the
+// sharedState is shared by all components of a [State]: the log position, the clocks, the
 // current entry's events and the unflushed rows. Components add each changed row to
 // dirty, so a flush needs no scan.
-type base struct {
+type sharedState struct {
 	meta   Meta
 	specs  Specs
 	events []Event // emitted by the current entry
@@ -21,17 +21,17 @@ type base struct {
 	throttle func() // see [State.Rest]; usually nil
 }
 
-func newBase() *base {
-	return &base{meta: Meta{Format: Level1, Level: Level1}, dirty: newFlush(0), window: 1}
+func newSharedState() *sharedState {
+	return &sharedState{meta: Meta{Format: Level1, Level: Level1}, dirty: newFlush(0), window: 1}
 }
 
 // Meta returns the state's position and clocks.
-func (s *base) Meta() Meta { return s.meta }
+func (s *sharedState) Meta() Meta { return s.meta }
 
 // advanceClocks moves the clocks to an entry's timestamps. If the entry reports
 // that an earlier clock jump ([Leap]) went too far, it returns the adjustment to
 // apply to stored times, and otherwise nil.
-func (s *base) advanceClocks(b *Batch) *clockJumpAdjuster {
+func (s *sharedState) advanceClocks(b *Batch) *clockJumpAdjuster {
 	before := s.meta
 	s.meta.Wall = b.Wall
 	s.meta.Elapsed = max(before.Elapsed, b.Elapsed)
@@ -60,7 +60,7 @@ func (s *base) advanceClocks(b *Batch) *clockJumpAdjuster {
 }
 
 // now returns the current log entry's timestamp on clock c.
-func (s *base) now(c Clock) int64 {
+func (s *sharedState) now(c Clock) int64 {
 	if c == Wall {
 		return s.meta.Wall
 	}
@@ -68,12 +68,12 @@ func (s *base) now(c Clock) int64 {
 }
 
 // after returns the elapsed time max(d, 0) ns from now, saturating on overflow.
-func (s *base) after(d int64) int64 {
+func (s *sharedState) after(d int64) int64 {
 	return s.meta.Elapsed + min(max(d, 0), math.MaxInt64-s.meta.Elapsed)
 }
 
 // until returns the ns from the current log entry until r is due.
-func (s *base) until(r *Run) int64 {
+func (s *sharedState) until(r *Run) int64 {
 	if r.Clock == Wall {
 		return r.Due - s.meta.Wall
 	}
@@ -81,17 +81,17 @@ func (s *base) until(r *Run) int64 {
 }
 
 // elapsedAt converts a time on clock c to elapsed time.
-func (s *base) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
+func (s *sharedState) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
 
 // passed reports whether the elapsed time t has been reached, other than by an
 // unconfirmed clock jump ([Leap]). Irreversible decisions require this.
-func (s *base) passed(t int64) bool { return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) }
+func (s *sharedState) passed(t int64) bool { return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) }
 
 // expired reports whether a run's start deadline has certainly passed. Unlike
 // [RunMore.expiredBy], it does not trust an unconfirmed clock jump.
-func (s *base) expired(m *RunMore) bool { return m.ExpireAt != 0 && s.passed(m.ExpireAt) }
+func (s *sharedState) expired(m *RunMore) bool { return m.ExpireAt != 0 && s.passed(m.ExpireAt) }
 
-func (s *base) emit(e Event) {
+func (s *sharedState) emit(e Event) {
 	s.events = append(s.events, e)
 	if s.throttle != nil {
 		s.throttle()
@@ -99,7 +99,7 @@ func (s *base) emit(e Event) {
 }
 
 // unflushed returns the changes being written to disk, if any, followed by the newer ones.
-func (s *base) unflushed() []*Flush {
+func (s *sharedState) unflushed() []*Flush {
 	if s.taken == nil {
 		return []*Flush{s.dirty}
 	}
@@ -107,7 +107,7 @@ func (s *base) unflushed() []*Flush {
 }
 
 // Unflushed returns the number of rows not yet known to be durable.
-func (s *base) Unflushed() int {
+func (s *sharedState) Unflushed() int {
 	n := s.dirty.rows()
 	if s.taken != nil {
 		n += s.taken.rows()
@@ -117,7 +117,7 @@ func (s *base) Unflushed() int {
 
 // UnflushedEvents yields the journal rows not yet known to be durable, in log
 // order.
-func (s *base) UnflushedEvents() iter.Seq[PackedEvents] {
+func (s *sharedState) UnflushedEvents() iter.Seq[PackedEvents] {
 	return func(yield func(PackedEvents) bool) {
 		for _, f := range s.unflushed() {
 			for _, row := range f.Events {
@@ -130,7 +130,7 @@ func (s *base) UnflushedEvents() iter.Seq[PackedEvents] {
 }
 
 // UnflushedTicks yields the ledger rows not yet known to be durable, in decision order.
-func (s *base) UnflushedTicks() iter.Seq[*Tick] {
+func (s *sharedState) UnflushedTicks() iter.Seq[*Tick] {
 	return func(yield func(*Tick) bool) {
 		for _, f := range s.unflushed() {
 			rows := f.Ticks // immutable, but a prune may replace the slice
@@ -151,7 +151,7 @@ type ChangedVersion struct {
 
 // UnflushedVersions yields the version changes not yet known to be durable. Changes
 // to the same version are in order.
-func (s *base) UnflushedVersions() iter.Seq[ChangedVersion] {
+func (s *sharedState) UnflushedVersions() iter.Seq[ChangedVersion] {
 	return func(yield func(ChangedVersion) bool) {
 		for _, f := range s.unflushed() {
 			for key, v := range f.Versions {

@@ -105,9 +105,9 @@ func (c *clockJumpAdjuster) old(wall int64) bool { return wall <= c.Wall }
 func (s *State) correctLeap(c *clockJumpAdjuster) {
 	s.queueTable.meters.correctLeap(c) // first, because replacing a run evicts a meter that appears idle
 	s.runTable.correctLeap(c)
-	s.uniqueTable.correctLeap(c)
+	s.uniqueKeyTable.correctLeap(c)
 	s.scheduleTable.correctLeap(c)
-	s.segmentTable.correctLeap(c)
+	s.historySegmentTable.correctLeap(c)
 }
 
 func (s *runTable) correctLeap(c *clockJumpAdjuster) {
@@ -118,7 +118,7 @@ func (s *runTable) correctLeap(c *clockJumpAdjuster) {
 	}
 }
 
-func (s *uniqueTable) correctLeap(c *clockJumpAdjuster) {
+func (s *uniqueKeyTable) correctLeap(c *clockJumpAdjuster) {
 	for key, u := range s.byKey { // order does not matter
 		r := s.runs.LiveRun(u.Holder)
 		n := &Unique{Key: key, Holder: u.Holder, Until: c.shift(u.Until, c.old(u.Holder.Time().UnixNano()))}
@@ -154,7 +154,7 @@ func (s *scheduleTable) correctLeap(c *clockJumpAdjuster) {
 	}
 }
 
-func (s *segmentTable) correctLeap(c *clockJumpAdjuster) {
+func (s *historySegmentTable) correctLeap(c *clockJumpAdjuster) {
 	for key, seg := range s.segments {
 		if last := c.shiftPast(seg.Last); last != seg.Last {
 			seg.Last = last

@@ -56,18 +56,18 @@ func (s *State) Digest() uint64 {
 	for _, id := range slices.Sorted(maps.Keys(s.sessionTable.byID)) {
 		d.add(s.sessionTable.byID[id].record())
 	}
-	for _, key := range slices.Sorted(maps.Keys(s.uniqueTable.byKey)) {
-		d.add(s.uniqueTable.byKey[key])
+	for _, key := range slices.Sorted(maps.Keys(s.uniqueKeyTable.byKey)) {
+		d.add(s.uniqueKeyTable.byKey[key])
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.sessionTable.tasks)) {
 		d.bytes([]byte(name))
 	}
 
-	keys := slices.SortedFunc(maps.Keys(s.segmentTable.segments), func(a, b SegmentKey) int {
+	keys := slices.SortedFunc(maps.Keys(s.historySegmentTable.segments), func(a, b SegmentKey) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
 	})
 	for _, key := range keys {
-		d.add(s.segmentTable.segments[key])
+		d.add(s.historySegmentTable.segments[key])
 	}
 	return d.h.Sum64()
 }

@@ -38,10 +38,10 @@ func (e *LevelError) Unwrap() error { return ErrFormatLevel }
 
 // AtLevel reports whether the given format level is active. Once true, it
 // stays true.
-func (s *base) AtLevel(level uint16) bool { return s.meta.Level >= level }
+func (s *sharedState) AtLevel(level uint16) bool { return s.meta.Level >= level }
 
-// A levelGatedFeature is a command kind or field that was added after [Level1].
-type levelGatedFeature struct {
+// A versionGatedFeature is a command kind or field that was added after [Level1].
+type versionGatedFeature struct {
 	name   string // as shown in a [LevelError]
 	level  uint16
 	usedBy func(*Command) bool
@@ -50,7 +50,7 @@ type levelGatedFeature struct {
 // features lists what must stay out of the log until its level is active. An
 // older node would stop at an unknown kind, and would skip an unknown field and
 // diverge.
-var features = []levelGatedFeature{
+var features = []versionGatedFeature{
 	{"auditing a bulk operation", Level2, func(c *Command) bool { return c.By != nil && (c.By.Operation != 0 || c.By.Filter != "") }},
 	{"WorkingDays", Level2, storesExclusion(func(x Exclusion) bool { return x.WorkingDays })},
 	{"a recurring iCalendar event in a VTIMEZONE", Level2, storesExclusion(func(x Exclusion) bool { return x.DefinesZones })},

@@ -152,7 +152,7 @@ func (s *State) TakeFlush() *Flush {
 	s.queueTable.meters.addToFlush(f)
 	f.Meta = s.meta
 	s.sessionTable.addToFlush(f)
-	s.segmentTable.addToFlush(f)
+	s.historySegmentTable.addToFlush(f)
 	s.runTable.recent.addToFlush(f)
 
 	s.queueTable.evictIdle()

@@ -44,14 +44,14 @@ func KeyNamed(name string) KeyID {
 // A KeyMap is a hash map for short-lived per-key state. Most keys have a single
 // run, so it recycles values and lets the caller hash a key once. It uses linear
 // probing and is at most half full.
-type KeyMap[T any, P keyed[T]] struct {
+type KeyMap[T any, P keyedRecordPointer[T]] struct {
 	seed  maphash.Seed
-	slots []keySlot[T] // length is a power of two
+	slots []hashTableSlot[T] // length is a power of two
 	n     int
 	spare []*T // deleted values for reuse
 }
 
-type keySlot[T any] struct {
+type hashTableSlot[T any] struct {
 	hash uint32
 	of   *T // nil: the slot is free
 }
@@ -64,7 +64,7 @@ type Keyed struct {
 
 func (k *Keyed) keyed() *Keyed { return k }
 
-type keyed[T any] interface {
+type keyedRecordPointer[T any] interface {
 	*T
 	keyed() *Keyed
 }
@@ -81,7 +81,7 @@ func (m *KeyMap[T, P]) Len() int { return m.n }
 // Hash returns a key's nonzero hash, for use with At.
 func (m *KeyMap[T, P]) Hash(id KeyID) uint32 {
 	if m.slots == nil {
-		m.seed, m.slots = maphash.MakeSeed(), make([]keySlot[T], initialSlots)
+		m.seed, m.slots = maphash.MakeSeed(), make([]hashTableSlot[T], initialSlots)
 	}
 	return uint32(maphash.Comparable(m.seed, id)) | 1<<31
 }
@@ -132,7 +132,7 @@ func (m *KeyMap[T, P]) Delete(of *T) {
 			hole = at
 		}
 	}
-	m.slots[hole] = keySlot[T]{}
+	m.slots[hole] = hashTableSlot[T]{}
 
 	var zero T
 	if *of = zero; len(m.spare) < maxSpare {
@@ -166,7 +166,7 @@ func (m *KeyMap[T, P]) find(hash uint32, id KeyID) uint32 {
 
 func (m *KeyMap[T, P]) resize(slots int) {
 	old, mask := m.slots, uint32(slots-1)
-	m.slots = make([]keySlot[T], slots)
+	m.slots = make([]hashTableSlot[T], slots)
 	for _, s := range old {
 		if s.of == nil {
 			continue

@@ -1,14 +1,14 @@
 package store
 
-// legacyRules applies commands as commit a39920b did, see [Legacy]. It
+// legacyCommandHandler applies commands as commit a39920b did, see [Legacy]. It
 // implements the rules that level 1 changed and delegates the others.
 //
 // These rules are frozen, including their defects and strings. Any deviation
 // cascades: rejecting a single lease shifts all later fences, which turns
 // acknowledged results into stale ones and executes their runs again.
-type legacyRules struct{ *State }
+type legacyCommandHandler struct{ *State }
 
-func (s legacyRules) applyCommand(c *Command) Result {
+func (s legacyCommandHandler) applyCommand(c *Command) Result {
 	switch c.Kind {
 	case KindEnqueue:
 		return s.enqueue(*c.Enqueue)
@@ -47,7 +47,7 @@ func (s legacyRules) applyCommand(c *Command) Result {
 	}
 }
 
-func (s legacyRules) putQueue(q *Queue, part QueuePart) Result {
+func (s legacyCommandHandler) putQueue(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
 	}

@@ -11,7 +11,7 @@ import (
 // Some fields exist only in the records that this member replayed and not in
 // those it loaded. They are all overwritten here, so that the result does not
 // depend on how much a39920b had flushed.
-func (s legacyRules) finishMigration() {
+func (s legacyCommandHandler) finishMigration() {
 	s.meta.Legacy = nil
 	s.meta.Dropped = 0
 	// a39920b did not record what retention dropped. Assume that any decided tick
@@ -52,7 +52,7 @@ func (s legacyRules) finishMigration() {
 }
 
 // migrateLedger returns sc with the tick bookkeeping that a39920b lacks.
-func (s legacyRules) migrateLedger(sc Schedule) *Schedule {
+func (s legacyCommandHandler) migrateLedger(sc Schedule) *Schedule {
 	sc.Loose = withoutIndexes(sc.Loose)
 	if sc.Other != nil {
 		other := *sc.Other
@@ -78,7 +78,7 @@ func withoutIndexes(ticks []Tick) []Tick {
 }
 
 // withZone returns spec with the time zone of its schedule's trigger.
-func (s legacyRules) withZone(spec *Spec, t *Trigger) *Spec {
+func (s legacyCommandHandler) withZone(spec *Spec, t *Trigger) *Spec {
 	spec = spec.Copy()
 	spec.Zone = t.Zone
 	if fields := strings.Fields(t.Expr); len(fields) > 0 {
@@ -94,7 +94,7 @@ func (s legacyRules) withZone(spec *Spec, t *Trigger) *Spec {
 
 // createManualRuns creates the runs of the waiting manual starts of n, for which
 // a39920b only reserved an ID.
-func (s legacyRules) createManualRuns(n *Schedule) {
+func (s legacyCommandHandler) createManualRuns(n *Schedule) {
 	var waiting []Wait
 	for _, w := range n.Waiting {
 		if w.Kind == WaitManual {

@@ -4,7 +4,7 @@ import "slices"
 
 const legacyMaxRevivals = 256
 
-func (s legacyRules) enqueue(e Enqueue) Result {
+func (s legacyCommandHandler) enqueue(e Enqueue) Result {
 	e.Specs = slices.Clone(e.Specs)
 	for i, raw := range e.Specs {
 		spec, _ := s.specs.Intern(raw) // enqueuer reports the error
@@ -15,7 +15,7 @@ func (s legacyRules) enqueue(e Enqueue) Result {
 	return s.enqueuer.enqueue(&e)
 }
 
-func (s legacyRules) lease(l *Lease) (res Result) {
+func (s legacyCommandHandler) lease(l *Lease) (res Result) {
 	if ses, ok := s.Session(l.Session); !ok || ses.Ended {
 		return Result{Code: CodeSessionGone}
 	}
@@ -25,7 +25,7 @@ func (s legacyRules) lease(l *Lease) (res Result) {
 	return res
 }
 
-func (s legacyRules) grant(session uint64, r *Run) Code {
+func (s legacyCommandHandler) grant(session uint64, r *Run) Code {
 	switch {
 	case r == nil:
 		return CodeNotFound
@@ -52,26 +52,26 @@ func (s legacyRules) grant(session uint64, r *Run) Code {
 	return OK
 }
 
-func (s legacyRules) missedDeadline(r *Run) bool {
+func (s legacyCommandHandler) missedDeadline(r *Run) bool {
 	return r.Attempt == 0 && r.More != nil && r.More.expiredBy(s.meta.Elapsed)
 }
 
 // leased returns the run that holds the lease with the given fence, or nil.
-func (s legacyRules) leased(id RunID, fence uint64) *Run {
+func (s legacyCommandHandler) leased(id RunID, fence uint64) *Run {
 	if r := s.runTable.LiveRun(id); r != nil && r.State == Running && r.Fence == fence {
 		return r
 	}
 	return nil
 }
 
-func (s legacyRules) complete(c *Complete) (res Result) {
+func (s legacyCommandHandler) complete(c *Complete) (res Result) {
 	for i := range c.Reports {
 		res.setItem(i, len(c.Reports), s.report(c.Session, &c.Reports[i]))
 	}
 	return res
 }
 
-func (s legacyRules) report(session uint64, rep *Report) Code {
+func (s legacyCommandHandler) report(session uint64, rep *Report) Code {
 	r := s.leased(rep.Run, rep.Fence)
 	if r == nil || r.Session != session {
 		return CodeStale
@@ -108,7 +108,7 @@ func (s legacyRules) report(session uint64, rep *Report) Code {
 }
 
 // fail records an unsuccessful attempt, then finishes or reschedules the run.
-func (s legacyRules) fail(r, n *Run, rep *Report, final bool) {
+func (s legacyCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = r.more()
 	n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
 	recent := n.More.Attempts[max(len(n.More.Attempts)-maxAttemptsKept+1, 0):]
@@ -133,7 +133,7 @@ func (s legacyRules) fail(r, n *Run, rep *Report, final bool) {
 }
 
 // endLease records a lost lease as a crash, the only outcome that a39920b sent.
-func (s legacyRules) endLease(e *EndLease) Result {
+func (s legacyCommandHandler) endLease(e *EndLease) Result {
 	r := s.leased(e.Run, e.Fence)
 	if r == nil {
 		return Result{Code: CodeStale, Run: e.Run}
@@ -144,7 +144,7 @@ func (s legacyRules) endLease(e *EndLease) Result {
 	return Result{}
 }
 
-func (s legacyRules) checkpoint(c *Checkpoint) Result {
+func (s legacyCommandHandler) checkpoint(c *Checkpoint) Result {
 	r := s.leased(c.Run, c.Fence)
 	if r == nil {
 		return Result{Code: CodeStale, Run: c.Run}
@@ -156,7 +156,7 @@ func (s legacyRules) checkpoint(c *Checkpoint) Result {
 	return Result{}
 }
 
-func (s legacyRules) cancel(c *RunCommand) Result {
+func (s legacyCommandHandler) cancel(c *RunCommand) Result {
 	r := s.runTable.LiveRun(c.ID)
 	if r == nil {
 		return c.notLive()
@@ -168,7 +168,7 @@ func (s legacyRules) cancel(c *RunCommand) Result {
 	return Result{}
 }
 
-func (s legacyRules) expire(e *Expire) Result {
+func (s legacyCommandHandler) expire(e *Expire) Result {
 	for _, id := range e.Runs {
 		if r := s.runTable.LiveRun(id); r != nil && r.State == Scheduled && s.missedDeadline(r) {
 			s.abort(r, Expired, 0, "expired before it started")
@@ -177,7 +177,7 @@ func (s legacyRules) expire(e *Expire) Result {
 	return Result{}
 }
 
-func (s legacyRules) abort(r *Run, state RunState, outcome Outcome, reason string) {
+func (s legacyCommandHandler) abort(r *Run, state RunState, outcome Outcome, reason string) {
 	n := *r
 	n.State, n.More = state, r.more()
 	n.More.Error = reason
@@ -185,10 +185,10 @@ func (s legacyRules) abort(r *Run, state RunState, outcome Outcome, reason strin
 }
 
 // finish moves the live run r to the history as n.
-func (s legacyRules) finish(r, n *Run, outcome Outcome) {
+func (s legacyCommandHandler) finish(r, n *Run, outcome Outcome) {
 	n.Finished = s.meta.Wall
-	s.runTable.archive(r, n, s.segmentTable.addRow(RunSegment, n.ID.hour(), n.weight()))
-	s.uniqueTable.release(r)
+	s.runTable.archive(r, n, s.historySegmentTable.addRow(RunSegment, n.ID.hour(), n.weight()))
+	s.uniqueKeyTable.release(r)
 	s.leaveSchedule(n)
 
 	e := Event{Kind: EventFinished, Run: n, Outcome: outcome}
@@ -198,7 +198,7 @@ func (s legacyRules) finish(r, n *Run, outcome Outcome) {
 	s.emit(e)
 }
 
-func (s legacyRules) retryNow(c *RunCommand) Result {
+func (s legacyCommandHandler) retryNow(c *RunCommand) Result {
 	r := s.runTable.LiveRun(c.ID)
 	switch {
 	case r == nil:
@@ -212,7 +212,7 @@ func (s legacyRules) retryNow(c *RunCommand) Result {
 	return Result{}
 }
 
-func (s legacyRules) revive(c *RunCommand) Result {
+func (s legacyCommandHandler) revive(c *RunCommand) Result {
 	legacy := *s.meta.Legacy
 	revivedSince := func(v LegacyRevival) bool { return v.ID == c.ID && v.Index > c.AsOf }
 	switch {
@@ -234,7 +234,7 @@ func (s legacyRules) revive(c *RunCommand) Result {
 		if holder, held := s.UniqueHolder(n.Spec.Task, key, s.meta.Elapsed); held && holder != n.ID {
 			return Result{Code: CodeUnique, Run: holder, Text: key}
 		}
-		s.uniqueTable.hold(&n)
+		s.uniqueKeyTable.hold(&n)
 	}
 
 	if len(legacy.Revivals) == legacyMaxRevivals {
@@ -243,7 +243,7 @@ func (s legacyRules) revive(c *RunCommand) Result {
 	legacy.Revivals = append(slices.Clip(legacy.Revivals), LegacyRevival{n.ID, s.meta.Index})
 	s.meta.Legacy = &legacy
 
-	s.segmentTable.dropRow(c.Segment, c.Row.weight())
+	s.historySegmentTable.dropRow(c.Segment, c.Row.weight())
 	if old := s.scheduleTable.of(&n); old != nil && n.Created >= old.CreatedAt {
 		sc := *old
 		sc.Live = append(slices.Clip(sc.Live), n.ID)

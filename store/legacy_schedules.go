@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-func (s legacyRules) putSchedule(p *PutSchedule) Result {
+func (s legacyCommandHandler) putSchedule(p *PutSchedule) Result {
 	n := s.meta.Legacy.ConvertSchedule(*p.Schedule.definition())
 	n.App, n.Gen, n.Paused, n.Declared = p.Schedule.App, p.Schedule.Gen, p.Schedule.Paused, p.Declared
 	if res := s.scheduleRules.check(n); res.Code != OK {
@@ -44,7 +44,7 @@ func (s legacyRules) putSchedule(p *PutSchedule) Result {
 }
 
 // redefine returns the next version of old, with the definition def.
-func (s legacyRules) redefine(old, def *Schedule, next int64) *Schedule {
+func (s legacyCommandHandler) redefine(old, def *Schedule, next int64) *Schedule {
 	n := *old
 	sameTrigger := SameTrigger(&old.Trigger, &def.Trigger)
 	if !sameTrigger {
@@ -67,7 +67,7 @@ func (s legacyRules) redefine(old, def *Schedule, next int64) *Schedule {
 	return &n
 }
 
-func (s legacyRules) pauseSchedule(p *PauseSchedule) Result {
+func (s legacyCommandHandler) pauseSchedule(p *PauseSchedule) Result {
 	old := s.Schedule(p.ID)
 	switch {
 	case old == nil || !p.Paused:
@@ -80,7 +80,7 @@ func (s legacyRules) pauseSchedule(p *PauseSchedule) Result {
 	return Result{}
 }
 
-func (s legacyRules) deleteSchedule(d *DeleteSchedule) Result {
+func (s legacyCommandHandler) deleteSchedule(d *DeleteSchedule) Result {
 	old := s.Schedule(d.ID)
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: d.ID}
@@ -97,7 +97,7 @@ func (s legacyRules) deleteSchedule(d *DeleteSchedule) Result {
 }
 
 // leaveSchedule removes a finished run from its schedule's live runs.
-func (s legacyRules) leaveSchedule(r *Run) {
+func (s legacyCommandHandler) leaveSchedule(r *Run) {
 	old := s.scheduleTable.of(r)
 	if old == nil || !slices.Contains(old.Live, r.ID) {
 		return
@@ -114,14 +114,14 @@ func (s legacyRules) leaveSchedule(r *Run) {
 }
 
 // armDelay arms the next tick of a fixed-delay schedule that has no live runs.
-func (s legacyRules) armDelay(n *Schedule) {
+func (s legacyCommandHandler) armDelay(n *Schedule) {
 	n.Next = s.after(n.Trigger.Every)
 	if len(n.Live) > 0 || n.exhausted() || n.Trigger.Until != 0 && n.Next >= n.Trigger.Until {
 		n.Next = 0
 	}
 }
 
-func (s legacyRules) enforceMaxRuns(n *Schedule) {
+func (s legacyCommandHandler) enforceMaxRuns(n *Schedule) {
 	if n.exhausted() {
 		n.Next = 0
 		s.dropWaitingTicks(n, "the schedule had made its last run")
@@ -130,7 +130,7 @@ func (s legacyRules) enforceMaxRuns(n *Schedule) {
 
 // dropWaitingTicks records the outcome of queued and catch-up ticks. Manual
 // starts and backfills keep waiting.
-func (s legacyRules) dropWaitingTicks(n *Schedule, reason string) {
+func (s legacyCommandHandler) dropWaitingTicks(n *Schedule, reason string) {
 	var requested []Wait
 	for _, w := range n.Waiting {
 		if !w.Kind.OfTrigger() {
@@ -147,7 +147,7 @@ func (s legacyRules) dropWaitingTicks(n *Schedule, reason string) {
 }
 
 // abandonTicks drops all waiting starts and overdue ticks of n.
-func (s legacyRules) abandonTicks(n *Schedule, reason string) {
+func (s legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
 	s.dropWaitingTicks(n, reason)
 	n.Waiting = nil
 	if n.Next == 0 {
@@ -166,7 +166,7 @@ func (s legacyRules) abandonTicks(n *Schedule, reason string) {
 
 // recordTick stores a tick's outcome. If there are too many provisional outcomes
 // (n.Loose), the oldest becomes final, whereas format level 1 picks the shortest.
-func (s legacyRules) recordTick(n *Schedule, t Tick) {
+func (s legacyCommandHandler) recordTick(n *Schedule, t Tick) {
 	s.ledger.announce(n, &t)
 	rows := s.ledger.splitLoose(n, t)
 	for _, row := range rows {

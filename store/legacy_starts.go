@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-func (s legacyRules) tick(t *TickCommand) Result {
+func (s legacyCommandHandler) tick(t *TickCommand) Result {
 	old := s.Schedule(t.Schedule)
 	switch {
 	case old == nil:
@@ -42,7 +42,7 @@ func (s legacyRules) tick(t *TickCommand) Result {
 	return Result{}
 }
 
-func (s legacyRules) fire(n *Schedule, t *TickCommand) {
+func (s legacyCommandHandler) fire(n *Schedule, t *TickCommand) {
 	tick := Tick{From: t.Nominal, To: t.Nominal, Reason: t.Reason}
 	switch blocker, verdict := n.mayStart(WaitQueued); {
 	case verdict == startsLater:
@@ -65,7 +65,7 @@ func (s legacyRules) fire(n *Schedule, t *TickCommand) {
 	s.recordTick(n, tick)
 }
 
-func (s legacyRules) runNow(c *RunNow) Result {
+func (s legacyCommandHandler) runNow(c *RunNow) Result {
 	old := s.Schedule(c.Schedule)
 	switch {
 	case old == nil:
@@ -92,7 +92,7 @@ func (s legacyRules) runNow(c *RunNow) Result {
 	return Result{Run: c.Run}
 }
 
-func (s legacyRules) start(c StartCommand) Result {
+func (s legacyCommandHandler) start(c StartCommand) Result {
 	c.Wait = convertLegacyWait(c.Wait)
 	old := s.Schedule(c.Schedule)
 	switch {
@@ -132,7 +132,7 @@ func (s legacyRules) start(c StartCommand) Result {
 	return Result{}
 }
 
-func (s legacyRules) startWaiting(n *Schedule, kind WaitKind, start RunNow) {
+func (s legacyCommandHandler) startWaiting(n *Schedule, kind WaitKind, start RunNow) {
 	t := Tick{From: start.Nominal, To: start.Nominal, Outcome: TickBlocked, Reason: idInUse, Backfill: kind == WaitBackfill}
 	if s.runTable.LiveRun(start.Run) == nil {
 		t.Outcome, t.Run, t.Reason = TickRan, start.Run, waitReasons[kind]
@@ -148,7 +148,7 @@ func (s legacyRules) startWaiting(n *Schedule, kind WaitKind, start RunNow) {
 }
 
 // spawn creates a run of n that is due after delay, and returns its schedule version.
-func (s legacyRules) spawn(n *Schedule, start RunNow, delay int64) (version uint64) {
+func (s legacyCommandHandler) spawn(n *Schedule, start RunNow, delay int64) (version uint64) {
 	r := s.starts.newRun(n, start)
 	r.Due, r.More.Since = s.after(delay), 0
 	if ahead := start.Nominal - s.now(n.Trigger.TickClock()); start.Nominal != 0 && ahead > 0 && ahead <= maxAhead {
@@ -159,7 +159,7 @@ func (s legacyRules) spawn(n *Schedule, start RunNow, delay int64) (version uint
 	return r.More.Version
 }
 
-func (s legacyRules) cancelLive(n *Schedule) {
+func (s legacyCommandHandler) cancelLive(n *Schedule) {
 	for _, id := range n.Live {
 		if r := s.runTable.LiveRun(id); r != nil {
 			s.abort(r, Canceled, OutcomeCanceled, "canceled: a later run of its schedule took its place")

@@ -25,9 +25,9 @@ type Author struct {
 	Filter    string `msg:"fi,omitempty"` // how that operation selected its runs
 }
 
-// authorBody has the generated codec of an Author. The generator uses pointer
+// encodedAuthor has the generated codec of an Author. The generator uses pointer
 // receivers above three fields, but the released methods have value receivers.
-type authorBody struct {
+type encodedAuthor struct {
 	Name      string `msg:"n"`
 	Note      string `msg:"t,omitempty"`
 	From      string `msg:"f,omitempty"`
@@ -36,13 +36,13 @@ type authorBody struct {
 }
 
 // MarshalMsg implements msgp.Marshaler.
-func (a Author) MarshalMsg(b []byte) ([]byte, error) { return (*authorBody)(&a).MarshalMsg(b) }
+func (a Author) MarshalMsg(b []byte) ([]byte, error) { return (*encodedAuthor)(&a).MarshalMsg(b) }
 
 // UnmarshalMsg implements msgp.Unmarshaler.
-func (a *Author) UnmarshalMsg(b []byte) ([]byte, error) { return (*authorBody)(a).UnmarshalMsg(b) }
+func (a *Author) UnmarshalMsg(b []byte) ([]byte, error) { return (*encodedAuthor)(a).UnmarshalMsg(b) }
 
 // Msgsize implements msgp.Sizer.
-func (a Author) Msgsize() int { return (*authorBody)(&a).Msgsize() }
+func (a Author) Msgsize() int { return (*encodedAuthor)(&a).Msgsize() }
 
 // Check validates the name and note. A nil Author is valid.
 func (a *Author) Check() error {

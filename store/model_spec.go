@@ -77,9 +77,9 @@ type Spec struct {
 	raw []byte
 }
 
-// specBody is the encoded form of a Spec's fields. It is a type of its own so
+// encodedSpec is the encoded form of a Spec's fields. It is a type of its own so
 // that a Spec can be written as one opaque, comparable blob.
-type specBody struct {
+type encodedSpec struct {
 	Task            string   `msg:"t"`
 	Queue           string   `msg:"q"`
 	Tenant          string   `msg:"n,omitempty"`
@@ -171,7 +171,7 @@ func (s *Spec) Copy() *Spec {
 
 // Encode returns the canonical encoded form of s, which identifies it.
 func (s *Spec) Encode() []byte {
-	b, err := (*specBody)(s).MarshalMsg(nil)
+	b, err := (*encodedSpec)(s).MarshalMsg(nil)
 	if err != nil {
 		panic("store: encode spec: " + err.Error()) // encoding cannot fail
 	}
@@ -197,7 +197,7 @@ func (s *Spec) UnmarshalMsg(b []byte) ([]byte, error) {
 }
 
 func (s *Spec) decode(raw []byte) error {
-	var body specBody
+	var body encodedSpec
 	if _, err := body.UnmarshalMsg(raw); err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ func (s *Spec) decode(raw []byte) error {
 // Msgsize implements [msgp.Sizer].
 func (s *Spec) Msgsize() int {
 	if s.raw == nil {
-		return msgp.BytesPrefixSize + (*specBody)(s).Msgsize()
+		return msgp.BytesPrefixSize + (*encodedSpec)(s).Msgsize()
 	}
 	return msgp.BytesPrefixSize + len(s.raw)
 }

@@ -39,7 +39,7 @@ type Step struct {
 	Marker         bool      `msg:"wk,omitempty"` // a [StepValue] that records the outcome of a wait rather than work
 	Nested         bool      `msg:"wn,omitempty"` // declared inside an inline step, so a replay may not declare it again
 
-	node *stepNode // nil unless the step is live
+	node *stepGraphNode // nil unless the step is live
 }
 
 // An Adoption records that a [StepUndo] step outlives its parent, which

@@ -7,7 +7,7 @@ import (
 
 // changeRate converts a meter's state from one rate limit to another. The state is
 // discarded if either is unlimited, and always at [Level1].
-func (s *meterTable) changeRate(id KeyID, from, to Rate) {
+func (s *limitUsageTable) changeRate(id KeyID, from, to Rate) {
 	switch m := s.byKey.Get(id); {
 	case m == nil || from == to:
 	case s.AtLevel(Level2) && from.N > 0 && to.N > 0:
@@ -24,7 +24,7 @@ func (s *meterTable) changeRate(id KeyID, from, to Rate) {
 // refill at the new rate. A lower Burst caps them. A higher Burst adds tokens, except
 // those that were spent under an earlier high Burst and have not refilled yet, so
 // alternating between two settings gains nothing.
-func (s *meterTable) carryOver(m *usageMeter, from, to Rate) {
+func (s *limitUsageTable) carryOver(m *limitUsage, from, to Rate) {
 	now := s.meta.Elapsed
 	if m.paidOffAt() <= now {
 		return // other nodes may have evicted it

@@ -2,15 +2,15 @@ package store
 
 import "iter"
 
-// An unblockPredictor predicts the runs that unapplied reports will unblock, so
+// A readyRunPredictor predicts the runs that unapplied reports will unblock, so
 // the leader can lease them in the same entry. It is read-only. If another command
 // invalidates the prediction, Apply rejects the lease.
-type unblockPredictor struct {
+type readyRunPredictor struct {
 	s       *stepIndex
 	yield   func(*Run) bool
-	met     map[*stepNode]int  // finishing needs, by dependent
-	done    map[*stepGroup]int // finishing steps, by group
-	stopped bool               // yield returned false
+	met     map[*stepGraphNode]int   // finishing needs, by dependent
+	done    map[*workflowStepSet]int // finishing steps, by group
+	stopped bool                     // yield returned false
 }
 
 // SetFree yields the runs that the reports are expected to unblock, in release
@@ -21,7 +21,7 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 			return
 		}
 
-		o := unblockPredictor{s: s, yield: yield}
+		o := readyRunPredictor{s: s, yield: yield}
 		for rep := range reports {
 			r := s.runs.LiveRun(rep.Run)
 			if r == nil || r.Step == nil || r.State != Running || r.Fence != rep.Fence || rep.Outcome != OutcomeSucceeded {
@@ -42,7 +42,7 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 }
 
 // succeeds yields the runs that would be unblocked if step succeeded.
-func (o *unblockPredictor) succeeds(step *Run) {
+func (o *readyRunPredictor) succeeds(step *Run) {
 	for _, other := range step.Step.node.dependents {
 		if other.open == 0 {
 			continue // no longer waiting

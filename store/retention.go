@@ -26,7 +26,7 @@ func (k *Keep) Has(r *Run) bool {
 // Pinned reports whether a segment is exempt from pruning because at least half of
 // its rows are steps of live workflows. It may scan all live workflows.
 func (s *State) Pinned(key SegmentKey) bool {
-	seg := s.segmentTable.segments[key]
+	seg := s.historySegmentTable.segments[key]
 	if key.Kind != RunSegment || seg == nil || 2*seg.Steps < seg.Rows {
 		return false
 	}

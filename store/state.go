@@ -17,17 +17,17 @@ import (
 type State struct {
 	// Each component depends only on those listed before it.
 
-	*base
+	*sharedState
 
 	// Tables hold records and indexes, and add their changes to the next flush.
 	// Their query methods are promoted to State.
 
-	*segmentTable
+	*historySegmentTable
 	*queueTable
 	*sessionTable
-	*recordTable
+	*documentTable
 	*runTable
-	*uniqueTable
+	*uniqueKeyTable
 	*stepIndex
 	*calendarTable
 	*scheduleTable
@@ -35,32 +35,32 @@ type State struct {
 	// Rules apply commands to the tables.
 
 	audit         *auditLog
-	ledger        *tickLedger
-	scheduleRules *scheduleRules
-	finisher      *finisher
-	enqueuer      *enqueuer
-	steps         *stepRules
-	attempts      *attemptRules
-	starts        *startRules
+	ledger        *tickOutcomeRecorder
+	scheduleRules *scheduleCommandHandler
+	finisher      *runFinalizer
+	enqueuer      *enqueueCommandHandler
+	steps         *stepCommandHandler
+	attempts      *attemptCommandHandler
+	starts        *scheduledRunCreator
 }
 
 // NewState returns an empty state at log index 0.
 func NewState() *State {
-	b := newBase()
-	s := &State{base: b, segmentTable: newSegmentTable(b), queueTable: newQueueTable(b), recordTable: newRecordTable(b), calendarTable: newCalendarTable(b), scheduleTable: newScheduleTable(b)}
+	b := newSharedState()
+	s := &State{sharedState: b, historySegmentTable: newHistorySegmentTable(b), queueTable: newQueueTable(b), documentTable: newDocumentTable(b), calendarTable: newCalendarTable(b), scheduleTable: newScheduleTable(b)}
 	s.sessionTable = newSessionTable(b, s.queueTable)
 	s.runTable = newRunTable(b, s.queueTable)
-	s.uniqueTable = newUniqueTable(b, s.runTable)
+	s.uniqueKeyTable = newUniqueKeyTable(b, s.runTable)
 	s.stepIndex = newStepIndex(s.runTable)
 
-	s.audit = &auditLog{base: b}
-	s.ledger = &tickLedger{b, s.segmentTable}
-	s.scheduleRules = &scheduleRules{b, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.ledger}
-	s.finisher = &finisher{base: b, history: s.segmentTable, runs: s.runTable, uniques: s.uniqueTable, stepIndex: s.stepIndex, scheduleRules: s.scheduleRules}
-	s.enqueuer = &enqueuer{b, s.segmentTable, s.sessionTable, s.runTable, s.uniqueTable, s.stepIndex, s.scheduleTable, s.scheduleRules, s.finisher}
-	s.steps = &stepRules{b, s.sessionTable, s.runTable, s.stepIndex, s.finisher, s.enqueuer}
-	s.attempts = &attemptRules{b, s.queueTable, s.sessionTable, s.runTable, s.scheduleTable, s.finisher, s.steps}
-	s.starts = &startRules{b, s.runTable, s.calendarTable, s.scheduleTable, s.ledger, s.scheduleRules, s.finisher}
+	s.audit = &auditLog{sharedState: b}
+	s.ledger = &tickOutcomeRecorder{b, s.historySegmentTable}
+	s.scheduleRules = &scheduleCommandHandler{b, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.ledger}
+	s.finisher = &runFinalizer{sharedState: b, history: s.historySegmentTable, runs: s.runTable, uniques: s.uniqueKeyTable, stepIndex: s.stepIndex, scheduleRules: s.scheduleRules}
+	s.enqueuer = &enqueueCommandHandler{b, s.historySegmentTable, s.sessionTable, s.runTable, s.uniqueKeyTable, s.stepIndex, s.scheduleTable, s.scheduleRules, s.finisher}
+	s.steps = &stepCommandHandler{b, s.sessionTable, s.runTable, s.stepIndex, s.finisher, s.enqueuer}
+	s.attempts = &attemptCommandHandler{b, s.queueTable, s.sessionTable, s.runTable, s.scheduleTable, s.finisher, s.steps}
+	s.starts = &scheduledRunCreator{b, s.runTable, s.calendarTable, s.scheduleTable, s.ledger, s.scheduleRules, s.finisher}
 	return s
 }
 
@@ -78,7 +78,7 @@ func (s *State) Load(img *Image) error {
 	s.dirty.Meta.Index = img.Meta.Index
 	s.scheduleTable.byID = make(map[string]*scheduleEntry, img.NumSchedules)
 
-	var pack schedulePacker
+	var pack scheduleEncoder
 	var arrivals []*Arrivals
 	if err := img.Arrivals(func(a *Arrivals) error { arrivals = append(arrivals, a); return nil }); err != nil {
 		return err
@@ -91,22 +91,22 @@ func (s *State) Load(img *Image) error {
 		s.loadRuns(img),
 		img.Schedules(func(row []byte) error { return s.scheduleTable.load(row, &pack) }),
 		img.Sessions(func(rec *Session) error { s.sessionTable.load(rec); return nil }),
-		img.Uniques(func(u *Unique) error { s.uniqueTable.load(u); return nil }),
+		img.Uniques(func(u *Unique) error { s.uniqueKeyTable.load(u); return nil }),
 		img.Calendars(func(c *Calendar) error { s.calendarTable.byName[c.Name] = c; return nil }),
 		img.Records(func(r *Record) error {
 			if r.Space == KeyBreakerSpace {
 				return s.queueTable.loadKeyBreaker(r)
 			}
 			if !s.audit.load(r) {
-				s.recordTable.load(r)
+				s.documentTable.load(r)
 			}
 			return nil
 		}),
 		img.Tasks(func(name string) error { s.sessionTable.tasks[name] = struct{}{}; return nil }),
-		img.Segments(func(seg *Segment) error { s.segmentTable.load(seg); return nil }),
+		img.Segments(func(seg *Segment) error { s.historySegmentTable.load(seg); return nil }),
 	)
 
-	s.segmentTable.reorder()
+	s.historySegmentTable.reorder()
 	s.stepIndex.load()
 	s.audit.sort()
 	s.admissionStale = s.admissionQueues > 0
@@ -120,7 +120,7 @@ func (s *State) loadRuns(img *Image) error {
 		runs = img.ScanRuns
 	}
 	return runs(func(r *Run) error {
-		s.uniqueTable.loadRun(r)
+		s.uniqueKeyTable.loadRun(r)
 		return s.runTable.load(r, reused)
 	})
 }

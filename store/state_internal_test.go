@@ -8,7 +8,7 @@ import (
 )
 
 func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
-	h := newSegmentTable(newBase())
+	h := newHistorySegmentTable(newSharedState())
 	first := h.addRow(RunSegment, 7, 100)
 	h.segments[first].Rows = SegmentRows
 
@@ -25,7 +25,7 @@ func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
 
 // Retained steps count with their own size, not the segment's average.
 func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
-	h := newSegmentTable(newBase())
+	h := newHistorySegmentTable(newSharedState())
 	id := NewRunID(time.UnixMilli(7*3_600_000), [10]byte{1})
 	step := &Run{ID: id, Step: &Step{Parent: id, Name: "a"}, More: &RunMore{Result: make([]byte, 10_000)}}
 	other := &Run{ID: id, Input: make([]byte, 100)}
@@ -55,7 +55,7 @@ func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
 
 func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	h := newSegmentTable(newBase())
+	h := newHistorySegmentTable(newSharedState())
 	step := &Run{Step: &Step{Name: "a"}}
 	for range 3000 {
 		h.meta.Elapsed += rng.Int64N(3)
@@ -95,10 +95,10 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 	hour := func(n byte) *Run {
 		return &Run{ID: RunID{15: n}, Spec: &Spec{Task: "order", Queue: "q"}, State: Failed, More: &RunMore{Steps: &Steps{Added: 1}}}
 	}
-	first := s.segmentTable.addRun(&Run{ID: RunID{15: 9}, Step: &Step{Parent: RunID{15: 1}, Name: "charge"}})
-	s.segmentTable.segments[first].Rows = SegmentRows
+	first := s.historySegmentTable.addRun(&Run{ID: RunID{15: 9}, Step: &Step{Parent: RunID{15: 1}, Name: "charge"}})
+	s.historySegmentTable.segments[first].Rows = SegmentRows
 	lost := hour(1)
-	second := s.segmentTable.addRun(lost)
+	second := s.historySegmentTable.addRun(lost)
 
 	retry := func(r *Run, at SegmentKey) Code {
 		return s.enqueuer.mayRevive(&RunCommand{ID: r.ID, Row: r, Segment: at}).Code
@@ -106,7 +106,7 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 	if got := retry(lost, second); got != OK {
 		t.Errorf("complete history: got code %d, want OK", got)
 	}
-	s.segmentTable.drop(s.segmentTable.segments[first], map[RunID]struct{}{{15: 2}: {}}, 1)
+	s.historySegmentTable.drop(s.historySegmentTable.segments[first], map[RunID]struct{}{{15: 2}: {}}, 1)
 	if got := retry(lost, second); got != CodeOver {
 		t.Errorf("pruned step: got code %d, want CodeOver", got)
 	}
@@ -114,13 +114,13 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 		t.Errorf("the row was dropped since it was read: got code %d, want CodeOutdated", got)
 	}
 	long := hour(2)
-	if got := retry(long, s.segmentTable.addRun(long)); got != OK {
+	if got := retry(long, s.historySegmentTable.addRun(long)); got != OK {
 		t.Errorf("workflow live during the prune: got code %d, want OK", got)
 	}
 }
 
 func TestQueueTable_OrdersResumingRunsByFence(t *testing.T) {
-	q := newQueueTable(newBase())
+	q := newQueueTable(newSharedState())
 	for _, fence := range []uint64{5, 3, 9} {
 		q.count(&Run{ID: RunID{byte(fence)}, Spec: &Spec{Queue: "mail"}, State: Running, Place: PlaceResuming, Fence: fence}, +1)
 	}
@@ -138,8 +138,8 @@ func TestQueueTable_OrdersResumingRunsByFence(t *testing.T) {
 }
 
 func TestLedger_GivesTickOneOutcome(t *testing.T) {
-	b := newBase()
-	l := &tickLedger{b, newSegmentTable(b)}
+	b := newSharedState()
+	l := &tickOutcomeRecorder{b, newHistorySegmentTable(b)}
 	sc := &Schedule{ID: "report", Number: 1}
 
 	l.record(sc, Tick{From: 10, To: 20, Outcome: TickMissed})
@@ -183,7 +183,7 @@ func TestRetryNow_RejectionChangesNothing(t *testing.T) {
 	s := NewState()
 	spec := &Spec{Task: "bill", Queue: "mail"}
 	holder := &Run{ID: RunID{1}, Spec: spec, More: &RunMore{Unique: "march"}}
-	s.uniqueTable.hold(holder)
+	s.uniqueKeyTable.hold(holder)
 	s.runTable.publish(nil, holder, EventEnqueued)
 
 	row := &Run{ID: RunID{2}, Spec: spec, State: Failed, More: &RunMore{Unique: "march", Steps: &Steps{Added: 1}}}
@@ -203,7 +203,7 @@ func TestAddSteps_SuspendedChildrenAreNotBlocked(t *testing.T) {
 	for n := range maxBlocked {
 		id := RunID{2, byte(n >> 16), byte(n >> 8), byte(n)}
 		step := &Run{
-			ID: id, State: Scheduled, Due: Never, Step: &Step{Parent: run.ID, node: &stepNode{run: id, open: 1}},
+			ID: id, State: Scheduled, Due: Never, Step: &Step{Parent: run.ID, node: &stepGraphNode{run: id, open: 1}},
 			More: &RunMore{Steps: &Steps{Added: 1, Awaits: []RunID{{3}}}},
 		}
 		s.runTable.decoded[id] = step

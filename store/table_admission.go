@@ -36,7 +36,7 @@ type AdmissionCounts struct {
 type admissionEntry struct {
 	queue  *queueState // nil if the run is exempt
 	key    KeyID
-	order  orderEntry
+	order  runSortKey
 	active bool
 }
 
@@ -260,7 +260,7 @@ func (s *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
 	k, own := s.admission.keys.get(r.KeyID()), orderOf(r)
 	rest := s.admission.keys.rest[k.hash]
 	if k.first != own {
-		at, _ := slices.BinarySearchFunc(rest, own, orderEntry.compare)
+		at, _ := slices.BinarySearchFunc(rest, own, runSortKey.compare)
 		ahead = 1 + at
 	}
 	if k.active == 0 || s.LiveRun(k.first.id).active() {
@@ -268,7 +268,7 @@ func (s *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
 	}
 
 	// It continued as new, or started before the queue was ordered.
-	active := rest[slices.IndexFunc(rest, func(e orderEntry) bool { return s.LiveRun(e.id).active() })]
+	active := rest[slices.IndexFunc(rest, func(e runSortKey) bool { return s.LiveRun(e.id).active() })]
 	if active.compare(own) > 0 {
 		ahead++
 	}

@@ -11,44 +11,44 @@ import (
 // pointer for the garbage collector to follow.
 type keyIndex struct {
 	seeds [2]maphash.Seed
-	heads map[keyHash]keyHead
-	rest  map[keyHash][]orderEntry // the runs after the first, sorted
+	heads map[keyHash]keyStateHeader
+	rest  map[keyHash][]runSortKey // the runs after the first, sorted
 }
 
 // A keyHash identifies a key. With 128 randomly seeded bits, a collision is less
 // likely than one between run IDs.
 type keyHash [2]uint64
 
-// A keyHead is the fixed-size part of a key's state.
-type keyHead struct {
-	first  orderEntry // zero if length is 0
+// A keyStateHeader is the fixed-size part of a key's state.
+type keyStateHeader struct {
+	first  runSortKey // zero if length is 0
 	length int32      // ordered runs, including active ones
 	active int32
 }
 
-// An indexedKey is a copy of a key's state. Store changes with [keyIndex.put].
-type indexedKey struct {
-	keyHead
+// A keyIndexEntry is a copy of a key's state. Store changes with [keyIndex.put].
+type keyIndexEntry struct {
+	keyStateHeader
 	hash keyHash
 }
 
-// An orderEntry is a run's sort key among the runs of an ordered key.
-type orderEntry struct {
+// A runSortKey is a run's sort key among the runs of an ordered key.
+type runSortKey struct {
 	position int64
 	id       RunID
 }
 
-func (e orderEntry) compare(o orderEntry) int {
+func (e runSortKey) compare(o runSortKey) int {
 	return cmp.Or(cmp.Compare(e.position, o.position), e.id.Compare(o.id))
 }
 
 // orderOf returns a run's sort key. Creation time and ID nearly always follow the
 // log order, so a position is stored only where they do not.
-func orderOf(r *Run) orderEntry {
+func orderOf(r *Run) runSortKey {
 	if r.More != nil {
-		return orderEntry{r.Created + r.More.OrderOffset, r.ID}
+		return runSortKey{r.Created + r.More.OrderOffset, r.ID}
 	}
-	return orderEntry{r.Created, r.ID}
+	return runSortKey{r.Created, r.ID}
 }
 
 // setPosition modifies r in place.
@@ -60,19 +60,19 @@ func (r *Run) setPosition(position int64) {
 }
 
 func newKeyIndex() keyIndex {
-	return keyIndex{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, make(map[keyHash]keyHead), make(map[keyHash][]orderEntry)}
+	return keyIndex{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, make(map[keyHash]keyStateHeader), make(map[keyHash][]runSortKey)}
 }
 
-func (x *keyIndex) get(key KeyID) indexedKey {
+func (x *keyIndex) get(key KeyID) keyIndexEntry {
 	hash := keyHash{maphash.Comparable(x.seeds[0], key), maphash.Comparable(x.seeds[1], key)}
-	return indexedKey{x.heads[hash], hash}
+	return keyIndexEntry{x.heads[hash], hash}
 }
 
-func (x *keyIndex) put(k *indexedKey) {
+func (x *keyIndex) put(k *keyIndexEntry) {
 	if k.length == 0 && k.active == 0 {
 		delete(x.heads, k.hash)
 	} else {
-		x.heads[k.hash] = k.keyHead
+		x.heads[k.hash] = k.keyStateHeader
 	}
 }
 
@@ -83,7 +83,7 @@ func (x *keyIndex) isNext(key KeyID, run RunID) bool {
 }
 
 // push appends e and returns it, with a higher position if it did not sort last.
-func (x *keyIndex) push(k *indexedKey, e orderEntry) orderEntry {
+func (x *keyIndex) push(k *keyIndexEntry, e runSortKey) runSortKey {
 	if k.length++; k.length == 1 {
 		k.first = e
 		return e
@@ -100,9 +100,9 @@ func (x *keyIndex) push(k *indexedKey, e orderEntry) orderEntry {
 }
 
 // remove removes e, in time proportional to its distance from the nearer end.
-func (x *keyIndex) remove(k *indexedKey, e orderEntry) {
+func (x *keyIndex) remove(k *keyIndexEntry, e runSortKey) {
 	if k.length--; k.length == 0 {
-		k.first = orderEntry{}
+		k.first = runSortKey{}
 		return
 	}
 
@@ -110,7 +110,7 @@ func (x *keyIndex) remove(k *indexedKey, e orderEntry) {
 	if k.first == e {
 		k.first = rest[0]
 	} else {
-		at, _ = slices.BinarySearchFunc(rest, e, orderEntry.compare)
+		at, _ = slices.BinarySearchFunc(rest, e, runSortKey.compare)
 	}
 	switch {
 	case len(rest) == 1:

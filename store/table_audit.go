@@ -8,13 +8,13 @@ import (
 	"sort"
 )
 
-// An auditClass is a group of audit rows with its own retention limit, so that
+// An auditRetentionClass is a group of audit rows with its own retention limit, so that
 // neither a busy application nor a denied user can evict operators' changes.
-type auditClass int
+type auditRetentionClass int
 
 const (
-	auditChanges auditClass = iota // at level 1, all rows
-	auditRoutine                   // see [Command.isRoutine]
+	auditChanges auditRetentionClass = iota // at level 1, all rows
+	auditRoutine                            // see [Command.isRoutine]
 	auditDenials
 )
 
@@ -33,7 +33,7 @@ const (
 
 // auditLog records who changed what.
 type auditLog struct {
-	*base
+	*sharedState
 	rows [len(auditSpaces)][]*Record // by class, oldest first, at most MaxChanges each
 }
 
@@ -154,13 +154,13 @@ func (s *auditLog) addLevel1(n Change) {
 }
 
 // absorb merges the earlier audit record at index i into n, and deletes it.
-func (s *auditLog) absorb(class auditClass, n, earlier *Change, i int) {
+func (s *auditLog) absorb(class auditRetentionClass, n, earlier *Change, i int) {
 	n.Target, n.Detail, n.At, n.Until, n.Count = earlier.Target, earlier.Detail, earlier.At, n.At, earlier.Count+n.Count
 	s.dirty.Records[s.rows[class][i].ID()] = nil
 	s.rows[class] = slices.Delete(s.rows[class], i, i+1)
 }
 
-func (s *auditLog) append(class auditClass, n *Change) {
+func (s *auditLog) append(class auditRetentionClass, n *Change) {
 	data, err := n.MarshalMsg(nil)
 	if err != nil {
 		panic("store: encode change: " + err.Error()) // no field can fail to encode

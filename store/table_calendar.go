@@ -9,12 +9,12 @@ import (
 
 // calendarTable holds the named sets of times that triggers exclude.
 type calendarTable struct {
-	*base
+	*sharedState
 	byName map[string]*Calendar
 }
 
-func newCalendarTable(b *base) *calendarTable {
-	return &calendarTable{base: b, byName: make(map[string]*Calendar)}
+func newCalendarTable(b *sharedState) *calendarTable {
+	return &calendarTable{sharedState: b, byName: make(map[string]*Calendar)}
 }
 
 // put sets or deletes a calendar. Deletion fails if any schedule uses it.

@@ -9,18 +9,18 @@ import (
 // garbage collector does not scan it.
 type debounceIndex struct {
 	seeds [2]maphash.Seed
-	byKey map[debounceHash]debouncedRuns
+	byKey map[debounceKeyHash]debouncedRuns
 }
 
-// A debounceHash identifies a debounce key within its task, queue and tenant. With
+// A debounceKeyHash identifies a debounce key within its task, queue and tenant. With
 // 128 randomly seeded bits, collisions are negligible.
-type debounceHash [2]uint64
+type debounceKeyHash [2]uint64
 
 // debouncedRuns are the live runs of a debounce key. Absent ones are zero.
 type debouncedRuns struct{ current, followUp RunID }
 
 func newDebounceIndex() debounceIndex {
-	return debounceIndex{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, make(map[debounceHash]debouncedRuns)}
+	return debounceIndex{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, make(map[debounceKeyHash]debouncedRuns)}
 }
 
 // appendDebounceKey appends the fully scoped form of key, which equals no [uniqueKey].
@@ -31,9 +31,9 @@ func appendDebounceKey(b []byte, spec *Spec, key string) []byte {
 	return append(b, key...)
 }
 
-func (x *debounceIndex) hash(spec *Spec, key string) debounceHash {
+func (x *debounceIndex) hash(spec *Spec, key string) debounceKeyHash {
 	b := appendDebounceKey(make([]byte, 0, 128), spec, key)
-	return debounceHash{maphash.Bytes(x.seeds[0], b), maphash.Bytes(x.seeds[1], b)}
+	return debounceKeyHash{maphash.Bytes(x.seeds[0], b), maphash.Bytes(x.seeds[1], b)}
 }
 
 func (x *debounceIndex) get(spec *Spec, key string) debouncedRuns { return x.byKey[x.hash(spec, key)] }
@@ -99,13 +99,13 @@ func watermarkOf(id RunID) RunID {
 }
 
 // belowWatermark reports whether the relayed call n, or a later one, was applied.
-func (s *uniqueTable) belowWatermark(spec *Spec, n *NewRun) bool {
+func (s *uniqueKeyTable) belowWatermark(spec *Spec, n *NewRun) bool {
 	u := s.byKey[string(appendDebounceKey(nil, spec, n.Debounce.Key))]
 	return u != nil && watermarkOf(n.ID).Compare(u.Holder) <= 0
 }
 
 // raiseWatermark records that the relayed call n was applied.
-func (s *uniqueTable) raiseWatermark(spec *Spec, n *NewRun) {
+func (s *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
 	if s.belowWatermark(spec, n) || n.ID.Time().After(time.Unix(0, s.meta.Wall+maxCallSkew)) {
 		return
 	}

@@ -5,46 +5,46 @@ import (
 	"slices"
 )
 
-// meterTable tracks usage against per-key concurrency limits and rate limits.
+// limitUsageTable tracks usage against per-key concurrency limits and rate limits.
 //
 // An idle meter is equivalent to none. A key's meter is evicted when its last run
 // ends, if possible; the rest are swept whenever the table has doubled.
-type meterTable struct {
-	*base
-	byKey   KeyMap[usageMeter, *usageMeter] // queues, tenants and call quotas set only KeyID.Queue
-	changed []*usageMeter                   // changed since the last flush
+type limitUsageTable struct {
+	*sharedState
+	byKey   KeyMap[limitUsage, *limitUsage] // queues, tenants and call quotas set only KeyID.Queue
+	changed []*limitUsage                   // changed since the last flush
 	sweepAt int                             // size that triggers the next sweep
 
 	last struct { // caches the last lookup
 		spec  *Spec
 		key   string
-		byKey *usageMeter
+		byKey *limitUsage
 	}
 }
 
-type usageMeter struct {
+type limitUsage struct {
 	Keyed
 	busy       uint32 // runs holding a permit for the key
-	changedPos uint32 // 1 + index in meterTable.changed, or 0
+	changedPos uint32 // 1 + index in limitUsageTable.changed, or 0
 	next       int64  // see [Rate.Opens]
 	excess     int64  // see [Rated].Excess
 	stored     bool   // may have a stored row
 }
 
 // paidOffAt returns when past starts stop counting under any Burst, in ns elapsed.
-func (m *usageMeter) paidOffAt() int64 { return saturatingAdd(m.next, m.excess) }
+func (m *limitUsage) paidOffAt() int64 { return saturatingAdd(m.next, m.excess) }
 
-func (m *usageMeter) row() *Rated { return &Rated{m.Name(), m.next, m.excess} }
+func (m *limitUsage) row() *Rated { return &Rated{m.Name(), m.next, m.excess} }
 
 // minSweepSize is the size up to which the table is never swept.
 const minSweepSize = 4096
 
-func newMeterTable(b *base) meterTable { return meterTable{base: b} }
+func newLimitUsageTable(b *sharedState) limitUsageTable { return limitUsageTable{sharedState: b} }
 
-func (s *meterTable) ensure(id KeyID) *usageMeter { return s.byKey.At(s.byKey.Hash(id), id) }
+func (s *limitUsageTable) ensure(id KeyID) *limitUsage { return s.byKey.At(s.byKey.Hash(id), id) }
 
 // ofRun returns the usage counters of a run's concurrency key.
-func (s *meterTable) ofRun(r *Run) *usageMeter {
+func (s *limitUsageTable) ofRun(r *Run) *limitUsage {
 	if s.last.byKey == nil || s.last.key != r.Key || s.last.spec != r.Spec {
 		s.last.spec, s.last.key, s.last.byKey = r.Spec, r.Key, s.byKey.At(r.hash, r.KeyID())
 	}
@@ -52,10 +52,10 @@ func (s *meterTable) ofRun(r *Run) *usageMeter {
 }
 
 // acquire takes a concurrency permit for r's key.
-func (s *meterTable) acquire(r *Run) { s.ofRun(r).busy++ }
+func (s *limitUsageTable) acquire(r *Run) { s.ofRun(r).busy++ }
 
 // release returns the permit for r's key and evicts the meter if it is idle.
-func (s *meterTable) release(r *Run) {
+func (s *limitUsageTable) release(r *Run) {
 	m := s.ofRun(r)
 	if m.busy--; s.idle(m) {
 		s.evict(m)
@@ -64,13 +64,13 @@ func (s *meterTable) release(r *Run) {
 
 // idle reports whether m holds no permits and no pending rate limit state. State
 // that expired only through an unconfirmed clock jump still counts as pending.
-func (s *meterTable) idle(m *usageMeter) bool { return m.busy == 0 && s.rateExpired(m) }
+func (s *limitUsageTable) idle(m *limitUsage) bool { return m.busy == 0 && s.rateExpired(m) }
 
-func (s *meterTable) rateExpired(m *usageMeter) bool {
+func (s *limitUsageTable) rateExpired(m *limitUsage) bool {
 	return s.passed(m.next) && (m.excess == 0 || s.passed(m.paidOffAt()))
 }
 
-func (s *meterTable) evict(m *usageMeter) {
+func (s *limitUsageTable) evict(m *limitUsage) {
 	if m.stored {
 		s.dirty.Paces[m.Name()] = nil
 	}
@@ -87,12 +87,12 @@ func (s *meterTable) evict(m *usageMeter) {
 }
 
 // allows reports whether the rate limit permits a run of the given cost to start now.
-func (s *meterTable) allows(r Rate, m *usageMeter, cost uint32) bool {
+func (s *limitUsageTable) allows(r Rate, m *limitUsage, cost uint32) bool {
 	return m.next <= s.meta.Elapsed || r.OpensFor(m.next, cost) <= s.meta.Elapsed
 }
 
 // charge counts one start against the rate limit r.
-func (s *meterTable) charge(r Rate, m *usageMeter) {
+func (s *limitUsageTable) charge(r Rate, m *limitUsage) {
 	if unused := s.meta.Elapsed - m.next; unused > 0 {
 		m.excess = max(m.excess-unused, 0)
 	}
@@ -101,27 +101,27 @@ func (s *meterTable) charge(r Rate, m *usageMeter) {
 
 // refund undoes one charge, unless m's rate state has expired, in which case other
 // nodes may already have evicted the meter.
-func (s *meterTable) refund(r Rate, m *usageMeter) {
+func (s *limitUsageTable) refund(r Rate, m *limitUsage) {
 	if !s.passed(m.next) {
 		s.set(m, r.Undo(m.next))
 	}
 }
 
-func (s *meterTable) set(m *usageMeter, next int64) {
+func (s *limitUsageTable) set(m *limitUsage, next int64) {
 	if m.next = next; m.changedPos == 0 {
 		s.changed = append(s.changed, m)
 		m.changedPos = uint32(len(s.changed))
 	}
 }
 
-func (s *meterTable) load(r *Rated) {
+func (s *limitUsageTable) load(r *Rated) {
 	m := s.ensure(KeyNamed(r.Key))
 	m.next, m.excess, m.stored = r.Next, r.Excess, true
 }
 
 // addToFlush adds the changed rate limit states to f. Expired states are deleted
 // instead, so that a later clock correction cannot make them apply again.
-func (s *meterTable) addToFlush(f *Flush) {
+func (s *limitUsageTable) addToFlush(f *Flush) {
 	for _, m := range s.changed {
 		m.changedPos = 0
 		switch {
@@ -138,7 +138,7 @@ func (s *meterTable) addToFlush(f *Flush) {
 }
 
 // sweep deletes the counters of idle keys each time the table has doubled in size.
-func (s *meterTable) sweep() {
+func (s *limitUsageTable) sweep() {
 	if s.byKey.Len() <= max(s.sweepAt, minSweepSize) {
 		return
 	}
@@ -151,7 +151,7 @@ func (s *meterTable) sweep() {
 }
 
 // ahead returns the unexpired rate limit states, sorted by key.
-func (s *meterTable) ahead() (list []*Rated) {
+func (s *limitUsageTable) ahead() (list []*Rated) {
 	for m := range s.byKey.All() {
 		if m.paidOffAt() > s.meta.Elapsed {
 			list = append(list, m.row())
@@ -161,7 +161,7 @@ func (s *meterTable) ahead() (list []*Rated) {
 	return list
 }
 
-func (s *meterTable) correctLeap(c *clockJumpAdjuster) {
+func (s *limitUsageTable) correctLeap(c *clockJumpAdjuster) {
 	for m := range s.byKey.All() { // order does not matter
 		if right := c.shift(m.next, false); right != m.next {
 			s.set(m, right)

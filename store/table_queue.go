@@ -11,11 +11,11 @@ import (
 // queueTable holds the configuration and run counts of queues and tenants. Every
 // change to a live run passes through [queueTable.count].
 type queueTable struct {
-	*base
+	*sharedState
 	byName map[string]*queueState
-	freed  []*queueState // may have free permits for [attemptRules.resume]; empty between commands
+	freed  []*queueState // may have free permits for [attemptCommandHandler.resume]; empty between commands
 
-	meters    meterTable
+	meters    limitUsageTable
 	resources resourceUsage
 	slots     uint64 // see Slots
 
@@ -42,7 +42,7 @@ type queueState struct {
 	Queue
 	effective *Queue      // a tenant's cached [queueTable.limits]
 	revision  int         // revision at which effective was computed
-	starts    *usageMeter // see [queueTable.meter]
+	starts    *limitUsage // see [queueTable.meter]
 	waiting   int
 	dequeued  uint64 // departures from the pending state since the process started
 	leased    int
@@ -60,8 +60,8 @@ type resumingRun struct {
 	run   RunID
 }
 
-func newQueueTable(b *base) *queueTable {
-	s := &queueTable{base: b, byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage), meters: newMeterTable(b)}
+func newQueueTable(b *sharedState) *queueTable {
+	s := &queueTable{sharedState: b, byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage), meters: newLimitUsageTable(b)}
 	s.any = s.ensure(TenantQueue(AnyTenant))
 	return s
 }
@@ -115,7 +115,7 @@ func (s *queueTable) fits(in queueAndTenant, r *Run) bool {
 }
 
 // meter returns the cached rate meter of a queue or tenant.
-func (s *queueTable) meter(q *queueState) *usageMeter {
+func (s *queueTable) meter(q *queueState) *limitUsage {
 	if id := (KeyID{Queue: q.Name}); q.starts == nil || q.starts.KeyID != id { // evicted
 		q.starts = s.meters.ensure(id)
 	}
@@ -162,7 +162,7 @@ func (s *queueTable) refundStart(r *Run) { s.eachRate(r, s.meters.refund) }
 func costsOf(r *Run) [2]uint32 { return [2]uint32{r.Spec.Cost, 1} }
 
 // eachRate calls f for each rate limit that applies to r, scaled by its cost.
-func (s *queueTable) eachRate(r *Run, f func(Rate, *usageMeter)) {
+func (s *queueTable) eachRate(r *Run, f func(Rate, *limitUsage)) {
 	in := s.of(r.Spec)
 	for i, q := range in {
 		if rate := s.limits(q).Rate; rate.N > 0 {

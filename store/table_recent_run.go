@@ -16,7 +16,7 @@ import (
 // Runs are stored in pages, oldest first, so a flush writes only the newest. A
 // lookup visits the pages newer than the command's index, usually one.
 type recentRuns struct {
-	*base
+	*sharedState
 	pages []*recentRunPage
 }
 

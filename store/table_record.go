@@ -9,18 +9,18 @@ import (
 	"unicode"
 )
 
-// recordTable holds the small documents that tools store in the cluster.
-type recordTable struct {
-	*base
+// documentTable holds the small documents that tools store in the cluster.
+type documentTable struct {
+	*sharedState
 	byID  map[string]*Record // tool records
 	bytes int                // total size of byID
 }
 
-func newRecordTable(b *base) *recordTable {
-	return &recordTable{base: b, byID: make(map[string]*Record)}
+func newDocumentTable(b *sharedState) *documentTable {
+	return &documentTable{sharedState: b, byID: make(map[string]*Record)}
 }
 
-func (s *recordTable) put(p *PutRecord) Result {
+func (s *documentTable) put(p *PutRecord) Result {
 	n := p.Record
 	if n.Space == "" || n.Key == "" {
 		return Result{Code: CodeInvalid, Text: "a record needs a space and a key"}
@@ -53,7 +53,7 @@ func (s *recordTable) put(p *PutRecord) Result {
 	return Result{N: n.Version}
 }
 
-func (s *recordTable) set(id string, r *Record) {
+func (s *documentTable) set(id string, r *Record) {
 	if r == nil {
 		delete(s.byID, id)
 	} else {
@@ -62,7 +62,7 @@ func (s *recordTable) set(id string, r *Record) {
 	s.dirty.Records[id] = r
 }
 
-func (s *recordTable) load(r *Record) {
+func (s *documentTable) load(r *Record) {
 	s.byID[r.ID()] = r
 	s.bytes += r.size()
 }
@@ -76,9 +76,9 @@ func (s *State) sortedRecords() []*Record {
 }
 
 // Record returns a record, or nil.
-func (s *recordTable) Record(space, key string) *Record {
+func (s *documentTable) Record(space, key string) *Record {
 	return s.byID[(&Record{Space: space, Key: key}).ID()]
 }
 
 // Records yields all records except the audit log, in no order.
-func (s *recordTable) Records() iter.Seq[*Record] { return maps.Values(s.byID) }
+func (s *documentTable) Records() iter.Seq[*Record] { return maps.Values(s.byID) }

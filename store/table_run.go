@@ -8,7 +8,7 @@ import (
 // runTable holds the live runs and tracks their rows in the next flush. To change a
 // run, modify a copy and publish it with [runTable.replace].
 type runTable struct {
-	*base
+	*sharedState
 	queues *queueTable
 	recent *recentRuns
 
@@ -28,9 +28,9 @@ type runTable struct {
 	admission  admissionTable
 }
 
-func newRunTable(b *base, q *queueTable) *runTable {
+func newRunTable(b *sharedState, q *queueTable) *runTable {
 	return &runTable{
-		base: b, queues: q, recent: &recentRuns{base: b}, decoded: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
+		sharedState: b, queues: q, recent: &recentRuns{sharedState: b}, decoded: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
 		successors: make(map[RunID]RunID), admission: admissionTable{queues: q, keys: newKeyIndex()},
 	}
 }

@@ -12,12 +12,12 @@ import (
 // collector does not scan them. It is a two-level B-tree ordered by ID. IDs ascend
 // with time, so loading and enqueueing append, and draining frees whole pages.
 type packedRuns struct {
-	pages []*runPage // sorted and disjoint; none is empty
-	buf   []byte     // scratch space of put
+	pages []*packedRunPage // sorted and disjoint; none is empty
+	buf   []byte           // scratch space of put
 }
 
-// A runPage holds up to packedPageRuns runs with consecutive IDs.
-type runPage struct {
+// A packedRunPage holds up to packedPageRuns runs with consecutive IDs.
+type packedRunPage struct {
 	runs    []packedRun // sorted by ID
 	specs   []*Spec
 	extra   []byte // append-only, because unpacked inputs alias it
@@ -38,8 +38,8 @@ type packedRun struct {
 	id           RunID
 	due, created int64
 	input        payloadRef // zero unless the input is evicted
-	extra        uint32     // 1 + offset in runPage.extra, or 0
-	spec         uint16     // index in runPage.specs
+	extra        uint32     // 1 + offset in packedRunPage.extra, or 0
+	spec         uint16     // index in packedRunPage.specs
 	clock        Clock
 }
 
@@ -85,7 +85,7 @@ func (t *packedRuns) put(r *Run) {
 	case found:
 	case len(t.pages) == 0 || at == packedPageRuns && page == len(t.pages)-1:
 		page, at = len(t.pages), 0
-		t.pages = append(t.pages, &runPage{runs: make([]packedRun, 0, packedPageRuns)})
+		t.pages = append(t.pages, &packedRunPage{runs: make([]packedRun, 0, packedPageRuns)})
 	case len(t.pages[page].runs) == packedPageRuns:
 		full := t.pages[page]
 		t.pages = slices.Replace(t.pages, page, page+1, full.copyRange(0, packedPageRuns/2), full.copyRange(packedPageRuns/2, packedPageRuns))
@@ -184,7 +184,7 @@ func (t *packedRuns) appendBefore(ids []RunID, id RunID) []RunID {
 }
 
 // link stores a run's spec and extra fields in the page, and points c to them.
-func (p *runPage) link(c *packedRun, spec *Spec, extra []byte) {
+func (p *packedRunPage) link(c *packedRun, spec *Spec, extra []byte) {
 	at := slices.Index(p.specs, spec)
 	if at < 0 {
 		at, p.specs = len(p.specs), append(p.specs, spec)
@@ -196,7 +196,7 @@ func (p *runPage) link(c *packedRun, spec *Spec, extra []byte) {
 	}
 }
 
-func (p *runPage) extraOf(c *packedRun) []byte {
+func (p *packedRunPage) extraOf(c *packedRun) []byte {
 	if c.extra == 0 {
 		return nil
 	}
@@ -206,8 +206,8 @@ func (p *runPage) extraOf(c *packedRun) []byte {
 }
 
 // copyRange returns a page with the runs in [from, to) and no garbage.
-func (p *runPage) copyRange(from, to int) *runPage {
-	n := &runPage{runs: slices.Clone(p.runs[from:to])}
+func (p *packedRunPage) copyRange(from, to int) *packedRunPage {
+	n := &packedRunPage{runs: slices.Clone(p.runs[from:to])}
 	for i := range n.runs {
 		c := &n.runs[i]
 		n.link(c, p.specs[c.spec], p.extraOf(c))
@@ -216,7 +216,7 @@ func (p *runPage) copyRange(from, to int) *runPage {
 }
 
 // unpack overwrites r with the run at an index.
-func (p *runPage) unpack(at int, r *Run) {
+func (p *packedRunPage) unpack(at int, r *Run) {
 	c := &p.runs[at]
 	*r = Run{}
 	if extra := p.extraOf(c); extra != nil {

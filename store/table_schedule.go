@@ -13,7 +13,7 @@ import (
 // scheduleTable holds the schedules and the tombstones of deleted ones. Idle
 // schedules are kept encoded to save memory; see [scheduleEntry].
 type scheduleTable struct {
-	*base
+	*sharedState
 	byID     map[string]*scheduleEntry
 	deleted  map[string]*Schedule // tombstones by ID
 	silenced map[string]struct{}  // IDs, see [State.Silenced]
@@ -21,8 +21,8 @@ type scheduleTable struct {
 	graph    scheduleGraph
 }
 
-func newScheduleTable(b *base) *scheduleTable {
-	return &scheduleTable{base: b, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), silenced: make(map[string]struct{}), owned: make(map[string]int)}
+func newScheduleTable(b *sharedState) *scheduleTable {
+	return &scheduleTable{sharedState: b, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), silenced: make(map[string]struct{}), owned: make(map[string]int)}
 }
 
 func (s *scheduleTable) publish(sc *Schedule) {
@@ -220,7 +220,7 @@ func (s *scheduleTable) installPacked(f *Flush) {
 }
 
 // load adds a stored row. Idle schedules stay packed and are not decoded.
-func (s *scheduleTable) load(row []byte, p *schedulePacker) error {
+func (s *scheduleTable) load(row []byte, p *scheduleEncoder) error {
 	id, raw, n, fields, err := splitScheduleRow(row)
 	var o scheduleSummary
 	if err == nil {

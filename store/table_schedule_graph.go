@@ -99,7 +99,7 @@ func (c *scheduleGraph) dependents(id string) []string {
 const PathSeparator = "\x00"
 
 // setDependencies indexes n's dependencies, rejecting cycles and duplicates.
-func (s *scheduleRules) setDependencies(n *Schedule) Result {
+func (s *scheduleCommandHandler) setDependencies(n *Schedule) Result {
 	after := n.Trigger.After
 	for i := range after {
 		if after[i] == "" || i > 0 && after[i-1] >= after[i] {
@@ -134,7 +134,7 @@ func (s *scheduleTable) Lacks() iter.Seq[Lack] {
 // notifyDependents records a schedule's success in its dependents and arms those
 // whose dependencies have all succeeded. The leader then decides the tick like any
 // other, subject to pauses, overlap and catch-up.
-func (s *scheduleRules) notifyDependents(id string) {
+func (s *scheduleCommandHandler) notifyDependents(id string) {
 	for _, next := range s.schedules.graph.dependents(id) {
 		old := s.schedules.Schedule(next)
 		if old == nil || old.exhausted() || slices.Contains(old.Succeeded, id) {
@@ -157,7 +157,7 @@ func (s *scheduleRules) notifyDependents(id string) {
 
 // inheritSuccesses copies from old the successes of the schedules that n still
 // depends on, and sets n's next tick if all have succeeded.
-func (s *scheduleRules) inheritSuccesses(n, old *Schedule) {
+func (s *scheduleCommandHandler) inheritSuccesses(n, old *Schedule) {
 	for _, id := range old.Succeeded {
 		if slices.Contains(n.Trigger.After, id) {
 			n.Succeeded = append(n.Succeeded, id)
@@ -170,7 +170,7 @@ func (s *scheduleRules) inheritSuccesses(n, old *Schedule) {
 
 // nextAfterAll returns the tick of a schedule whose dependencies have succeeded:
 // the later of now and Trigger.From, or 0 past Trigger.Until.
-func (s *scheduleRules) nextAfterAll(sc *Schedule) int64 {
+func (s *scheduleCommandHandler) nextAfterAll(sc *Schedule) int64 {
 	next, ahead := s.meta.Elapsed, s.meta.Wall-s.meta.Elapsed // From and Until are wall times
 	if from := sc.Trigger.From; from != 0 {
 		next = max(next, from-ahead)

@@ -65,10 +65,10 @@ func (sc *Schedule) mayRearm() bool {
 // limited reports whether an elapsed-clock trigger has wall-clock bounds.
 func (t *Trigger) limited() bool { return t.TickClock() == Elapsed && (t.From != 0 || t.Until != 0) }
 
-// schedulePacker packs schedules, reusing its buffers.
-type schedulePacker struct{ buf, row []byte }
+// scheduleEncoder packs schedules, reusing its buffers.
+type scheduleEncoder struct{ buf, row []byte }
 
-func (p *schedulePacker) pack(sc *Schedule) *scheduleEntry {
+func (p *scheduleEncoder) pack(sc *Schedule) *scheduleEntry {
 	row, err := sc.MarshalMsg(p.buf[:0])
 	if err != nil {
 		panic("store: pack schedule: " + err.Error()) // encoding cannot fail
@@ -81,7 +81,7 @@ func (p *schedulePacker) pack(sc *Schedule) *scheduleEntry {
 	return p.entry(sc.Spec, sc.mayRearm(), sc.Declared != 0, n, fields)
 }
 
-func (p *schedulePacker) entry(spec *Spec, moves, declared bool, n uint32, fields []byte) *scheduleEntry {
+func (p *scheduleEncoder) entry(spec *Spec, moves, declared bool, n uint32, fields []byte) *scheduleEntry {
 	p.row = append(p.row[:0], 0)
 	if moves {
 		p.row[0] |= flagMayRearm
@@ -202,7 +202,7 @@ func (sc *Schedule) idle(m *Meta) bool {
 // their decoded forms. It does not need the state's lock.
 func (f *Flush) Rest() {
 	f.packed = make(map[string]*scheduleEntry)
-	var p schedulePacker
+	var p scheduleEncoder
 	for id, sc := range f.Schedules {
 		if sc != nil && sc.Deleted == 0 && sc.idle(&f.Meta) {
 			f.packed[id] = p.pack(sc)

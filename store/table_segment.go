@@ -8,13 +8,13 @@ import (
 	"slices"
 )
 
-// segmentTable accounts for the history: finished runs by the hour in their ID, and
+// historySegmentTable accounts for the history: finished runs by the hour in their ID, and
 // ticks by day. The rows are in the backend; the counts are replicated so that all
 // nodes prune the same segments.
 //
 // A busy hour or day has several parts, and only the last receives rows.
-type segmentTable struct {
-	*base
+type historySegmentTable struct {
+	*sharedState
 	segments      map[SegmentKey]*Segment
 	parts         map[segmentPeriodKey]uint32 // the part that is being filled
 	dirtySegments map[SegmentKey]struct{}
@@ -30,15 +30,15 @@ type segmentPeriodKey struct {
 	time uint32
 }
 
-func newSegmentTable(b *base) *segmentTable {
-	return &segmentTable{
-		base: b, segments: make(map[SegmentKey]*Segment), parts: make(map[segmentPeriodKey]uint32), dirtySegments: make(map[SegmentKey]struct{}),
+func newHistorySegmentTable(b *sharedState) *historySegmentTable {
+	return &historySegmentTable{
+		sharedState: b, segments: make(map[SegmentKey]*Segment), parts: make(map[segmentPeriodKey]uint32), dirtySegments: make(map[SegmentKey]struct{}),
 		order: list.New(), elements: make(map[SegmentKey]*list.Element),
 	}
 }
 
-// load adds a stored segment. Call [segmentTable.reorder] after the last one.
-func (s *segmentTable) load(seg *Segment) {
+// load adds a stored segment. Call [historySegmentTable.reorder] after the last one.
+func (s *historySegmentTable) load(seg *Segment) {
 	s.segments[seg.Key()] = seg
 	s.count(seg, seg.Rows, seg.Bytes)
 	at := segmentPeriodKey{seg.Kind, seg.Time}
@@ -46,7 +46,7 @@ func (s *segmentTable) load(seg *Segment) {
 }
 
 // reorder sorts the segments by last write.
-func (s *segmentTable) reorder() {
+func (s *historySegmentTable) reorder() {
 	s.order.Init()
 	for _, seg := range slices.SortedFunc(maps.Values(s.segments), func(a, b *Segment) int {
 		return cmp.Or(cmp.Compare(a.Last, b.Last), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
@@ -55,13 +55,13 @@ func (s *segmentTable) reorder() {
 	}
 }
 
-func (s *segmentTable) count(seg *Segment, rows, bytes int64) {
+func (s *historySegmentTable) count(seg *Segment, rows, bytes int64) {
 	s.rows[seg.Kind] += rows
 	s.bytes += bytes
 }
 
 // addToFlush adds the segments that have changed to a flush.
-func (s *segmentTable) addToFlush(f *Flush) {
+func (s *historySegmentTable) addToFlush(f *Flush) {
 	for key := range s.dirtySegments {
 		seg := *s.segments[key]
 		f.Segments[key] = &seg
@@ -70,7 +70,7 @@ func (s *segmentTable) addToFlush(f *Flush) {
 }
 
 // addRow accounts for a row of the history and returns the segment it goes to.
-func (s *segmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
+func (s *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
 	at := segmentPeriodKey{kind, time}
 	part := s.parts[at]
 	seg := s.segments[SegmentKey{kind, time, part}]
@@ -97,7 +97,7 @@ func (s *segmentTable) addRow(kind SegmentKind, time uint32, bytes int64) Segmen
 }
 
 // addRun accounts for a finished run and returns the segment that stores it.
-func (s *segmentTable) addRun(r *Run) SegmentKey {
+func (s *historySegmentTable) addRun(r *Run) SegmentKey {
 	bytes := r.weight()
 	key := s.addRow(RunSegment, r.ID.hour(), bytes)
 	if r.Step != nil {
@@ -109,7 +109,7 @@ func (s *segmentTable) addRun(r *Run) SegmentKey {
 }
 
 // dropRow subtracts the history row of a revived run.
-func (s *segmentTable) dropRow(key SegmentKey, bytes int64) {
+func (s *historySegmentTable) dropRow(key SegmentKey, bytes int64) {
 	if seg := s.segments[key]; seg != nil {
 		bytes = min(bytes, seg.Bytes)
 		s.count(seg, -min(1, seg.Rows), -bytes)
@@ -120,7 +120,7 @@ func (s *segmentTable) dropRow(key SegmentKey, bytes int64) {
 }
 
 // dropStep subtracts a step from a segment's step totals. Call dropRow too.
-func (s *segmentTable) dropStep(key SegmentKey, bytes int64) {
+func (s *historySegmentTable) dropStep(key SegmentKey, bytes int64) {
 	if seg := s.segments[key]; seg != nil {
 		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-bytes, 0)
 	}
@@ -128,7 +128,7 @@ func (s *segmentTable) dropStep(key SegmentKey, bytes int64) {
 
 // drop deletes a segment, moving the steps of the workflows in parents to a new
 // one. steps counts those steps across all segments of the hour.
-func (s *segmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
+func (s *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {
 	case TickSegment:
@@ -156,7 +156,7 @@ func (s *segmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int6
 
 // markTorn marks an hour's remaining history segments as incomplete when one that
 // held steps is pruned. Retrying a workflow without its steps would repeat completed work.
-func (s *segmentTable) markTorn(gone *Segment) {
+func (s *historySegmentTable) markTorn(gone *Segment) {
 	if gone.Steps == 0 {
 		return
 	}
@@ -173,7 +173,7 @@ func (s *segmentTable) markTorn(gone *Segment) {
 //
 // If the hour has several parts, the count is an upper bound, capped at the dropped
 // segment's own. The error disappears when the new part is dropped.
-func (s *segmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
+func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	at := segmentPeriodKey{seg.Kind, seg.Time}
 	s.parts[at]++
 	bytes := seg.StepBytes * steps / seg.Steps
@@ -189,7 +189,7 @@ func (s *segmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 
 // resetPart directs new rows for key's hour or day to its last remaining segment,
 // matching a state loaded from disk.
-func (s *segmentTable) resetPart(key SegmentKey) {
+func (s *historySegmentTable) resetPart(key SegmentKey) {
 	at := segmentPeriodKey{key.Kind, key.Time}
 	delete(s.parts, at)
 	for k := range s.segments { // order does not matter
@@ -201,12 +201,12 @@ func (s *segmentTable) resetPart(key SegmentKey) {
 
 // Remembers reports whether every run enqueued at or after a wall time, in ns,
 // still has a record.
-func (s *segmentTable) Remembers(wall int64) bool {
+func (s *historySegmentTable) Remembers(wall int64) bool {
 	return s.meta.Dropped == 0 || s.elapsedAt(Wall, wall) > s.meta.Dropped
 }
 
 // Segments yields the history's segments, the least recently written first.
-func (s *segmentTable) Segments() iter.Seq[Segment] {
+func (s *historySegmentTable) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
 		for e := s.order.Front(); e != nil; e = e.Next() {
 			if !yield(*e.Value.(*Segment)) {
@@ -217,7 +217,7 @@ func (s *segmentTable) Segments() iter.Seq[Segment] {
 }
 
 // HistoryRows returns the number of rows in all segments of a kind.
-func (s *segmentTable) HistoryRows(kind SegmentKind) int64 { return s.rows[kind] }
+func (s *historySegmentTable) HistoryRows(kind SegmentKind) int64 { return s.rows[kind] }
 
 // HistoryBytes returns the approximate size of all segments.
-func (s *segmentTable) HistoryBytes() int64 { return s.bytes }
+func (s *historySegmentTable) HistoryBytes() int64 { return s.bytes }

@@ -8,13 +8,13 @@ import (
 )
 
 // stepIndex tracks the parents and dependencies of live steps. It is derived from
-// the live runs and not stored. Each step points directly to its [stepNode], so
+// the live runs and not stored. Each step points directly to its [stepGraphNode], so
 // only parents need a map lookup.
 type stepIndex struct {
 	runs *runTable
 
-	byParent  map[RunID]*stepGroup // live runs that have had steps
-	canceling []RunID              // runs with [Steps.Cut], sorted
+	byParent  map[RunID]*workflowStepSet // live runs that have had steps
+	canceling []RunID                    // runs with [Steps.Cut], sorted
 
 	revoked          map[uint64]revokedLeaseEntry // index of [Steps].Revoked, by fence
 	revokedBySession map[uint64]int               // number of entries in revoked
@@ -43,30 +43,30 @@ func (s *stepIndex) shareShape(m *StepMore) *StepMore {
 	return m
 }
 
-// A stepNode is a live run's node in the dependency graph. Unlike the record that
+// A stepGraphNode is a live run's node in the dependency graph. Unlike the record that
 // points to it, it is mutable and private to the state.
-type stepNode struct {
+type stepGraphNode struct {
 	run        RunID
-	group      *stepGroup  // nil unless the run is a step
-	dependents []*stepNode // ordered by step number, with the parent last
-	open       int         // number of live steps it waits for
+	group      *workflowStepSet // nil unless the run is a step
+	dependents []*stepGraphNode // ordered by step number, with the parent last
+	open       int              // number of live steps it waits for
 }
 
-// A stepGroup holds the live steps of one run.
-type stepGroup struct {
-	parent *stepNode
+// A workflowStepSet holds the live steps of one run.
+type workflowStepSet struct {
+	parent *stepGraphNode
 
 	steps   []RunID // regular steps by number; finished ones are removed lazily
 	cleanup []RunID // cleanup steps, likewise
 	live    int     // live regular steps
 
 	liveCleanup int
-	unsettled   int // finished steps that [finisher.followUp] has yet to process
+	unsettled   int // finished steps that [runFinalizer.followUp] has yet to process
 	signals     int // live signal waits
-	blocked     int // upper bound on steps with unmet needs; see [stepRules.tooManyBlocked]
+	blocked     int // upper bound on steps with unmet needs; see [stepCommandHandler.tooManyBlocked]
 }
 
-func (f *stepGroup) leave(step *Step) {
+func (f *workflowStepSet) leave(step *Step) {
 	f.unsettled++
 	if step.When == StepNow {
 		f.live--
@@ -78,7 +78,7 @@ func (f *stepGroup) leave(step *Step) {
 	}
 }
 
-func (f *stepGroup) join(r *Run) {
+func (f *workflowStepSet) join(r *Run) {
 	r.Step.node.group = f
 	if r.Step.When == StepNow {
 		f.steps = append(f.steps, r.ID)
@@ -97,16 +97,16 @@ func (f *stepGroup) join(r *Run) {
 
 func newStepIndex(r *runTable) *stepIndex {
 	return &stepIndex{
-		runs: r, byParent: make(map[RunID]*stepGroup),
+		runs: r, byParent: make(map[RunID]*workflowStepSet),
 		revoked: make(map[uint64]revokedLeaseEntry), revokedBySession: make(map[uint64]int), leasesForOwner: make(map[RunID][]RevokedLease),
 	}
 }
 
 // ensure returns a run's step group, creating it if necessary.
-func (s *stepIndex) ensure(parent RunID) *stepGroup {
+func (s *stepIndex) ensure(parent RunID) *workflowStepSet {
 	f := s.byParent[parent]
 	if f == nil {
-		f = &stepGroup{parent: &stepNode{run: parent}}
+		f = &workflowStepSet{parent: &stepGraphNode{run: parent}}
 		if r := s.runs.LiveRun(parent); r != nil && r.Step != nil { // a child workflow
 			f.parent = r.Step.node
 		}
@@ -125,7 +125,7 @@ func (s *stepIndex) liveStep(id RunID) *Run {
 }
 
 // waitFor registers t as a dependent of the live steps and returns their number.
-func (s *stepIndex) waitFor(t *stepNode, steps []RunID) (n int) {
+func (s *stepIndex) waitFor(t *stepGraphNode, steps []RunID) (n int) {
 	for _, id := range steps {
 		if step := s.liveStep(id); step != nil {
 			step.Step.node.dependents = append(step.Step.node.dependents, t)
@@ -143,7 +143,7 @@ func (s *stepIndex) load() {
 	var steps, parents []*Run
 	for _, r := range s.runs.decoded { // steps and workflows are never packed
 		if r.Step != nil {
-			r.Step.node = &stepNode{run: r.ID}
+			r.Step.node = &stepGraphNode{run: r.ID}
 			steps = append(steps, r)
 		}
 		if r.Steps() != nil {
@@ -183,7 +183,7 @@ func (s *stepIndex) compact(list []RunID, live int) []RunID {
 
 // neededBy reports whether a live cleanup step of the given kind depends on step.
 func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
-	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
+	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepGraphNode) bool {
 		r := s.liveStep(other.run)
 		return r != nil && r.Step.When == when && (r.ID != step.Step.Parent || !s.runs.AtLevel(Level2))
 	})
@@ -191,7 +191,7 @@ func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 
 // needed reports whether a live step other than an undo step depends on step.
 func (s *stepIndex) needed(step *Run) bool {
-	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
+	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepGraphNode) bool {
 		r := s.liveStep(other.run)
 		return r != nil && r.ID != step.Step.Parent && r.Step.When != StepUndo
 	})
@@ -200,7 +200,7 @@ func (s *stepIndex) needed(step *Run) bool {
 // hasBlanketUndo reports whether a failed or canceled run, or such an ancestor, has
 // an Undo step without dependencies. That step may compensate any work, so all work
 // must stop before it starts.
-func (s *stepIndex) hasBlanketUndo(f *stepGroup) bool {
+func (s *stepIndex) hasBlanketUndo(f *workflowStepSet) bool {
 	for ; f != nil; f = f.parent.group {
 		if r := s.runs.LiveRun(f.parent.run); r == nil || r.Steps().Ending <= Succeeded {
 			return false

@@ -2,10 +2,10 @@ package store
 
 import "container/heap"
 
-// uniqueTable maps unique keys to their holders. A key is held while its run is
+// uniqueKeyTable maps unique keys to their holders. A key is held while its run is
 // live, and optionally for some time afterward.
-type uniqueTable struct {
-	*base
+type uniqueKeyTable struct {
+	*sharedState
 	runs *runTable
 
 	byKey map[string]*Unique
@@ -14,18 +14,18 @@ type uniqueTable struct {
 	debounced debounceIndex
 }
 
-func newUniqueTable(b *base, r *runTable) *uniqueTable {
-	return &uniqueTable{base: b, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
+func newUniqueKeyTable(b *sharedState, r *runTable) *uniqueKeyTable {
+	return &uniqueKeyTable{sharedState: b, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
 }
 
 // load adds the key of a finished run.
-func (s *uniqueTable) load(u *Unique) {
+func (s *uniqueKeyTable) load(u *Unique) {
 	s.byKey[u.Key] = u
 	s.scheduleExpiry(u)
 }
 
 // loadRun adds the key of a live run, if any.
-func (s *uniqueTable) loadRun(r *Run) {
+func (s *uniqueKeyTable) loadRun(r *Run) {
 	if r.DebounceState() != nil {
 		s.debounced.load(r)
 	}
@@ -37,7 +37,7 @@ func (s *uniqueTable) loadRun(r *Run) {
 
 // UniqueHolder returns the run that holds a task's unique key at the given
 // elapsed time. key is the result of [Spec.ScopeUnique].
-func (s *uniqueTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
+func (s *uniqueKeyTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
 	u := s.byKey[uniqueKey(task, key)]
 	if u == nil || s.runs.LiveRun(u.Holder) == nil && u.Until <= elapsed && !s.meta.Leap.Passed(u.Until) {
 		return RunID{}, false
@@ -46,7 +46,7 @@ func (s *uniqueTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool
 }
 
 // hold assigns r its unique key. r must not be published yet.
-func (s *uniqueTable) hold(r *Run) {
+func (s *uniqueKeyTable) hold(r *Run) {
 	key := r.uniqueKey()
 	if r.Spec.UniqueFor > 0 && r.More.UniqueUntil == 0 {
 		r.More.UniqueUntil = s.after(r.Spec.UniqueFor)
@@ -58,7 +58,7 @@ func (s *uniqueTable) hold(r *Run) {
 }
 
 // release frees a finishing run's key, unless UniqueFor retains it.
-func (s *uniqueTable) release(r *Run) {
+func (s *uniqueKeyTable) release(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
 	}
@@ -77,15 +77,15 @@ func (s *uniqueTable) release(r *Run) {
 }
 
 // scheduleExpiry queues the expiry of a finished run's key.
-func (s *uniqueTable) scheduleExpiry(u *Unique) { heap.Push(&s.held, keyExpiry{u.Until, u.Key}) }
+func (s *uniqueKeyTable) scheduleExpiry(u *Unique) { heap.Push(&s.held, keyExpiry{u.Until, u.Key}) }
 
 // UniquesOver reports whether a prune may free an expired unique key.
-func (s *uniqueTable) UniquesOver() bool {
+func (s *uniqueKeyTable) UniquesOver() bool {
 	return len(s.held) > 0 && s.passed(s.held[0].until)
 }
 
 // free deletes expired keys, in O(log held keys) each.
-func (s *uniqueTable) free() {
+func (s *uniqueKeyTable) free() {
 	for len(s.held) > 0 {
 		// Drop stale entries regardless of their time. A loaded state lacks them,
 		// so letting one block the heap during a leap would make replicas diverge.

@@ -22,26 +22,26 @@ type Batch[In, Out any] struct {
 	wait time.Duration
 	call func(ctx context.Context, in []In) ([]Out, []error)
 
-	open map[batchGroupKey]*batchGroup[In, Out] // groups accepting members; guarded by the pool's mu
+	open map[attemptBatchKey]*attemptBatch[In, Out] // groups accepting members; guarded by the pool's mu
 }
 
 // NewBatch returns a batch that collects up to size attempts for at most wait. call
 // returns a result and an error per input, or one error for all. A Batch must be
 // used with a single pool.
 func NewBatch[In, Out any](size int, wait time.Duration, call func(ctx context.Context, in []In) ([]Out, []error)) *Batch[In, Out] {
-	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[batchGroupKey]*batchGroup[In, Out])}
+	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[attemptBatchKey]*attemptBatch[In, Out])}
 }
 
-// batchGroupKey holds the properties that attempts must share to be batched.
-type batchGroupKey struct {
+// attemptBatchKey holds the properties that attempts must share to be batched.
+type attemptBatchKey struct {
 	class     store.Priority
 	timeout   int64
 	exclusive bool
 }
 
-// A batchGroup is the set of attempts in one call. The pool's mu guards it.
-type batchGroup[In, Out any] struct {
-	like    batchGroupKey
+// An attemptBatch is the set of attempts in one call. The pool's mu guards it.
+type attemptBatch[In, Out any] struct {
+	like    attemptBatchKey
 	members []*batchMember[In, Out] // in arrival order; fixed once begun
 	begun   bool
 	ended   int // members canceled during the call
@@ -90,7 +90,7 @@ func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 
 // join adds an attempt to a matching open group, or starts one. It returns nil if
 // the pool is draining.
-func (b *Batch[In, Out]) join(m *batchMember[In, Out]) *batchGroup[In, Out] {
+func (b *Batch[In, Out]) join(m *batchMember[In, Out]) *attemptBatch[In, Out] {
 	x, p := m.x, m.x.pool
 	now := p.now().at
 	p.mu.Lock()
@@ -100,12 +100,12 @@ func (b *Batch[In, Out]) join(m *batchMember[In, Out]) *batchGroup[In, Out] {
 	}
 
 	timeout, _ := x.run.Timeout()
-	like, alone := batchGroupKey{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
+	like, alone := attemptBatchKey{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
 	g := b.open[like]
 	if g != nil && !alone {
 		p.yieldSlotLocked(x, now)
 	} else {
-		g = &batchGroup[In, Out]{
+		g = &attemptBatch[In, Out]{
 			like: like, full: make(chan struct{}), done: make(chan struct{}),
 			call: &Execution{pool: p, run: x.run, class: x.class, hasSlot: x.hasSlot},
 		}
@@ -134,7 +134,7 @@ func (x *Execution) lastTry() bool {
 }
 
 // closeLocked stops g from accepting members.
-func (b *Batch[In, Out]) closeLocked(g *batchGroup[In, Out]) {
+func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
 	if b.open[g.like] == g { // otherwise the open seats belong to another group
 		delete(b.open, g.like)
 		g.call.pool.slots.seats[g.call.Task()] = 0
@@ -149,7 +149,7 @@ func (b *Batch[In, Out]) closeLocked(g *batchGroup[In, Out]) {
 
 // leave removes a canceled attempt from g unless the batch function has started.
 // last reports that no uncanceled member remains.
-func (b *Batch[In, Out]) leave(g *batchGroup[In, Out], m *batchMember[In, Out]) (left, last bool) {
+func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchMember[In, Out]) (left, last bool) {
 	p := m.x.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -168,7 +168,7 @@ func (b *Batch[In, Out]) leave(g *batchGroup[In, Out], m *batchMember[In, Out]) 
 }
 
 // execute waits for the group to fill or time out, then calls the batch function.
-func (b *Batch[In, Out]) execute(g *batchGroup[In, Out]) {
+func (b *Batch[In, Out]) execute(g *attemptBatch[In, Out]) {
 	b.takeSlot(g)
 	timer := time.NewTimer(b.wait)
 	defer timer.Stop()
@@ -198,7 +198,7 @@ func (b *Batch[In, Out]) execute(g *batchGroup[In, Out]) {
 
 // takeSlot waits until the batch has a worker slot or is empty. Attempts that join
 // it later share that slot.
-func (b *Batch[In, Out]) takeSlot(g *batchGroup[In, Out]) {
+func (b *Batch[In, Out]) takeSlot(g *attemptBatch[In, Out]) {
 	p := g.call.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -214,7 +214,7 @@ func (b *Batch[In, Out]) takeSlot(g *batchGroup[In, Out]) {
 }
 
 // begin fixes the group's membership and returns the inputs.
-func (b *Batch[In, Out]) begin(g *batchGroup[In, Out]) (in []In) {
+func (b *Batch[In, Out]) begin(g *attemptBatch[In, Out]) (in []In) {
 	p := g.call.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -232,7 +232,7 @@ func (b *Batch[In, Out]) begin(g *batchGroup[In, Out]) (in []In) {
 	return in
 }
 
-func (b *Batch[In, Out]) releaseSlotLocked(g *batchGroup[In, Out]) {
+func (b *Batch[In, Out]) releaseSlotLocked(g *attemptBatch[In, Out]) {
 	if p := g.call.pool; g.call.hasSlot {
 		now := p.now().at
 		p.slots.vacate(g.call)
@@ -243,7 +243,7 @@ func (b *Batch[In, Out]) releaseSlotLocked(g *batchGroup[In, Out]) {
 }
 
 // finish gives each member its result and releases the group's slot.
-func (b *Batch[In, Out]) finish(g *batchGroup[In, Out], out []Out, errs []error) {
+func (b *Batch[In, Out]) finish(g *attemptBatch[In, Out], out []Out, errs []error) {
 	for i, m := range g.members {
 		if m.err = errs[min(i, len(errs)-1)]; m.err == nil {
 			m.out = out[i]
@@ -262,21 +262,21 @@ func (b *Batch[In, Out]) finish(g *batchGroup[In, Out], out []Out, errs []error)
 	close(g.done)
 }
 
-// batchKey is the context key used by [CurrentBatch].
-type batchKey struct{}
+// batchContextKey is the context key used by [CurrentBatch].
+type batchContextKey struct{}
 
 // context returns the batch function's context, in which [Current] is nil.
-func (g *batchGroup[In, Out]) context(ctx context.Context) context.Context {
+func (g *attemptBatch[In, Out]) context(ctx context.Context) context.Context {
 	xs := make([]*Execution, len(g.members))
 	for i, m := range g.members {
 		xs[i] = m.x
 	}
-	return context.WithValue(context.WithValue(ctx, executionKey{}, (*Execution)(nil)), batchKey{}, xs)
+	return context.WithValue(context.WithValue(ctx, executionContextKey{}, (*Execution)(nil)), batchContextKey{}, xs)
 }
 
 // CurrentBatch returns the attempts of a [Batch] call in input order, or nil
 // outside of one.
 func CurrentBatch(ctx context.Context) []*Execution {
-	xs, _ := ctx.Value(batchKey{}).([]*Execution)
+	xs, _ := ctx.Value(batchContextKey{}).([]*Execution)
 	return xs
 }

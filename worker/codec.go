@@ -97,7 +97,7 @@ func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 // context by Config.Grace, unless the attempt has lost the run.
 func (x *Execution) Lasting(ctx context.Context) (context.Context, func()) {
 	write, cancel := x.writeContext()
-	return valuesContext{write, ctx}, cancel
+	return mergedContext{write, ctx}, cancel
 }
 
 // Unquoted strips payload data from a decoding error if a codec is set, since run
@@ -115,10 +115,10 @@ func (x *Execution) Unquoted(err error) error {
 	return &bare
 }
 
-// valuesContext combines one context's cancellation with another's values.
-type valuesContext struct {
+// mergedContext combines one context's cancellation with another's values.
+type mergedContext struct {
 	context.Context                 //nolint:containedctx // implements a context
 	values          context.Context //nolint:containedctx // likewise
 }
 
-func (c valuesContext) Value(key any) any { return c.values.Value(key) }
+func (c mergedContext) Value(key any) any { return c.values.Value(key) }

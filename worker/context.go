@@ -42,7 +42,7 @@ func (c *handlerContext) Err() error {
 
 // Value returns the Execution or a value from the context passed to Pool.Run.
 func (c *handlerContext) Value(key any) any {
-	if key == (executionKey{}) {
+	if key == (executionContextKey{}) {
 		return (*Execution)(c)
 	}
 

@@ -28,11 +28,11 @@ type Execution struct {
 	// Guarded by pool.mu, or written before the handler is called and not again.
 	state      executionState
 	hasSlot    bool
-	lost       bool           // its lease was revoked
-	yields     int32          // calls of Yield that have not resumed
-	waiter     *slotWaiter    // set while queued for a slot
-	permit     *yieldedPermit // the latest; nil if the handler never yielded
-	readyAt    int64          // ns on the pool's clock
+	lost       bool                       // its lease was revoked
+	yields     int32                      // calls of Yield that have not resumed
+	waiter     *slotWaiter                // set while queued for a slot
+	permit     *releasedConcurrencyPermit // the latest; nil if the handler never yielded
+	readyAt    int64                      // ns on the pool's clock
 	started    clockReading
 	deadline   int64 // ns on the pool's clock; 0 if it has no timeout
 	yieldedAt  int64 // when it yielded its slot
@@ -135,12 +135,12 @@ func InHandler() bool {
 	return false
 }
 
-// executionKey is the context key of the Execution.
-type executionKey struct{}
+// executionContextKey is the context key of the Execution.
+type executionContextKey struct{}
 
 // Current returns the Execution of a handler's context, or nil for other contexts.
 func Current(ctx context.Context) *Execution {
-	x, _ := ctx.Value(executionKey{}).(*Execution)
+	x, _ := ctx.Value(executionContextKey{}).(*Execution)
 	return x
 }
 

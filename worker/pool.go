@@ -49,7 +49,7 @@ type Pool struct {
 	changed chan struct{} // see waitFor; nil without waiters
 
 	live      map[uint64]*Execution // assigned and not yet acknowledged, by fence
-	seen      recentFences
+	seen      recentFencingTokens
 	delayed   delayQueue
 	ready     readyQueue
 	joining   executionQueue // due, and to start without a slot
@@ -61,8 +61,8 @@ type Pool struct {
 	timers    timerState
 	executors executorSet
 	deadline  startDeadline
-	watchdog  watchdog
-	reporter  reporter
+	watchdog  stuckHandlerWatchdog
+	reporter  resultReporter
 	drainErr  error
 }
 
@@ -94,8 +94,8 @@ func New(cfg Config) (*Pool, error) {
 
 	p.slots = slotManager{limit: cfg.Slots, reserved: reservedOf(cfg.Slots), lostBy: make(map[string]int), seats: make(map[string]int)}
 	p.deadline = startDeadline{sample: cfg.Asleep, at: never}
-	p.watchdog = watchdog{cfg: &p.cfg, running: &p.running, wake: p.wakeTimers, checkAt: never}
-	p.reporter = reporter{
+	p.watchdog = stuckHandlerWatchdog{cfg: &p.cfg, running: &p.running, wake: p.wakeTimers, checkAt: never}
+	p.reporter = resultReporter{
 		cfg: &p.cfg, now: p.now, forgetLocked: p.forgetLocked, committedLocked: p.committedLocked,
 		wake: make(chan struct{}, 1), done: make(chan struct{}), mu: &p.mu,
 	}

@@ -3,7 +3,7 @@ package worker
 import "github.com/escapement-go/scheduler/store"
 
 // delayQueue holds the attempts that are not yet due, by priority.
-type delayQueue [store.NumPriorities]dueHeap
+type delayQueue [store.NumPriorities]dueTimeHeap
 
 func (w *delayQueue) push(x *Execution) { w[x.class].push(x) }
 
@@ -24,24 +24,26 @@ func (w *delayQueue) size() (n int) {
 	return n
 }
 
-// dueHeap orders attempts by due time, then arrival. Canceled attempts remain until
+// dueTimeHeap orders attempts by due time, then arrival. Canceled attempts remain until
 // due. It avoids container/heap, which would allocate for each element.
-type dueHeap struct {
-	heap []dueEntry
+type dueTimeHeap struct {
+	heap []dueTimeHeapEntry
 	seq  uint64
 }
 
-type dueEntry struct {
+type dueTimeHeapEntry struct {
 	due int64 // ns on the pool's clock
 	seq uint64
 	x   *Execution
 }
 
-func (a *dueEntry) before(b *dueEntry) bool { return a.due < b.due || a.due == b.due && a.seq < b.seq }
+func (a *dueTimeHeapEntry) before(b *dueTimeHeapEntry) bool {
+	return a.due < b.due || a.due == b.due && a.seq < b.seq
+}
 
-func (w *dueHeap) push(x *Execution) {
+func (w *dueTimeHeap) push(x *Execution) {
 	w.seq++
-	w.heap = append(w.heap, dueEntry{x.due, w.seq, x})
+	w.heap = append(w.heap, dueTimeHeapEntry{x.due, w.seq, x})
 
 	h := w.heap
 	for i := len(h) - 1; i > 0; {
@@ -55,7 +57,7 @@ func (w *dueHeap) push(x *Execution) {
 }
 
 // next returns the earliest due time.
-func (w *dueHeap) next() (due int64, ok bool) {
+func (w *dueTimeHeap) next() (due int64, ok bool) {
 	if len(w.heap) == 0 {
 		return 0, false
 	}
@@ -63,10 +65,10 @@ func (w *dueHeap) next() (due int64, ok bool) {
 }
 
 // pop removes the attempt that is due first. The heap must not be empty.
-func (w *dueHeap) pop() *Execution {
+func (w *dueTimeHeap) pop() *Execution {
 	h := w.heap
 	x, last := h[0].x, len(h)-1
-	h[0], h[last] = h[last], dueEntry{}
+	h[0], h[last] = h[last], dueTimeHeapEntry{}
 	h = h[:last]
 	w.heap = h
 

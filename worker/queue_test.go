@@ -12,7 +12,7 @@ import (
 
 func TestDueHeap_OrdersByDueTimeThenArrival(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 1))
-	var w dueHeap
+	var w dueTimeHeap
 	var model []*Execution
 	for range 20_000 {
 		if rnd.IntN(3) > 0 || len(model) == 0 {

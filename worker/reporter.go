@@ -19,8 +19,8 @@ const (
 	maxSpare      = 4 * maxBatch // largest slice capacity retained for reuse
 )
 
-// A reporter batches the reports of finished attempts and delivers them in order.
-type reporter struct {
+// A resultReporter batches the reports of finished attempts and delivers them in order.
+type resultReporter struct {
 	cfg             *Config
 	now             func() clockReading
 	forgetLocked    func(fence uint64) // called for each committed report
@@ -36,11 +36,11 @@ type reporter struct {
 	inFlight []store.Report
 }
 
-func (r *reporter) lenLocked() int                { return len(r.inFlight) + len(r.out) }
-func (r *reporter) pendingLocked() []store.Report { return slices.Concat(r.inFlight, r.out) }
+func (r *resultReporter) lenLocked() int                { return len(r.inFlight) + len(r.out) }
+func (r *resultReporter) pendingLocked() []store.Report { return slices.Concat(r.inFlight, r.out) }
 
 // sendLocked queues a report and wakes the reporter.
-func (r *reporter) sendLocked(rep store.Report) {
+func (r *resultReporter) sendLocked(rep store.Report) {
 	if r.gatherLocked(rep) {
 		wake(r.wake)
 	}
@@ -48,13 +48,13 @@ func (r *reporter) sendLocked(rep store.Report) {
 
 // gatherLocked queues a report, and returns true if the reporter must be woken. The
 // queue is bounded, because unacknowledged attempts count against the pool's capacity.
-func (r *reporter) gatherLocked(rep store.Report) (first bool) {
+func (r *resultReporter) gatherLocked(rep store.Report) (first bool) {
 	r.out = append(r.out, rep)
 	return len(r.out) == 1
 }
 
 // run delivers reports until ctx is done. Undelivered ones remain queued.
-func (r *reporter) run(ctx context.Context) {
+func (r *resultReporter) run(ctx context.Context) {
 	defer close(r.done)
 	for {
 		batch := r.collect(ctx)
@@ -82,7 +82,7 @@ func (r *reporter) run(ctx context.Context) {
 }
 
 // collect waits for a batch. It returns nil once ctx is done.
-func (r *reporter) collect(ctx context.Context) []store.Report {
+func (r *resultReporter) collect(ctx context.Context) []store.Report {
 	for {
 		r.mu.Lock()
 		if ctx.Err() != nil {
@@ -119,7 +119,7 @@ func batchLen(reports []store.Report) int {
 
 // deliver retries Report until it succeeds, and returns the duration (ns) of the
 // last call. ok is false if ctx is done first.
-func (r *reporter) deliver(ctx context.Context, batch []store.Report) (took int64, ok bool) {
+func (r *resultReporter) deliver(ctx context.Context, batch []store.Report) (took int64, ok bool) {
 	for wait := firstBackoff; ; wait = min(2*wait, maxBackoff) {
 		begin := time.Now()
 		err := r.cfg.Report(ctx, batch)
@@ -146,7 +146,7 @@ func (r *reporter) deliver(ctx context.Context, batch []store.Report) (took int6
 
 // acked removes the attempts whose reports have committed (done), and records the
 // commit latency in ns. The reports in rest are still in flight.
-func (r *reporter) acked(done, rest []store.Report, took int64) {
+func (r *resultReporter) acked(done, rest []store.Report, took int64) {
 	for part := range slices.Chunk(done, lockChunk) {
 		r.mu.Lock()
 		for i := range part {

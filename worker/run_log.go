@@ -14,7 +14,7 @@ import (
 
 // An attemptLog holds an attempt's run log writers.
 type attemptLog struct {
-	writer *runlog.Voice
+	writer *runlog.AttemptWriter
 	output *runlog.LineWriter
 }
 

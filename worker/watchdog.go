@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A watchdog detects handlers that ignore cancellation. The pool's mu guards it.
-type watchdog struct {
+// A stuckHandlerWatchdog detects handlers that ignore cancellation. The pool's mu guards it.
+type stuckHandlerWatchdog struct {
 	cfg     *Config
 	running *executionList
 	wake    chan<- struct{} // signaled when checkAt moves earlier
@@ -19,7 +19,7 @@ type watchdog struct {
 
 // expectReturn gives a canceled handler Config.StuckAfter to return before it is
 // reported as stuck.
-func (w *watchdog) expectReturn(x *Execution, now int64) {
+func (w *stuckHandlerWatchdog) expectReturn(x *Execution, now int64) {
 	if at := now + int64(w.cfg.StuckAfter); !x.logged && (x.stuckAt == 0 || at < x.stuckAt) {
 		x.stuckAt = at
 		w.checkBy(at)
@@ -27,7 +27,7 @@ func (w *watchdog) expectReturn(x *Execution, now int64) {
 }
 
 // checkBy schedules a scan for stuck handlers no later than the given time.
-func (w *watchdog) checkBy(at int64) {
+func (w *stuckHandlerWatchdog) checkBy(at int64) {
 	if at < w.checkAt {
 		w.checkAt = at
 		wake(w.wake)
@@ -35,7 +35,7 @@ func (w *watchdog) checkBy(at int64) {
 }
 
 // takeStuck returns the handlers that have newly become stuck.
-func (w *watchdog) takeStuck(now int64) (stuck []*Execution) {
+func (w *stuckHandlerWatchdog) takeStuck(now int64) (stuck []*Execution) {
 	if now < w.checkAt {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (w *watchdog) takeStuck(now int64) (stuck []*Execution) {
 }
 
 // logStuck logs stuck handlers, with one stack trace per task. Call it unlocked.
-func (w *watchdog) logStuck(ctx context.Context, stuck []*Execution, now int64) {
+func (w *stuckHandlerWatchdog) logStuck(ctx context.Context, stuck []*Execution, now int64) {
 	if len(stuck) == 0 {
 		return
 	}

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// A yieldedPermit tracks a concurrency permit that a waiting handler released.
-type yieldedPermit struct {
+// A releasedConcurrencyPermit tracks a concurrency permit that a waiting handler released.
+type releasedConcurrencyPermit struct {
 	back chan struct{} // closed to request the permit
 	over chan struct{} // closed when it is reacquired, or err is set
 	err  error
@@ -76,7 +76,7 @@ func (p *Pool) yieldPermitLocked(x *Execution) {
 		return
 	}
 
-	last, l := x.permit, &yieldedPermit{back: make(chan struct{}), over: make(chan struct{})}
+	last, l := x.permit, &releasedConcurrencyPermit{back: make(chan struct{}), over: make(chan struct{})}
 	x.permit = l
 
 	p.yields.Go(func() { // ends with the handler's context at the latest; awaited by Run

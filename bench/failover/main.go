@@ -37,7 +37,7 @@ var (
 )
 
 func main() {
-	harness.Main(map[string]harness.RoleFunc{"node": node})
+	harness.Main(map[string]harness.ChildMainFunc{"node": node})
 	program.Main(run)
 }
 

@@ -37,7 +37,7 @@ var (
 )
 
 func main() {
-	harness.Main(map[string]harness.RoleFunc{"worker": work})
+	harness.Main(map[string]harness.ChildMainFunc{"worker": work})
 	program.Main(run)
 }
 

@@ -10,17 +10,17 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// directory abstracts the log's directory so that tests can simulate power loss.
+// logDirectory abstracts the log's directory so that tests can simulate power loss.
 // Names are base names.
-type directory interface {
+type logDirectory interface {
 	// Lock takes an exclusive lock or returns ErrInUse.
 	Lock() (io.Closer, error)
 	// List returns the names of all files.
 	List() ([]string, error)
 	// Create creates or truncates a file.
-	Create(name string) (file, error)
+	Create(name string) (fileHandle, error)
 	// Open opens a file for reading and writing.
-	Open(name string) (file, error)
+	Open(name string) (fileHandle, error)
 	// Rename replaces the target if it exists.
 	Rename(from, to string) error
 	Remove(name string) error
@@ -28,8 +28,8 @@ type directory interface {
 	Sync() error
 }
 
-// file is an open file. ReadAt and WriteAt may run concurrently.
-type file interface {
+// fileHandle is an open file. ReadAt and WriteAt may run concurrently.
+type fileHandle interface {
 	io.ReaderAt
 	io.WriterAt
 	io.Closer
@@ -78,7 +78,7 @@ func (d osDirectory) List() ([]string, error) {
 	return names, nil
 }
 
-func (d osDirectory) open(name string, flags int) (file, error) {
+func (d osDirectory) open(name string, flags int) (fileHandle, error) {
 	f, err := os.OpenFile(d.path(name), os.O_RDWR|flags, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open file: %w", err)
@@ -86,11 +86,13 @@ func (d osDirectory) open(name string, flags int) (file, error) {
 	return osFile{f}, nil
 }
 
-func (d osDirectory) Create(name string) (file, error) { return d.open(name, os.O_CREATE|os.O_TRUNC) }
-func (d osDirectory) Open(name string) (file, error)   { return d.open(name, 0) }
-func (d osDirectory) Rename(from, to string) error     { return os.Rename(d.path(from), d.path(to)) }
-func (d osDirectory) Remove(name string) error         { return os.Remove(d.path(name)) }
-func (d osDirectory) Sync() error                      { return disk.SyncDir(d.dir) }
+func (d osDirectory) Create(name string) (fileHandle, error) {
+	return d.open(name, os.O_CREATE|os.O_TRUNC)
+}
+func (d osDirectory) Open(name string) (fileHandle, error) { return d.open(name, 0) }
+func (d osDirectory) Rename(from, to string) error         { return os.Rename(d.path(from), d.path(to)) }
+func (d osDirectory) Remove(name string) error             { return os.Remove(d.path(name)) }
+func (d osDirectory) Sync() error                          { return disk.SyncDir(d.dir) }
 
 type osFile struct{ *os.File }
 

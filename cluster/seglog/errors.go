@@ -69,9 +69,9 @@ func (e *VersionError) Error() string {
 
 func (e *VersionError) Unwrap() error { return ErrVersion }
 
-// poisonError wraps the first write failure.
-type poisonError struct{ cause error }
+// stickyWriteError wraps the first write failure.
+type stickyWriteError struct{ cause error }
 
-func (e *poisonError) Error() string { return fmt.Sprintf("%v: %v", ErrPoisoned, e.cause) }
+func (e *stickyWriteError) Error() string { return fmt.Sprintf("%v: %v", ErrPoisoned, e.cause) }
 
-func (e *poisonError) Unwrap() []error { return []error{ErrPoisoned, e.cause} }
+func (e *stickyWriteError) Unwrap() []error { return []error{ErrPoisoned, e.cause} }

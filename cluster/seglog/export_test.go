@@ -7,8 +7,8 @@ import (
 
 // Interfaces for simulated disks.
 type (
-	Directory = directory
-	File      = file
+	Directory = logDirectory
+	File      = fileHandle
 )
 
 var (

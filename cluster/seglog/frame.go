@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 )
 
-// A frame holds one StoreLogs call: a 32-byte header, the entries, and zero padding
+// A batchFrame holds one StoreLogs call: a 32-byte header, the entries, and zero padding
 // to a multiple of 32. A header thus never spans sectors, so a torn write leaves it
 // complete or zero.
 //
@@ -15,7 +15,7 @@ import (
 //
 // The random per-segment salt keeps user data and misplaced writes from passing as
 // a header.
-type frame struct {
+type batchFrame struct {
 	sum   uint32 // checksum of the entries
 	n     uint32 // length of the entries
 	count uint32
@@ -36,14 +36,14 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // size returns the frame's length, including padding.
-func (f *frame) size() int64 { return roundUp(frameHeader+int64(f.n), frameHeader) }
+func (f *batchFrame) size() int64 { return roundUp(frameHeader+int64(f.n), frameHeader) }
 
 func headerSum(b []byte, salt uint64, off int64) uint32 {
 	return crc32.Update(uint32(salt)^uint32(off/frameHeader), castagnoli, b[4:frameHeader])
 }
 
 // put encodes the frame header into b. off is the frame's offset in the segment.
-func (f *frame) put(b []byte, salt uint64, off int64) {
+func (f *batchFrame) put(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b[4:], f.sum)
 	binary.LittleEndian.PutUint32(b[8:], f.n)
 	binary.LittleEndian.PutUint32(b[12:], f.count)
@@ -55,12 +55,12 @@ func (f *frame) put(b []byte, salt uint64, off int64) {
 
 // parseFrame parses and validates the header at the start of b, which holds the
 // segment from off on.
-func parseFrame(b []byte, salt uint64, off int64) (f frame, ok bool) {
+func parseFrame(b []byte, salt uint64, off int64) (f batchFrame, ok bool) {
 	if len(b) < frameHeader || binary.LittleEndian.Uint32(b[28:]) != uint32(salt>>32) ||
 		binary.LittleEndian.Uint32(b) != headerSum(b, salt, off) {
-		return frame{}, false
+		return batchFrame{}, false
 	}
-	f = frame{
+	f = batchFrame{
 		sum:   binary.LittleEndian.Uint32(b[4:]),
 		n:     binary.LittleEndian.Uint32(b[8:]),
 		count: binary.LittleEndian.Uint32(b[12:]),

@@ -19,20 +19,20 @@ import (
 // and avoids a journal commit. The zeros also distinguish a torn write from
 // corruption, which is why segments are deleted rather than recycled.
 type Log struct {
-	dir    directory
+	dir    logDirectory
 	lock   io.Closer
 	meta   manifestStore
 	acked  atomic.Uint64 // last durable index, or 0
-	poison atomic.Pointer[poisonError]
+	poison atomic.Pointer[stickyWriteError]
 	closed atomic.Bool
 
 	deleteMu sync.Mutex // held by DeleteRange; acquired before writeMu
 
-	writeMu  sync.Mutex  // held during appends; acquired before mu
-	buf      []byte      // frame being written
-	spans    []entrySpan // entries in buf
-	active   *segment    // append target, or nil
-	prealloc preallocator
+	writeMu  sync.Mutex      // held during appends; acquired before mu
+	buf      []byte          // frame being written
+	spans    []entryLocation // entries in buf
+	active   *segment        // append target, or nil
+	prealloc segmentPreallocator
 
 	mu          sync.RWMutex // never held during I/O
 	segments    []*segment   // in log order; some may be empty
@@ -59,7 +59,7 @@ func (l *Log) usable() error {
 
 // fail makes all later writes fail with ErrPoisoned, and returns err.
 func (l *Log) fail(err error) error {
-	l.poison.CompareAndSwap(nil, &poisonError{err})
+	l.poison.CompareAndSwap(nil, &stickyWriteError{err})
 	return err
 }
 
@@ -133,11 +133,11 @@ func (l *Log) GetLog(index uint64, log *raft.Log) error {
 }
 
 // find locates an entry. The caller must release the segment.
-func (l *Log) find(index uint64) (*segment, entrySpan, bool) {
+func (l *Log) find(index uint64) (*segment, entryLocation, bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	if l.last == 0 || index < l.first || index > l.last {
-		return nil, entrySpan{}, false
+		return nil, entryLocation{}, false
 	}
 
 	lo, hi := 0, len(l.segments)-1 // find the first segment with last() >= index
@@ -226,13 +226,13 @@ func (l *Log) checkNext(logs []*raft.Log) error {
 
 // encode serializes logs into l.buf, leaving space for the frame header, and
 // records each entry's position in l.spans.
-func (l *Log) encode(logs []*raft.Log) (frame, error) {
+func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
 	need := int64(frameHeader)
 	for _, e := range logs {
 		need += int64(len(e.Data)) + int64(len(e.Extensions)) + maxEntryOverhead
 	}
 	if pageSize+need+frameHeader > maxSegment {
-		return frame{}, fmt.Errorf("%w: %d bytes in one call, limit %d", ErrTooLarge, need, maxFrame)
+		return batchFrame{}, fmt.Errorf("%w: %d bytes in one call, limit %d", ErrTooLarge, need, maxFrame)
 	}
 
 	l.spans = l.spans[:0]
@@ -240,11 +240,11 @@ func (l *Log) encode(logs []*raft.Log) (frame, error) {
 	for _, e := range logs {
 		from := len(b)
 		b = appendEntry(b, e)
-		l.spans = append(l.spans, entrySpan{uint32(from), uint32(len(b) - from), crc32.Checksum(b[from:], castagnoli)})
+		l.spans = append(l.spans, entryLocation{uint32(from), uint32(len(b) - from), crc32.Checksum(b[from:], castagnoli)})
 	}
 
 	body := b[frameHeader:]
-	f := frame{sum: l.spans[0].sum, n: uint32(len(body)), count: uint32(len(logs)), first: logs[0].Index}
+	f := batchFrame{sum: l.spans[0].sum, n: uint32(len(body)), count: uint32(len(logs)), first: logs[0].Index}
 	if f.count > 1 {
 		f.sum = crc32.Checksum(body, castagnoli)
 	}
@@ -265,7 +265,7 @@ func (l *Log) segmentFor(size int64) (s *segment, skipped []*segment, err error)
 const maxRetainedBuffer = 8 << 20
 
 // publish makes durable entries visible to readers.
-func (l *Log) publish(s *segment, skipped []*segment, f frame) {
+func (l *Log) publish(s *segment, skipped []*segment, f batchFrame) {
 	last := f.first + uint64(f.count) - 1
 	l.acked.Store(last)
 

@@ -10,15 +10,15 @@ import (
 // manifest lists the log's segments, bounds and stable store values. It is
 // immutable; each commit creates a new one.
 type manifest struct {
-	first  uint64        // earlier entries are deleted; 0 if none are
-	floor  uint64        // an acknowledged index; a log that ends earlier is corrupt
-	next   uint64        // next segment ID
-	live   []liveSegment // in log order
+	first  uint64            // earlier entries are deleted; 0 if none are
+	floor  uint64            // an acknowledged index; a log that ends earlier is corrupt
+	next   uint64            // next segment ID
+	live   []manifestSegment // in log order
 	values map[string][]byte
 }
 
-// liveSegment is a segment's entry in the manifest.
-type liveSegment struct {
+// manifestSegment is a segment's entry in the manifest.
+type manifestSegment struct {
 	id    uint64
 	limit uint64 // entries after it are deleted; 0 if none are
 }
@@ -31,7 +31,7 @@ func (f *manifest) clone() *manifest {
 }
 
 func (f *manifest) drop(segments []*segment) {
-	f.live = slices.DeleteFunc(f.live, func(l liveSegment) bool {
+	f.live = slices.DeleteFunc(f.live, func(l manifestSegment) bool {
 		return slices.ContainsFunc(segments, func(s *segment) bool { return s.id == l.id })
 	})
 }
@@ -77,7 +77,7 @@ func decodeManifest(b []byte) (*manifest, error) {
 	f.first, f.floor, f.next = r.uvarint(), r.uvarint(), r.uvarint()
 
 	for n := r.uvarint(); n > 0 && !r.bad; n-- {
-		f.live = append(f.live, liveSegment{r.uvarint(), r.uvarint()})
+		f.live = append(f.live, manifestSegment{r.uvarint(), r.uvarint()})
 	}
 
 	for n := r.uvarint(); n > 0 && !r.bad; n-- {

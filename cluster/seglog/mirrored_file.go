@@ -7,14 +7,14 @@ import (
 	"hash/crc32"
 )
 
-// mirroredFile stores one value in two slots, written and synced in turn. A torn
+// doubleWriteFile stores one value in two slots, written and synced in turn. A torn
 // write leaves the other slot intact, and an acknowledged value survives corruption
 // of either.
 //
 //	slot, twice:  magic 8 | version 4 | length 4 | sequence 8 | CRC32C of all the rest 4 | value
-type mirroredFile struct {
+type doubleWriteFile struct {
 	name string
-	f    file
+	f    fileHandle
 	seq  uint64 // sequence of the latest value, or 0
 	buf  []byte
 }
@@ -27,14 +27,14 @@ const (
 )
 
 // createMirrored atomically creates the file with an initial value.
-func createMirrored(in directory, name string, value []byte) (*mirroredFile, error) {
+func createMirrored(in logDirectory, name string, value []byte) (*doubleWriteFile, error) {
 	tmp := name + ".tmp"
 	f, err := in.Create(tmp)
 	if err != nil {
 		return nil, err
 	}
 
-	s := &mirroredFile{name: name, f: f}
+	s := &doubleWriteFile{name: name, f: f}
 	if _, err = f.WriteAt(make([]byte, 2*slotSize), 0); err == nil {
 		err = s.write(value)
 	}
@@ -56,12 +56,12 @@ func createMirrored(in directory, name string, value []byte) (*mirroredFile, err
 
 // openMirrored returns the latest value and repairs both slots. It returns a
 // CorruptError only if both are corrupt.
-func openMirrored(in directory, name string) (*mirroredFile, []byte, error) {
+func openMirrored(in logDirectory, name string) (*doubleWriteFile, []byte, error) {
 	f, err := in.Open(name)
 	if err != nil {
 		return nil, nil, err
 	}
-	s := &mirroredFile{name: name, f: f}
+	s := &doubleWriteFile{name: name, f: f}
 	value, err := s.load()
 	if err != nil {
 		return nil, nil, errors.Join(err, f.Close())
@@ -69,7 +69,7 @@ func openMirrored(in directory, name string) (*mirroredFile, []byte, error) {
 	return s, value, nil
 }
 
-func (s *mirroredFile) load() ([]byte, error) {
+func (s *doubleWriteFile) load() ([]byte, error) {
 	all := make([]byte, 2*slotSize)
 	if n, err := s.f.ReadAt(all, 0); n < slotSize {
 		if size, sizeErr := s.f.Size(); sizeErr == nil && size < slotSize {
@@ -121,7 +121,7 @@ func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 
 // write atomically replaces the value, which must fit in slotValue bytes. After an
 // error, either value may be stored.
-func (s *mirroredFile) write(value []byte) error {
+func (s *doubleWriteFile) write(value []byte) error {
 	s.seq++
 	if err := s.put(value, 0); err != nil {
 		return err
@@ -129,7 +129,7 @@ func (s *mirroredFile) write(value []byte) error {
 	return s.put(value, slotSize)
 }
 
-func (s *mirroredFile) put(value []byte, at int64) error {
+func (s *doubleWriteFile) put(value []byte, at int64) error {
 	b := append(s.buf[:0], slotMagic...)
 	b = binary.LittleEndian.AppendUint32(b, formatVersion)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(value)))

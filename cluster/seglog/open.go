@@ -23,14 +23,14 @@ func Open(dir string, opts ...Option) (*Log, error) {
 	return openIn(in, opts...)
 }
 
-func openIn(in directory, opts ...Option) (*Log, error) {
+func openIn(in logDirectory, opts ...Option) (*Log, error) {
 	lock, err := in.Lock()
 	if err != nil {
 		return nil, err
 	}
 
 	l := &Log{dir: in, lock: lock}
-	l.prealloc = preallocator{dir: in, sizes: newSizes(opts), nextID: l.nextID, adopt: l.adopt}
+	l.prealloc = segmentPreallocator{dir: in, sizes: newSizes(opts), nextID: l.nextID, adopt: l.adopt}
 
 	if err := l.load(); err != nil {
 		closers := []io.Closer{lock}
@@ -55,7 +55,7 @@ func (l *Log) nextID() uint64 { return l.meta.current.Load().next }
 
 func (l *Log) adopt(id uint64) error {
 	return l.commit(func(f *manifest) {
-		f.live = append(f.live, liveSegment{id: id})
+		f.live = append(f.live, manifestSegment{id: id})
 		f.next = id + 1
 		f.floor = l.acked.Load()
 	})
@@ -216,7 +216,7 @@ func (l *Log) recoverTail(tail, torn *segmentScanner) error {
 func (l *Log) removeOrphans(names []string) error {
 	gone := false
 	for _, name := range names {
-		has := slices.ContainsFunc(l.meta.current.Load().live, func(at liveSegment) bool { return segmentName(at.id) == name })
+		has := slices.ContainsFunc(l.meta.current.Load().live, func(at manifestSegment) bool { return segmentName(at.id) == name })
 		if has || !isSegment(name) && !strings.HasSuffix(name, ".tmp") {
 			continue
 		}

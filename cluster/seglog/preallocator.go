@@ -10,12 +10,12 @@ import (
 	"time"
 )
 
-// preallocator creates zero-filled segments in the background, because writing to
+// segmentPreallocator creates zero-filled segments in the background, because writing to
 // unwritten space costs a file system journal commit. When appends outpace it, it
 // only reserves the space: such appends are large, so the journal commit costs
 // less than writing every byte twice.
-type preallocator struct {
-	dir    directory
+type segmentPreallocator struct {
+	dir    logDirectory
 	sizes  segmentSizes
 	nextID func() uint64
 	adopt  func(id uint64) error // adds a segment to the manifest
@@ -27,32 +27,32 @@ type preallocator struct {
 
 	outpaced bool // the last segment was needed before it was filled; used only by run
 
-	requests chan allocRequest // at most one outstanding
-	results  chan allocResult  // one per request
-	urgent   chan struct{}     // holds a token while an append is blocked
-	quit     chan struct{}     // closed by stop
+	requests chan preallocRequest // at most one outstanding
+	results  chan preallocResult  // one per request
+	urgent   chan struct{}        // holds a token while an append is blocked
+	quit     chan struct{}        // closed by stop
 	done     sync.WaitGroup
 }
 
-// allocRequest holds a preferred segment size and the minimum to accept on a full disk.
-type allocRequest struct{ size, minSize int64 }
+// preallocRequest holds a preferred segment size and the minimum to accept on a full disk.
+type preallocRequest struct{ size, minSize int64 }
 
-type allocResult struct {
+type preallocResult struct {
 	segment *segment
 	err     error
 }
 
 var errStopped = errors.New("closing")
 
-func (p *preallocator) start() {
-	p.requests, p.results, p.urgent = make(chan allocRequest, 1), make(chan allocResult, 1), make(chan struct{}, 1)
+func (p *segmentPreallocator) start() {
+	p.requests, p.results, p.urgent = make(chan preallocRequest, 1), make(chan preallocResult, 1), make(chan struct{}, 1)
 	p.quit = make(chan struct{})
 	p.done.Go(p.run)
 }
 
 // stop ends the goroutine and closes the spare segments, which stay on disk for the
 // next Open.
-func (p *preallocator) stop() error {
+func (p *segmentPreallocator) stop() error {
 	close(p.quit)
 	p.done.Wait()
 
@@ -72,7 +72,7 @@ func (p *preallocator) stop() error {
 	return errors.Join(errs...)
 }
 
-func (p *preallocator) run() {
+func (p *segmentPreallocator) run() {
 	for {
 		select {
 		case <-p.quit:
@@ -83,26 +83,26 @@ func (p *preallocator) run() {
 				w.size = max(roundUp(w.size/4, pageSize), w.minSize)
 				s, err = p.create(w.size)
 			}
-			p.results <- allocResult{s, err}
+			p.results <- preallocResult{s, err}
 		}
 	}
 }
 
 // requestNext requests a segment unless one is ready or in progress.
-func (p *preallocator) requestNext() {
+func (p *segmentPreallocator) requestNext() {
 	if !p.pending && len(p.queue) == 0 {
 		p.request(p.sizes.after(p.largest), p.sizes.after(0))
 	}
 }
 
-func (p *preallocator) request(size, minSize int64) {
+func (p *segmentPreallocator) request(size, minSize int64) {
 	p.pending = true
-	p.requests <- allocRequest{size, min(size, minSize)}
+	p.requests <- preallocRequest{size, min(size, minSize)}
 }
 
 // take waits for a segment that fits need bytes, and also returns those skipped as
 // too small. It can be retried after an error.
-func (p *preallocator) take(need int64) (next *segment, skipped []*segment, err error) {
+func (p *segmentPreallocator) take(need int64) (next *segment, skipped []*segment, err error) {
 	fresh := false // this call made the outstanding request
 	for i := 0; ; {
 		for ; i < len(p.queue); i++ {
@@ -140,7 +140,7 @@ func (p *preallocator) take(need int64) (next *segment, skipped []*segment, err 
 }
 
 // expedite disables throttling for the segment in progress.
-func (p *preallocator) expedite() {
+func (p *segmentPreallocator) expedite() {
 	select {
 	case p.urgent <- struct{}{}:
 	default:
@@ -148,7 +148,7 @@ func (p *preallocator) expedite() {
 }
 
 // create durably allocates a segment and adds it to the manifest.
-func (p *preallocator) create(size int64) (*segment, error) {
+func (p *segmentPreallocator) create(size int64) (*segment, error) {
 	id := p.nextID()
 	f, err := p.dir.Create(segmentName(id))
 	if err != nil {
@@ -184,7 +184,7 @@ const (
 	outpacedDelay = 2 * time.Second
 )
 
-func (p *preallocator) fill(s *segment) error {
+func (p *segmentPreallocator) fill(s *segment) error {
 	b := make([]byte, min(urgentFillStep, s.size))
 	copy(b, s.header())
 	rest := time.NewTimer(0)

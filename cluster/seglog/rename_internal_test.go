@@ -8,10 +8,10 @@ import (
 // A windowsDirectory rejects a rename while the file it created last is open.
 type windowsDirectory struct {
 	osDirectory
-	created file
+	created fileHandle
 }
 
-func (d *windowsDirectory) Create(name string) (_ file, err error) {
+func (d *windowsDirectory) Create(name string) (_ fileHandle, err error) {
 	d.created, err = d.osDirectory.Create(name)
 	return d.created, err
 }

@@ -131,7 +131,7 @@ func (c *segmentScanner) run() error {
 }
 
 // frame indexes the entries of the frame at off. It returns false if the frame is torn.
-func (c *segmentScanner) frame(f *frame, off int64) (whole bool, err error) {
+func (c *segmentScanner) frame(f *batchFrame, off int64) (whole bool, err error) {
 	end := off + frameHeader + int64(f.n)
 	body := c.b[off+frameHeader : end]
 	if crc32.Checksum(body, castagnoli) != f.sum {
@@ -154,7 +154,7 @@ func (c *segmentScanner) frame(f *frame, off int64) (whole bool, err error) {
 			if f.count > 1 {
 				sum = crc32.Checksum(body[:n], castagnoli)
 			}
-			c.s.spans = append(c.s.spans, entrySpan{uint32(end) - uint32(len(body)), uint32(n), sum})
+			c.s.spans = append(c.s.spans, entryLocation{uint32(end) - uint32(len(body)), uint32(n), sum})
 			c.next = f.first + i + 1
 		}
 		body = rest
@@ -168,7 +168,7 @@ func (c *segmentScanner) frame(f *frame, off int64) (whole bool, err error) {
 
 // checkTorn returns nil if a torn write explains a bad checksum: no frame follows,
 // and the frame has unexpected zero sectors.
-func (c *segmentScanner) checkTorn(f *frame, off int64) error {
+func (c *segmentScanner) checkTorn(f *batchFrame, off int64) error {
 	if later, ok := c.frameAfter(off + frameHeader); ok {
 		return c.corrupt(off, "corrupt frame precedes a frame at byte %d", later)
 	}

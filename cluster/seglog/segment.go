@@ -19,18 +19,18 @@ type segment struct {
 	salt uint64
 	size int64
 	name string
-	f    file
+	f    fileHandle
 	refs atomic.Int32 // references to f, including the log's
 
 	end int64 // append offset; used only by the writer
 
 	// Guarded by Log.mu once the segment is in Log.segments.
 	base  uint64 // index of spans[0], even if spans is empty
-	spans []entrySpan
+	spans []entryLocation
 }
 
-// entrySpan locates an entry within a segment.
-type entrySpan struct {
+// entryLocation locates an entry within a segment.
+type entryLocation struct {
 	off uint32
 	n   uint32
 	sum uint32 // CRC32C
@@ -46,7 +46,7 @@ func segmentName(id uint64) string { return fmt.Sprintf("%016x%s", id, segmentSu
 
 func isSegment(name string) bool { return strings.HasSuffix(name, segmentSuffix) }
 
-func newSegment(id, salt uint64, size int64, f file) *segment {
+func newSegment(id, salt uint64, size int64, f fileHandle) *segment {
 	s := &segment{id: id, salt: salt, size: size, name: segmentName(id), f: f, end: pageSize}
 	s.refs.Store(1)
 	return s
@@ -63,7 +63,7 @@ func (s *segment) header() []byte {
 }
 
 // openSegment opens a segment and validates its header.
-func openSegment(in directory, id uint64) (*segment, error) {
+func openSegment(in logDirectory, id uint64) (*segment, error) {
 	f, err := in.Open(segmentName(id))
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func openSegment(in directory, id uint64) (*segment, error) {
 	return s, nil
 }
 
-func readSegment(f file, id uint64) (*segment, error) {
+func readSegment(f fileHandle, id uint64) (*segment, error) {
 	name := segmentName(id)
 	size, err := f.Size()
 	if err != nil {
@@ -119,7 +119,7 @@ func (s *segment) bytes(index uint64) int64 {
 }
 
 // read reads one entry and verifies its checksum.
-func (s *segment) read(at entrySpan, index uint64, l *raft.Log) error {
+func (s *segment) read(at entryLocation, index uint64, l *raft.Log) error {
 	b := make([]byte, at.n)
 	if _, err := s.f.ReadAt(b, int64(at.off)); err != nil {
 		return fmt.Errorf("read %s: %w", s.name, err)

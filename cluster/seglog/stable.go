@@ -13,7 +13,7 @@ type manifestStore struct {
 	current atomic.Pointer[manifest]
 
 	mu   sync.Mutex // held while writing file
-	file *mirroredFile
+	file *doubleWriteFile
 }
 
 const metaName = "meta"

@@ -11,10 +11,10 @@ import (
 type Expr struct {
 	src     string
 	opts    Options
-	zone    *zoneTable
+	zone    *zoneOffsetTable
 	every   time.Duration // interval of "@every d", or zero
 	elapsed bool          // minute or hour is * or */n: follows elapsed time
-	matcher matcher
+	matcher timeMatcher
 }
 
 // MaxLength is the maximum length in bytes of an expression and of its canonical

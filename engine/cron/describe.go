@@ -30,7 +30,7 @@ func (l Lang) Duration(d time.Duration) string {
 func (e *Expr) Describe(lang Lang) string {
 	var w interface {
 		interval(every string) string
-		sentence(*matcher) string
+		sentence(*timeMatcher) string
 	} = englishDescriber{}
 	if lang == Chinese {
 		w = chineseDescriber{}
@@ -87,20 +87,20 @@ const (
 	weekend     = 1<<time.Saturday | 1<<time.Sunday
 )
 
-// timePhrasing selects how a description words the times of day.
-type timePhrasing uint8
+// timeDescriptionStyle selects how a description words the times of day.
+type timeDescriptionStyle uint8
 
 const (
-	formTimes    timePhrasing = iota // a few times of day
-	formSeconds                      // some or all seconds of some minutes
-	formMinutes                      // some or all minutes of some hours
-	formHourly                       // one minute of every hour
-	formEvery                        // one minute every few hours, evenly
-	formHourSpan                     // one minute of each hour in a range
-	formHours                        // one minute of many hours
+	formTimes    timeDescriptionStyle = iota // a few times of day
+	formSeconds                              // some or all seconds of some minutes
+	formMinutes                              // some or all minutes of some hours
+	formHourly                               // one minute of every hour
+	formEvery                                // one minute every few hours, evenly
+	formHourSpan                             // one minute of each hour in a range
+	formHours                                // one minute of many hours
 )
 
-func (c *matcher) form() timePhrasing {
+func (c *timeMatcher) form() timeDescriptionStyle {
 	times := bits.OnesCount64(c.minute) * bits.OnesCount32(c.hour)
 	_, _, even := evenlySpaced(uint64(c.hour), 24)
 	_, _, isRange := contiguous(uint64(c.hour), 24)
@@ -126,7 +126,7 @@ func (c *matcher) form() timePhrasing {
 }
 
 // times returns all times of day, as 09:00 or 09:00:30.
-func (c *matcher) times() []string {
+func (c *timeMatcher) times() []string {
 	var ts []string
 	for _, h := range values(uint64(c.hour)) {
 		for _, m := range values(c.minute) {
@@ -141,7 +141,7 @@ func (c *matcher) times() []string {
 }
 
 // yearsOf returns the years as ranges and single years; nil if there is no restriction.
-func (c *matcher) yearsOf() []string {
+func (c *timeMatcher) yearsOf() []string {
 	var ys []string
 	for y := minYear; y <= maxYear; y++ {
 		if !c.hasYear(y) {

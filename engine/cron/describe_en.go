@@ -23,7 +23,7 @@ func (englishDescriber) duration(d time.Duration) string {
 	return s
 }
 
-func (w englishDescriber) sentence(c *matcher) string {
+func (w englishDescriber) sentence(c *timeMatcher) string {
 	clock, days := w.clock(c), w.days(c)
 	if days == "" && c.form() == formTimes {
 		days = "every day"
@@ -31,7 +31,7 @@ func (w englishDescriber) sentence(c *matcher) string {
 	return phrase(clock, days, w.years(c))
 }
 
-func (w englishDescriber) clock(c *matcher) string {
+func (w englishDescriber) clock(c *timeMatcher) string {
 	minute, hours := bits.TrailingZeros64(c.minute), uint64(c.hour)
 	switch c.form() {
 	case formTimes:
@@ -80,7 +80,7 @@ func (w englishDescriber) ticks(mask uint64, unit string) string {
 }
 
 // within describes the minutes and hours that qualify a seconds phrase.
-func (w englishDescriber) within(c *matcher) string {
+func (w englishDescriber) within(c *timeMatcher) string {
 	if c.minute == allSixty {
 		if c.second == allSixty || c.hour != allHours {
 			return w.hours(c)
@@ -97,7 +97,7 @@ func (w englishDescriber) within(c *matcher) string {
 }
 
 // hours describes the hours that qualify a minutes or seconds phrase.
-func (w englishDescriber) hours(c *matcher) string {
+func (w englishDescriber) hours(c *timeMatcher) string {
 	from, to, isRange := contiguous(uint64(c.hour), 24)
 	switch {
 	case c.hour != allHours && isRange:
@@ -119,7 +119,7 @@ func (w englishDescriber) hourList(hours uint64) string {
 }
 
 // days describes the days and months, or returns "" for every day.
-func (w englishDescriber) days(c *matcher) string {
+func (w englishDescriber) days(c *timeMatcher) string {
 	s := &c.days
 	months := w.months(c)
 	inMonths := ""
@@ -233,14 +233,14 @@ func (w englishDescriber) nths(s *dayMatcher) []string {
 }
 
 // months lists the matching months by name, or returns "" if all match.
-func (w englishDescriber) months(c *matcher) string {
+func (w englishDescriber) months(c *timeMatcher) string {
 	if c.month == allMonths {
 		return ""
 	}
 	return w.list(formatEach(values(uint64(c.month)), func(m int) string { return time.Month(m).String() }))
 }
 
-func (w englishDescriber) years(c *matcher) string {
+func (w englishDescriber) years(c *timeMatcher) string {
 	ys := c.yearsOf()
 	if ys == nil {
 		return ""

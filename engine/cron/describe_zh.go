@@ -33,7 +33,7 @@ func (chineseDescriber) duration(d time.Duration) string {
 	return strings.Join(parts, " ")
 }
 
-func (w chineseDescriber) sentence(c *matcher) string {
+func (w chineseDescriber) sentence(c *timeMatcher) string {
 	days := w.days(c)
 	if days == "" && c.form() == formTimes {
 		days = "每天"
@@ -45,7 +45,7 @@ func (w chineseDescriber) sentence(c *matcher) string {
 	return phrase(years, days, w.clock(c))
 }
 
-func (w chineseDescriber) clock(c *matcher) string {
+func (w chineseDescriber) clock(c *timeMatcher) string {
 	minute, hours := bits.TrailingZeros64(c.minute), uint64(c.hour)
 	switch c.form() {
 	case formTimes:
@@ -93,14 +93,14 @@ func (w chineseDescriber) ticks(mask uint64, unit, name string) string {
 }
 
 // perHour returns the "every hour" prefix for unevenly spaced minutes.
-func (w chineseDescriber) perHour(c *matcher) string {
+func (w chineseDescriber) perHour(c *timeMatcher) string {
 	if _, _, even := evenlySpaced(c.minute, 60); even || c.hour != allHours {
 		return ""
 	}
 	return "每小时"
 }
 
-func (w chineseDescriber) within(c *matcher) string {
+func (w chineseDescriber) within(c *timeMatcher) string {
 	_, _, even := evenlySpaced(c.second, 60)
 	switch {
 	case c.minute == allSixty && even:
@@ -112,7 +112,7 @@ func (w chineseDescriber) within(c *matcher) string {
 	}
 }
 
-func (w chineseDescriber) hours(c *matcher) string {
+func (w chineseDescriber) hours(c *timeMatcher) string {
 	from, to, isRange := contiguous(uint64(c.hour), 24)
 	switch {
 	case c.hour == allHours:
@@ -128,7 +128,7 @@ func (w chineseDescriber) hourList(hours uint64) string {
 	return w.list(formatEach(values(hours), strconv.Itoa)) + " 时"
 }
 
-func (w chineseDescriber) days(c *matcher) string {
+func (w chineseDescriber) days(c *timeMatcher) string {
 	s := &c.days
 	months := w.months(c)
 	dow := w.weekdays(s, months == "")
@@ -249,14 +249,14 @@ func (w chineseDescriber) numerals(dow uint8) []string {
 	return ds
 }
 
-func (w chineseDescriber) months(c *matcher) string {
+func (w chineseDescriber) months(c *timeMatcher) string {
 	if c.month == allMonths {
 		return ""
 	}
 	return w.list(formatEach(values(uint64(c.month)), strconv.Itoa)) + " 月"
 }
 
-func (w chineseDescriber) years(c *matcher) string {
+func (w chineseDescriber) years(c *timeMatcher) string {
 	ys := c.yearsOf()
 	if ys == nil {
 		return ""

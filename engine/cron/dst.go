@@ -125,7 +125,7 @@ func (e *Expr) nextShift(t int64) (int64, bool) {
 }
 
 // nextShifted returns the first firing at or after t that comes from the gap before s.
-func (e *Expr) nextShifted(s *zonePeriod, t int64) (int64, bool) {
+func (e *Expr) nextShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if t-s.start >= s.startLocal()-s.frontier {
 		return 0, false
 	}
@@ -161,7 +161,7 @@ func (e *Expr) prevShift(t int64) (int64, bool) {
 }
 
 // prevShifted returns the last firing at or before t that comes from the gap before s.
-func (e *Expr) prevShifted(s *zonePeriod, t int64) (int64, bool) {
+func (e *Expr) prevShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if s.startLocal() <= s.frontier {
 		return 0, false
 	}

@@ -233,7 +233,7 @@ func (l *linter) months() {
 
 // yearKindsForMonth returns a bit mask of the 14 possible year layouts (starting
 // weekday, leap or not) in which month m has a matching day.
-func (c *matcher) yearKindsForMonth(m int) (kinds uint16) {
+func (c *timeMatcher) yearKindsForMonth(m int) (kinds uint16) {
 	one := *c
 	one.month = 1 << m
 	for kind := range 14 {

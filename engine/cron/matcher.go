@@ -2,9 +2,9 @@ package cron
 
 import "math/bits"
 
-// A matcher is an expression compiled to bit masks. It finds matching local times
+// A timeMatcher is an expression compiled to bit masks. It finds matching local times
 // field by field, without regard to time zones.
-type matcher struct {
+type timeMatcher struct {
 	second, minute      uint64 // bit n: value n
 	hour                uint32
 	firstTime, lastTime int32 // first and last matching second of the day
@@ -19,7 +19,7 @@ const allKinds = 1<<14 - 1
 
 // next returns the first matching local time at or after l, or false if there is
 // none before localEnd. Years without a match are skipped in one step.
-func (c *matcher) next(l int64) (r int64, ok bool) {
+func (c *timeMatcher) next(l int64) (r int64, ok bool) {
 	if l < 0 {
 		l = 0
 	}
@@ -39,7 +39,7 @@ func (c *matcher) next(l int64) (r int64, ok bool) {
 
 // prev returns the last matching local time at or before l, or false if there is
 // none since minYear.
-func (c *matcher) prev(l int64) (r int64, ok bool) {
+func (c *timeMatcher) prev(l int64) (r int64, ok bool) {
 	if l < 0 {
 		return 0, false
 	}
@@ -59,30 +59,30 @@ func (c *matcher) prev(l int64) (r int64, ok bool) {
 
 // matchesDate reports whether the date y-m-d matches. day is the same date in days
 // since the epoch.
-func (c *matcher) matchesDate(y, m, d, day int) bool {
+func (c *timeMatcher) matchesDate(y, m, d, day int) bool {
 	return c.month>>m&1 != 0 && c.hasYear(y) && c.daysOf(y, m, day-d+1)>>d&1 != 0
 }
 
-func (c *matcher) hasYear(y int) bool {
+func (c *timeMatcher) hasYear(y int) bool {
 	n := y - minYear
 	return c.years[n>>6]>>(n&63)&1 != 0
 }
 
 // daysOf returns a month's matching days. first is its 1st, in days since the epoch.
-func (c *matcher) daysOf(y, m, first int) uint32 {
+func (c *timeMatcher) daysOf(y, m, first int) uint32 {
 	lp := leap(y)
 	return c.days.inMonth(weekday(first), int(monthStart[lp][m+1]-monthStart[lp][m]))
 }
 
 // yearDays returns the year's first day, its leap flag, and whether it can match.
-func (c *matcher) yearDays(y int) (start, lp int, ok bool) {
+func (c *timeMatcher) yearDays(y int) (start, lp int, ok bool) {
 	start, lp = yearStart(y), leap(y)
 	return start, lp, c.hasYear(y) && c.kinds>>(lp*7+weekday(start))&1 != 0
 }
 
 // nextDay returns the first matching day on or after the date. d may be past the
 // end of the month.
-func (c *matcher) nextDay(y, m, d int) (day int, ok bool) {
+func (c *timeMatcher) nextDay(y, m, d int) (day int, ok bool) {
 	from := ^uint64(0) << d
 	for ; y <= maxYear; y, m, from = y+1, 1, ^uint64(0) {
 		start, lp, ok := c.yearDays(y)
@@ -109,7 +109,7 @@ func (c *matcher) nextDay(y, m, d int) (day int, ok bool) {
 }
 
 // prevDay returns the last matching day on or before the date. d may be zero.
-func (c *matcher) prevDay(y, m, d int) (day int, ok bool) {
+func (c *timeMatcher) prevDay(y, m, d int) (day int, ok bool) {
 	upTo := uint64(1)<<(d+1) - 1
 	for ; y >= minYear; y, m, upTo = y-1, 12, ^uint64(0) {
 		start, lp, ok := c.yearDays(y)
@@ -138,7 +138,7 @@ func (c *matcher) prevDay(y, m, d int) (day int, ok bool) {
 
 // nextClock returns the first matching second of the day at or after clock. It
 // requires clock <= lastTime.
-func (c *matcher) nextClock(clock int) int {
+func (c *timeMatcher) nextClock(clock int) int {
 	h, m, s := clock/3600, clock/60%60, clock%60
 
 	// When a coarser field advances, the finer ones reset to their first values.
@@ -160,7 +160,7 @@ func (c *matcher) nextClock(clock int) int {
 
 // prevClock returns the last matching second of the day at or before clock. It
 // requires clock >= firstTime.
-func (c *matcher) prevClock(clock int) int {
+func (c *timeMatcher) prevClock(clock int) int {
 	h, m, s := clock/3600, clock/60%60, clock%60
 
 	if c.hour>>h&1 != 0 {
@@ -182,7 +182,7 @@ func (c *matcher) prevClock(clock int) int {
 func highestBit(mask uint64) int { return 63 - bits.LeadingZeros64(mask) }
 
 // precompute sets the fields that are derived from the masks.
-func (c *matcher) precompute() {
+func (c *timeMatcher) precompute() {
 	c.firstTime = int32(bits.TrailingZeros32(c.hour)*3600 + bits.TrailingZeros64(c.minute)*60 + bits.TrailingZeros64(c.second))
 	c.lastTime = int32(highestBit(uint64(c.hour))*3600 + highestBit(c.minute)*60 + highestBit(c.second))
 	c.kinds = allKinds
@@ -200,7 +200,7 @@ func (c *matcher) precompute() {
 
 // matchesYearKind reports whether a year that starts on weekday jan1 has a matching
 // day. lp is 1 for a leap year.
-func (c *matcher) matchesYearKind(lp, jan1 int) bool {
+func (c *timeMatcher) matchesYearKind(lp, jan1 int) bool {
 	for months := c.month; months != 0; months &= months - 1 {
 		m := bits.TrailingZeros16(months)
 		start := int(monthStart[lp][m])

@@ -14,14 +14,14 @@ type parser struct {
 	expr    string
 	dialect Dialect
 	key     string
-	field   Field      // current field
-	zone    *zoneTable // from the TZ= prefix
+	field   Field            // current field
+	zone    *zoneOffsetTable // from the TZ= prefix
 	err     error
 }
 
 // parse returns the syntax tree and the zone of the TZ= prefix, if any. The error
 // is a *SyntaxError or *ZoneError.
-func parse(expr string, o Options) (ast AST, z *zoneTable, err error) {
+func parse(expr string, o Options) (ast AST, z *zoneOffsetTable, err error) {
 	p := parser{expr: expr, dialect: o.Dialect, key: o.HashKey}
 	if len(expr) > MaxLength {
 		p.expr = expr[:MaxLength]

@@ -20,12 +20,12 @@ func Adapt(s Schedule) Schedule {
 	if e, ok := s.(*Expr); ok {
 		return e
 	}
-	return advancingSchedule{s}
+	return strictlyIncreasingSchedule{s}
 }
 
-type advancingSchedule struct{ s Schedule }
+type strictlyIncreasingSchedule struct{ s Schedule }
 
-func (a advancingSchedule) Next(after time.Time) time.Time {
+func (a strictlyIncreasingSchedule) Next(after time.Time) time.Time {
 	t := a.s.Next(after)
 	if !t.After(after) {
 		return time.Time{}

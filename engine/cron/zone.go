@@ -12,19 +12,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// A zoneTable lists a time zone's periods over the supported years, in order. It is
+// A zoneOffsetTable lists a time zone's periods over the supported years, in order. It is
 // immutable and shared.
-type zoneTable struct {
+type zoneOffsetTable struct {
 	loc     *time.Location
-	periods []zonePeriod
+	periods []zoneOffsetPeriod
 }
 
-// A zonePeriod has a constant UTC offset and ends where the next one starts. It
+// A zoneOffsetPeriod has a constant UTC offset and ends where the next one starts. It
 // follows either a gap or an overlap:
 //
 //	gap:      local times [frontier, start+offset) are skipped
 //	overlap:  local times [start+offset, frontier) are repeated
-type zonePeriod struct {
+type zoneOffsetPeriod struct {
 	start    int64 // Unix seconds; longAgo for the first period
 	frontier int64 // highest local time reached before start, exclusive
 	offset   int64 // seconds east of UTC
@@ -40,7 +40,7 @@ const (
 )
 
 // at returns the index of the period that contains Unix time t.
-func (z *zoneTable) at(t int64) int {
+func (z *zoneOffsetTable) at(t int64) int {
 	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
 		mid := int(uint(lo+hi) >> 1)
@@ -55,7 +55,7 @@ func (z *zoneTable) at(t int64) int {
 
 // atLocal returns the index of the first period that contains local time l or, if l
 // is skipped, the period after the gap.
-func (z *zoneTable) atLocal(l int64) int {
+func (z *zoneOffsetTable) atLocal(l int64) int {
 	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
 		mid := int(uint(lo+hi) >> 1)
@@ -69,24 +69,24 @@ func (z *zoneTable) atLocal(l int64) int {
 }
 
 // endLocal returns the local time at which period k ends, exclusive.
-func (z *zoneTable) endLocal(k int) int64 {
+func (z *zoneOffsetTable) endLocal(k int) int64 {
 	if k+1 == len(z.periods) {
 		return forever
 	}
 	return z.periods[k+1].start + z.periods[k].offset
 }
 
-func (s zonePeriod) startLocal() int64 { return s.start + s.offset }
+func (s zoneOffsetPeriod) startLocal() int64 { return s.start + s.offset }
 
 // newZone builds the table for loc, using a few hundred lookups.
-func newZone(loc *time.Location) *zoneTable {
-	z := &zoneTable{loc: loc}
+func newZone(loc *time.Location) *zoneOffsetTable {
+	z := &zoneOffsetTable{loc: loc}
 	t := time.Unix(unixStart, 0).In(loc)
 	_, offset := t.Zone()
 	start, frontier := int64(longAgo), int64(longAgo)
 
 	for {
-		z.periods = append(z.periods, zonePeriod{start: start, frontier: frontier, offset: int64(offset)})
+		z.periods = append(z.periods, zoneOffsetPeriod{start: start, frontier: frontier, offset: int64(offset)})
 		end, next, ok := offsetEnd(t, offset)
 		if !ok {
 			return z
@@ -149,18 +149,18 @@ var (
 
 	// zones caches tables, which are expensive to build. It holds only valid names,
 	// so the zone database bounds its size.
-	zones sync.Map // name → *zoneTable
+	zones sync.Map // name → *zoneOffsetTable
 )
 
 // loadZone returns the named zone, or a *ZoneError with the given position.
-func loadZone(name string, pos int) (*zoneTable, error) {
+func loadZone(name string, pos int) (*zoneOffsetTable, error) {
 	switch name {
 	case "", "UTC":
 		return utc, nil
 	}
 
 	if z, ok := zones.Load(name); ok {
-		return z.(*zoneTable), nil
+		return z.(*zoneOffsetTable), nil
 	}
 	if msg, hint := checkZoneName(name); msg != "" {
 		return nil, &ZoneError{Zone: name, Pos: pos, Msg: msg, Hint: hint}
@@ -172,7 +172,7 @@ func loadZone(name string, pos int) (*zoneTable, error) {
 	}
 
 	z, _ := zones.LoadOrStore(name, newZone(loc))
-	return z.(*zoneTable), nil
+	return z.(*zoneOffsetTable), nil
 }
 
 // checkZoneName returns a message if name is malformed or machine-dependent.

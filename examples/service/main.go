@@ -88,15 +88,15 @@ func newHTTPServer(h http.Handler) *http.Server {
 	return &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute}
 }
 
-// An endpoint is an HTTP or gRPC server with its listen address.
-type endpoint struct {
+// A serverEndpoint is an HTTP or gRPC server with its listen address.
+type serverEndpoint struct {
 	addr  string
 	serve func(net.Listener) error
 }
 
 // serveDuring starts the endpoints and calls run, whose context is canceled if
 // one of them fails. The caller stops the servers.
-func serveDuring(ctx context.Context, run func(context.Context) error, endpoints ...endpoint) error {
+func serveDuring(ctx context.Context, run func(context.Context) error, endpoints ...serverEndpoint) error {
 	runCtx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	for _, e := range endpoints {

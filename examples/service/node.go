@@ -36,14 +36,14 @@ func runNode(ctx context.Context, cfg *config, mux *http.ServeMux, opts []schedu
 		mux.Handle("GET /autoscaler/api/v1/demand", api)
 	}
 
-	endpoints := []endpoint{{cfg.httpAddr, web.Serve}}
+	endpoints := []serverEndpoint{{cfg.httpAddr, web.Serve}}
 	if cfg.grpc.addr != "" {
 		server, err := newGRPCServer(&cfg.grpc, s)
 		if err != nil {
 			return err
 		}
 		defer server.Stop()
-		endpoints = append(endpoints, endpoint{cfg.grpc.addr, server.Serve})
+		endpoints = append(endpoints, serverEndpoint{cfg.grpc.addr, server.Serve})
 	}
 	return serveDuring(ctx, s.Run, endpoints...)
 }

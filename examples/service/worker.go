@@ -33,5 +33,5 @@ func runWorker(ctx context.Context, cfg *config, mux *http.ServeMux, opts []sche
 
 	web := newHTTPServer(mux)
 	defer web.Close()
-	return serveDuring(ctx, w.Run, endpoint{cfg.httpAddr, web.Serve})
+	return serveDuring(ctx, w.Run, serverEndpoint{cfg.httpAddr, web.Serve})
 }

@@ -21,12 +21,12 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// An archiver appends applied Raft entries to the newest archive segment once a second.
+// A logArchiver appends applied Raft entries to the newest archive segment once a second.
 //
 // Writes never wait for it. Unarchived entries stay in the Raft log; if the log has
 // to be truncated anyway, the archive gets a gap and a new backup is requested.
-type archiver struct {
-	replica   Replica
+type logArchiver struct {
+	replica   SourceReplica
 	clock     clock.Clock
 	backupDir string
 	dataDir   string
@@ -69,7 +69,7 @@ const (
 // archived returns the index up to which the Raft log may be truncated. On a nearly
 // full disk there is no limit: a gap in the archive loses some history, but a full
 // disk stops the scheduler.
-func (a *archiver) archived() uint64 {
+func (a *logArchiver) archived() uint64 {
 	if a.free(a.dataDir) < minFreeBytes {
 		return math.MaxUint64
 	}
@@ -77,7 +77,7 @@ func (a *archiver) archived() uint64 {
 }
 
 // run archives the log until ctx is done.
-func (a *archiver) run(ctx context.Context) {
+func (a *logArchiver) run(ctx context.Context) {
 	ticker := time.NewTicker(archiveInterval)
 	defer ticker.Stop()
 	for started := false; ; {
@@ -104,7 +104,7 @@ func (a *archiver) run(ctx context.Context) {
 }
 
 // report records the result of a pass, and logs when archiving fails or recovers.
-func (a *archiver) report(ctx context.Context, err error) {
+func (a *logArchiver) report(ctx context.Context, err error) {
 	if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) || errors.Is(err, store.ErrClosed) {
 		return
 	}
@@ -121,7 +121,7 @@ func (a *archiver) report(ctx context.Context, err error) {
 }
 
 // catchUp archives all applied entries.
-func (a *archiver) catchUp(ctx context.Context) error {
+func (a *logArchiver) catchUp(ctx context.Context) error {
 	if err := a.lock(ctx); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (a *archiver) catchUp(ctx context.Context) error {
 }
 
 // lock acquires exclusive use of the writer.
-func (a *archiver) lock(ctx context.Context) error {
+func (a *logArchiver) lock(ctx context.Context) error {
 	select {
 	case a.writeLock <- struct{}{}:
 		return nil
@@ -175,7 +175,7 @@ func (a *archiver) lock(ctx context.Context) error {
 }
 
 // open resumes the existing archive. It reports false until the cluster has an ID.
-func (a *archiver) open() (ready bool, err error) {
+func (a *logArchiver) open() (ready bool, err error) {
 	if a.w != nil {
 		return true, nil
 	}
@@ -210,7 +210,7 @@ func (a *archiver) open() (ready bool, err error) {
 // checkContinuity reports whether the log continues the archive. If the last
 // archived entry is missing from the log or differs, the data directory was rolled
 // back manually, and appending would mix two histories.
-func (a *archiver) checkContinuity(w *archive.Writer, dir string) (ready bool, err error) {
+func (a *logArchiver) checkContinuity(w *archive.Writer, dir string) (ready bool, err error) {
 	if w.Last() == 0 {
 		return true, nil
 	}
@@ -233,7 +233,7 @@ func (a *archiver) checkContinuity(w *archive.Writer, dir string) (ready bool, e
 //
 // If contiguous is true, the previous segment is first extended to the snapshot's
 // index, leaving no gap.
-func (a *archiver) beginSegment(ctx context.Context, contiguous bool) (err error) {
+func (a *logArchiver) beginSegment(ctx context.Context, contiguous bool) (err error) {
 	if a.rotateErr != nil && time.Since(a.rotatedAt) < failureBackoff { // back off; the disk is probably still full
 		return a.rotateErr
 	}
@@ -276,7 +276,7 @@ func (a *archiver) beginSegment(ctx context.Context, contiguous bool) (err error
 }
 
 // appendUpTo extends the newest segment through index.
-func (a *archiver) appendUpTo(index uint64) error {
+func (a *logArchiver) appendUpTo(index uint64) error {
 	for a.w.Last() < index {
 		entries, err := a.replica.Log().Entries(a.w.Last(), archiveBytes)
 		if err != nil {
@@ -294,10 +294,12 @@ func (a *archiver) appendUpTo(index uint64) error {
 
 // mayRotate reports whether enough time has passed to start another segment, given
 // the cost of its state snapshot.
-func (a *archiver) mayRotate() bool { return time.Since(a.rotatedAt) > rotationCostRatio*a.rotateCost }
+func (a *logArchiver) mayRotate() bool {
+	return time.Since(a.rotatedAt) > rotationCostRatio*a.rotateCost
+}
 
 // rescan refreshes the cached list of archive files.
-func (a *archiver) rescan() {
+func (a *logArchiver) rescan() {
 	if all, err := archive.Open(clusterDir(a.replica, a.backupDir)); err == nil {
 		all.ResolveEnds(a.replica.ID())
 		a.files.Store(all)
@@ -308,7 +310,7 @@ func (a *archiver) rescan() {
 // segment's live state. This detects disk corruption and builds that apply old logs
 // differently. A failure requests a new backup, and that segment is checked each
 // day until it is deleted.
-func (a *archiver) verify(ctx context.Context) {
+func (a *logArchiver) verify(ctx context.Context) {
 	if !a.verifiedAt.IsZero() && time.Since(a.verifiedAt) < verifyInterval {
 		return
 	}
@@ -349,7 +351,7 @@ func (a *archiver) verify(ctx context.Context) {
 
 // status returns the start of the current unbroken restorable range, and the
 // archive's problems.
-func (a *archiver) status() (since time.Time, reasons []string) {
+func (a *logArchiver) status() (since time.Time, reasons []string) {
 	if failure := a.failure.Load(); failure != nil {
 		reasons = append(reasons, fmt.Sprintf(message.ArchivingFailed, *failure))
 	}
@@ -378,7 +380,7 @@ func (a *archiver) status() (since time.Time, reasons []string) {
 }
 
 // catchUpTo ensures that the archive extends to t.
-func (a *archiver) catchUpTo(ctx context.Context, t time.Time) error {
+func (a *logArchiver) catchUpTo(ctx context.Context, t time.Time) error {
 	err := a.catchUp(ctx)
 	if err == nil {
 		return nil
@@ -393,7 +395,7 @@ func (a *archiver) catchUpTo(ctx context.Context, t time.Time) error {
 	return fmt.Errorf("the archive does not extend to that time: %w", err)
 }
 
-func (a *archiver) requestBackup() {
+func (a *logArchiver) requestBackup() {
 	select {
 	case a.gap <- struct{}{}:
 	default:

@@ -43,7 +43,7 @@ func TestPolicy_ExtraBackupsDoNotEvictOldOnes(t *testing.T) {
 
 func TestArchiver_ReleasesLogWhenDiskIsFull(t *testing.T) {
 	free := int64(minFreeBytes)
-	a := &archiver{free: func(string) int64 { return free }}
+	a := &logArchiver{free: func(string) int64 { return free }}
 	a.safeIndex.Store(7)
 	if got := a.archived(); got != 7 {
 		t.Errorf("archived() with free space = %d, want 7", got)
@@ -56,14 +56,14 @@ func TestArchiver_ReleasesLogWhenDiskIsFull(t *testing.T) {
 
 // failingReplica counts its Image calls, all of which fail.
 type failingReplica struct {
-	Replica
+	SourceReplica
 	log failingLog
 }
 
-func (r *failingReplica) Log() Log { return &r.log }
+func (r *failingReplica) Log() RaftLogReader { return &r.log }
 
 type failingLog struct {
-	Log
+	RaftLogReader
 	images int
 }
 
@@ -75,7 +75,7 @@ func (l *failingLog) Image(ctx context.Context, _ func(*store.Image) error) erro
 func TestArchiver_BacksOffAfterFailureButNotCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replica := new(failingReplica)
-		a := &archiver{replica: replica, dataDir: t.TempDir()}
+		a := &logArchiver{replica: replica, dataDir: t.TempDir()}
 		canceled, cancel := context.WithCancel(t.Context())
 		cancel()
 

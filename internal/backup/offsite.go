@@ -11,22 +11,22 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Offsite streams one node's snapshots and log to remote storage. It is an
+// OffsiteUploader streams one node's snapshots and log to remote storage. It is an
 // interface so that only programs that use it link the storage client.
-type Offsite interface {
-	Source
+type OffsiteUploader interface {
+	RestoreSource
 
 	// Start begins uploading in the background, until Close.
-	Start(ctx context.Context, n OffsiteNode)
+	Start(ctx context.Context, n UploadSourceNode)
 	// Close uploads the remaining changes, giving up when ctx is done. It may
 	// be called without Start.
 	Close(ctx context.Context)
 	// Status returns the progress and a message for each problem. It never blocks on I/O.
-	Status() (status OffsiteStatus, problems []string)
+	Status() (status OffsiteUploadStatus, problems []string)
 }
 
-// An OffsiteNode is the node being backed up.
-type OffsiteNode struct {
+// An UploadSourceNode is the node being backed up.
+type UploadSourceNode struct {
 	DataDir       string // for temporary files
 	Raft          *cluster.Node
 	WriteSnapshot func(ctx context.Context, w io.Writer) (store.Meta, error)
@@ -34,8 +34,8 @@ type OffsiteNode struct {
 	Logger        *slog.Logger
 }
 
-// OffsiteStatus is the progress of the leader's uploads. It is zero on other nodes.
-type OffsiteStatus struct {
+// OffsiteUploadStatus is the progress of the leader's uploads. It is zero on other nodes.
+type OffsiteUploadStatus struct {
 	Snapshot time.Time // of the latest uploaded snapshot
 	Synced   time.Time // all writes acknowledged before this time are restorable
 	Error    string

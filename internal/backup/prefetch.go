@@ -9,7 +9,7 @@ import (
 // Prefetch yields the result of fetch for each item, in order, running up to
 // limit calls ahead of the consumer.
 func Prefetch[In, Out any](ctx context.Context, items []In, limit int, fetch func(context.Context, In) (Out, error)) iter.Seq2[Out, error] {
-	type result struct {
+	type prefetchResult struct {
 		out Out
 		err error
 	}
@@ -19,14 +19,14 @@ func Prefetch[In, Out any](ctx context.Context, items []In, limit int, fetch fun
 		defer fetching.Wait()
 		defer cancel()
 
-		var queue []chan result
+		var queue []chan prefetchResult
 		for next := range items {
 			for len(queue) < limit && next+len(queue) < len(items) {
-				item, done := items[next+len(queue)], make(chan result, 1)
+				item, done := items[next+len(queue)], make(chan prefetchResult, 1)
 				queue = append(queue, done)
 				fetching.Go(func() {
 					out, err := fetch(ctx, item)
-					done <- result{out, err}
+					done <- prefetchResult{out, err}
 				})
 			}
 			r := <-queue[0]

@@ -22,11 +22,11 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A Replica is the node being backed up. [New] calls none of its methods.
-type Replica interface {
+// A SourceReplica is the node being backed up. [New] calls none of its methods.
+type SourceReplica interface {
 	ID() string
 	ClusterID() string // empty until the first leader assigns it
-	Log() Log
+	Log() RaftLogReader
 
 	// WriteSnapshot writes a consistent snapshot and returns its log position.
 	WriteSnapshot(ctx context.Context, w io.Writer) (store.Meta, error)
@@ -34,8 +34,8 @@ type Replica interface {
 	VerifySnapshot(path string) error
 }
 
-// Log is the read-only subset of [cluster.Node] that backups use.
-type Log interface {
+// RaftLogReader is the read-only subset of [cluster.Node] that backups use.
+type RaftLogReader interface {
 	Entries(after uint64, bytes int) (list []store.Entry, err error)
 	Image(ctx context.Context, read func(*store.Image) error) error
 	Status() cluster.Status
@@ -48,27 +48,27 @@ type Config struct {
 	DataDir  string // holds the Raft log and temporary files
 	Clock    clock.Clock
 	Logger   *slog.Logger
-	Throttle *throttle.Budget // paces archive verification; may be nil
+	Throttle *throttle.CPUBudget // paces archive verification; may be nil
 }
 
 // A Service maintains one node's backups and log archive. It is safe for
 // concurrent use.
 type Service struct {
-	replica  Replica
+	replica  SourceReplica
 	policy   Policy
 	clock    clock.Clock
 	log      *slog.Logger
-	throttle *throttle.Budget
-	archiver *archiver
+	throttle *throttle.CPUBudget
+	archiver *logArchiver
 
 	last atomic.Pointer[Status] // nil until the service runs
 }
 
 // New creates a service without starting it.
-func New(r Replica, cfg Config) *Service {
+func New(r SourceReplica, cfg Config) *Service {
 	return &Service{
 		replica: r, policy: cfg.Policy, clock: cfg.Clock, log: cfg.Logger, throttle: cfg.Throttle,
-		archiver: &archiver{
+		archiver: &logArchiver{
 			replica: r, clock: cfg.Clock, backupDir: cfg.Policy.Dir, dataDir: cfg.DataDir, free: boltstore.Free, log: cfg.Logger,
 			started: make(chan struct{}), gap: make(chan struct{}, 1), stopped: make(chan struct{}), writeLock: make(chan struct{}, 1),
 		},
@@ -109,7 +109,7 @@ func (s *Service) OpenArchive(ctx context.Context, t time.Time) (*archive.Archiv
 }
 
 // clusterDir returns the cluster's subdirectory of root, or "" if it has no ID yet.
-func clusterDir(r Replica, root string) string {
+func clusterDir(r SourceReplica, root string) string {
 	id := r.ClusterID()
 	if id == "" {
 		return ""

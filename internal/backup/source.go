@@ -12,14 +12,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Source is a place to restore from: a backup file, a backup directory or an
+// A RestoreSource is a place to restore from: a backup file, a backup directory or an
 // object store. Its methods never modify it.
-type Source interface {
+type RestoreSource interface {
 	// String returns the path or URL, without credentials.
 	String() string
 
 	// Histories lists the contents, oldest first.
-	Histories(ctx context.Context) ([]History, error)
+	Histories(ctx context.Context) ([]RestoreTimeline, error)
 
 	// Open prepares a restore to time t, or to the latest state if t is zero. An
 	// empty history ID selects the only current history.
@@ -28,11 +28,11 @@ type Source interface {
 	Open(ctx context.Context, history string, t time.Time) (*RestorePlan, error)
 
 	// Verify reads every file or object, and returns an error for each corrupt one.
-	Verify(ctx context.Context, progress Progress) (corrupt []error, err error)
+	Verify(ctx context.Context, progress ProgressFunc) (corrupt []error, err error)
 }
 
-// A History is one sequence of snapshots and log entries in a [Source].
-type History struct {
+// A RestoreTimeline is one sequence of snapshots and log entries in a [RestoreSource].
+type RestoreTimeline struct {
 	ID        string
 	From, To  time.Time // restorable range; zero if nothing is restorable
 	Current   bool      // no other history continues or replaces it
@@ -51,7 +51,7 @@ type Snapshot struct {
 type RestorePlan struct {
 	Snapshot io.ReadCloser
 	Entries  EntryReader // may be nil
-	Issued   IssuedIDs
+	Issued   IDHighWaterMarks
 	Warnings []string
 
 	// Fallbacks open older snapshots, newest first, in case Snapshot is corrupt.
@@ -62,15 +62,15 @@ type RestorePlan struct {
 // until the next iteration.
 type EntryReader func(after store.Meta) iter.Seq2[store.Entry, error]
 
-// IssuedIDs holds upper bounds of the fences and session IDs issued so far, which
+// IDHighWaterMarks holds upper bounds of the fences and session IDs issued so far, which
 // a restored cluster must exceed even if its clock is behind.
-type IssuedIDs struct{ Fence, Session uint64 }
+type IDHighWaterMarks struct{ Fence, Session uint64 }
 
-// Progress receives the progress of a step; total is 0 if unknown. It may be nil.
-type Progress func(step string, done, total int64)
+// ProgressFunc receives the progress of a step; total is 0 if unknown. It may be nil.
+type ProgressFunc func(step string, done, total int64)
 
 // Report calls p unless it is nil.
-func (p Progress) Report(step string, done, total int64) {
+func (p ProgressFunc) Report(step string, done, total int64) {
 	if p != nil {
 		p(step, done, total)
 	}
@@ -78,7 +78,7 @@ func (p Progress) Report(step string, done, total int64) {
 
 // Reader returns a reader that reports the bytes read from r, and fails once ctx
 // is done.
-func (p Progress) Reader(ctx context.Context, step string, r io.Reader, total int64) io.Reader {
+func (p ProgressFunc) Reader(ctx context.Context, step string, r io.Reader, total int64) io.Reader {
 	var done int64
 	return readerFunc(func(b []byte) (int, error) {
 		if err := ctx.Err(); err != nil {
@@ -97,7 +97,7 @@ func (r readerFunc) Read(b []byte) (int, error) { return r(b) }
 
 // Apply replaces the contents of db with the plan's result and closes the
 // snapshot. It returns the number of entries applied.
-func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Progress) (replayed uint64, err error) {
+func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress ProgressFunc) (replayed uint64, err error) {
 	replayed, loaded, err := p.applyFrom(ctx, p.Snapshot, db, progress)
 	if loaded || !errors.Is(err, store.ErrCorrupt) {
 		return replayed, err
@@ -121,7 +121,7 @@ func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Pr
 // applyFrom restores and closes a snapshot, and replays the log. loaded reports
 // whether the snapshot was usable: one with a valid checksum may still be a copy
 // of a corrupt database.
-func (p *RestorePlan) applyFrom(ctx context.Context, snapshot io.ReadCloser, db cluster.Storage, progress Progress) (replayed uint64, loaded bool, err error) {
+func (p *RestorePlan) applyFrom(ctx context.Context, snapshot io.ReadCloser, db cluster.Storage, progress ProgressFunc) (replayed uint64, loaded bool, err error) {
 	err = errors.Join(db.Restore(progress.Reader(ctx, "reading the snapshot", snapshot, 0)), snapshot.Close())
 	if err != nil || p.Entries == nil {
 		return 0, false, err
@@ -140,7 +140,7 @@ const (
 )
 
 // Replay applies entries to the state in db, and returns how many it applied.
-func Replay(ctx context.Context, db cluster.Storage, entries EntryReader, progress Progress) (replayed uint64, err error) {
+func Replay(ctx context.Context, db cluster.Storage, entries EntryReader, progress ProgressFunc) (replayed uint64, err error) {
 	progress.Report("loading the state", 0, 0)
 	img, err := db.Image()
 	if err != nil {
@@ -197,7 +197,7 @@ func flushState(state *store.State, eviction *store.Eviction, db cluster.Storage
 
 // LastChange returns the latest restorable time in a source, or the zero time if
 // there is none.
-func LastChange(ctx context.Context, s Source) (last time.Time, err error) {
+func LastChange(ctx context.Context, s RestoreSource) (last time.Time, err error) {
 	histories, err := s.Histories(ctx)
 	for _, h := range histories {
 		if h.To.After(last) {

@@ -16,21 +16,21 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A Dir is a backup directory, or one cluster's subdirectory of it. Each cluster
-// is a [History].
-type Dir string
+// A DirSource is a backup directory, or one cluster's subdirectory of it. Each cluster
+// is a [RestoreTimeline].
+type DirSource string
 
-func (d Dir) String() string { return string(d) }
+func (d DirSource) String() string { return string(d) }
 
-// Histories implements [Source]. A missing directory is empty.
-func (d Dir) Histories(context.Context) (list []History, err error) {
+// Histories implements [RestoreSource]. A missing directory is empty.
+func (d DirSource) Histories(context.Context) (list []RestoreTimeline, err error) {
 	all, err := archive.OpenAll(string(d))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 
 	for _, a := range all {
-		h := History{ID: filepath.Base(a.Dir), Current: !a.SupersededBy(all)}
+		h := RestoreTimeline{ID: filepath.Base(a.Dir), Current: !a.SupersededBy(all)}
 		h.From, h.To = a.Extent()
 		for _, f := range a.Backups {
 			if info, err := os.Stat(f.Path); err == nil { // otherwise it was just pruned
@@ -39,12 +39,12 @@ func (d Dir) Histories(context.Context) (list []History, err error) {
 		}
 		list = append(list, h)
 	}
-	slices.SortStableFunc(list, func(a, b History) int { return a.From.Compare(b.From) })
+	slices.SortStableFunc(list, func(a, b RestoreTimeline) int { return a.From.Compare(b.From) })
 	return list, nil
 }
 
-// Open implements [Source].
-func (d Dir) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
+// Open implements [RestoreSource].
+func (d DirSource) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
 	if t.IsZero() || t.After(archive.Newest) {
 		t = archive.Newest
 	}
@@ -68,7 +68,7 @@ func (d Dir) Open(_ context.Context, history string, t time.Time) (*RestorePlan,
 	plan := &RestorePlan{Entries: archivedEntries(covering, index)}
 	for _, a := range all {
 		fence, session := a.Highest()
-		plan.Issued = IssuedIDs{max(plan.Issued.Fence, fence), max(plan.Issued.Session, session)}
+		plan.Issued = IDHighWaterMarks{max(plan.Issued.Fence, fence), max(plan.Issued.Session, session)}
 	}
 	for _, older := range covering.BackupsBefore(index)[1:] {
 		plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return os.Open(older.Path) })
@@ -93,8 +93,8 @@ func archivedEntries(a *archive.Archive, last uint64) EntryReader {
 	}
 }
 
-// Verify implements [Source].
-func (d Dir) Verify(ctx context.Context, progress Progress) (corrupt []error, err error) {
+// Verify implements [RestoreSource].
+func (d DirSource) Verify(ctx context.Context, progress ProgressFunc) (corrupt []error, err error) {
 	all, err := archive.OpenAll(string(d))
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (d Dir) Verify(ctx context.Context, progress Progress) (corrupt []error, er
 	var checks []func() error
 	for _, a := range all {
 		for _, f := range a.Backups {
-			checks = append(checks, File(f.Path).check)
+			checks = append(checks, FileSource(f.Path).check)
 		}
 		for _, s := range a.Segments {
 			checks = append(checks, func() error { return s.Check(ctx) })
@@ -117,7 +117,7 @@ func (d Dir) Verify(ctx context.Context, progress Progress) (corrupt []error, er
 
 // RunChecks calls each function and collects the corruption errors. It skips
 // files that were pruned meanwhile, and stops at any other error.
-func RunChecks(ctx context.Context, checks []func() error, concurrency int, progress Progress) (corrupt []error, err error) {
+func RunChecks(ctx context.Context, checks []func() error, concurrency int, progress ProgressFunc) (corrupt []error, err error) {
 	var done int64
 	run := func(_ context.Context, check func() error) (struct{}, error) { return struct{}{}, check() }
 	for _, err := range Prefetch(ctx, checks, concurrency, run) {
@@ -134,24 +134,24 @@ func RunChecks(ctx context.Context, checks []func() error, concurrency int, prog
 	return corrupt, nil
 }
 
-// A File is the path of a single backup.
-type File string
+// A FileSource is the path of a single backup.
+type FileSource string
 
-func (f File) String() string { return string(f) }
+func (f FileSource) String() string { return string(f) }
 
-// Histories implements [Source], using the file's modification time.
-func (f File) Histories(context.Context) ([]History, error) {
+// Histories implements [RestoreSource], using the file's modification time.
+func (f FileSource) Histories(context.Context) ([]RestoreTimeline, error) {
 	info, err := os.Stat(string(f))
 	if err != nil {
 		return nil, err
 	}
 	at := info.ModTime().UTC()
 	only := Snapshot{Name: string(f), Time: at, Bytes: info.Size()}
-	return []History{{From: at, To: at, Current: true, Snapshots: []Snapshot{only}}}, f.check()
+	return []RestoreTimeline{{From: at, To: at, Current: true, Snapshots: []Snapshot{only}}}, f.check()
 }
 
-// Open implements [Source].
-func (f File) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
+// Open implements [RestoreSource].
+func (f FileSource) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
 	if history != "" || !t.IsZero() {
 		return nil, fmt.Errorf("%s is a single backup, so a time or history cannot be selected: %w", f, store.ErrInvalid)
 	}
@@ -159,12 +159,12 @@ func (f File) Open(_ context.Context, history string, t time.Time) (*RestorePlan
 	return &RestorePlan{Snapshot: r}, err
 }
 
-// Verify implements [Source].
-func (f File) Verify(ctx context.Context, progress Progress) ([]error, error) {
+// Verify implements [RestoreSource].
+func (f FileSource) Verify(ctx context.Context, progress ProgressFunc) ([]error, error) {
 	return RunChecks(ctx, []func() error{f.check}, 1, progress)
 }
 
-func (f File) check() error {
+func (f FileSource) check() error {
 	if err := boltstore.CheckCopy(string(f)); err != nil {
 		return fmt.Errorf("%s: %w", f, err)
 	}

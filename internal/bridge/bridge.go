@@ -15,11 +15,11 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Converters holds the conversions that the root package registers. The type
+// TypeConverters holds the conversions that the root package registers. The type
 // parameters stand for its types, which cannot be imported here without a cycle.
-type Converters[Scheduler, Option, Call, Filter, Run any] struct {
+type TypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Node     func(Scheduler) *node.Node
-	Settings func(Scheduler) []Setting
+	Settings func(Scheduler) []EffectiveOption
 
 	// Task returns the named Task[json.RawMessage, json.RawMessage] and its run
 	// defaults, which are nil unless this node has the handler.
@@ -27,12 +27,12 @@ type Converters[Scheduler, Option, Call, Filter, Run any] struct {
 
 	// Replay turns an exported recording into a read-only scheduler, and returns
 	// the decisions that opts changed.
-	Replay func(ctx context.Context, recording io.Reader, opts []Option) (Scheduler, []node.Difference, error)
+	Replay func(ctx context.Context, recording io.Reader, opts []Option) (Scheduler, []node.ReplayMismatch, error)
 
 	Codec         func(Option) worker.Codec
 	Worker        func([]Option) (node.Config, error) // rejects options that remote workers do not support
-	Override      func(Overrides) Option
-	Offsite       func(create func() backup.Offsite) Option
+	Override      func(TestOverrides) Option
+	Offsite       func(create func() backup.OffsiteUploader) Option
 	InvalidOption func(error) Option // makes New fail with the error
 
 	// Calls encodes one or more calls. In a handler they inherit the run's tenant.
@@ -52,15 +52,15 @@ type Converters[Scheduler, Option, Call, Filter, Run any] struct {
 	Error func(err error, format string, args ...any) error
 }
 
-// A Setting is the effective value of an option.
-type Setting struct {
+// An EffectiveOption is the effective value of an option.
+type EffectiveOption struct {
 	Name  string `json:"name"`            // for example "WithZone"
 	Value string `json:"value,omitempty"` // empty if unset
 	Usual bool   `json:"usual,omitempty"` // Value is the default
 }
 
-// Overrides replaces node components in tests. Zero fields have no effect.
-type Overrides struct {
+// TestOverrides replaces node components in tests. Zero fields have no effect.
+type TestOverrides struct {
 	Clock         clock.Clock
 	OpenLog       func() (cluster.LogStore, error) // with Storage, replaces the data directory; called on every open
 	Storage       func() (node.Storage, error)
@@ -73,10 +73,12 @@ var registered any
 
 // Register stores the converters, once, during the root package's initialization.
 // The result allows calling it from a variable declaration.
-func Register[S, O, C, F, R any](c Converters[S, O, C, F, R]) struct{} {
+func Register[S, O, C, F, R any](c TypeConverters[S, O, C, F, R]) struct{} {
 	registered = c
 	return struct{}{}
 }
 
 // Of returns the registered converters. It panics on the wrong type arguments.
-func Of[S, O, C, F, R any]() Converters[S, O, C, F, R] { return registered.(Converters[S, O, C, F, R]) }
+func Of[S, O, C, F, R any]() TypeConverters[S, O, C, F, R] {
+	return registered.(TypeConverters[S, O, C, F, R])
+}

@@ -23,22 +23,22 @@ type apiCommand struct {
 	short      string // default: the route's summary
 	example    string
 	argFields  []string
-	hidden     []string // fields that get no flag
-	required   []string // flags that must be given
-	idempotent bool     // adds --idempotency-key
-	confirm    string   // confirmation prompt, with a verb for the first argument
-	view       view     // default: all fields
+	hidden     []string      // fields that get no flag
+	required   []string      // flags that must be given
+	idempotent bool          // adds --idempotency-key
+	confirm    string        // confirmation prompt, with a verb for the first argument
+	view       tableRenderer // default: all fields
 
 	// run, if set, replaces sending the request and printing the response. It
 	// receives the arguments that remain.
-	run func(ctx context.Context, r *request, args []string) error
+	run func(ctx context.Context, r *apiRequest, args []string) error
 }
 
 // build returns the cobra command for c.
 func (a *app) build(c apiCommand) *cobra.Command {
 	method, path, _ := strings.Cut(c.route, " ")
 	summary, flags := a.spec.operation(method, path)
-	r := &request{method: method, path: path, query: url.Values{}, header: http.Header{}}
+	r := &apiRequest{method: method, path: path, query: url.Values{}, header: http.Header{}}
 	if c.view == nil {
 		c.view = details()
 	}
@@ -86,7 +86,7 @@ func (a *app) build(c apiCommand) *cobra.Command {
 
 // fillPath replaces the wildcards in r's path with the leading arguments, and
 // returns the others.
-func (a *app) fillPath(ctx context.Context, r *request, args []string) (rest []string, err error) {
+func (a *app) fillPath(ctx context.Context, r *apiRequest, args []string) (rest []string, err error) {
 	segments := strings.Split(r.path, "/")
 	for i, segment := range segments {
 		if !strings.HasPrefix(segment, "{") {
@@ -107,7 +107,7 @@ func (a *app) fillPath(ctx context.Context, r *request, args []string) (rest []s
 
 // fillFields sets r's query and body from the flags that were given, and from the
 // arguments that correspond to argFields.
-func (a *app) fillFields(r *request, flags []*apiFlag, argFields, args []string) error {
+func (a *app) fillFields(r *apiRequest, flags []*apiFlag, argFields, args []string) error {
 	body := make(map[string]any)
 	for _, f := range flags {
 		if i := slices.Index(argFields, f.field); i >= 0 && i < len(args) {
@@ -127,9 +127,9 @@ func (a *app) fillFields(r *request, flags []*apiFlag, argFields, args []string)
 }
 
 // fields returns the body that fillFields created for a write.
-func (r *request) fields() map[string]any { return r.body.(map[string]any) }
+func (r *apiRequest) fields() map[string]any { return r.body.(map[string]any) }
 
-func (a *app) callAndPrint(ctx context.Context, r *request, v view) error {
+func (a *app) callAndPrint(ctx context.Context, r *apiRequest, v tableRenderer) error {
 	doc := json.RawMessage("{}")
 	if err := a.client.call(ctx, r, &doc); err != nil {
 		return err

@@ -3,7 +3,7 @@
 // Most online commands are rows of [apiCommand] that name an HTTP route. Their
 // flags come from the route's OpenAPI description, so a new run option, queue
 // setting or filter needs no change here. Each command produces a JSON document,
-// which is printed as is or rendered by a [view].
+// which is printed as is or rendered by a [tableRenderer].
 package cli
 
 import (
@@ -30,7 +30,7 @@ type Env struct {
 // An app holds the state of one invocation.
 type app struct {
 	Env
-	client *client
+	client *apiClient
 	spec   *apiSpec
 	json   bool // --json
 	yes    bool // --yes
@@ -38,7 +38,7 @@ type app struct {
 
 // Run executes a command line, without the program name, and returns the exit code.
 func Run(ctx context.Context, args []string, env Env) int {
-	a := &app{Env: env, client: &client{env: env}, spec: loadSpec()}
+	a := &app{Env: env, client: &apiClient{env: env}, spec: loadSpec()}
 	root := a.rootCommand()                   //nolint:contextcheck // cobra passes ctx to the commands
 	root.SetArgs(append([]string{}, args...)) // for nil, cobra would read os.Args
 

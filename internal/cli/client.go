@@ -27,8 +27,8 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// A client calls the console's HTTP API. It is not safe for concurrent use.
-type client struct {
+// An apiClient calls the console's HTTP API. It is not safe for concurrent use.
+type apiClient struct {
 	env Env
 
 	// Flag values.
@@ -41,8 +41,8 @@ type client struct {
 	index     uint64 // highest log index seen, for monotonic reads behind a load balancer
 }
 
-// A request is one API call.
-type request struct {
+// An apiRequest is one API call.
+type apiRequest struct {
 	method string
 	path   string // escaped, and relative to api/v1
 	query  url.Values
@@ -50,11 +50,11 @@ type request struct {
 	body   any // encoded as JSON unless nil
 }
 
-func get(path string, query url.Values) *request {
-	return &request{method: http.MethodGet, path: path, query: query}
+func get(path string, query url.Values) *apiRequest {
+	return &apiRequest{method: http.MethodGet, path: path, query: query}
 }
 
-func (c *client) addFlags(flags *pflag.FlagSet) {
+func (c *apiClient) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&c.url, "url", "", "URL of the console (default $ESCAPEMENT_URL)")
 	flags.StringVar(&c.caFile, "ca-file", "", "PEM file of trusted certificate authorities (default $ESCAPEMENT_CA_FILE)")
 	flags.StringArrayVarP(&c.headers, "header", "H", nil, "additional request header, as `'Name: value'`")
@@ -62,7 +62,7 @@ func (c *client) addFlags(flags *pflag.FlagSet) {
 }
 
 // configure validates the connection settings on first use.
-func (c *client) configure() error {
+func (c *apiClient) configure() error {
 	if c.base != nil {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (c *client) configure() error {
 }
 
 // call sends r and decodes the JSON response, if there is one, into out.
-func (c *client) call(ctx context.Context, r *request, out any) error {
+func (c *apiClient) call(ctx context.Context, r *apiRequest, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	body, err := c.open(ctx, r, "application/json")
@@ -114,7 +114,7 @@ const maxRateLimitRetries = 3
 
 // open sends r and returns the response body, which must have the given media type.
 // The body is nil if a write returns no content.
-func (c *client) open(ctx context.Context, r *request, media string) (io.ReadCloser, error) {
+func (c *apiClient) open(ctx context.Context, r *apiRequest, media string) (io.ReadCloser, error) {
 	for retries := 0; ; retries++ {
 		res, err := c.send(ctx, r)
 		if err != nil {
@@ -138,7 +138,7 @@ func (c *client) open(ctx context.Context, r *request, media string) (io.ReadClo
 
 // send performs one HTTP request. It does not follow redirects, which could turn a
 // write into a read that appears to succeed.
-func (c *client) send(ctx context.Context, r *request) (*http.Response, error) {
+func (c *apiClient) send(ctx context.Context, r *apiRequest) (*http.Response, error) {
 	if err := c.configure(); err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (c *client) send(ctx context.Context, r *request) (*http.Response, error) {
 	return res, nil
 }
 
-func (c *client) newHTTPRequest(ctx context.Context, r *request) (*http.Request, error) {
+func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Request, error) {
 	var body bytes.Buffer
 	if r.body != nil {
 		enc := json.NewEncoder(&body)
@@ -199,7 +199,7 @@ func (c *client) newHTTPRequest(ctx context.Context, r *request) (*http.Request,
 }
 
 // responseError converts an error response, or one that is not from the API.
-func (c *client) responseError(r *request, res *http.Response, media string) error {
+func (c *apiClient) responseError(r *apiRequest, res *http.Response, media string) error {
 	code := statusExitCodes[res.StatusCode]
 	problem := new(console.Problem)
 	err := error(problem)
@@ -230,7 +230,7 @@ func (c *client) responseError(r *request, res *http.Response, media string) err
 }
 
 // lostResponse classifies a failure that occurred after r may have been received.
-func (r *request) lostResponse(err error) error {
+func (r *apiRequest) lostResponse(err error) error {
 	if r.method == http.MethodGet {
 		return &exitError{err, exitUnavailable}
 	}
@@ -239,7 +239,7 @@ func (r *request) lostResponse(err error) error {
 
 // poll calls check, with a delay that grows to a second, until it reports true or
 // fails. It tolerates an unavailable server for up to the request timeout.
-func (c *client) poll(ctx context.Context, check func() (done bool, err error)) error {
+func (c *apiClient) poll(ctx context.Context, check func() (done bool, err error)) error {
 	lastResponse := time.Now()
 	for delay := 50 * time.Millisecond; ; delay = min(2*delay, time.Second) {
 		switch done, err := check(); {

@@ -22,7 +22,7 @@ import (
 type apiFlag struct {
 	field   string
 	inQuery bool
-	schema  schema
+	schema  jsonSchema
 	texts   []string // one per occurrence
 }
 
@@ -63,7 +63,7 @@ func (f *apiFlag) String() string { return strings.Join(f.texts, ",") }
 func (f *apiFlag) Type() string { return strings.Replace(f.schema.kind(), "boolean", "bool", 1) }
 
 // apply stores the flag's value in r's query or in body.
-func (f *apiFlag) apply(r *request, body map[string]any, stdin io.Reader) error {
+func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) error {
 	value, err := parseValues(&f.schema, f.texts, stdin)
 	if err != nil {
 		return exitErrorf(exitUsage, "invalid %s: %w", f.name(), err)
@@ -90,7 +90,7 @@ func (f *apiFlag) apply(r *request, body map[string]any, stdin io.Reader) error 
 
 // parseValues combines the occurrences of a flag. Only arrays and objects may have
 // more than one.
-func parseValues(s *schema, texts []string, stdin io.Reader) (any, error) {
+func parseValues(s *jsonSchema, texts []string, stdin io.Reader) (any, error) {
 	kind := s.kind()
 	isArray := kind == "array" && s.Items != nil
 	if isArray {
@@ -125,7 +125,7 @@ func parseValues(s *schema, texts []string, stdin io.Reader) (any, error) {
 	return items[0], nil
 }
 
-// parseValue converts text to a value of the given [schema.kind].
+// parseValue converts text to a value of the given [jsonSchema.kind].
 func parseValue(kind, text string, stdin io.Reader) (any, error) {
 	switch {
 	case text == "": // an unset shell variable must not widen a filter

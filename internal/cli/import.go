@@ -66,8 +66,8 @@ func (a *app) importFiles(paths []string, o importOptions) error {
 	}
 
 	result := struct {
-		Schedules []*importer.Job  `json:"schedules,omitempty"`
-		Issues    []importer.Issue `json:"issues,omitempty"`
+		Schedules []*importer.Job            `json:"schedules,omitempty"`
+		Issues    []importer.ConversionIssue `json:"issues,omitempty"`
 	}{im.Jobs, im.Issues}
 	if err := a.print(result, table("schedules", "source", "id", "cron", "zone", "paused"), table("issues", "source", "effect", "issue=text")); err != nil {
 		return err
@@ -75,7 +75,7 @@ func (a *app) importFiles(paths []string, o importOptions) error {
 	switch {
 	case len(im.Jobs) == 0:
 		return errors.New("no jobs were imported")
-	case slices.ContainsFunc(im.Issues, func(i importer.Issue) bool { return i.Effect != importer.Note }):
+	case slices.ContainsFunc(im.Issues, func(i importer.ConversionIssue) bool { return i.Effect != importer.Note }):
 		return errors.New("some jobs were skipped or paused and need manual changes")
 	}
 	return nil

@@ -20,12 +20,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 )
 
-// A linter checks schedule files and cron expressions. Its exported fields are the
+// A scheduleLinter checks schedule files and cron expressions. Its exported fields are the
 // command's result.
-type linter struct {
-	Schedules []lintedSchedule    `json:"schedules,omitempty"`
-	Findings  []scheduler.Finding `json:"findings,omitempty"`
-	Errors    []string            `json:"errors,omitempty"`
+type scheduleLinter struct {
+	Schedules []scheduleLintResult `json:"schedules,omitempty"`
+	Findings  []scheduler.Finding  `json:"findings,omitempty"`
+	Errors    []string             `json:"errors,omitempty"`
 
 	zone, dialect string
 	tasks         []string
@@ -34,14 +34,14 @@ type linter struct {
 	strict        bool
 }
 
-type lintedSchedule struct {
+type scheduleLintResult struct {
 	ID          string      `json:"id"` // or the cron expression
 	Description string      `json:"description,omitempty"`
 	Next        []time.Time `json:"next"`
 }
 
 func (a *app) lintCommand() *cobra.Command {
-	l := &linter{from: time.Now()}
+	l := &scheduleLinter{from: time.Now()}
 	cmd := newCommand("lint PATH|EXPRESSION...", "Check schedule files or cron expressions, and list their next ticks", func(ctx context.Context, args []string) error {
 		err := l.lint(ctx, args)
 		return errors.Join(a.print(l, l.rows), err)
@@ -59,7 +59,7 @@ func (a *app) lintCommand() *cobra.Command {
 }
 
 // lint checks all arguments, and returns an error if the command should fail.
-func (l *linter) lint(ctx context.Context, args []string) error {
+func (l *scheduleLinter) lint(ctx context.Context, args []string) error {
 	for _, arg := range args {
 		var err error
 		if isCronExpression(arg) {
@@ -90,7 +90,7 @@ func isCronExpression(arg string) bool {
 	return err != nil && (strings.HasPrefix(arg, "@") || len(strings.Fields(arg)) > 1 && filepath.Ext(arg) == "")
 }
 
-func (l *linter) lintExpression(expr string) error {
+func (l *scheduleLinter) lintExpression(expr string) error {
 	dialect, err := cron.ParseDialect(l.dialect)
 	if err != nil {
 		return err
@@ -104,7 +104,7 @@ func (l *linter) lintExpression(expr string) error {
 		return errors.New(strings.TrimPrefix(err.Error(), "scheduler: next ticks: "))
 	}
 
-	l.Schedules = append(l.Schedules, lintedSchedule{ID: expr, Description: trigger.Describe(), Next: next})
+	l.Schedules = append(l.Schedules, scheduleLintResult{ID: expr, Description: trigger.Describe(), Next: next})
 	for _, f := range trigger.Lint(l.from) {
 		f.Schedule = expr
 		l.Findings = append(l.Findings, f)
@@ -112,7 +112,7 @@ func (l *linter) lintExpression(expr string) error {
 	return nil
 }
 
-func (l *linter) lintFile(ctx context.Context, path string) error {
+func (l *scheduleLinter) lintFile(ctx context.Context, path string) error {
 	s, err := scheduler.New(scheduler.WithZone(l.zone), scheduler.WithTasks(l.tasks...), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		return err
@@ -134,13 +134,13 @@ func (l *linter) lintFile(ctx context.Context, path string) error {
 		return err
 	}
 	for _, sc := range plan.Schedules {
-		l.Schedules = append(l.Schedules, lintedSchedule{ID: sc.ID, Description: sc.Where, Next: sc.Upcoming(l.from, int(l.ticks))})
+		l.Schedules = append(l.Schedules, scheduleLintResult{ID: sc.ID, Description: sc.Where, Next: sc.Upcoming(l.from, int(l.ticks))})
 	}
 	return nil
 }
 
-// rows is the result's [view]. Problems have the format of compiler errors.
-func (l *linter) rows(json.RawMessage) [][]string {
+// rows is the result's [tableRenderer]. Problems have the format of compiler errors.
+func (l *scheduleLinter) rows(json.RawMessage) [][]string {
 	var rows, problems [][]string
 	for _, sc := range l.Schedules {
 		rows = append(rows, []string{sc.ID + " (" + sc.Description + ")"})

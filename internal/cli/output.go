@@ -12,13 +12,13 @@ import (
 	"time"
 )
 
-// A view renders a JSON document as rows of cells, which are then escaped and
+// A tableRenderer renders a JSON document as rows of cells, which are then escaped and
 // aligned. An empty row starts a new table.
-type view func(doc json.RawMessage) [][]string
+type tableRenderer func(doc json.RawMessage) [][]string
 
 // print writes a result to standard output, as JSON if --json is set and otherwise
 // through each view in turn.
-func (a *app) print(result any, views ...view) error {
+func (a *app) print(result any, views ...tableRenderer) error {
 	var doc bytes.Buffer
 	enc := json.NewEncoder(&doc)
 	enc.SetEscapeHTML(false)
@@ -74,7 +74,7 @@ func appendSection(rows, section [][]string) [][]string {
 
 // table shows the array at path with one row per element, or the object at path as
 // a single row. Each column is a field path, optionally preceded by "heading=".
-func table(path string, columns ...string) view {
+func table(path string, columns ...string) tableRenderer {
 	return func(doc json.RawMessage) [][]string {
 		value := lookup(doc, path)
 		if value == nil {
@@ -114,7 +114,7 @@ var userFields = []string{"input", "result", "published", "meta"}
 
 // details shows all fields of an object except the omitted paths, one per line.
 // Arrays of objects follow as tables.
-func details(omit ...string) view {
+func details(omit ...string) tableRenderer {
 	return func(doc json.RawMessage) [][]string {
 		var rows, tables [][]string
 		var visit func(prefix string, object json.RawMessage)

@@ -48,7 +48,7 @@ func (a *app) runsCommand() *cobra.Command {
 		}),
 		a.build(apiCommand{
 			use: "wait RUN", route: "GET runs/{id}", short: "Wait for a run to finish, and fail unless it succeeds", hidden: []string{"as_of"},
-			run: func(ctx context.Context, r *request, _ []string) error { return a.waitForRun(ctx, r) },
+			run: func(ctx context.Context, r *apiRequest, _ []string) error { return a.waitForRun(ctx, r) },
 		}),
 		a.bulkCommand("Retry"),
 		a.build(apiCommand{use: "retry-steps RUN", route: "POST runs/{id}/retry-steps", required: []string{"steps"}, view: table("", runColumns...)}),
@@ -88,7 +88,7 @@ func (a *app) listRunsCommand() *cobra.Command {
 	cmd := a.build(apiCommand{
 		use: "list", route: "GET runs", hidden: []string{"limit"},
 		example: "  escapement runs list --state failed,retrying --from -2h\n  escapement runs list --meta order=4711",
-		run: func(ctx context.Context, r *request, _ []string) error {
+		run: func(ctx context.Context, r *apiRequest, _ []string) error {
 			page, err := a.listRuns(ctx, r, int(min(cmp.Or(limit, math.MaxInt32), math.MaxInt32)))
 			if err != nil {
 				return err
@@ -104,7 +104,7 @@ func (a *app) listRunsCommand() *cobra.Command {
 }
 
 // listRuns requests pages until it has limit runs or there are no more.
-func (a *app) listRuns(ctx context.Context, r *request, limit int) (runPage, error) {
+func (a *app) listRuns(ctx context.Context, r *apiRequest, limit int) (runPage, error) {
 	stop := a.showProgress(func() string { return "Listing runs" })
 	defer stop()
 
@@ -128,7 +128,7 @@ func (a *app) listRuns(ctx context.Context, r *request, limit int) (runPage, err
 func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 	var wait bool
 	c.idempotent = true
-	c.run = func(ctx context.Context, r *request, _ []string) error {
+	c.run = func(ctx context.Context, r *apiRequest, _ []string) error {
 		var run json.RawMessage
 		if err := a.client.call(ctx, r, &run); err != nil {
 			return err
@@ -150,7 +150,7 @@ func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 	return cmd
 }
 
-func (a *app) enqueueMany(ctx context.Context, r *request, args []string) (err error) {
+func (a *app) enqueueMany(ctx context.Context, r *apiRequest, args []string) (err error) {
 	if r.fields()["runs"], err = parseJSON(args[0], a.Stdin); err != nil {
 		return exitErrorf(exitUsage, "invalid runs: %w", err)
 	}
@@ -161,7 +161,7 @@ func (a *app) enqueueMany(ctx context.Context, r *request, args []string) (err e
 }
 
 // waitForRun repeats r until the run has finished, and prints it.
-func (a *app) waitForRun(ctx context.Context, r *request) error {
+func (a *app) waitForRun(ctx context.Context, r *apiRequest) error {
 	var run json.RawMessage
 	var state scheduler.RunState
 	stop := a.showProgress(func() string { return "Waiting for the run to finish" })
@@ -187,7 +187,7 @@ func (a *app) waitForRun(ctx context.Context, r *request) error {
 	return fmt.Errorf("run %v", state)
 }
 
-func (a *app) sendSignal(ctx context.Context, r *request, args []string) (err error) {
+func (a *app) sendSignal(ctx context.Context, r *apiRequest, args []string) (err error) {
 	r.body = json.RawMessage("null")
 	if len(args) > 0 {
 		if r.body, err = parseJSON(args[0], a.Stdin); err != nil {

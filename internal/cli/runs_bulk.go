@@ -24,7 +24,7 @@ func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 	cmd := a.build(apiCommand{
 		use: action + " [RUN...]", route: "POST runs/" + action, short: verb + " runs by ID or by filter", hidden: append(hidden, "count"),
 		example: fmt.Sprintf("  escapement runs %s 178f35\n  escapement runs %[1]s --task email.send --state retrying", action),
-		run: func(ctx context.Context, r *request, ids []string) error {
+		run: func(ctx context.Context, r *apiRequest, ids []string) error {
 			switch {
 			case len(ids) == 0 && len(r.query) == 0:
 				return exitErrorf(exitUsage, "pass run IDs or at least one filter, such as --task")
@@ -57,7 +57,7 @@ func (a *app) changeRuns(ctx context.Context, action string, ids []string) (err 
 	var errs []error
 	for _, id := range ids {
 		var run json.RawMessage
-		if err := a.client.call(ctx, &request{method: http.MethodPost, path: "runs/" + id + "/" + action}, &run); err != nil {
+		if err := a.client.call(ctx, &apiRequest{method: http.MethodPost, path: "runs/" + id + "/" + action}, &run); err != nil {
 			errs = append(errs, err)
 			continue
 		}
@@ -70,7 +70,7 @@ func (a *app) changeRuns(ctx context.Context, action string, ids []string) (err 
 }
 
 // changeMatchingRuns previews, confirms and performs the bulk request r.
-func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *request, dryRun bool) error {
+func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest, dryRun bool) error {
 	query := maps.Clone(r.query)
 	query.Set("action", strings.ToLower(verb))
 	var preview console.Preview
@@ -117,7 +117,7 @@ func (a *app) waitForOperation(ctx context.Context, op *console.Operation) error
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
-		if err = a.client.call(context.WithoutCancel(ctx), &request{method: http.MethodDelete, path: path}, op); err == nil {
+		if err = a.client.call(context.WithoutCancel(ctx), &apiRequest{method: http.MethodDelete, path: path}, op); err == nil {
 			return fmt.Errorf("interrupted after about %d of %d runs", op.Done, total)
 		}
 	}

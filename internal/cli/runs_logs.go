@@ -19,7 +19,7 @@ func (a *app) logsCommand() *cobra.Command {
 	logs := &logPrinter{app: a, next: make(map[int]int64)}
 	cmd := a.build(apiCommand{
 		use: "logs RUN", route: "GET runs/{id}/log", short: "Print or follow a run's log", hidden: []string{"as"},
-		run: func(ctx context.Context, r *request, _ []string) error { return logs.run(ctx, r) },
+		run: func(ctx context.Context, r *apiRequest, _ []string) error { return logs.run(ctx, r) },
 	})
 	cmd.Flags().BoolVarP(&logs.follow, "follow", "f", false, "print new lines until the run finishes")
 	return cmd
@@ -33,7 +33,7 @@ type logPrinter struct {
 	next   map[int]int64 // number of the next line to print, by attempt
 }
 
-func (p *logPrinter) run(ctx context.Context, r *request) error {
+func (p *logPrinter) run(ctx context.Context, r *apiRequest) error {
 	if !p.follow {
 		_, err := p.stream(ctx, r, "application/jsonl")
 		return err
@@ -48,7 +48,7 @@ func (p *logPrinter) run(ctx context.Context, r *request) error {
 }
 
 // stream prints one response, and reports whether it contained the "end" event.
-func (p *logPrinter) stream(ctx context.Context, r *request, media string) (ended bool, err error) {
+func (p *logPrinter) stream(ctx context.Context, r *apiRequest, media string) (ended bool, err error) {
 	body, err := p.app.client.open(ctx, r, media)
 	if err != nil {
 		return false, err

@@ -46,7 +46,7 @@ func (a *app) setScheduleCommand() *cobra.Command {
 	cmd := a.build(apiCommand{
 		use: "set SCHEDULE", route: "POST schedules", short: "Create a schedule, or update the given fields", argFields: []string{"id"},
 		example: "  escapement schedules set digest --task email.send --cron '0 9 * * MON-FRI' --zone Europe/Berlin",
-		run: func(ctx context.Context, r *request, _ []string) error {
+		run: func(ctx context.Context, r *apiRequest, _ []string) error {
 			for _, name := range unset {
 				field := strings.ReplaceAll(name, "-", "_")
 				if r.fields()[field] != nil {

@@ -17,24 +17,24 @@ type apiSpec struct {
 		Summary    string
 		Parameters []struct {
 			Name, In, Description string
-			Schema                schema
+			Schema                jsonSchema
 		}
 		RequestBody struct {
-			Content map[string]struct{ Schema schema }
+			Content map[string]struct{ Schema jsonSchema }
 		}
 	}
-	Components struct{ Schemas map[string]schema }
+	Components struct{ Schemas map[string]jsonSchema }
 }
 
-// A schema is a JSON Schema.
-type schema struct {
+// A jsonSchema is a JSON Schema.
+type jsonSchema struct {
 	Ref                  string `json:"$ref"`
 	Type                 any    // a name or a list of names
 	Format, Description  string
 	Enum, Examples       []json.RawMessage
-	Items                *schema
-	AnyOf, OneOf         []schema
-	Properties           map[string]schema
+	Items                *jsonSchema
+	AnyOf, OneOf         []jsonSchema
+	Properties           map[string]jsonSchema
 	AdditionalProperties json.RawMessage
 }
 
@@ -61,7 +61,7 @@ func (s *apiSpec) operation(method, path string) (summary string, flags []*apiFl
 		name, isMap := strings.CutSuffix(p.Name, ".{key}")
 		p.Schema.Description = p.Description
 		if isMap {
-			p.Schema = schema{Type: "object", Description: "filter by " + name, AdditionalProperties: json.RawMessage(`{"type":"string"}`)}
+			p.Schema = jsonSchema{Type: "object", Description: "filter by " + name, AdditionalProperties: json.RawMessage(`{"type":"string"}`)}
 		}
 		flags = append(flags, &apiFlag{field: name, inQuery: true, schema: s.resolve(p.Schema)})
 	}
@@ -79,9 +79,9 @@ func (s *apiSpec) operation(method, path string) (summary string, flags []*apiFl
 }
 
 // resolve follows references, and reduces a nullable schema to its non-null form.
-func (s *apiSpec) resolve(in schema) schema {
+func (s *apiSpec) resolve(in jsonSchema) jsonSchema {
 	out := in
-	choices := slices.DeleteFunc(slices.Concat(in.AnyOf, in.OneOf), func(c schema) bool { return c.Type == "null" })
+	choices := slices.DeleteFunc(slices.Concat(in.AnyOf, in.OneOf), func(c jsonSchema) bool { return c.Type == "null" })
 	if ref, ok := strings.CutPrefix(in.Ref, "#/components/schemas/"); ok {
 		name, property, nested := strings.Cut(ref, "/properties/")
 		if out = s.Components.Schemas[name]; nested {
@@ -99,7 +99,7 @@ func (s *apiSpec) resolve(in schema) schema {
 
 // kind returns the schema's type, or "time" for a date-time, "value" for a union
 // of scalars, "key=value" for a map of strings and "json" for any value.
-func (s *schema) kind() string {
+func (s *jsonSchema) kind() string {
 	name, _ := s.Type.(string)
 	if union, ok := s.Type.([]any); ok {
 		if union = slices.DeleteFunc(slices.Clone(union), func(t any) bool { return t == "null" }); len(union) != 1 {
@@ -119,7 +119,7 @@ func (s *schema) kind() string {
 }
 
 // choices returns the allowed values of the schema or its items, if it lists them.
-func (s *schema) choices() (values []string) {
+func (s *jsonSchema) choices() (values []string) {
 	for _, value := range cmp.Or(s.Items, s).Enum {
 		if string(value) != "null" {
 			values = append(values, cell(value))

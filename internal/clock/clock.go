@@ -15,8 +15,8 @@ type Clock interface {
 	Now() time.Time
 }
 
-// Synchronised is implemented by clocks that can report their NTP status.
-type Synchronised interface {
+// SyncStatusReporter is implemented by clocks that can report their NTP status.
+type SyncStatusReporter interface {
 	Synchronised() bool
 }
 
@@ -51,32 +51,32 @@ type systemClock struct{}
 // Now returns time.Now, which also carries a monotonic reading.
 func (systemClock) Now() time.Time { return time.Now() }
 
-// Skewed is a clock with an adjustable offset, for tests. It is safe for concurrent use.
-type Skewed struct {
+// SkewedClock is a clock with an adjustable offset, for tests. It is safe for concurrent use.
+type SkewedClock struct {
 	base   Clock
 	offset atomic.Int64
 	adrift atomic.Bool
 }
 
-// NewSkewed returns a clock that is ahead of base by offset, or behind it if offset is negative.
-func NewSkewed(base Clock, offset time.Duration) *Skewed {
-	s := &Skewed{base: base}
+// NewSkewedClock returns a clock that is ahead of base by offset, or behind it if offset is negative.
+func NewSkewedClock(base Clock, offset time.Duration) *SkewedClock {
+	s := &SkewedClock{base: base}
 	s.offset.Store(int64(offset))
 	return s
 }
 
 // Now returns the base time plus the offset, without a monotonic reading so that
 // differences include steps.
-func (s *Skewed) Now() time.Time { return s.base.Now().Round(0).Add(s.Offset()) }
+func (s *SkewedClock) Now() time.Time { return s.base.Now().Round(0).Add(s.Offset()) }
 
 // Offset returns how far the clock is ahead of its base.
-func (s *Skewed) Offset() time.Duration { return time.Duration(s.offset.Load()) }
+func (s *SkewedClock) Offset() time.Duration { return time.Duration(s.offset.Load()) }
 
 // Step moves the clock forward by d, or backward if d is negative.
-func (s *Skewed) Step(d time.Duration) { s.offset.Add(int64(d)) }
+func (s *SkewedClock) Step(d time.Duration) { s.offset.Add(int64(d)) }
 
 // Synchronised returns the value set by SetSynchronised, initially true.
-func (s *Skewed) Synchronised() bool { return !s.adrift.Load() }
+func (s *SkewedClock) Synchronised() bool { return !s.adrift.Load() }
 
 // SetSynchronised sets the reported NTP status.
-func (s *Skewed) SetSynchronised(is bool) { s.adrift.Store(!is) }
+func (s *SkewedClock) SetSynchronised(is bool) { s.adrift.Store(!is) }

@@ -27,7 +27,7 @@ func TestVirtual(t *testing.T) {
 		if !clock.Virtual() || !clock.Steady(clock.System) {
 			t.Error("in a bubble: the time is not virtual, or the clock not steady")
 		}
-		if clock.Steady(clock.NewSkewed(clock.System, 0)) {
+		if clock.Steady(clock.NewSkewedClock(clock.System, 0)) {
 			t.Error("in a bubble: a clock that can be set is steady")
 		}
 	})
@@ -36,7 +36,7 @@ func TestVirtual(t *testing.T) {
 func TestSkewed(t *testing.T) {
 	t.Run("keeps a constant offset", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s := clock.NewSkewed(clock.System, -time.Minute)
+			s := clock.NewSkewedClock(clock.System, -time.Minute)
 			time.Sleep(time.Hour)
 			if got, want := s.Now(), time.Now().Add(-time.Minute); !got.Equal(want) {
 				t.Errorf("Now: got %v, want %v", got, want)
@@ -45,7 +45,7 @@ func TestSkewed(t *testing.T) {
 	})
 	t.Run("steps affect elapsed time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s := clock.NewSkewed(clock.System, 0)
+			s := clock.NewSkewedClock(clock.System, 0)
 			before, start := s.Now(), time.Now()
 			time.Sleep(time.Second)
 			s.Step(-time.Hour)
@@ -58,7 +58,7 @@ func TestSkewed(t *testing.T) {
 		})
 	})
 	t.Run("steps add up, from many goroutines", func(t *testing.T) {
-		s := clock.NewSkewed(clock.System, time.Second)
+		s := clock.NewSkewedClock(clock.System, time.Second)
 		var wg sync.WaitGroup
 		for range 100 {
 			wg.Go(func() {
@@ -74,7 +74,7 @@ func TestSkewed(t *testing.T) {
 }
 
 func ExampleSkewed() {
-	node := clock.NewSkewed(fixed{}, 0)
+	node := clock.NewSkewedClock(fixed{}, 0)
 	fmt.Println(node.Now())
 	node.Step(50 * 365 * 24 * time.Hour)
 	fmt.Println(node.Now())

@@ -19,7 +19,7 @@ type fdTimer struct {
 	armed  bool
 	at     time.Time // requested time
 	expiry time.Time // time programmed into the kernel
-	lead   wakeLatency
+	lead   wakeLatencyEstimator
 	closed bool
 }
 
@@ -139,9 +139,9 @@ func (e *fdTimer) programLocked(d time.Duration) {
 // maxSpin is the longest remaining wait for which spinning is cheaper than sleeping.
 const maxSpin = 15 * time.Microsecond
 
-// wakeLatency estimates the tenth percentile of wake-up latency. The timerfd is
+// wakeLatencyEstimator estimates the tenth percentile of wake-up latency. The timerfd is
 // armed that much early.
-type wakeLatency struct{ d time.Duration }
+type wakeLatencyEstimator struct{ d time.Duration }
 
 const (
 	maxLead  = 200 * time.Microsecond
@@ -150,7 +150,7 @@ const (
 
 // learn adds a latency sample. The estimate falls nine times as fast as it rises,
 // so it converges on the tenth percentile.
-func (l *wakeLatency) learn(took time.Duration) {
+func (l *wakeLatencyEstimator) learn(took time.Duration) {
 	if took > l.d {
 		l.d = min(l.d+leadStep/10, maxLead)
 		if took > 4*l.d { // converge faster at first

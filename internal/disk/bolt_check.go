@@ -50,8 +50,8 @@ type CorruptError struct{ Reason string }
 
 func (e *CorruptError) Error() string { return "bbolt file is corrupt: " + e.Reason }
 
-// BoltContent summarizes a valid bbolt file.
-type BoltContent struct {
+// BoltFileSummary summarizes a valid bbolt file.
+type BoltFileSummary struct {
 	// Rows counts the rows by bucket path, such as "outer/inner".
 	Rows map[string]uint64
 	// Behind reports that one meta page is unreadable, so bbolt may lose the last
@@ -61,14 +61,14 @@ type BoltContent struct {
 
 // CheckBolt validates every page in use, and returns a summary, a [*CorruptError]
 // or an I/O error. The caller must hold the [Lock].
-func CheckBolt(f *os.File) (BoltContent, error) {
+func CheckBolt(f *os.File) (BoltFileSummary, error) {
 	info, err := f.Stat()
 	if err != nil {
-		return BoltContent{}, err
+		return BoltFileSummary{}, err
 	}
 	m, err := findMeta(f, info.Size())
 	if err != nil {
-		return BoltContent{}, err
+		return BoltFileSummary{}, err
 	}
 	c := &pageChecker{
 		pages: newPages(f, m.pageSize),
@@ -78,27 +78,27 @@ func CheckBolt(f *os.File) (BoltContent, error) {
 	}
 	c.seen[0] = 0b11 // the meta pages
 	if err := c.tree("", m.root, nil, nil); err != nil {
-		return BoltContent{}, err
+		return BoltFileSummary{}, err
 	}
 	if err := c.freelist(m.freelist); err != nil {
-		return BoltContent{}, err
+		return BoltFileSummary{}, err
 	}
-	return BoltContent{c.rows, m.alone}, nil
+	return BoltFileSummary{c.rows, m.alone}, nil
 }
 
 func corruptf(format string, args ...any) error {
 	return &CorruptError{fmt.Sprintf(format, args...)}
 }
 
-// boltMeta is a meta page.
-type boltMeta struct {
+// boltMetaPage is a meta page.
+type boltMetaPage struct {
 	pageSize                      int
 	root, freelist, end, sequence uint64
 	alone                         bool // the other meta page is unreadable
 }
 
 // findMeta returns the newest intact meta page, as bbolt would choose it.
-func findMeta(f *os.File, size int64) (boltMeta, error) {
+func findMeta(f *os.File, size int64) (boltMetaPage, error) {
 	first, ok := readMeta(f, 0)
 	m := first
 	if ok {
@@ -117,24 +117,24 @@ func findMeta(f *os.File, size int64) (boltMeta, error) {
 
 	switch {
 	case !ok:
-		return boltMeta{}, corruptf("no valid meta page")
+		return boltMetaPage{}, corruptf("no valid meta page")
 	case m.end > uint64(size)/uint64(m.pageSize):
-		return boltMeta{}, corruptf("file is truncated: got %d bytes, want %d pages of %d bytes", size, m.end, m.pageSize)
+		return boltMetaPage{}, corruptf("file is truncated: got %d bytes, want %d pages of %d bytes", size, m.end, m.pageSize)
 	case m.end < 4:
-		return boltMeta{}, corruptf("invalid meta page")
+		return boltMetaPage{}, corruptf("invalid meta page")
 	}
 	return m, nil
 }
 
-func readMeta(f *os.File, at int64) (boltMeta, bool) {
+func readMeta(f *os.File, at int64) (boltMetaPage, bool) {
 	var b [pageHeader + metaSize]byte
 	if _, err := f.ReadAt(b[:], at); err != nil {
-		return boltMeta{}, false
+		return boltMetaPage{}, false
 	}
 	body := b[pageHeader:]
 	h := fnv.New64a()
 	_, _ = h.Write(body[:56])
-	m := boltMeta{
+	m := boltMetaPage{
 		pageSize: int(order.Uint32(body[8:])),
 		root:     order.Uint64(body[16:]),
 		freelist: order.Uint64(body[32:]),

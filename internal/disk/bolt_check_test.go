@@ -51,7 +51,7 @@ func newFile(t *testing.T) string {
 	return path
 }
 
-func check(t *testing.T, path string) (disk.BoltContent, error) {
+func check(t *testing.T, path string) (disk.BoltFileSummary, error) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -81,7 +81,7 @@ func change(t *testing.T, path string, at int64) {
 
 func TestCheckBolt_CountsRows(t *testing.T) {
 	got, err := check(t, newFile(t))
-	want := disk.BoltContent{Rows: map[string]uint64{"many": 800, "many/inner": 4, "large": 1}}
+	want := disk.BoltFileSummary{Rows: map[string]uint64{"many": 800, "many/inner": 4, "large": 1}}
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("check: %v, (-want +got)\n%s", err, diff)
 	}

@@ -7,22 +7,22 @@ import "github.com/escapement-go/scheduler/store"
 // all. Runs that MaxActive or KeyMaxActive may block have lanes and groups of their
 // own, so that they never block active runs or their steps.
 
-// activeCount counts the runs of a queue or key toward its limit on active runs.
-type activeCount struct {
+// activeRunCount counts the runs of a queue or key toward its limit on active runs.
+type activeRunCount struct {
 	applied  int32 // copied from the state
 	proposed int32 // first leases that are not applied yet
 }
 
-func (a activeCount) total() int { return int(a.applied + a.proposed) }
+func (a activeRunCount) total() int { return int(a.applied + a.proposed) }
 
 // free returns how many more runs may become active; a limit of 0 is unlimited.
-func (a activeCount) free(limit uint32) int { return freePermits(limit, a.total()) }
+func (a activeRunCount) free(limit uint32) int { return freePermits(limit, a.total()) }
 
 // activates reports whether leasing r must be checked against a limit on active runs.
-func (q *queue) activates(r *store.Run) bool { return q.LimitsActive() && r.NeedsAdmission() }
+func (q *queueState) activates(r *store.Run) bool { return q.LimitsActive() && r.NeedsAdmission() }
 
 // countProposed adds n (+1 or -1) to the proposed first leases, if l is one.
-func (l *lease) countProposed(n int32) {
+func (l *leaseState) countProposed(n int32) {
 	if !l.activates || l.fence != 0 {
 		return
 	}
@@ -34,8 +34,8 @@ func (l *lease) countProposed(n int32) {
 
 // followAdmissions updates the counts that an entry changed, and queues the runs
 // whose turn has come.
-func (d *Dispatcher) followAdmissions(st *store.State, now instant) {
-	var q *queue
+func (d *Dispatcher) followAdmissions(st *store.State, now clockReading) {
+	var q *queueState
 	for _, c := range st.AdmissionChanges() {
 		if q == nil || q.Name != c.Queue {
 			q = d.limits.queue(c.Queue)
@@ -51,13 +51,13 @@ func (d *Dispatcher) followAdmissions(st *store.State, now instant) {
 	}
 }
 
-func (q *queue) syncAdmission(st *store.State) {
+func (q *queueState) syncAdmission(st *store.State) {
 	counts := st.Admission(q.Name)
 	q.active.applied, q.behind = int32(counts.Active), counts.Behind
 	q.unblock()
 }
 
-func (lim *limiter) syncKeyActive(st *store.State, q *queue, id store.KeyID) {
+func (lim *limitTracker) syncKeyActive(st *store.State, q *queueState, id store.KeyID) {
 	if q.KeyMaxActive == 0 || id.Key == "" {
 		return
 	}
@@ -70,7 +70,7 @@ func (lim *limiter) syncKeyActive(st *store.State, q *queue, id store.KeyID) {
 
 // claimTurn reports whether a run that the entry creates appears to be the first
 // of its ordered key. If an entry in flight has another, Apply rejects the lease.
-func (g *grantPass) claimTurn(key store.KeyID) bool {
+func (g *schedulingPass) claimTurn(key store.KeyID) bool {
 	if g.claimed[key] || g.st.OrderedRuns(key) > 0 {
 		return false
 	}

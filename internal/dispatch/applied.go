@@ -69,7 +69,7 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 	}
 }
 
-func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now instant) {
+func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReading) {
 	if e.Run != nil && e.Run.Key != "" {
 		d.tracker.followHeldKey(e.Run)
 	}
@@ -121,7 +121,7 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now instant) {
 	}
 }
 
-func (d *Dispatcher) runPending(st *store.State, e *store.Event, now instant) {
+func (d *Dispatcher) runPending(st *store.State, e *store.Event, now clockReading) {
 	if e.Fence != 0 {
 		d.tracker.ended(e)
 		if e.Outcome.ReturnsStart() {
@@ -162,7 +162,7 @@ func (d *Dispatcher) Dropped(st *store.State) {
 
 // clockLeapChanged updates the timers when the cluster's downtime is estimated or
 // confirmed after a restart. untrue is the overestimate in ns.
-func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now instant) {
+func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now clockReading) {
 	before := d.timers.leap
 	d.timers.leap = st.Meta().Leap
 	d.setClockHold(st, now)
@@ -177,7 +177,7 @@ func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now instant
 }
 
 // compact rebuilds all timers once most of them are stale.
-func (d *Dispatcher) compact(st *store.State, now instant) {
+func (d *Dispatcher) compact(st *store.State, now clockReading) {
 	if !d.timers.needsCompaction(st.Live()) {
 		return
 	}

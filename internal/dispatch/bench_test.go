@@ -80,7 +80,7 @@ func BenchmarkDispatcher_GrantWithBacklog(b *testing.B) {
 	})
 }
 
-// BenchmarkDispatcher_GrantIdleTenant measures fairShare.join, whose cost must not
+// BenchmarkDispatcher_GrantIdleTenant measures fairShareScheduler.join, whose cost must not
 // depend on the number of queues.
 func BenchmarkDispatcher_GrantIdleTenant(b *testing.B) {
 	for _, queues := range []int{1, 10_000} {

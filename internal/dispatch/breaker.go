@@ -8,13 +8,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// breaker counts the recent attempts of a queue or key for its circuit breaker
+// circuitBreaker counts the recent attempts of a queue or key for its circuit breaker
 // ([store.Breaker]). Tripping pauses its runs for ten seconds, and each failed
 // probe doubles the pause. A slow probe delays the next one by at most one pause.
 //
 // Only trips and resets are replicated. A new leader restarts the counts, but a
 // tripped breaker stays tripped.
-type breaker struct {
+type circuitBreaker struct {
 	half   int64     // start of the current half window, elapsed ns
 	failed [2]uint32 // current and previous half window
 	of     [2]uint32
@@ -27,7 +27,7 @@ const (
 
 // recordAttempt counts a finished attempt and trips or resets the breakers of its
 // queue and key.
-func (lim *limiter) recordAttempt(l *lease, outcome store.Outcome) {
+func (lim *limitTracker) recordAttempt(l *leaseState, outcome store.Outcome) {
 	q := l.queue
 	if q.Breaker.Min > 0 {
 		if next := q.record(q.Breaker, q.Shut, l.probe, outcome, lim.elapsed); next != q.Shut {
@@ -41,7 +41,7 @@ func (lim *limiter) recordAttempt(l *lease, outcome store.Outcome) {
 
 // record counts a finished attempt and returns the breaker's next state.
 // Inconclusive outcomes, such as cancellation or a lost worker, are not counted.
-func (k *breaker) record(cfg store.Breaker, state store.Shut, probe bool, outcome store.Outcome, elapsed int64) store.Shut {
+func (k *circuitBreaker) record(cfg store.Breaker, state store.Shut, probe bool, outcome store.Outcome, elapsed int64) store.Shut {
 	var failed uint32
 	switch outcome {
 	case store.OutcomeSucceeded:
@@ -74,27 +74,27 @@ func (k *breaker) record(cfg store.Breaker, state store.Shut, probe bool, outcom
 }
 
 // count slides the window and records an attempt.
-func (k *breaker) count(half, elapsed int64, failed uint32) {
+func (k *circuitBreaker) count(half, elapsed int64, failed uint32) {
 	switch since := elapsed - k.half; {
 	case since >= 2*half:
-		*k = breaker{half: elapsed}
+		*k = circuitBreaker{half: elapsed}
 	case since >= half:
-		*k = breaker{half: k.half + half, failed: [2]uint32{0, k.failed[0]}, of: [2]uint32{0, k.of[0]}}
+		*k = circuitBreaker{half: k.half + half, failed: [2]uint32{0, k.failed[0]}, of: [2]uint32{0, k.of[0]}}
 	}
 	k.of[0]++
 	k.failed[0] += failed
 }
 
 // setBreaker trips or resets a queue's breaker; proposeBreakers replicates the change.
-func (lim *limiter) setBreaker(q *queue, next store.Shut) {
+func (lim *limitTracker) setBreaker(q *queueState, next store.Shut) {
 	if q.Shut.Pause > 0 && next.Pause == 0 {
 		lim.fair.joinAll(q)
 	}
-	q.Shut, q.breaker = next, breaker{half: lim.elapsed}
+	q.Shut, q.circuitBreaker = next, circuitBreaker{half: lim.elapsed}
 	lim.changedBreakers = append(lim.changedBreakers, q)
 }
 
-func (lim *limiter) proposeBreakers(e *draftEntry) {
+func (lim *limitTracker) proposeBreakers(e *logEntryBuilder) {
 	for _, q := range lim.changedBreakers {
 		e.add(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueueShut, Queue: &store.Queue{Name: q.Name, Shut: q.Shut}})
 	}
@@ -105,7 +105,7 @@ func (lim *limiter) proposeBreakers(e *draftEntry) {
 }
 
 // breakerReason explains why the breaker blocks a run.
-func (q *queue) breakerReason(elapsed int64) string {
+func (q *queueState) breakerReason(elapsed int64) string {
 	return fmt.Sprintf(message.BreakerTripped,
 		q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Until-elapsed).Round(time.Millisecond))
 }

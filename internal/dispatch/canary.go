@@ -12,12 +12,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Canary routes a share of a task's runs to workers of a new version, and the
+// A CanaryRollout routes a share of a task's runs to workers of a new version, and the
 // rest to the other workers. If either side has no live worker, the other gets all runs.
 //
 // It is stored as a cluster record, which the leader updates on failures. Once they
 // exceed the threshold, the version receives no more runs.
-type Canary struct {
+type CanaryRollout struct {
 	Version    string        `json:"version"`           // value of the workers' version label
 	Share      float64       `json:"share,omitempty"`   // fraction of tenants, or of runs without a tenant
 	Tenants    []string      `json:"tenants,omitempty"` // always routed to the canary
@@ -32,11 +32,11 @@ type Canary struct {
 const Canaries = "scheduler.canaries"
 
 // Over reports whether the failure threshold was exceeded.
-func (c *Canary) Over() bool { return c.Failed > c.Failures }
+func (c *CanaryRollout) Over() bool { return c.Failed > c.Failures }
 
 // has reports whether a run is routed to the canary. The choice is stable per
 // tenant, or per run if it has no tenant.
-func (c *Canary) has(tenant string, id store.RunID) bool {
+func (c *CanaryRollout) has(tenant string, id store.RunID) bool {
 	if c.Over() {
 		return false
 	}
@@ -55,11 +55,11 @@ func (c *Canary) has(tenant string, id store.RunID) bool {
 }
 
 // A canaryTracker holds the active canaries.
-type canaryTracker struct{ byTask map[string]*canary }
+type canaryTracker struct{ byTask map[string]*canaryState }
 
-// canary is the leader's copy of a Canary record.
-type canary struct {
-	Canary
+// canaryState is the leader's copy of a CanaryRollout record.
+type canaryState struct {
+	CanaryRollout
 	record   uint64 // the version of its record
 	dirty    bool   // has failures that are not yet proposed
 	proposed []byte // record data in flight, or nil
@@ -86,7 +86,7 @@ func (t *canaryTracker) releaseOf(spec *store.Spec, id store.RunID) releaseChann
 }
 
 // of reports whether a worker runs the canary version.
-func (c *Canary) of(ses *store.Session) bool {
+func (c *CanaryRollout) of(ses *store.Session) bool {
 	return ses.Labeled([]store.Pair{{Key: store.VersionLabel, Value: c.Version}})
 }
 
@@ -102,7 +102,7 @@ func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why s
 }
 
 // failure returns why an attempt counts against the canary, or "".
-func (c *Canary) failure(rep *store.Report) string {
+func (c *CanaryRollout) failure(rep *store.Report) string {
 	took := time.Duration(rep.Finished - rep.Started)
 	switch rep.Outcome {
 	case store.OutcomeFailed, store.OutcomePermanent:
@@ -117,13 +117,13 @@ func (c *Canary) failure(rep *store.Report) string {
 }
 
 // propose adds the unreplicated failure counts to the entry.
-func (t *canaryTracker) propose(e *draftEntry) {
+func (t *canaryTracker) propose(e *logEntryBuilder) {
 	for _, task := range slices.Sorted(maps.Keys(t.byTask)) {
 		c := t.byTask[task]
 		if !c.dirty || c.proposed != nil {
 			continue
 		}
-		data, err := json.Marshal(&c.Canary)
+		data, err := json.Marshal(&c.CanaryRollout)
 		if err != nil {
 			panic("dispatch: encode canary: " + err.Error()) // encoding these fields cannot fail
 		}
@@ -158,14 +158,14 @@ func (t *canaryTracker) load(st *store.State) {
 		}
 		c := had[r.Key]
 		if c == nil || c.record != r.Version {
-			c = &canary{record: r.Version}
-			if json.Unmarshal(r.Data, &c.Canary) != nil { // not a canary record
+			c = &canaryState{record: r.Version}
+			if json.Unmarshal(r.Data, &c.CanaryRollout) != nil { // not a canary record
 				continue
 			}
 		}
 		c.dirty, c.proposed = c.dirty || c.proposed != nil, nil // the update in flight may be lost
 		if t.byTask == nil {
-			t.byTask = make(map[string]*canary)
+			t.byTask = make(map[string]*canaryState)
 		}
 		t.byTask[r.Key] = c
 	}

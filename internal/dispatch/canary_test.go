@@ -9,14 +9,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func (w *fixture) setCanary(c dispatch.Canary) {
+func (w *fixture) setCanary(c dispatch.CanaryRollout) {
 	w.t.Helper()
 	if res := w.batch(w.canaryCommand(c)); res[0].Code != store.OK {
 		w.t.Fatalf("put canary: got %+v, want OK", res[0])
 	}
 }
 
-func (w *fixture) canaryCommand(c dispatch.Canary) store.Command {
+func (w *fixture) canaryCommand(c dispatch.CanaryRollout) store.Command {
 	w.t.Helper()
 	data, err := json.Marshal(c)
 	if err != nil {
@@ -32,9 +32,9 @@ func (w *fixture) canaryCommand(c dispatch.Canary) store.Command {
 func of(tenant string) func(*store.Spec) { return func(s *store.Spec) { s.Tenant = tenant } }
 
 // end reports a grant to the session that has it.
-func (w *fixture) end(g dispatch.Grant, o store.Outcome) { w.batch(w.ended(g, o)) }
+func (w *fixture) end(g dispatch.LeaseGrant, o store.Outcome) { w.batch(w.ended(g, o)) }
 
-func (w *fixture) ended(g dispatch.Grant, o store.Outcome) store.Command {
+func (w *fixture) ended(g dispatch.LeaseGrant, o store.Outcome) store.Command {
 	return store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: g.Run.Session, Reports: []store.Report{{
 		Run: g.Run.ID, Fence: g.Run.Fence, Outcome: o, Error: "failed", Started: w.wall - second, Finished: w.wall,
 	}}}}
@@ -44,9 +44,9 @@ func TestCanary(t *testing.T) {
 	w := newFixture(t, 0)
 	before := w.machine("a", []store.Pair{{Key: "version", Value: "1"}})
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
-	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, Failures: 1, MaxLatency: time.Minute})
+	w.setCanary(dispatch.CanaryRollout{Version: "2", Tenants: []string{"beta"}, Failures: 1, MaxLatency: time.Minute})
 
-	run := func(tenant string, want uint64) dispatch.Grant {
+	run := func(tenant string, want uint64) dispatch.LeaseGrant {
 		t.Helper()
 		g := w.wantGranted(w.enqueue(spec(of(tenant)), 0))[0]
 		if g.Run.Session != want {
@@ -75,7 +75,7 @@ func TestCanary(t *testing.T) {
 	w.end(run("beta", before), store.OutcomeSucceeded)
 
 	// A new canary resets the count.
-	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, MaxLatency: 500 * time.Millisecond})
+	w.setCanary(dispatch.CanaryRollout{Version: "2", Tenants: []string{"beta"}, MaxLatency: 500 * time.Millisecond})
 	w.end(run("beta", next), store.OutcomeSucceeded) // too slow
 	w.end(run("beta", before), store.OutcomeSucceeded)
 }
@@ -84,10 +84,10 @@ func TestCanary_ReplacementWinsOverConcurrentFailure(t *testing.T) {
 	w := newFixture(t, 0)
 	w.machine("a", []store.Pair{{Key: "version", Value: "2"}})
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "3"}})
-	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, Failures: 5})
+	w.setCanary(dispatch.CanaryRollout{Version: "2", Tenants: []string{"beta"}, Failures: 5})
 	g := w.wantGranted(w.enqueue(spec(of("beta")), 0))[0]
 
-	w.batch(w.ended(g, store.OutcomePermanent), w.canaryCommand(dispatch.Canary{Version: "3", Tenants: []string{"beta"}}))
+	w.batch(w.ended(g, store.OutcomePermanent), w.canaryCommand(dispatch.CanaryRollout{Version: "3", Tenants: []string{"beta"}}))
 	if g := w.wantGranted(w.enqueue(spec(of("beta")), 0))[0]; g.Run.Session != next {
 		t.Errorf("session = %d, want the new canary's %d", g.Run.Session, next)
 	}
@@ -97,7 +97,7 @@ func TestCanary_FallsBackWhileWorkerDrains(t *testing.T) {
 	w := newFixture(t, 0)
 	before := w.machine("a", nil)
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
-	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}})
+	w.setCanary(dispatch.CanaryRollout{Version: "2", Tenants: []string{"beta"}})
 	for _, c := range []struct {
 		capacity int
 		want     uint64
@@ -129,7 +129,7 @@ func TestCanary_CountsLostWorkerOnlyWhileExecuting(t *testing.T) {
 			other := w.machine("a", nil)
 			version := []store.Pair{{Key: "version", Value: "2"}}
 			lost := w.machine("b", version)
-			w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}})
+			w.setCanary(dispatch.CanaryRollout{Version: "2", Tenants: []string{"beta"}})
 			w.batch(c.before(w.wantGranted(w.enqueue(spec(of("beta")), 0))[0].Run))
 
 			w.d.Detach(lost)
@@ -152,7 +152,7 @@ func TestCanary_Share(t *testing.T) {
 	w := newFixture(t, 0)
 	w.machine("a", nil)
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
-	w.setCanary(dispatch.Canary{Version: "2", Share: 0.3})
+	w.setCanary(dispatch.CanaryRollout{Version: "2", Share: 0.3})
 	for what, tenant := range map[string]func(i int) string{
 		"tenants": func(i int) string { return "t" + string(rune('a'+i%500)) },
 		"runs":    func(int) string { return "" },

@@ -29,7 +29,7 @@ func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
 }
 
 // endRevoked ends the revoked leases of lost workers, and those that were never delivered.
-func (r *leaseTracker) endRevoked(e *draftEntry) {
+func (r *leaseTracker) endRevoked(e *logEntryBuilder) {
 	lost := r.deliveries.takeUnstarted(e.st)
 	for session, due := range r.revoked {
 		if due > e.elapsed || r.workers[session] != nil {

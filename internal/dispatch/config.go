@@ -24,8 +24,8 @@ type CompiledTrigger interface {
 	Last(armed, at int64) int64
 }
 
-// A Grant delivers a leased run to its worker.
-type Grant struct {
+// A LeaseGrant delivers a leased run to its worker.
+type LeaseGrant struct {
 	Run *store.Run
 	In  time.Duration // time until due; ≤ 0 if already due
 }
@@ -35,7 +35,7 @@ type Grant struct {
 type Worker interface {
 	// Assign delivers grants at least once. The worker must execute each run only
 	// once per fence.
-	Assign(grants []Grant)
+	Assign(grants []LeaseGrant)
 	// Cancel reports that a lease was revoked.
 	Cancel(run *store.Run, fence uint64)
 	// Preempt requests that a run stop. It keeps its lease until the worker reports.
@@ -71,14 +71,14 @@ type Config struct {
 
 	Alarm     WakeTimer
 	Logger    *slog.Logger // called under locks: it must not block
-	Retention Retention
+	Retention RetentionPolicy
 	// LostAfter is how long a worker that is not attached may keep its leases.
 	LostAfter time.Duration
 }
 
-// Retention limits the history; 0 means unlimited. The limits are lower bounds,
+// RetentionPolicy limits the history; 0 means unlimited. The limits are lower bounds,
 // because history is dropped in whole segments.
-type Retention struct {
+type RetentionPolicy struct {
 	MaxAge   time.Duration
 	MaxRuns  int64
 	MaxTicks int64 // rows of the ledger

@@ -17,17 +17,17 @@ import (
 type deliveryQueue struct {
 	wake chan struct{} // capacity 1: wake-ups coalesce
 
-	pending []delivery // including the batch being loaded
-	failed  []delivery // to retry after loadRetryDelay
-	resets  int        // invalidates the batch being loaded
+	pending []pendingDelivery // including the batch being loaded
+	failed  []pendingDelivery // to retry after loadRetryDelay
+	resets  int               // invalidates the batch being loaded
 
 	// unstarted holds the leases that ended before they were delivered. Their
 	// workers will not report them, so workflow cleanup must not wait for that.
 	unstarted []store.RevokedLease
 }
 
-// A delivery is a leased run on its way to a worker, or a barrier.
-type delivery struct {
+// A pendingDelivery is a leased run on its way to a worker, or a barrier.
+type pendingDelivery struct {
 	run     *store.Run
 	first   bool          // the worker cannot have received it before
 	barrier chan struct{} // if not nil, closed in place of a delivery
@@ -54,7 +54,7 @@ func (q *deliveryQueue) reset() {
 	q.resets++
 }
 
-func (q *deliveryQueue) push(x delivery) {
+func (q *deliveryQueue) push(x pendingDelivery) {
 	if q.pending = append(q.pending, x); len(q.pending) == 1 {
 		select {
 		case q.wake <- struct{}{}:
@@ -65,13 +65,13 @@ func (q *deliveryQueue) push(x delivery) {
 
 // deliver assigns grants to w, now or once their payloads are loaded. It is the
 // only way for a run to reach a worker, and takes ownership of grants.
-func (r *leaseTracker) deliver(w *worker, grants []Grant, first bool) {
+func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) {
 	direct := grants[:0]
 	for _, g := range grants {
 		// A lock is never delayed, because recallLock must find it at the worker.
 		if g.Run.Evicted() || len(r.deliveries.pending) > 0 && g.Run.Spec.Task != store.Locks {
 			r.countLoaded(w, g.Run)
-			r.deliveries.push(delivery{run: g.Run, first: first})
+			r.deliveries.push(pendingDelivery{run: g.Run, first: first})
 		} else {
 			direct = append(direct, g)
 		}
@@ -82,7 +82,7 @@ func (r *leaseTracker) deliver(w *worker, grants []Grant, first bool) {
 }
 
 // countLoaded counts an evicted run toward its worker's maxLoadedBytes, once per lease.
-func (r *leaseTracker) countLoaded(w *worker, run *store.Run) {
+func (r *leaseTracker) countLoaded(w *workerState, run *store.Run) {
 	if !run.Evicted() {
 		return
 	}
@@ -131,7 +131,7 @@ func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) erro
 }
 
 // loadBatch returns the records of a batch. Those that fail to load stay evicted.
-func loadBatch(batch []delivery, load func([]*store.Run) error) (runs []*store.Run, err error) {
+func loadBatch(batch []pendingDelivery, load func([]*store.Run) error) (runs []*store.Run, err error) {
 	runs = make([]*store.Run, len(batch))
 	for i := range batch {
 		runs[i] = batch[i].run
@@ -146,7 +146,7 @@ func loadBatch(batch []delivery, load func([]*store.Run) error) (runs []*store.R
 
 // deliverLoaded removes batch from the queue, and assigns the runs whose leases are
 // still valid.
-func (d *Dispatcher) deliverLoaded(batch []delivery, runs []*store.Run, resets int) {
+func (d *Dispatcher) deliverLoaded(batch []pendingDelivery, runs []*store.Run, resets int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	q := &d.tracker.deliveries
@@ -155,7 +155,7 @@ func (d *Dispatcher) deliverLoaded(batch []delivery, runs []*store.Run, resets i
 	}
 	q.pending = slices.Delete(q.pending, 0, len(batch))
 
-	grants, now := make(map[*worker][]Grant), d.cfg.now()
+	grants, now := make(map[*workerState][]LeaseGrant), d.cfg.now()
 	for i, x := range batch {
 		if x.barrier != nil {
 			continue
@@ -168,9 +168,9 @@ func (d *Dispatcher) deliverLoaded(batch []delivery, runs []*store.Run, resets i
 			}
 		case w == nil: // delivered again if it reattaches
 		case runs[i].Evicted():
-			q.failed = append(q.failed, delivery{run: x.run})
+			q.failed = append(q.failed, pendingDelivery{run: x.run})
 		default:
-			grants[w] = append(grants[w], Grant{Run: runs[i], In: now.until(runs[i])})
+			grants[w] = append(grants[w], LeaseGrant{Run: runs[i], In: now.until(runs[i])})
 		}
 	}
 
@@ -192,7 +192,7 @@ func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
 	q := &d.tracker.deliveries
 	empty := len(q.pending) == 0
 	if !empty {
-		q.push(delivery{barrier: barrier})
+		q.push(pendingDelivery{barrier: barrier})
 	}
 	d.mu.Unlock()
 	if empty {

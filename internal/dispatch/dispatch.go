@@ -17,7 +17,7 @@ import (
 //	calls ─▶ batch ── Prepare ──▶ Raft log ─▶ State.Apply ── Applied ──▶ Worker.Assign
 //
 // A run moves from the [timerQueue] to the [readyQueue] to the [leaseTracker]. The
-// ready queue consults the [limiter], [fairShare] and [workerIndex].
+// ready queue consults the [limitTracker], [fairShareScheduler] and [workerIndex].
 //
 // Several entries are in flight at once, so decisions are marked when proposed: a
 // tick as [deciding], a lease by a zero fence. State.Apply validates each one, and
@@ -37,17 +37,17 @@ type Dispatcher struct {
 	leading      bool
 	timers       timerQueue
 	ready        readyQueue
-	limits       limiter
-	fair         fairShare
+	limits       limitTracker
+	fair         fairShareScheduler
 	index        workerIndex
 	canaries     canaryTracker
 	tracker      leaseTracker
-	pruner       pruner
-	shards       shardTracker
+	pruner       historyPruner
+	shards       broadcastShardTracker
 	cutting      bool // steps are awaiting cancellation
 	needsRebuild bool // the ready queue must be rebuilt
 
-	scores map[string]TaskScores // by task; see SetScores
+	scores map[string]TaskRoutingScores // by task; see SetScores
 
 	until int64 // when the loop wakes, elapsed ns; 0 if it awaits a wake-up
 }
@@ -56,15 +56,15 @@ type Dispatcher struct {
 func New(cfg Config) *Dispatcher {
 	d := &Dispatcher{cfg: cfg, wake: make(chan struct{}, 1)}
 	d.index = workerIndex{canaries: &d.canaries}
-	d.fair = fairShare{index: &d.index}
-	d.limits = limiter{fair: &d.fair}
+	d.fair = fairShareScheduler{index: &d.index}
+	d.limits = limitTracker{fair: &d.fair}
 	d.ready = readyQueue{limits: &d.limits, fair: &d.fair, index: &d.index}
 	d.timers = timerQueue{cfg: &d.cfg, ready: &d.ready}
 	d.tracker = leaseTracker{
 		cfg: &d.cfg, ready: &d.ready, limits: &d.limits, fair: &d.fair, canaries: &d.canaries,
-		workers: make(map[uint64]*worker), deliveries: deliveryQueue{wake: make(chan struct{}, 1)},
+		workers: make(map[uint64]*workerState), deliveries: deliveryQueue{wake: make(chan struct{}, 1)},
 	}
-	d.shards = shardTracker{tracker: &d.tracker, detachedAt: make(map[uint64]int64)}
+	d.shards = broadcastShardTracker{tracker: &d.tracker, detachedAt: make(map[uint64]int64)}
 	d.pruner.keep = cfg.Retention
 	d.reset()
 	return d
@@ -151,7 +151,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 }
 
 // armRuns sets the timers of the selected live runs. Leased runs get only a deadline timer.
-func (d *Dispatcher) armRuns(st *store.State, now instant, which func(*store.Run) bool) {
+func (d *Dispatcher) armRuns(st *store.State, now clockReading, which func(*store.Run) bool) {
 	for r := range st.ScanRuns() {
 		if !which(r) {
 			continue
@@ -174,7 +174,7 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.tracker.attach(&worker{Worker: w, session: session, tasks: known, slots: slots, effectiveSlots: slots, health: fullHealth})
+	d.tracker.attach(&workerState{Worker: w, session: session, tasks: known, slots: slots, effectiveSlots: slots, health: fullHealth})
 	d.ready.setWorkers(d.tracker.workers)
 	d.wakeUp()
 }
@@ -281,7 +281,7 @@ func (d *Dispatcher) Next() time.Duration {
 	return sleep
 }
 
-func (d *Dispatcher) nextLocked(now instant) time.Duration {
+func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	if !d.leading {
 		return idle
 	}

@@ -6,19 +6,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An instant is a reading of the wall and elapsed clocks, in ns.
-type instant struct{ wall, elapsed int64 }
+// A clockReading is a reading of the wall and elapsed clocks, in ns.
+type clockReading struct{ wall, elapsed int64 }
 
-func (c *Config) now() instant {
+func (c *Config) now() clockReading {
 	wall, elapsed := c.Now()
-	return instant{wall, elapsed}
+	return clockReading{wall, elapsed}
 }
 
 // appliedAt returns the time of the last applied entry.
-func appliedAt(st *store.State) instant { return instant{st.Meta().Wall, st.Meta().Elapsed} }
+func appliedAt(st *store.State) clockReading { return clockReading{st.Meta().Wall, st.Meta().Elapsed} }
 
 // on returns the reading of clock c.
-func (m instant) on(c store.Clock) int64 {
+func (m clockReading) on(c store.Clock) int64 {
 	if c == store.Wall {
 		return m.wall
 	}
@@ -26,10 +26,10 @@ func (m instant) on(c store.Clock) int64 {
 }
 
 // elapsedAt converts time t on clock c to the elapsed clock.
-func (m instant) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed + t - m.on(c) }
+func (m clockReading) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed + t - m.on(c) }
 
 // until returns the time until a run is due, which is ≤ 0 if it already is.
-func (m instant) until(r *store.Run) time.Duration { return time.Duration(r.Due - m.on(r.Clock)) }
+func (m clockReading) until(r *store.Run) time.Duration { return time.Duration(r.Due - m.on(r.Clock)) }
 
 // Per-entry limits keep entries small. The remainder is decided in the next entry.
 const (
@@ -40,19 +40,19 @@ const (
 	maxExpired   = 4096
 )
 
-// A draftEntry is a log entry under construction: the callers' commands, followed
+// A logEntryBuilder is a log entry under construction: the callers' commands, followed
 // by the leader's.
-type draftEntry struct {
-	instant // the entry's timestamp
-	b       *store.Batch
-	st      *store.State
+type logEntryBuilder struct {
+	clockReading // the entry's timestamp
+	b            *store.Batch
+	st           *store.State
 
 	decisions int // see maxDecisions
-	fresh     []draftRun
+	fresh     []uncommittedRun
 }
 
-// A draftRun is a run that the draft entry creates or unblocks, and may also lease.
-type draftRun struct {
+// An uncommittedRun is a run that the draft entry creates or unblocks, and may also lease.
+type uncommittedRun struct {
 	id    store.RunID
 	spec  *store.Spec
 	key   store.KeyID
@@ -61,4 +61,4 @@ type draftRun struct {
 	flows bool // see ofWorkflow
 }
 
-func (e *draftEntry) add(c store.Command) { e.b.Commands = append(e.b.Commands, c) }
+func (e *logEntryBuilder) add(c store.Command) { e.b.Commands = append(e.b.Commands, c) }

@@ -25,21 +25,21 @@ func (d *Dispatcher) Miscounted() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	type places = [store.PlaceResuming + 1]int32
-	has, want := make(map[*usage]places), make(map[*usage]places)
+	has, want := make(map[*limitUsage]places), make(map[*limitUsage]places)
 	for _, q := range d.limits.queues {
-		has[&q.usage] = q.permits
+		has[&q.limitUsage] = q.permits
 	}
 	for _, t := range d.fair.tenants {
-		has[&t.usage] = t.permits
+		has[&t.limitUsage] = t.permits
 	}
 	for k := range d.limits.keys.All() {
-		has[&k.usage] = k.permits
+		has[&k.limitUsage] = k.permits
 	}
 
 	for _, l := range d.tracker.leases {
-		of := []*usage{&l.queue.usage, &l.tenant.usage}
+		of := []*limitUsage{&l.queue.limitUsage, &l.tenant.limitUsage}
 		if l.key != nil {
-			of = append(of, &l.key.usage)
+			of = append(of, &l.key.limitUsage)
 		}
 		for _, u := range of {
 			p := want[u]
@@ -61,11 +61,11 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.limits.advance(b.Elapsed)
-	g := d.newGrantPass(&draftEntry{instant: instant{b.Wall, b.Elapsed}, b: b, st: st})
+	g := d.newGrantPass(&logEntryBuilder{clockReading: clockReading{b.Wall, b.Elapsed}, b: b, st: st})
 	for g.left > 0 {
 		want, got := g.scan(), g.pick()
-		if got.heap != want.heap || got.grantOrder != want.grantOrder {
-			return 0, fmt.Errorf("pick: got %+v of %+v, a scan has %+v of %+v, %s", got.grantOrder, got.input.at, want.grantOrder, want.input.at, want.heap.where())
+		if got.heap != want.heap || got.runSortKey != want.runSortKey {
+			return 0, fmt.Errorf("pick: got %+v of %+v, a scan has %+v of %+v, %s", got.runSortKey, got.input.at, want.runSortKey, want.input.at, want.heap.where())
 		}
 		if got.heap == nil {
 			break
@@ -77,8 +77,8 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 }
 
 // scan is a brute-force pick.
-func (g *grantPass) scan() grantCandidate {
-	best := grantCandidate{grantOrder: leastUrgent}
+func (g *schedulingPass) scan() leaseCandidate {
+	best := leaseCandidate{runSortKey: leastUrgent}
 	for _, l := range g.ready.lanes {
 		for c := range l.heaps {
 			w := &l.heaps[c]
@@ -86,10 +86,10 @@ func (g *grantPass) scan() grantCandidate {
 				continue
 			}
 			e := w.head()
-			u := grantOrder{g.fair.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
-			lk := g.ready.headInput(w, g.instant)
-			if u.before(&best.grantOrder) && lk.blocked() == nil {
-				best = grantCandidate{w, lk, u}
+			u := runSortKey{g.fair.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
+			lk := g.ready.headInput(w, g.clockReading)
+			if u.before(&best.runSortKey) && lk.blocked() == nil {
+				best = leaseCandidate{w, lk, u}
 			}
 		}
 	}

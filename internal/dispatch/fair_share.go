@@ -6,20 +6,22 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// fairShare orders tenants so that a free slot goes to the one with the lowest
+// fairShareScheduler orders tenants so that a free slot goes to the one with the lowest
 // weighted usage.
-type fairShare struct {
+type fairShareScheduler struct {
 	index *workerIndex
 
-	tenants map[string]*tenant
-	elapsed int64   // set by [limiter.advance]
+	tenants map[string]*tenantState
+	elapsed int64   // set by [limitTracker.advance]
 	level   float64 // highest usage of a tenant when it was served
 	floor   float64 // minimum usage of every tenant
 }
 
-func (f *fairShare) reset() { f.tenants, f.level, f.floor = make(map[string]*tenant), 0, 0 }
+func (f *fairShareScheduler) reset() {
+	f.tenants, f.level, f.floor = make(map[string]*tenantState), 0, 0
+}
 
-// A tenant holds a tenant's limits and usage.
+// A tenantState holds a tenant's limits and usage.
 //
 // Usage is slot time divided by weight, accrued as it passes because run times are
 // unknown in advance. Each held slot adds one second, so slots that free up
@@ -27,20 +29,20 @@ func (f *fairShare) reset() { f.tenants, f.level, f.floor = make(map[string]*ten
 //
 // Deficit round robin was rejected: it needs a run's cost up front, and would
 // otherwise favor tenants with long runs.
-type tenant struct {
-	queue    // effective limits; see [store.TenantQueue]
-	shares   []*tenantShare
-	laneList []*runLane // in no order
+type tenantState struct {
+	queueState // effective limits; see [store.TenantQueue]
+	shares     []*tenantReadyRuns
+	laneList   []*pendingRunPartition // in no order
 
 	own       store.Queue // configuration before inheritance
 	inherited bool        // other tenants may inherit from it
 
 	used  float64 // weighted slot seconds, as of since
 	since int64   // ns elapsed
-	order float64 // see [tenant.orderAt]
+	order float64 // see [tenantState.orderAt]
 	asOf  int64   // when order was computed, elapsed ns
 
-	moving []*tenantShare // scratch buffer
+	moving []*tenantReadyRuns // scratch buffer
 
 	holding bool // some shares are blocked
 }
@@ -49,27 +51,27 @@ type tenant struct {
 // limit even if their runs are instantaneous.
 const shortRun = 1e-3
 
-func (t *tenant) name() string {
+func (t *tenantState) name() string {
 	name, _ := t.own.OfTenant()
 	return name
 }
 
-func (t *tenant) weight() float64 { return float64(max(t.Weight, 1)) }
+func (t *tenantState) weight() float64 { return float64(max(t.Weight, 1)) }
 
 // orderAt returns the tenant's sort key at the given time; lower goes first.
-func (t *tenant) orderAt(elapsed int64) float64 {
+func (t *tenantState) orderAt(elapsed int64) float64 {
 	return t.used + float64(t.permits[store.PlaceHeld])*(float64(elapsed-t.since)/1e9+1)/t.weight()
 }
 
 // accrue brings the usage up to date. It must precede any change in held slots.
-func (t *tenant) accrue(elapsed int64) {
+func (t *tenantState) accrue(elapsed int64) {
 	t.used += float64(t.permits[store.PlaceHeld]) * float64(elapsed-t.since) / 1e9 / t.weight()
 	t.since = elapsed
 }
 
 // reorder recomputes the tenant's fair-share sort key and restores the heap order.
 // Between lease changes the key only grows, so only the first tenant needs refreshing.
-func (t *tenant) reorder(elapsed int64) {
+func (t *tenantState) reorder(elapsed int64) {
 	t.asOf = elapsed
 	order := t.orderAt(elapsed)
 	if order == t.order {
@@ -93,12 +95,12 @@ func (t *tenant) reorder(elapsed int64) {
 }
 
 // block suspends dispatch of the tenant's runs that share w's queue and priority.
-func (t *tenant) block(w *runHeap) {
+func (t *tenantState) block(w *runHeap) {
 	t.holding, w.share.held = true, true
 	w.share.reposition()
 }
 
-func (t *tenant) unblock() {
+func (t *tenantState) unblock() {
 	if !t.holding {
 		return
 	}
@@ -116,11 +118,11 @@ func (t *tenant) unblock() {
 const usageWindow = 60
 
 // maxLead returns the largest usage difference tracked between tenants, in slot seconds.
-func (f *fairShare) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
+func (f *fairShareScheduler) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
 // served updates a tenant's usage after one of its runs was leased. The lower bound
 // on usage, f.floor, rises in large steps so that light users do not all tie at it.
-func (f *fairShare) served(t *tenant) {
+func (f *fairShareScheduler) served(t *tenantState) {
 	f.accrue(t)
 	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
 		f.floor = f.level - f.maxLead()
@@ -129,12 +131,12 @@ func (f *fairShare) served(t *tenant) {
 
 // accrue adds the slot time that a tenant has used since its last update, and
 // applies the lower bound f.floor.
-func (f *fairShare) accrue(t *tenant) {
+func (f *fairShareScheduler) accrue(t *tenantState) {
 	t.accrue(f.elapsed)
 	t.used = max(t.used, f.floor)
 }
 
-func (f *fairShare) reorder(t *tenant) {
+func (f *fairShareScheduler) reorder(t *tenantState) {
 	f.accrue(t)
 	t.reorder(f.elapsed)
 }
@@ -142,10 +144,10 @@ func (f *fairShare) reorder(t *tenant) {
 // minUsage returns the lowest usage among tenants with pending runs, including in
 // blocked queues, or +Inf. It omits the per-slot surcharge, which fluctuates widely
 // with short runs and would penalize a joining tenant.
-func (f *fairShare) minUsage() float64 {
+func (f *fairShareScheduler) minUsage() float64 {
 	least := math.Inf(1)
 	for tier := range f.index.tiers() {
-		for _, groups := range [...]*fairShareHeap[*queueGroup]{&tier.groups, &tier.held} {
+		for _, groups := range [...]*fairShareHeap[*queueReadyRuns]{&tier.groups, &tier.held} {
 			for len(*groups) > 0 && (*groups)[0].owner().asOf != f.elapsed {
 				f.reorder((*groups)[0].owner()) // it may no longer be first
 			}
@@ -161,7 +163,7 @@ func (f *fairShare) minUsage() float64 {
 // firstServed searches the heap from index at for a tenant with lower usage than
 // best, and otherwise returns best. It skips tenants whose runs cannot start at
 // all, since their usage does not change.
-func (f *fairShare) firstServed(groups fairShareHeap[*queueGroup], at int, best *tenant) *tenant {
+func (f *fairShareScheduler) firstServed(groups fairShareHeap[*queueReadyRuns], at int, best *tenantState) *tenantState {
 	if at >= len(groups) {
 		return best
 	}
@@ -186,7 +188,7 @@ func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 // join resets the usage of a tenant that becomes active: to at least the minimum
 // among waiting tenants, so that idling earns no credit, and at most maxLead above
 // that. A tenant with only running runs does not count as idle.
-func (f *fairShare) join(t *tenant) {
+func (f *fairShareScheduler) join(t *tenantState) {
 	least := f.minUsage()
 	if math.IsInf(least, 1) {
 		least = f.level
@@ -201,7 +203,7 @@ func (f *fairShare) join(t *tenant) {
 }
 
 // joinAll calls join for each tenant of a queue that is about to resume.
-func (f *fairShare) joinAll(q *queue) {
+func (f *fairShareScheduler) joinAll(q *queueState) {
 	for _, g := range q.groups {
 		for t := range g.of {
 			f.join(t)
@@ -210,10 +212,10 @@ func (f *fairShare) joinAll(q *queue) {
 }
 
 // contested reports whether there is more than one tenant.
-func (f *fairShare) contested() bool { return len(f.tenants) > 1 }
+func (f *fairShareScheduler) contested() bool { return len(f.tenants) > 1 }
 
 // orderOf returns t's current sort key, or 0 if it is the only tenant.
-func (f *fairShare) orderOf(t *tenant) float64 {
+func (f *fairShareScheduler) orderOf(t *tenantState) float64 {
 	switch {
 	case !f.contested():
 		return 0
@@ -226,10 +228,10 @@ func (f *fairShare) orderOf(t *tenant) float64 {
 }
 
 // tenant returns the named tenant, creating it if needed.
-func (f *fairShare) tenant(name string) *tenant {
+func (f *fairShareScheduler) tenant(name string) *tenantState {
 	t := f.tenants[name]
 	if t == nil {
-		t = &tenant{since: f.elapsed}
+		t = &tenantState{since: f.elapsed}
 		t.own.Name = store.TenantQueue(name)
 		f.tenants[name] = t
 		f.resolve(t)
@@ -243,7 +245,7 @@ func (f *fairShare) tenant(name string) *tenant {
 }
 
 // resolve computes a tenant's effective limits, and reports whether its rate changed.
-func (f *fairShare) resolve(t *tenant) (rate bool) {
+func (f *fairShareScheduler) resolve(t *tenantState) (rate bool) {
 	var others []*store.Queue
 	for like := t.own.Like; like != "" && f.tenants[like] != nil; like = f.tenants[like].own.Like {
 		others = append(others, &f.tenants[like].own)
@@ -258,7 +260,7 @@ func (f *fairShare) resolve(t *tenant) (rate bool) {
 }
 
 // setTenant applies a tenant's configuration, and returns the tenants whose rate changed.
-func (f *fairShare) setTenant(set *store.Queue) (changed []*tenant) {
+func (f *fairShareScheduler) setTenant(set *store.Queue) (changed []*tenantState) {
 	name, _ := set.OfTenant()
 	if set.Like != "" {
 		f.tenant(set.Like).inherited = true

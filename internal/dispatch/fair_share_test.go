@@ -15,7 +15,7 @@ type tenantFixture struct {
 	*fixture
 	took    map[string]time.Duration // by one run
 	used    map[string]time.Duration // slot time
-	running []dispatch.Grant
+	running []dispatch.LeaseGrant
 	ends    []int64
 }
 

@@ -29,13 +29,13 @@ type fixture struct {
 
 // fakeWorker records its calls.
 type fakeWorker struct {
-	grants   []dispatch.Grant
+	grants   []dispatch.LeaseGrant
 	canceled []store.RunID
 
 	preempted []store.RunID
 }
 
-func (w *fakeWorker) Assign(g []dispatch.Grant)           { w.grants = append(w.grants, g...) }
+func (w *fakeWorker) Assign(g []dispatch.LeaseGrant)      { w.grants = append(w.grants, g...) }
 func (w *fakeWorker) Cancel(run *store.Run, fence uint64) { w.canceled = append(w.canceled, run.ID) }
 func (w *fakeWorker) Preempt(run *store.Run, _ uint64)    { w.preempted = append(w.preempted, run.ID) }
 
@@ -164,7 +164,7 @@ func (w *fixture) enqueue(s *store.Spec, delay time.Duration) store.RunID {
 }
 
 // complete reports the outcome of a grant.
-func (w *fixture) complete(g dispatch.Grant, o store.Outcome) store.Result {
+func (w *fixture) complete(g dispatch.LeaseGrant, o store.Outcome) store.Result {
 	w.t.Helper()
 	return w.batch(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
 		Session: w.session,
@@ -188,13 +188,13 @@ func (w *fixture) blockingGate(id store.RunID) string {
 }
 
 // take returns the grants made since the last call.
-func (w *fixture) take() []dispatch.Grant {
+func (w *fixture) take() []dispatch.LeaseGrant {
 	g := w.worker.grants
 	w.worker.grants = nil
 	return g
 }
 
-func (w *fixture) wantGranted(ids ...store.RunID) []dispatch.Grant {
+func (w *fixture) wantGranted(ids ...store.RunID) []dispatch.LeaseGrant {
 	w.t.Helper()
 	got := w.take()
 	if len(got) != len(ids) {

@@ -9,15 +9,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// gateInput holds what the dispatch conditions ([gate]) need to evaluate a run. It
+// preconditionInput holds what the dispatch conditions ([leasePrecondition]) need to evaluate a run. It
 // points into the dispatcher's data, so it is valid only while the lock is held.
-type gateInput struct {
-	instant
+type preconditionInput struct {
+	clockReading
 	slots        uint64 // [store.State.Slots]
-	at           laneKey
-	queue        *queue
-	tenant       *tenant
-	key          *keyUsage // nil if the queue does not use keys
+	at           runPartitionKey
+	queue        *queueState
+	tenant       *tenantState
+	key          *keyLimitUsage // nil if the queue does not use keys
 	group        *workerGroup
 	class        store.Priority
 	clock        store.Clock
@@ -25,17 +25,17 @@ type gateInput struct {
 	cost         uint32 // [store.Spec].Cost
 	avoidSession uint32 // low 32 bits of the session that could not decode the input, or 0
 	doubt        bool   // see [timerQueue.inDoubt]
-	awaitsSync   bool   // see [clockHold]
+	awaitsSync   bool   // see [clockJumpDelay]
 	debouncing   bool   // calls can replace its input until it is due, so it is never leased early
 
 	prefetch prefetchPolicy
 
 	reservation *resourceReservation
 
-	loadLimit int     // see [workerGroup.loadLimit]
-	worker    *worker // chosen by the last gate
+	loadLimit int          // see [workerGroup.loadLimit]
+	worker    *workerState // chosen by the last gate
 
-	leases map[store.RunID]lease // set only by Explain
+	leases map[store.RunID]leaseState // set only by Explain
 }
 
 // A prefetchPolicy limits how early a run may be sent to a worker.
@@ -50,7 +50,7 @@ const (
 
 // prefetchPolicyOf ignores a run's cost: if only cheap runs were prefetched, an
 // expensive one would never find a free slot.
-func prefetchPolicyOf(q *queue, t *tenant, lastChance bool) prefetchPolicy {
+func prefetchPolicyOf(q *queueState, t *tenantState, lastChance bool) prefetchPolicy {
 	switch {
 	case q.Rate.Slow() || q.KeyRate.Slow() || t.Rate.Slow():
 		return prefetchNone
@@ -66,10 +66,10 @@ func (w *runHeap) prefetch() prefetchPolicy {
 
 // inputFor returns the gate input for a run that is not queued. The caller sets its
 // due time.
-func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now instant) gateInput {
+func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) preconditionInput {
 	needs := b.index.requirementsOf(spec, id)
-	l := gateInput{instant: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
-	l.at = laneKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
+	l := preconditionInput{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
+	l.at = runPartitionKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
 	l.cost = spec.Cost
 	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, spec.LastChance(crashes)), &b.reservation
 	l.setKey(b.limits, key)
@@ -77,7 +77,7 @@ func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID,
 }
 
 // setKey changes the concurrency key, so that l can be reused for a similar run.
-func (l *gateInput) setKey(lim *limiter, key store.KeyID) {
+func (l *preconditionInput) setKey(lim *limitTracker, key store.KeyID) {
 	l.key, l.at.key = nil, nil
 	if l.queue.Keyed() {
 		l.key = lim.key(key)
@@ -86,16 +86,16 @@ func (l *gateInput) setKey(lim *limiter, key store.KeyID) {
 }
 
 // headInput returns the data needed to decide whether the first run in w may start.
-func (b *readyQueue) headInput(w *runHeap, now instant) gateInput {
+func (b *readyQueue) headInput(w *runHeap, now clockReading) preconditionInput {
 	e := w.head()
-	return gateInput{
-		instant: now, slots: b.limits.slots, at: w.lane.at, queue: w.lane.queue, tenant: w.lane.tenant, key: w.lane.at.key, group: w.lane.group, class: w.class, clock: e.clock, due: e.due,
+	return preconditionInput{
+		clockReading: now, slots: b.limits.slots, at: w.lane.at, queue: w.lane.queue, tenant: w.lane.tenant, key: w.lane.at.key, group: w.lane.group, class: w.class, clock: e.clock, due: e.due,
 		prefetch: w.prefetch(), avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }
 
 // ahead returns how early, in ns, the run may be sent to a worker.
-func (l *gateInput) ahead() int64 {
+func (l *preconditionInput) ahead() int64 {
 	if l.debouncing || l.prefetch != prefetchFull || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // rate limits are charged at grant time
 		return 0
 	}
@@ -103,110 +103,122 @@ func (l *gateInput) ahead() int64 {
 }
 
 // left returns the time until the run is due, in ns.
-func (l *gateInput) left() int64 { return l.due - l.on(l.clock) }
+func (l *preconditionInput) left() int64 { return l.due - l.on(l.clock) }
 
-// A gate is one condition that a run must meet before it is leased.
-type gate struct {
+// A leasePrecondition is one condition that a run must meet before it is leased.
+type leasePrecondition struct {
 	name string
 	// blocker returns the scope blocked along with a heap's head: its queue,
 	// tenant, key or the heap itself. If nil, the gate blocks the whole tier.
-	blocker func(*runHeap) blocker
+	blocker func(*runHeap) blockingCondition
 	// blocks reports whether the run must wait.
-	blocks func(*gateInput) bool
+	blocks func(*preconditionInput) bool
 	// reason explains why.
-	reason func(*gateInput) string
+	reason func(*preconditionInput) string
 	// counts, if set, fills in the usage of a concurrency limit.
-	counts func(*gateInput, *Gate)
+	counts func(*preconditionInput, *PreconditionResult)
 	// opens, if set, returns when the gate opens, in elapsed ns.
-	opens func(*gateInput) int64
-	// reserve, if set, makes a [rateReservation] for a heap's blocked head.
-	reserve func(*limiter, *runHeap)
+	opens func(*preconditionInput) int64
+	// reserve, if set, makes a [rateLimitReservation] for a heap's blocked head.
+	reserve func(*limitTracker, *runHeap)
 	// listed, if set, reports whether Explain includes the gate for a queue.
-	listed func(*queue) bool
+	listed func(*queueState) bool
 }
 
-func queueBlocker(w *runHeap) blocker  { return w.lane.queue }
-func tenantBlocker(w *runHeap) blocker { return w.lane.tenant }
-func keyBlocker(w *runHeap) blocker    { return w.lane.at.key }
-func heapBlocker(w *runHeap) blocker   { return w }
+func queueBlocker(w *runHeap) blockingCondition  { return w.lane.queue }
+func tenantBlocker(w *runHeap) blockingCondition { return w.lane.tenant }
+func keyBlocker(w *runHeap) blockingCondition    { return w.lane.at.key }
+func heapBlocker(w *runHeap) blockingCondition   { return w }
 
 // gates lists the gates in evaluation order. Granting and Explain share it.
-var gates = [...]gate{
+var gates = [...]leasePrecondition{
 	{
 		name:    "paused",
 		blocker: queueBlocker,
-		blocks:  func(l *gateInput) bool { return l.queue.Paused },
-		reason:  func(l *gateInput) string { return fmt.Sprintf(message.QueuePaused, l.at.queue) },
+		blocks:  func(l *preconditionInput) bool { return l.queue.Paused },
+		reason:  func(l *preconditionInput) string { return fmt.Sprintf(message.QueuePaused, l.at.queue) },
 	},
 	{
 		name:    "breaker",
 		blocker: queueBlocker,
-		blocks:  func(l *gateInput) bool { return l.queue.Shut.Until > l.elapsed },
-		reason:  func(l *gateInput) string { return l.queue.breakerReason(l.elapsed) },
-		opens:   func(l *gateInput) int64 { return l.queue.Shut.Until },
+		blocks:  func(l *preconditionInput) bool { return l.queue.Shut.Until > l.elapsed },
+		reason:  func(l *preconditionInput) string { return l.queue.breakerReason(l.elapsed) },
+		opens:   func(l *preconditionInput) int64 { return l.queue.Shut.Until },
 	},
 	{
 		name:    "tenant_paused",
 		blocker: tenantBlocker,
-		blocks:  func(l *gateInput) bool { return l.tenant.Paused },
-		reason:  func(l *gateInput) string { return fmt.Sprintf(message.TenantPaused, l.at.tenant) },
+		blocks:  func(l *preconditionInput) bool { return l.tenant.Paused },
+		reason:  func(l *preconditionInput) string { return fmt.Sprintf(message.TenantPaused, l.at.tenant) },
 	},
 	{
 		name:    "key_breaker",
 		blocker: keyBlocker,
-		blocks:  (*gateInput).keyTripped,
-		reason: func(l *gateInput) string {
+		blocks:  (*preconditionInput).keyTripped,
+		reason: func(l *preconditionInput) string {
 			s := l.key.breakerState()
 			return fmt.Sprintf(message.KeyBreakerTripped, l.key.Key, l.at.queue, s.Failed, s.Of, time.Duration(s.Until-l.elapsed).Round(time.Millisecond))
 		},
-		opens:  func(l *gateInput) int64 { return l.key.breakerState().Until },
-		listed: func(q *queue) bool { return q.KeyBreaker.Min > 0 },
+		opens:  func(l *preconditionInput) int64 { return l.key.breakerState().Until },
+		listed: func(q *queueState) bool { return q.KeyBreaker.Min > 0 },
 	},
 	{
 		name:    "queue_active",
 		blocker: queueBlocker,
-		blocks:  func(l *gateInput) bool { return l.at.activates && l.queue.active.free(l.queue.MaxActive) == 0 },
-		reason:  func(l *gateInput) string { return fmt.Sprintf(message.QueueAtMaxActive, l.at.queue, l.queue.MaxActive) },
-		counts:  func(l *gateInput, g *Gate) { g.Have, g.Most = l.queue.active.total(), int(l.queue.MaxActive) },
-		listed:  func(q *queue) bool { return q.MaxActive > 0 },
+		blocks:  func(l *preconditionInput) bool { return l.at.activates && l.queue.active.free(l.queue.MaxActive) == 0 },
+		reason: func(l *preconditionInput) string {
+			return fmt.Sprintf(message.QueueAtMaxActive, l.at.queue, l.queue.MaxActive)
+		},
+		counts: func(l *preconditionInput, g *PreconditionResult) {
+			g.Have, g.Most = l.queue.active.total(), int(l.queue.MaxActive)
+		},
+		listed: func(q *queueState) bool { return q.MaxActive > 0 },
 	},
 	{
 		name:    "key_active",
 		blocker: keyBlocker,
-		blocks:  (*gateInput).keyAtMaxActive,
-		reason: func(l *gateInput) string {
+		blocks:  (*preconditionInput).keyAtMaxActive,
+		reason: func(l *preconditionInput) string {
 			return fmt.Sprintf(message.KeyAtMaxActive, l.key.Key, l.at.queue, l.queue.KeyMaxActive)
 		},
-		counts: func(l *gateInput, g *Gate) { g.Have, g.Most = l.key.active.total(), int(l.queue.KeyMaxActive) },
-		listed: func(q *queue) bool { return q.KeyMaxActive > 0 },
+		counts: func(l *preconditionInput, g *PreconditionResult) {
+			g.Have, g.Most = l.key.active.total(), int(l.queue.KeyMaxActive)
+		},
+		listed: func(q *queueState) bool { return q.KeyMaxActive > 0 },
 	},
 	{
 		name:    "tenant_limit",
 		blocker: tenantBlocker,
-		blocks:  func(l *gateInput) bool { return l.tenant.full(l.tenant.Limit) && !l.tenant.limitExceedsSlots(l) },
-		reason: func(l *gateInput) string {
+		blocks: func(l *preconditionInput) bool {
+			return l.tenant.full(l.tenant.Limit) && !l.tenant.limitExceedsSlots(l)
+		},
+		reason: func(l *preconditionInput) string {
 			return fmt.Sprintf(message.TenantAtLimit, l.at.tenant, l.tenant.Limit, l.tenant.executing(l.slots))
 		},
-		counts: func(l *gateInput, g *Gate) { g.Have, g.Most = l.tenant.executing(l.slots), int(l.tenant.Limit) },
+		counts: func(l *preconditionInput, g *PreconditionResult) {
+			g.Have, g.Most = l.tenant.executing(l.slots), int(l.tenant.Limit)
+		},
 	},
 	{
 		name:    "queue_limit",
 		blocker: queueBlocker,
-		blocks:  func(l *gateInput) bool { return l.queue.full(l.queue.Limit) && !l.queue.limitExceedsSlots(l) },
-		reason: func(l *gateInput) string {
+		blocks:  func(l *preconditionInput) bool { return l.queue.full(l.queue.Limit) && !l.queue.limitExceedsSlots(l) },
+		reason: func(l *preconditionInput) string {
 			text := fmt.Sprintf(message.QueueAtLimit, l.at.queue, l.queue.Limit, l.queue.executing(l.slots))
 			if n := l.queue.permits[store.PlaceResuming]; n > 0 {
 				text += fmt.Sprintf("; "+message.ResumingAhead, n)
 			}
 			return text
 		},
-		counts: func(l *gateInput, g *Gate) { g.Have, g.Most = l.queue.executing(l.slots), int(l.queue.Limit) },
+		counts: func(l *preconditionInput, g *PreconditionResult) {
+			g.Have, g.Most = l.queue.executing(l.slots), int(l.queue.Limit)
+		},
 	},
 	{
 		name:    "key_limit",
 		blocker: keyBlocker,
-		blocks:  func(l *gateInput) bool { return l.key != nil && l.key.full(l.queue.KeyLimit) },
-		reason: func(l *gateInput) string {
+		blocks:  func(l *preconditionInput) bool { return l.key != nil && l.key.full(l.queue.KeyLimit) },
+		reason: func(l *preconditionInput) string {
 			if l.at.queue == store.Locks {
 				return fmt.Sprintf(message.LockHeld, l.key.Key, l.key.last)
 			}
@@ -215,41 +227,47 @@ var gates = [...]gate{
 			}
 			return fmt.Sprintf(message.KeyAtLimit, l.key.Key, l.at.queue, l.queue.KeyLimit)
 		},
-		counts: func(l *gateInput, g *Gate) { g.Have, g.Most, g.By = l.key.busy(), int(l.queue.KeyLimit), l.key.last },
+		counts: func(l *preconditionInput, g *PreconditionResult) {
+			g.Have, g.Most, g.By = l.key.busy(), int(l.queue.KeyLimit), l.key.last
+		},
 	},
 	{
 		name:    "tenant_rate",
 		blocker: tenantBlocker,
-		blocks:  func(l *gateInput) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
-		reason: func(l *gateInput) string {
+		blocks:  func(l *preconditionInput) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
+		reason: func(l *preconditionInput) string {
 			return fmt.Sprintf(message.TenantRateLimited, l.at.tenant, l.describeRate(l.tenant.Rate, l.tenant.Rate.Opens(l.tenant.next)))
 		},
-		opens: func(l *gateInput) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
+		opens: func(l *preconditionInput) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
 	},
 	{
 		name:    "queue_rate",
 		blocker: queueBlocker,
-		blocks:  func(l *gateInput) bool { return l.queue.Rate.N > 0 && l.queue.rateOpens(l.queue.Rate, l) > l.elapsed },
-		reason: func(l *gateInput) string {
+		blocks: func(l *preconditionInput) bool {
+			return l.queue.Rate.N > 0 && l.queue.rateOpens(l.queue.Rate, l) > l.elapsed
+		},
+		reason: func(l *preconditionInput) string {
 			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.describeRate(l.queue.Rate, l.queue.rateOpens(l.queue.Rate, l))) + l.describeCost()
 		},
-		opens:   func(l *gateInput) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
-		reserve: func(lim *limiter, w *runHeap) { lim.reserveRate(w, &w.lane.queue.usage, w.lane.queue.Rate) },
+		opens:   func(l *preconditionInput) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
+		reserve: func(lim *limitTracker, w *runHeap) { lim.reserveRate(w, &w.lane.queue.limitUsage, w.lane.queue.Rate) },
 	},
 	{
 		name:    "key_rate",
 		blocker: keyBlocker,
-		blocks:  (*gateInput).keyRateLimited,
-		reason: func(l *gateInput) string {
+		blocks:  (*preconditionInput).keyRateLimited,
+		reason: func(l *preconditionInput) string {
 			return fmt.Sprintf(message.KeyRateLimited, l.key.Key, l.at.queue, l.describeRate(l.queue.KeyRate, l.key.rateOpens(l.queue.KeyRate, l))) + l.describeCost()
 		},
-		opens:   func(l *gateInput) int64 { return l.key.rateOpens(l.queue.KeyRate, l) },
-		reserve: func(lim *limiter, w *runHeap) { lim.reserveRate(w, &w.lane.at.key.usage, w.lane.queue.KeyRate) },
+		opens: func(l *preconditionInput) int64 { return l.key.rateOpens(l.queue.KeyRate, l) },
+		reserve: func(lim *limitTracker, w *runHeap) {
+			lim.reserveRate(w, &w.lane.at.key.limitUsage, w.lane.queue.KeyRate)
+		},
 	},
 	{
 		name:   "clock",
-		blocks: func(l *gateInput) bool { return l.doubt },
-		reason: func(l *gateInput) string {
+		blocks: func(l *preconditionInput) bool { return l.doubt },
+		reason: func(l *preconditionInput) string {
 			if l.awaitsSync {
 				return message.AwaitingClockSync
 			}
@@ -262,32 +280,34 @@ var gates = [...]gate{
 	{
 		name:    "due",
 		blocker: heapBlocker,
-		blocks:  func(l *gateInput) bool { return l.left() > l.ahead() },
-		reason:  func(l *gateInput) string { return message.NotDue },
-		opens:   func(l *gateInput) int64 { return l.elapsedAt(l.clock, l.due) },
+		blocks:  func(l *preconditionInput) bool { return l.left() > l.ahead() },
+		reason:  func(l *preconditionInput) string { return message.NotDue },
+		opens:   func(l *preconditionInput) int64 { return l.elapsedAt(l.clock, l.due) },
 	},
 	{
 		name: "worker",
-		blocks: func(l *gateInput) bool {
+		blocks: func(l *preconditionInput) bool {
 			l.worker = l.choose()
 			return l.worker == nil && len(l.group.workers) > 0 // with no workers, an earlier gate blocks the run
 		},
-		reason: (*gateInput).busy,
+		reason: (*preconditionInput).busy,
 	},
 }
 
-func (l *gateInput) keyTripped() bool { return l.key != nil && l.key.breakerState().Until > l.elapsed }
+func (l *preconditionInput) keyTripped() bool {
+	return l.key != nil && l.key.breakerState().Until > l.elapsed
+}
 
-func (l *gateInput) keyAtMaxActive() bool {
+func (l *preconditionInput) keyAtMaxActive() bool {
 	return l.key != nil && l.at.activates && l.key.active.free(l.queue.KeyMaxActive) == 0
 }
 
-func (l *gateInput) keyRateLimited() bool {
+func (l *preconditionInput) keyRateLimited() bool {
 	return l.key != nil && l.key.rateOpens(l.queue.KeyRate, l) > l.elapsed
 }
 
 // describeCost returns a suffix for the reason of a rate limit, or "".
-func (l *gateInput) describeCost() string {
+func (l *preconditionInput) describeCost() string {
 	if l.cost <= 1 {
 		return ""
 	}
@@ -295,13 +315,13 @@ func (l *gateInput) describeCost() string {
 }
 
 // describeRate describes a rate limit and its next start.
-func (l *gateInput) describeRate(r store.Rate, opens int64) string {
+func (l *preconditionInput) describeRate(r store.Rate, opens int64) string {
 	wait := time.Duration(opens - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
 }
 
 // busy explains why no worker accepts the run.
-func (l *gateInput) busy() string {
+func (l *preconditionInput) busy() string {
 	if l.needsResources() {
 		return fmt.Sprintf(message.ResourcesBusy, useText(l.at.requires.uses), l.at.task)
 	}
@@ -330,9 +350,9 @@ func (l *gateInput) busy() string {
 
 // soleTenant returns the tenant that occupies every slot the run could use. It
 // returns nil if there is none, or if it is unnamed or the run's own.
-func (l *gateInput) soleTenant() (t *tenant) {
+func (l *preconditionInput) soleTenant() (t *tenantState) {
 	for _, has := range l.leases {
-		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *worker) bool { return w.session == has.session }) {
+		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {
 			continue // occupies none of those slots
 		}
 		if has.tenant == l.tenant || has.tenant.name() == "" || t != nil && t != has.tenant {
@@ -344,7 +364,7 @@ func (l *gateInput) soleTenant() (t *tenant) {
 }
 
 // blocked returns the first gate that blocks the run, or nil.
-func (l *gateInput) blocked() *gate {
+func (l *preconditionInput) blocked() *leasePrecondition {
 	for i := range gates {
 		if gates[i].blocks(l) {
 			return &gates[i]
@@ -353,8 +373,8 @@ func (l *gateInput) blocked() *gate {
 	return nil
 }
 
-// A Gate is the result of evaluating one gate for a run.
-type Gate struct {
+// A PreconditionResult is the result of evaluating one gate for a run.
+type PreconditionResult struct {
 	Name   string `json:"name"`
 	Open   bool   `json:"open,omitempty"`
 	Reason string `json:"reason,omitempty"` // human-readable reason that the gate is closed
@@ -366,11 +386,11 @@ type Gate struct {
 	By   store.RunID `json:"by,omitzero"`    // for a key limit, the most recently started run
 }
 
-func (g *gate) evaluate(l *gateInput) Gate {
+func (g *leasePrecondition) evaluate(l *preconditionInput) PreconditionResult {
 	if !g.blocks(l) {
-		return Gate{Name: g.name, Open: true}
+		return PreconditionResult{Name: g.name, Open: true}
 	}
-	closed := Gate{Name: g.name, Reason: g.reason(l)}
+	closed := PreconditionResult{Name: g.name, Reason: g.reason(l)}
 	if g.opens != nil {
 		closed.Until = g.opens(l) - l.elapsed + l.on(l.clock)
 	}
@@ -382,7 +402,7 @@ func (g *gate) evaluate(l *gateInput) Gate {
 
 // Explain evaluates all gates for a pending run, in order; the first closed one
 // blocks it. ok is false on a follower.
-func (d *Dispatcher) Explain(r *store.Run) (all []Gate, ok bool) {
+func (d *Dispatcher) Explain(r *store.Run) (all []PreconditionResult, ok bool) {
 	now := d.cfg.now()
 	d.mu.Lock()
 	defer d.mu.Unlock()

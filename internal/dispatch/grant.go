@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// grantOrder orders grantable runs by tenant usage, aged priority, due time and ID.
-type grantOrder struct {
+// runSortKey orders grantable runs by tenant usage, aged priority, due time and ID.
+type runSortKey struct {
 	order float64
 	rank  int64
 	since int64
@@ -17,17 +17,17 @@ type grantOrder struct {
 }
 
 var (
-	mostUrgent  = grantOrder{order: math.Inf(-1)}
-	leastUrgent = grantOrder{order: math.Inf(+1)}
+	mostUrgent  = runSortKey{order: math.Inf(-1)}
+	leastUrgent = runSortKey{order: math.Inf(+1)}
 )
 
 // urgencyOf returns the dispatch sort key of the first run in w.
-func (f *fairShare) urgencyOf(w *runHeap, elapsed int64) grantOrder {
+func (f *fairShareScheduler) urgencyOf(w *runHeap, elapsed int64) runSortKey {
 	e := w.head()
-	return grantOrder{f.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
+	return runSortKey{f.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
 }
 
-func (u *grantOrder) before(v *grantOrder) bool {
+func (u *runSortKey) before(v *runSortKey) bool {
 	if u.order != v.order {
 		return u.order < v.order
 	}
@@ -40,39 +40,39 @@ func (u *grantOrder) before(v *grantOrder) bool {
 	return u.id.Compare(v.id) < 0
 }
 
-// A grantPass chooses the runs to lease in one log entry, from the ready queue and
+// A schedulingPass chooses the runs to lease in one log entry, from the ready queue and
 // from the runs that the entry creates.
-type grantPass struct {
-	*draftEntry
+type schedulingPass struct {
+	*logEntryBuilder
 	timers  *timerQueue
 	ready   *readyQueue
-	fair    *fairShare
+	fair    *fairShareScheduler
 	index   *workerIndex
 	tracker *leaseTracker
 
 	left    int                     // leases remaining for this entry
-	waiting grantOrder              // upper bound on the urgency of grantable queued runs
+	waiting runSortKey              // upper bound on the urgency of grantable queued runs
 	leases  map[uint64]*store.Lease // by session
 
-	input gateInput // input of the previous fresh run, for reuse
-	last  draftRun
+	input preconditionInput // input of the previous fresh run, for reuse
+	last  uncommittedRun
 	held  *store.Spec // last spec blocked regardless of key; gates never reopen within a pass
 
 	claimed map[store.KeyID]bool // see claimTurn
 }
 
-func (d *Dispatcher) newGrantPass(e *draftEntry) *grantPass {
+func (d *Dispatcher) newGrantPass(e *logEntryBuilder) *schedulingPass {
 	for _, w := range d.tracker.workers {
 		w.expireEarly(e.elapsed)
 	}
-	return &grantPass{
-		draftEntry: e, timers: &d.timers, ready: &d.ready, fair: &d.fair, index: &d.index, tracker: &d.tracker,
+	return &schedulingPass{
+		logEntryBuilder: e, timers: &d.timers, ready: &d.ready, fair: &d.fair, index: &d.index, tracker: &d.tracker,
 		left: maxGrants, waiting: mostUrgent,
 	}
 }
 
 // grant adds lease commands to e, for queued runs and for those that calls create.
-func (d *Dispatcher) grant(e *draftEntry, calls []store.Command) {
+func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) {
 	g := d.newGrantPass(e)
 	for i := range calls {
 		if c := calls[i].Enqueue; c != nil {
@@ -90,14 +90,14 @@ func (d *Dispatcher) grant(e *draftEntry, calls []store.Command) {
 }
 
 // finish adds one lease command per worker to the log entry.
-func (g *grantPass) finish() {
+func (g *schedulingPass) finish() {
 	for _, session := range slices.Sorted(maps.Keys(g.leases)) { // sorted for determinism
 		g.add(store.Command{Kind: store.KindLease, Lease: g.leases[session]})
 	}
 }
 
 // grantEnqueued grants the runs of c that are due.
-func (g *grantPass) grantEnqueued(c *store.Enqueue) {
+func (g *schedulingPass) grantEnqueued(c *store.Enqueue) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Runs {
 		if r := &c.Runs[i]; r.Clock == store.Elapsed && r.Due <= 0 && !r.Exists && (r.Debounce == nil || r.Debounce.Delay <= 0) {
@@ -107,7 +107,7 @@ func (g *grantPass) grantEnqueued(c *store.Enqueue) {
 }
 
 // grantSteps grants the steps of c that have no pending dependencies.
-func (g *grantPass) grantSteps(c *store.AddSteps) {
+func (g *schedulingPass) grantSteps(c *store.AddSteps) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Steps {
 		n := &c.Steps[i]
@@ -119,7 +119,7 @@ func (g *grantPass) grantSteps(c *store.AddSteps) {
 
 // grantNew grants a run created by a call; specs caches the call's decoded specs.
 // parent is zero except for a step. Invalid runs are skipped, since Apply rejects them.
-func (g *grantPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, parent store.RunID) {
+func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, parent store.RunID) {
 	if g.left == 0 || int(r.Spec) >= len(specs) {
 		return
 	}
@@ -138,27 +138,27 @@ func (g *grantPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.S
 	if flows && g.st.StepNeedsAdmission(parent, spec) {
 		return
 	}
-	g.grantFresh(draftRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
+	g.grantFresh(uncommittedRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
 }
 
 // grantFresh leases a run that the log entry creates or unblocks, unless a gate
 // blocks it or a queued run takes precedence. A step or resuming workflow must be
 // exempt from admission.
-func (g *grantPass) grantFresh(r draftRun) {
+func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	if r.spec == g.held {
 		return
 	}
 
 	since := g.elapsedAt(r.clock, r.due)
 	if r.flows {
-		since = queuedSince(r.id, r.spec, since, g.instant)
+		since = queuedSince(r.id, r.spec, since, g.clockReading)
 	}
 	if g.last.spec != r.spec || len(g.index.canaries.byTask) > 0 { // consecutive runs usually share a spec
-		g.input = g.ready.inputFor(r.id, r.spec, r.key, 0, g.instant)
+		g.input = g.ready.inputFor(r.id, r.spec, r.key, 0, g.clockReading)
 	} else if g.input.queue.Keyed() {
 		g.input.setKey(g.ready.limits, r.key)
 	}
-	g.grantWaiting(grantOrder{g.fair.orderOf(g.input.tenant), int64(r.spec.Priority), since, r.id})
+	g.grantWaiting(runSortKey{g.fair.orderOf(g.input.tenant), int64(r.spec.Priority), since, r.id})
 	g.last, g.input.clock, g.input.due = r, r.clock, r.due
 	g.input.at.activates = !r.flows && g.input.queue.LimitsActive()
 	if _, leased := g.tracker.leases[r.id]; leased || g.left == 0 { // a retried call's run may just have been leased from the queue
@@ -179,7 +179,7 @@ func (g *grantPass) grantFresh(r draftRun) {
 
 // lease assigns the run to l.worker. The caller must have checked the run's limits
 // since the previous call.
-func (g *grantPass) lease(l *gateInput, run store.RunID) {
+func (g *schedulingPass) lease(l *preconditionInput, run store.RunID) {
 	w := l.worker
 	if g.leases == nil {
 		g.leases = make(map[uint64]*store.Lease)
@@ -201,22 +201,22 @@ func (g *grantPass) lease(l *gateInput, run store.RunID) {
 	g.left--
 }
 
-// A grantCandidate is a queued run that is eligible for a lease.
-type grantCandidate struct {
+// A leaseCandidate is a queued run that is eligible for a lease.
+type leaseCandidate struct {
 	heap  *runHeap
-	input gateInput
-	grantOrder
+	input preconditionInput
+	runSortKey
 }
 
 // grantWaiting grants queued runs that are more urgent than bound, most urgent first.
-func (g *grantPass) grantWaiting(bound grantOrder) {
+func (g *schedulingPass) grantWaiting(bound runSortKey) {
 	for g.left > 0 && g.waiting.before(&bound) {
 		reservations := g.ready.limits.reservations
 		best := g.pick()
 		if g.ready.limits.reservations != reservations {
 			continue // a new reservation may block best
 		}
-		g.waiting = best.grantOrder // gates never reopen within a pass
+		g.waiting = best.runSortKey // gates never reopen within a pass
 		if best.heap != nil && best.before(&bound) {
 			g.take(&best)
 		}
@@ -224,15 +224,15 @@ func (g *grantPass) grantWaiting(bound grantOrder) {
 }
 
 // pick returns the most urgent candidate.
-func (g *grantPass) pick() grantCandidate {
-	best := grantCandidate{grantOrder: leastUrgent}
+func (g *schedulingPass) pick() leaseCandidate {
+	best := leaseCandidate{runSortKey: leastUrgent}
 	for t := range g.index.tiers() {
 		w, lk, closed := g.front(t)
 		if w == nil || closed != nil {
 			continue
 		}
-		if u := g.fair.urgencyOf(w, g.elapsed); u.before(&best.grantOrder) {
-			best = grantCandidate{w, lk, u}
+		if u := g.fair.urgencyOf(w, g.elapsed); u.before(&best.runSortKey) {
+			best = leaseCandidate{w, lk, u}
 		}
 	}
 	return best
@@ -241,20 +241,20 @@ func (g *grantPass) pick() grantCandidate {
 // front returns a tier's next run; see [readyQueue.front]. Runs that are no longer
 // due because the clock was set back return to the timer queue, so that they block
 // no others.
-func (g *grantPass) front(t *priorityTier) (*runHeap, gateInput, *gate) {
+func (g *schedulingPass) front(t *priorityTier) (*runHeap, preconditionInput, *leasePrecondition) {
 	for {
-		w, lk, closed := g.ready.front(t, g.instant)
+		w, lk, closed := g.ready.front(t, g.clockReading)
 		if w == nil || lk.left() <= releaseAhead {
 			return w, lk, closed
 		}
 		e, _ := g.ready.pop(w)
-		g.timers.wheels[e.clock].Set(e.due, timer{e.id, runDue})
+		g.timers.wheels[e.clock].Set(e.due, timerEntry{e.id, runDue})
 	}
 }
 
 // take pops the candidate and leases it unless it was canceled, rescheduled, paused
 // or may have expired. A paused run is requeued when it resumes.
-func (g *grantPass) take(c *grantCandidate) {
+func (g *schedulingPass) take(c *leaseCandidate) {
 	e, key := g.ready.pop(c.heap)
 	r := g.st.LiveRun(e.id)
 	if !c.heap.isCurrent(&e, r) || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {
@@ -264,7 +264,7 @@ func (g *grantPass) take(c *grantCandidate) {
 	case q.Ordered && g.st.AwaitsTurn(r): // see followAdmissions
 		return
 	case q.activates(r) != c.input.at.activates: // the gates checked an outdated entry
-		g.ready.push(r, g.instant)
+		g.ready.push(r, g.clockReading)
 		return
 	}
 	if _, out := g.tracker.leases[e.id]; !out && g.ready.admitKey(key, r, &c.input) {

@@ -8,9 +8,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A keyBreaker is the circuit breaker of one key; see [breaker].
-type keyBreaker struct {
-	breaker
+// A keyCircuitBreaker is the circuit breaker of one key; see [circuitBreaker].
+type keyCircuitBreaker struct {
+	circuitBreaker
 	state       store.Shut
 	countsUntil int64 // when the counts have left the window, elapsed ns
 }
@@ -20,7 +20,7 @@ type keyBreaker struct {
 const keyBreakerTTL = int64(24 * time.Hour)
 
 // breakerState returns the state of k's breaker, which is zero if k is nil.
-func (k *keyUsage) breakerState() store.Shut {
+func (k *keyLimitUsage) breakerState() store.Shut {
 	if k == nil || k.breaker == nil {
 		return store.Shut{}
 	}
@@ -28,21 +28,21 @@ func (k *keyUsage) breakerState() store.Shut {
 }
 
 // idle reports whether b, which may be nil, can be dropped.
-func (b *keyBreaker) idle(elapsed int64) bool {
+func (b *keyCircuitBreaker) idle(elapsed int64) bool {
 	return b == nil || b.state.Pause == 0 && b.countsUntil <= elapsed
 }
 
 // syncBreaker copies the breaker's state from st.
-func (k *keyUsage) syncBreaker(st *store.State) {
+func (k *keyLimitUsage) syncBreaker(st *store.State) {
 	if state := st.KeyBreaker(k.KeyID); state != k.breakerState() {
-		k.breaker = &keyBreaker{state: state}
+		k.breaker = &keyCircuitBreaker{state: state}
 		k.unblock()
 	}
 }
 
-func (lim *limiter) recordKeyAttempt(l *lease, outcome store.Outcome) {
+func (lim *limitTracker) recordKeyAttempt(l *leaseState, outcome store.Outcome) {
 	if l.key.breaker == nil {
-		l.key.breaker = new(keyBreaker)
+		l.key.breaker = new(keyCircuitBreaker)
 	}
 	b, cfg := l.key.breaker, l.queue.KeyBreaker
 	b.countsUntil = lim.elapsed + min(cfg.Within, store.Never-lim.elapsed)
@@ -52,13 +52,13 @@ func (lim *limiter) recordKeyAttempt(l *lease, outcome store.Outcome) {
 }
 
 // setKeyBreaker trips or resets a key's breaker; proposeBreakers replicates the change.
-func (lim *limiter) setKeyBreaker(k *keyUsage, next store.Shut) {
-	k.breaker = &keyBreaker{state: next}
+func (lim *limitTracker) setKeyBreaker(k *keyLimitUsage, next store.Shut) {
+	k.breaker = &keyCircuitBreaker{state: next}
 	lim.changedKeys = append(lim.changedKeys, &store.Queue{Name: k.Name(), Shut: next})
 }
 
 // expireKeyBreakers resets the breakers that had no probe for keyBreakerTTL.
-func (lim *limiter) expireKeyBreakers(e *draftEntry) {
+func (lim *limitTracker) expireKeyBreakers(e *logEntryBuilder) {
 	var expired []store.KeyID
 	for name := range lim.queues {
 		for id := range e.st.TrippedKeys(name) {

@@ -8,31 +8,31 @@ import (
 // which prevents starvation. [store.Spec.Within] overrides it.
 const agingStep = int64(30e9)
 
-type laneKey struct {
+type runPartitionKey struct {
 	queue    string
 	task     string
 	tenant   string
-	key      *keyUsage     // see [queue.laneKeyFor]
-	within   int64         // [store.Spec.Within]
-	requires *requirements // nil if only a handler is required
+	key      *keyLimitUsage      // see [queueState.laneKeyFor]
+	within   int64               // [store.Spec.Within]
+	requires *workerRequirements // nil if only a handler is required
 
-	activates bool // see [queue.activates]
+	activates bool // see [queueState.activates]
 }
 
 // uses returns the worker resources that each run of the lane needs.
-func (k *laneKey) uses() []store.Use {
+func (k *runPartitionKey) uses() []store.Use {
 	if k.requires == nil {
 		return nil
 	}
 	return k.requires.uses
 }
 
-// A runLane holds the pending runs that have the same queue, task, tenant and other
-// laneKey fields, with one heap per priority.
-type runLane struct {
-	at     laneKey
-	queue  *queue
-	tenant *tenant
+// A pendingRunPartition holds the pending runs that have the same queue, task, tenant and other
+// runPartitionKey fields, with one heap per priority.
+type pendingRunPartition struct {
+	at     runPartitionKey
+	queue  *queueState
+	tenant *tenantState
 	group  *workerGroup
 	heaps  [store.NumPriorities]runHeap // by class
 
@@ -44,10 +44,10 @@ type runLane struct {
 type runHeap struct {
 	heapPosition
 	entries   []queuedRun
-	lane      *runLane
+	lane      *pendingRunPartition
 	class     store.Priority
-	share     *tenantShare // nil until first ranked
-	blockedBy blocker      // the blocking key, the heap itself if its head is not due, or nil
+	share     *tenantReadyRuns  // nil until first ranked
+	blockedBy blockingCondition // the blocking key, the heap itself if its head is not due, or nil
 }
 
 // A queuedRun is an element of a runHeap. It may be stale.
@@ -58,9 +58,9 @@ type queuedRun struct {
 	clock store.Clock
 
 	lastAttempt bool // see prefetchLimited
-	debouncing  bool // see [gateInput]
+	debouncing  bool // see [preconditionInput]
 
-	loose        keyHandle // the run's key, if it waits in a keyless lane
+	loose        internedKeyID // the run's key, if it waits in a keyless lane
 	avoidSession uint32
 	cost         uint32 // [store.Spec].Cost
 }
@@ -72,7 +72,7 @@ func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 }
 
 // retain and release maintain the lane counts that keep a queue, tenant and key alive.
-func (l *runLane) retain() {
+func (l *pendingRunPartition) retain() {
 	l.queue.lanes++
 	l.tenant.lanes++
 	l.tenantPos, l.tenant.laneList = len(l.tenant.laneList), append(l.tenant.laneList, l)
@@ -81,7 +81,7 @@ func (l *runLane) retain() {
 	}
 }
 
-func (l *runLane) release() {
+func (l *pendingRunPartition) release() {
 	l.queue.lanes--
 	l.tenant.lanes--
 	if l.at.key != nil {
@@ -95,13 +95,13 @@ func (l *runLane) release() {
 }
 
 // reposition moves the lane's heaps to their tiers after a configuration change.
-func (l *runLane) reposition() {
+func (l *pendingRunPartition) reposition() {
 	for c := range l.heaps {
 		l.heaps[c].headChanged()
 	}
 }
 
-func (l *runLane) empty() bool {
+func (l *pendingRunPartition) empty() bool {
 	for i := range l.heaps {
 		if len(l.heaps[i].entries) > 0 {
 			return false
@@ -134,7 +134,7 @@ func ofWorkflow(r *store.Run) bool { return r.Step != nil || r.Steps() != nil }
 // start of the workflow so that started workflows finish before new ones begin. To
 // avoid starving other runs, it backdates by at most half an aging interval, and at
 // most 15 seconds.
-func queuedSince(id store.RunID, spec *store.Spec, due int64, now instant) int64 {
+func queuedSince(id store.RunID, spec *store.Spec, due int64, now clockReading) int64 {
 	if due > now.elapsed {
 		return due // a head that is not due blocks its heap, so it must sort last
 	}
@@ -217,7 +217,7 @@ func (w *runHeap) pop() queuedRun {
 
 // headChanged updates the dispatch order after the heap's first run has changed.
 func (w *runHeap) headChanged() {
-	if w.blockedBy == blocker(w) {
+	if w.blockedBy == blockingCondition(w) {
 		w.blockedBy = nil
 	}
 	w.reposition()
@@ -230,7 +230,7 @@ func (w *runHeap) block(*runHeap) {
 }
 
 func (w *runHeap) unblock() {
-	if w.blockedBy == blocker(w) {
+	if w.blockedBy == blockingCondition(w) {
 		w.headChanged()
 	}
 }

@@ -16,12 +16,12 @@ import (
 type leaseTracker struct {
 	cfg      *Config
 	ready    *readyQueue
-	limits   *limiter
-	fair     *fairShare
+	limits   *limitTracker
+	fair     *fairShareScheduler
 	canaries *canaryTracker
 
-	workers   map[uint64]*worker // by session
-	leases    map[store.RunID]lease
+	workers   map[uint64]*workerState // by session
+	leases    map[store.RunID]leaseState
 	orphans   []orphanedLease
 	redeliver map[uint64]bool           // sessions whose grants must be redelivered
 	sessions  map[uint64]*store.Session // session records from the state
@@ -29,8 +29,8 @@ type leaseTracker struct {
 
 	silent map[uint64]int64 // when to drop disconnected remote workers (elapsed ns), by session
 
-	revoked  map[uint64]int64          // by session: ns elapsed at which its revoked leases end unless its worker is attached
-	heldKeys map[store.RunID]*keyUsage // see [store.Run.HoldsKey]
+	revoked  map[uint64]int64               // by session: ns elapsed at which its revoked leases end unless its worker is attached
+	heldKeys map[store.RunID]*keyLimitUsage // see [store.Run.HoldsKey]
 
 	victims     map[store.RunID]*preemptionVictim
 	lastPreempt int64 // last preemption check, elapsed ns
@@ -41,8 +41,8 @@ type leaseTracker struct {
 
 	deliveries deliveryQueue
 
-	grants map[*worker][]Grant // collected from the entry being applied
-	at     instant             // when grants was started
+	grants map[*workerState][]LeaseGrant // collected from the entry being applied
+	at     clockReading                  // when grants was started
 }
 
 // An orphanedLease is a lease whose session has no worker.
@@ -57,9 +57,9 @@ type orphanedLease struct {
 func (r *leaseTracker) reset() {
 	r.orphans, r.grants = nil, nil
 	r.deliveries.reset()
-	r.leases, r.victims = make(map[store.RunID]lease), make(map[store.RunID]*preemptionVictim)
+	r.leases, r.victims = make(map[store.RunID]leaseState), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
-	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*keyUsage)
+	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*keyLimitUsage)
 	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
 	r.silent = make(map[uint64]int64)
@@ -114,8 +114,8 @@ func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 
 // take builds the lease record of an already running run, and counts it toward the
 // queue, tenant and key limits.
-func (r *leaseTracker) take(run *store.Run) lease {
-	l := lease{
+func (r *leaseTracker) take(run *store.Run) leaseState {
+	l := leaseState{
 		session: run.Session, fence: run.Fence, queue: r.limits.queue(run.Spec.Queue), tenant: r.fair.tenant(run.Spec.Tenant), place: run.Place,
 		uses: run.Spec.Uses, urgent: run.Spec.Priority == store.Critical,
 	}
@@ -159,7 +159,7 @@ func (r *leaseTracker) orphanAll(session uint64, due func(store.RunID) int64) {
 }
 
 // attach registers a worker, which keeps its session's leases.
-func (r *leaseTracker) attach(w *worker) {
+func (r *leaseTracker) attach(w *workerState) {
 	w.capabilities = cmp.Or(r.sessions[w.session], new(store.Session))
 	for _, l := range r.leases {
 		if l.session == w.session {
@@ -240,23 +240,23 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 	if w == nil {
 		return
 	}
-	var grants []Grant
+	var grants []LeaseGrant
 	now := r.cfg.now()
 	for id, l := range r.leases {
 		if l.session != session || l.fence == 0 {
 			continue
 		}
 		if run := st.LiveRun(id); run != nil && run.State == store.Running && run.Fence == l.fence {
-			grants = append(grants, Grant{Run: run, In: now.until(run)})
+			grants = append(grants, LeaseGrant{Run: run, In: now.until(run)})
 		}
 	}
 	r.deliver(w, grants, false)
 }
 
 // reserve counts a lease toward the limits and its worker's load as soon as it is proposed.
-func (r *leaseTracker) reserve(run store.RunID, input *gateInput) {
+func (r *leaseTracker) reserve(run store.RunID, input *preconditionInput) {
 	w := input.worker
-	l := lease{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.at.uses(), urgent: input.class == store.Critical}
+	l := leaseState{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.at.uses(), urgent: input.class == store.Critical}
 	l.activates, l.cost = input.at.activates, input.cost
 	r.limits.start(&l, run)
 	r.leases[run] = l
@@ -301,13 +301,13 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 		return
 	}
 	if r.grants == nil {
-		r.grants, r.at = make(map[*worker][]Grant), r.cfg.now()
+		r.grants, r.at = make(map[*workerState][]LeaseGrant), r.cfg.now()
 	}
-	r.grants[w] = append(r.grants[w], Grant{Run: e.Run, In: r.at.until(e.Run)})
+	r.grants[w] = append(r.grants[w], LeaseGrant{Run: e.Run, In: r.at.until(e.Run)})
 }
 
 // reservedFor reports whether l counts toward the limits that apply to spec.
-func (l *lease) reservedFor(spec *store.Spec) bool {
+func (l *leaseState) reservedFor(spec *store.Spec) bool {
 	return l.queue.Name == spec.Queue && l.cost == spec.Cost && l.urgent == (spec.Priority == store.Critical) && slices.Equal(l.uses, spec.Uses)
 }
 
@@ -400,7 +400,7 @@ func (r *leaseTracker) recallLock(run *store.Run) {
 }
 
 // release drops an applied or proposed lease.
-func (r *leaseTracker) release(run store.RunID, l lease) {
+func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	delete(r.leases, run)
 	delete(r.victims, run)
 	r.limits.end(&l)
@@ -443,7 +443,7 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 }
 
 // endOrphans revokes the orphaned leases that are due.
-func (r *leaseTracker) endOrphans(e *draftEntry) {
+func (r *leaseTracker) endOrphans(e *logEntryBuilder) {
 	left := r.orphans[:0]
 	ended := 0
 	for _, o := range r.orphans {
@@ -460,7 +460,7 @@ func (r *leaseTracker) endOrphans(e *draftEntry) {
 	r.orphans = left
 }
 
-func (r *leaseTracker) endLease(e *draftEntry, o orphanedLease) {
+func (r *leaseTracker) endLease(e *logEntryBuilder, o orphanedLease) {
 	run := e.st.LiveRun(o.run)
 	if run == nil || run.Fence != o.fence {
 		return
@@ -482,7 +482,7 @@ func (r *leaseTracker) sessionForgotten(session uint64) {
 }
 
 // forgetSessions removes ended sessions that have no leases.
-func (r *leaseTracker) forgetSessions(e *draftEntry) {
+func (r *leaseTracker) forgetSessions(e *logEntryBuilder) {
 	for id, due := range r.silent {
 		if due <= e.elapsed {
 			r.dead[id] = true
@@ -505,7 +505,7 @@ func (r *leaseTracker) forgetSessions(e *draftEntry) {
 }
 
 // next returns the ns until the next revocation, capped at sleep.
-func (r *leaseTracker) next(now instant, sleep int64) int64 {
+func (r *leaseTracker) next(now clockReading, sleep int64) int64 {
 	if len(r.deliveries.unstarted) > 0 {
 		return 0
 	}

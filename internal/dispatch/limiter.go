@@ -8,44 +8,44 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A limiter accounts for concurrency limits, rate limits and circuit breakers.
-type limiter struct {
-	fair *fairShare
+// A limitTracker accounts for concurrency limits, rate limits and circuit breakers.
+type limitTracker struct {
+	fair *fairShareScheduler
 
-	queues          map[string]*queue
-	keys            store.KeyMap[keyUsage, *keyUsage] // only for queues with per-key limits
-	keysLeft        int                               // size after the last forgetKeys
-	reopenTimers    *engine.Wheel[blocker]            // blockers that open at a known time
-	changedBreakers []*queue                          // breaker changes not yet proposed
-	changedKeys     []*store.Queue                    // likewise for keys; see [store.QueueKeyShut]
-	reservations    int                               // calls of reserveRate
-	elapsed         int64                             // monotonic, ns
-	slots           uint64                            // [store.State.Slots]
+	queues          map[string]*queueState
+	keys            store.KeyMap[keyLimitUsage, *keyLimitUsage] // only for queues with per-key limits
+	keysLeft        int                                         // size after the last forgetKeys
+	reopenTimers    *engine.Wheel[blockingCondition]            // blockers that open at a known time
+	changedBreakers []*queueState                               // breaker changes not yet proposed
+	changedKeys     []*store.Queue                              // likewise for keys; see [store.QueueKeyShut]
+	reservations    int                                         // calls of reserveRate
+	elapsed         int64                                       // monotonic, ns
+	slots           uint64                                      // [store.State.Slots]
 }
 
-func (lim *limiter) reset() {
-	*lim = limiter{fair: lim.fair, queues: make(map[string]*queue), elapsed: lim.elapsed, slots: lim.slots}
+func (lim *limitTracker) reset() {
+	*lim = limitTracker{fair: lim.fair, queues: make(map[string]*queueState), elapsed: lim.elapsed, slots: lim.slots}
 }
 
-func (lim *limiter) lead(now instant) {
-	lim.reopenTimers = engine.New[blocker](now.elapsed)
+func (lim *limitTracker) lead(now clockReading) {
+	lim.reopenTimers = engine.New[blockingCondition](now.elapsed)
 	lim.advance(now.elapsed)
 }
 
 // fewKeys is the number of keys below which forgetKeys does nothing.
 const fewKeys = 4096
 
-func (lim *limiter) queue(name string) *queue {
+func (lim *limitTracker) queue(name string) *queueState {
 	q := lim.queues[name]
 	if q == nil {
-		q = &queue{Queue: store.NewQueue(name)}
+		q = &queueState{Queue: store.NewQueue(name)}
 		lim.queues[name] = q
 	}
 	return q
 }
 
 // key returns the state of a key, creating it if needed, or nil for the empty key.
-func (lim *limiter) key(id store.KeyID) *keyUsage {
+func (lim *limitTracker) key(id store.KeyID) *keyLimitUsage {
 	if id.Key == "" {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (lim *limiter) key(id store.KeyID) *keyUsage {
 }
 
 // forgetKey drops a key's state if it is idle.
-func (lim *limiter) forgetKey(k *keyUsage) {
+func (lim *limitTracker) forgetKey(k *keyLimitUsage) {
 	if k.idle(lim.elapsed) {
 		lim.keys.Delete(k)
 	}
@@ -61,7 +61,7 @@ func (lim *limiter) forgetKey(k *keyUsage) {
 
 // forgetKeys sweeps the idle keys that were not dropped with their last lease. It
 // runs only after the number of keys has doubled, which amortizes the scan.
-func (lim *limiter) forgetKeys() {
+func (lim *limitTracker) forgetKeys() {
 	if lim.keys.Len() <= max(2*lim.keysLeft, fewKeys) {
 		return
 	}
@@ -72,7 +72,7 @@ func (lim *limiter) forgetKeys() {
 }
 
 // setSlots records the total number of worker slots and reconsiders blocked runs.
-func (lim *limiter) setSlots(n uint64) {
+func (lim *limitTracker) setSlots(n uint64) {
 	if lim.slots == n {
 		return
 	}
@@ -86,7 +86,7 @@ func (lim *limiter) setSlots(n uint64) {
 }
 
 // restoreRate loads the stored rate limiter state of a queue, tenant or key.
-func (lim *limiter) restoreRate(r *store.Rated) {
+func (lim *limitTracker) restoreRate(r *store.Rated) {
 	switch tenant, is := strings.CutPrefix(r.Key, "\x00"); {
 	case is:
 		lim.fair.tenant(tenant).next = r.Next
@@ -99,7 +99,7 @@ func (lim *limiter) restoreRate(r *store.Rated) {
 }
 
 // forgetIdle drops idle queues and tenants that have no configuration.
-func (lim *limiter) forgetIdle(elapsed int64) {
+func (lim *limitTracker) forgetIdle(elapsed int64) {
 	for name, q := range lim.queues {
 		if q.idle() {
 			delete(lim.queues, name)
@@ -116,7 +116,7 @@ func (lim *limiter) forgetIdle(elapsed int64) {
 }
 
 // keyOf returns the state of r's key, or nil if its queue does not use keys.
-func (lim *limiter) keyOf(r *store.Run) *keyUsage {
+func (lim *limitTracker) keyOf(r *store.Run) *keyLimitUsage {
 	if r.Key == "" {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (lim *limiter) keyOf(r *store.Run) *keyUsage {
 
 // block suspends dispatch of w's runs, or of their whole queue or tenant, until the
 // condition g is met.
-func (lim *limiter) block(w *runHeap, l *gateInput, g *gate) {
+func (lim *limitTracker) block(w *runHeap, l *preconditionInput, g *leasePrecondition) {
 	by := g.blocker(w)
 	by.block(w)
 	if l.cost > 1 && g.reserve != nil {
@@ -140,7 +140,7 @@ func (lim *limiter) block(w *runHeap, l *gateInput, g *gate) {
 }
 
 // advance moves the clock forward and unblocks the runs whose delay has elapsed.
-func (lim *limiter) advance(elapsed int64) {
+func (lim *limitTracker) advance(elapsed int64) {
 	lim.elapsed = max(lim.elapsed, elapsed)
 	lim.fair.elapsed = lim.elapsed
 	for {
@@ -152,30 +152,30 @@ func (lim *limiter) advance(elapsed int64) {
 	}
 }
 
-// A lease records the capacity a run occupies, from proposal to release.
-type lease struct {
+// A leaseState records the capacity a run occupies, from proposal to release.
+type leaseState struct {
 	session uint64
-	fence   uint64 // 0 while the grant is being proposed
-	queue   *queue // retained while it has leases
-	tenant  *tenant
-	key     *keyUsage // nil if the queue does not use keys
+	fence   uint64      // 0 while the grant is being proposed
+	queue   *queueState // retained while it has leases
+	tenant  *tenantState
+	key     *keyLimitUsage // nil if the queue does not use keys
 	place   store.RunPlace
 	uses    []store.Use // worker resources
 	probe   bool        // probe for the queue's tripped circuit breaker
 	urgent  bool        // Critical priority
 
 	keyProbe  bool   // like probe, for the key
-	activates bool   // see [queue.activates]
+	activates bool   // see [queueState.activates]
 	cost      uint32 // [store.Spec].Cost
 
 	loadedBytes int32 // see maxLoadedBytes
 }
 
 // queues returns the run's queue and its tenant's queue.
-func (l *lease) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
+func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l.tenant.queueState} }
 
 // start counts a proposed lease toward its concurrency and rate limits.
-func (lim *limiter) start(l *lease, run store.RunID) {
+func (lim *limitTracker) start(l *leaseState, run store.RunID) {
 	l.tenant.used += shortRun / l.tenant.weight()
 	lim.count(l, +1)
 	l.countProposed(+1)
@@ -195,7 +195,7 @@ func (lim *limiter) start(l *lease, run store.RunID) {
 }
 
 // count adds n (+1 or -1) to the permit counts of the lease's queue, tenant and key.
-func (lim *limiter) count(l *lease, n int) {
+func (lim *limitTracker) count(l *leaseState, n int) {
 	lim.fair.accrue(l.tenant)
 	for _, q := range l.queues() {
 		if q.permits[l.place] += int32(n); l.urgent {
@@ -211,7 +211,7 @@ func (lim *limiter) count(l *lease, n int) {
 }
 
 // end releases a lease, refunding its rate budget if it was never applied.
-func (lim *limiter) end(l *lease) {
+func (lim *limitTracker) end(l *leaseState) {
 	lim.count(l, -1)
 	l.countProposed(-1)
 	if l.fence == 0 {
@@ -224,7 +224,7 @@ func (lim *limiter) end(l *lease) {
 }
 
 // refundRate returns the lease's token to the queue, tenant and key rate limiters.
-func (l *lease) refundRate() {
+func (l *leaseState) refundRate() {
 	l.queue.next = l.queue.Rate.Scaled(l.cost).Undo(l.queue.next)
 	l.tenant.next = l.tenant.Rate.Undo(l.tenant.next)
 	if l.key != nil {
@@ -235,15 +235,15 @@ func (l *lease) refundRate() {
 // startReturned refunds a run's unused rate limit token. It is called when the run
 // is requeued, rather than when the worker reports, so that another run cannot take
 // the token first.
-func (lim *limiter) startReturned(st *store.State, r *store.Run) {
-	l := lease{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r), cost: r.Spec.Cost}
+func (lim *limitTracker) startReturned(st *store.State, r *store.Run) {
+	l := leaseState{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r), cost: r.Spec.Cost}
 	l.refundRate()
 	l.syncRates(st) // the state may have denied the refund, or the entry may contain other starts
 	l.unblock()
 }
 
 // unblock resumes dispatch for the lease's queue, tenant and concurrency key.
-func (l *lease) unblock() {
+func (l *leaseState) unblock() {
 	l.queue.unblock()
 	l.tenant.unblock()
 	if l.key != nil {
@@ -253,7 +253,7 @@ func (l *lease) unblock() {
 
 // syncRates catches up with the rate limiter state in st, which includes other
 // leaders' leases.
-func (l *lease) syncRates(st *store.State) {
+func (l *leaseState) syncRates(st *store.State) {
 	if l.keyProbe {
 		l.key.syncBreaker(st)
 	}

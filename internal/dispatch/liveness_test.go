@@ -18,7 +18,7 @@ type chaosFixture struct {
 	*fixture
 	rnd         *rand.Rand
 	flight      []*store.Batch // prepared and not applied
-	granted     map[store.RunID]dispatch.Grant
+	granted     map[store.RunID]dispatch.LeaseGrant
 	periods     map[string]time.Duration
 	attached    bool
 	lastEnqueue store.Command // the last enqueue
@@ -31,7 +31,7 @@ func TestDispatcher_NothingGetsStuck(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := &chaosFixture{
 				fixture: newFixture(t, 4), rnd: rand.New(rand.NewPCG(seed, 1)), attached: true,
-				granted: make(map[store.RunID]dispatch.Grant), periods: make(map[string]time.Duration),
+				granted: make(map[store.RunID]dispatch.LeaseGrant), periods: make(map[string]time.Duration),
 			}
 			for range 300 {
 				c.step()
@@ -130,7 +130,7 @@ func (c *chaosFixture) injectFault() {
 			for i := range b.Commands {
 				if done := b.Commands[i].Complete; done != nil {
 					for _, rep := range done.Reports {
-						c.granted[rep.Run] = dispatch.Grant{Run: &store.Run{ID: rep.Run, Fence: rep.Fence}}
+						c.granted[rep.Run] = dispatch.LeaseGrant{Run: &store.Run{ID: rep.Run, Fence: rep.Fence}}
 					}
 				}
 			}

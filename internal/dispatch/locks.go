@@ -14,7 +14,7 @@ func (b *readyQueue) strayLocks() bool {
 }
 
 // dropLocks cancels the lock requests of ended sessions, which no worker could execute.
-func (b *readyQueue) dropLocks(e *draftEntry) {
+func (b *readyQueue) dropLocks(e *logEntryBuilder) {
 	stray := b.strayLocks()
 	if b.strays = false; !stray {
 		return

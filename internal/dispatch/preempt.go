@@ -27,7 +27,7 @@ type preemptionVictim struct {
 
 // critical calls yield for each Critical run that is next in line and waits only
 // for a free worker.
-func (b *readyQueue) critical(now instant, yield func(w *runHeap, l *gateInput)) {
+func (b *readyQueue) critical(now clockReading, yield func(w *runHeap, l *preconditionInput)) {
 	for _, c := range b.index.groups {
 		for _, aging := range c.aging {
 			for i := range aging.tiers[store.Critical] {
@@ -42,11 +42,11 @@ func (b *readyQueue) critical(now instant, yield func(w *runHeap, l *gateInput))
 
 // nextPreempt returns the ns until preemption should be tried, capped at sleep. It
 // is retried every second, since victims become eligible over time.
-func (d *Dispatcher) nextPreempt(now instant, sleep int64) int64 {
+func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
 	if len(d.tracker.victims) == 0 {
 		return sleep
 	}
-	d.ready.critical(now, func(w *runHeap, _ *gateInput) {
+	d.ready.critical(now, func(w *runHeap, _ *preconditionInput) {
 		at := w.head().since + preemptAfter
 		if looked := d.tracker.lastPreempt; looked >= at {
 			at = looked + int64(time.Second)
@@ -57,12 +57,12 @@ func (d *Dispatcher) nextPreempt(now instant, sleep int64) int64 {
 }
 
 // preempt requests slots for Critical runs that have waited for preemptAfter.
-func (d *Dispatcher) preempt(e *draftEntry) {
+func (d *Dispatcher) preempt(e *logEntryBuilder) {
 	if len(d.tracker.victims) == 0 {
 		return
 	}
 	d.tracker.lastPreempt = e.elapsed
-	d.ready.critical(e.instant, func(w *runHeap, l *gateInput) {
+	d.ready.critical(e.clockReading, func(w *runHeap, l *preconditionInput) {
 		if e.elapsed-w.head().since >= preemptAfter {
 			d.tracker.preemptFor(e, l, len(w.entries))
 		}
@@ -71,7 +71,7 @@ func (d *Dispatcher) preempt(e *draftEntry) {
 
 // preemptFor preempts up to wanted runs, but at most an eighth of the group's slots
 // at once.
-func (r *leaseTracker) preemptFor(e *draftEntry, l *gateInput, wanted int) {
+func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *preconditionInput, wanted int) {
 	slots, queried := 0, 0
 	for _, w := range l.group.workers {
 		slots += w.slots
@@ -111,7 +111,7 @@ func (r *leaseTracker) preemptFor(e *draftEntry, l *gateInput, wanted int) {
 }
 
 // makesRoom reports whether the run would fit on w if the given resources were freed.
-func (w *worker) makesRoom(l *gateInput, has []store.Use) bool {
+func (w *workerState) makesRoom(l *preconditionInput, has []store.Use) bool {
 	for _, u := range l.at.uses() {
 		left := w.capabilities.Has(u.Name) - w.used[u.Name]
 		for _, had := range has {
@@ -127,7 +127,7 @@ func (w *worker) makesRoom(l *gateInput, has []store.Use) bool {
 }
 
 // keeps returns the number of preempted slots reserved for Critical runs.
-func (w *worker) keeps(l *gateInput) int {
+func (w *workerState) keeps(l *preconditionInput) int {
 	if w.kept == 0 || l.class == store.Critical || l.elapsed > w.keptUntil {
 		return 0
 	}

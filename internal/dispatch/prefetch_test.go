@@ -95,7 +95,7 @@ func TestKeyLimit_AppliesToQueuedRuns(t *testing.T) {
 			t.Errorf("run %v is held by %q, want key_limit", next.ID, got)
 		}
 		w.complete(g[0], store.OutcomeSucceeded)
-		g = []dispatch.Grant{w.wantGranted(next.ID)[0]}
+		g = []dispatch.LeaseGrant{w.wantGranted(next.ID)[0]}
 	}
 }
 

@@ -16,7 +16,7 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 		return
 	}
 
-	e := &draftEntry{instant: instant{b.Wall, b.Elapsed}, b: b, st: st}
+	e := &logEntryBuilder{clockReading: clockReading{b.Wall, b.Elapsed}, b: b, st: st}
 	d.limits.advance(e.elapsed)
 	d.ready.pruneRequirements()
 	d.limits.forgetKeys()
@@ -29,10 +29,10 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	e.addUnblocked(calls)
 
 	if d.timers.followClock(e) {
-		d.armRuns(st, e.instant, func(r *store.Run) bool { return r.Clock == store.Wall })
+		d.armRuns(st, e.clockReading, func(r *store.Run) bool { return r.Clock == store.Wall })
 	}
 	if h := d.timers.hold; h != nil && e.elapsed >= h.until {
-		d.setClockHold(st, e.instant)
+		d.setClockHold(st, e.clockReading)
 	}
 	d.timers.recomputeAll(e)
 	d.timers.retryQueries(e)
@@ -48,7 +48,7 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	d.canaries.propose(e)
 	d.grant(e, calls)
 	d.preempt(e)
-	d.ready.updateReservation(e.instant)
+	d.ready.updateReservation(e.clockReading)
 	if d.pruner.due(e.elapsed) {
 		d.prune(e)
 	}
@@ -56,7 +56,7 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 }
 
 // stamp fills in the fields of a command that the leader determines.
-func (d *Dispatcher) stamp(e *draftEntry, c *store.Command) {
+func (d *Dispatcher) stamp(e *logEntryBuilder, c *store.Command) {
 	switch {
 	case c.Complete != nil:
 		d.tracker.settle(e.st, c.Complete)
@@ -72,18 +72,18 @@ func (d *Dispatcher) stamp(e *draftEntry, c *store.Command) {
 
 // addUnblocked records the runs that the entry's reports unblock. Leasing them in
 // the same entry makes a workflow advance one step per log entry.
-func (e *draftEntry) addUnblocked(calls []store.Command) {
+func (e *logEntryBuilder) addUnblocked(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {
 		case e.st.PausedBy(r) != nil:
 		case r.Step != nil && r.Steps() == nil && e.st.StepNeedsAdmission(r.Step.Parent, r.Spec):
-		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates need more than a draftRun carries
+		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates need more than an uncommittedRun carries
 		case r.Step != nil && r.Due == store.Never && r.Steps() == nil:
 			if r.Step.Kind == store.StepTask && r.Step.At == 0 {
-				e.fresh = append(e.fresh, draftRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, true})
+				e.fresh = append(e.fresh, uncommittedRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, true})
 			}
 		default: // its handler is called again
-			e.fresh = append(e.fresh, draftRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed, ofWorkflow(r)})
+			e.fresh = append(e.fresh, uncommittedRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed, ofWorkflow(r)})
 		}
 	}
 }
@@ -103,7 +103,7 @@ func reports(calls []store.Command) iter.Seq[*store.Report] {
 }
 
 // prune drops expired history, ended sessions without leases, and idle queues.
-func (d *Dispatcher) prune(e *draftEntry) {
+func (d *Dispatcher) prune(e *logEntryBuilder) {
 	d.limits.forgetIdle(e.elapsed)
 	d.limits.expireKeyBreakers(e)
 	d.pruner.prune(e, d.timers.leap != nil)

@@ -6,29 +6,29 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A QueryKind selects the result of a [TriggerQuery].
-type QueryKind uint8
+// A TriggerQueryKind selects the result of a [TriggerQuery].
+type TriggerQueryKind uint8
 
 // Query kinds are sent between nodes and must not be renumbered.
 const (
-	QueryTick   QueryKind = 1 + iota // outcomes of the ticks from the armed one up to Now
-	QueryStarts                      // the first ticks of the first waiting start
-	QueryNext                        // the first tick after Now
+	QueryTick   TriggerQueryKind = 1 + iota // outcomes of the ticks from the armed one up to Now
+	QueryStarts                             // the first ticks of the first waiting start
+	QueryNext                               // the first tick after Now
 
 	lastKind = QueryNext
 )
 
 // A TriggerQuery is an immutable request to evaluate a schedule's custom trigger.
 type TriggerQuery struct {
-	Kind QueryKind
+	Kind TriggerQueryKind
 	// Schedule holds only the relevant fields, with named calendars resolved.
 	Schedule *store.Schedule
 	Now      int64 // ns wall
 	Excluded bool  // for QueryTick: a calendar now excludes the armed tick
 }
 
-// A QueryResult is the result of a [TriggerQuery].
-type QueryResult struct {
+// A TriggerQueryResult is the result of a [TriggerQuery].
+type TriggerQueryResult struct {
 	// Tick is the command for the due ticks, without a run ID, or nil if none is due.
 	Tick *store.TickCommand
 	// Next is the tick after the armed one, or the one after Now; 0 if there is none.
@@ -44,19 +44,19 @@ const maxListed = 256
 // Evaluate computes the result using rule. It normally calls the trigger a few
 // times; after an outage about a hundred times, plus once per catch-up tick if
 // their number is limited.
-func (q *TriggerQuery) Evaluate(rule CompiledTrigger) QueryResult {
+func (q *TriggerQuery) Evaluate(rule CompiledTrigger) TriggerQueryResult {
 	sc := q.Schedule
 	w := &memoizedTrigger{CompiledTrigger: rule, known: make(map[int64]int64)}
 	switch {
 	case q.Kind == QueryStarts:
 		return w.list(sc.Waiting[0])
 	case q.Kind != QueryTick:
-		return QueryResult{Next: nextUndecided(w, sc, q.Now)}
+		return TriggerQueryResult{Next: nextUndecided(w, sc, q.Now)}
 	case q.Now < sc.Next:
-		return QueryResult{Next: nextUndecided(w, sc, sc.Next)}
+		return TriggerQueryResult{Next: nextUndecided(w, sc, sc.Next)}
 	default:
 		t, next := decision(w, sc, q.Now, q.Excluded)
-		return QueryResult{Tick: t, Next: next}
+		return TriggerQueryResult{Tick: t, Next: next}
 	}
 }
 
@@ -66,7 +66,7 @@ func (q *TriggerQuery) Valid() bool {
 }
 
 // NewQuery returns a query for sc.
-func NewQuery(st *store.State, sc *store.Schedule, kind QueryKind, now int64) *TriggerQuery {
+func NewQuery(st *store.State, sc *store.Schedule, kind TriggerQueryKind, now int64) *TriggerQuery {
 	q := &TriggerQuery{Kind: kind, Now: now, Schedule: &store.Schedule{
 		ID: sc.ID, Number: sc.Number, Version: sc.Version, Trigger: sc.Trigger, Spec: sc.Spec, CatchUp: sc.CatchUp, MaxAge: sc.MaxAge,
 		MaxCount: sc.MaxCount, Next: sc.Next, Decided: sc.Decided, Pause: sc.Pause,
@@ -88,17 +88,17 @@ func NewQuery(st *store.State, sc *store.Schedule, kind QueryKind, now int64) *T
 	return q
 }
 
-// twoTickTrigger is a [CompiledTrigger] with only two consecutive ticks.
-type twoTickTrigger struct{ armed, next int64 }
+// precomputedTrigger is a [CompiledTrigger] with only two consecutive ticks.
+type precomputedTrigger struct{ armed, next int64 }
 
-func (k twoTickTrigger) Next(after int64) int64 {
+func (k precomputedTrigger) Next(after int64) int64 {
 	if after < k.armed {
 		return k.armed
 	}
 	return k.next
 }
 
-func (k twoTickTrigger) Last(armed, at int64) int64 {
+func (k precomputedTrigger) Last(armed, at int64) int64 {
 	if k.next != 0 && k.next <= at {
 		return k.next
 	}
@@ -150,8 +150,8 @@ func (w *memoizedTrigger) Last(armed, at int64) int64 {
 }
 
 // list returns up to maxListed of the trigger's ticks in a queued time range.
-func (w *memoizedTrigger) list(wait store.Wait) QueryResult {
-	var a QueryResult
+func (w *memoizedTrigger) list(wait store.Wait) TriggerQueryResult {
+	var a TriggerQueryResult
 	for at := wait.From; at != 0 && at <= wait.To; at = w.Next(at) {
 		if len(a.Ticks) == maxListed {
 			a.Rest = true

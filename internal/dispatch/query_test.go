@@ -43,7 +43,7 @@ func (a *queryFixture) fail(text string) {
 	queried := a.queries
 	a.queries = nil
 	for _, q := range queried {
-		a.d.Deliver(q, dispatch.QueryResult{}, errors.New(text))
+		a.d.Deliver(q, dispatch.TriggerQueryResult{}, errors.New(text))
 	}
 }
 
@@ -162,7 +162,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 			a.pass(10 * time.Minute)
 			change(a)
 			for _, q := range old {
-				a.d.Deliver(q, dispatch.QueryResult{Next: noon + 1}, nil)
+				a.d.Deliver(q, dispatch.TriggerQueryResult{Next: noon + 1}, nil)
 			}
 			a.batch()
 			if sc := a.st.Schedule("s"); sc != nil {
@@ -180,7 +180,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 		a := newQueryFixture(t)
 		a.put("s", time.Minute, customTrigger)
 		for _, q := range a.queries {
-			a.d.Deliver(q, dispatch.QueryResult{}, nil)
+			a.d.Deliver(q, dispatch.TriggerQueryResult{}, nil)
 		}
 		a.queries = nil
 		a.pass(time.Hour)

@@ -9,30 +9,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A queryTracker tracks outstanding queries to custom triggers and their results.
+// A triggerQueryTracker tracks outstanding queries to custom triggers and their results.
 //
 // A custom trigger may be slow, hang, panic or exist only on another node, so the
 // dispatcher never calls one. It sends a [TriggerQuery] when it sets a tick's timer
 // and receives the result through [Dispatcher.Deliver]. A missing result delays
 // only its own schedule, and a failed query is retried with backoff.
-type queryTracker struct {
+type triggerQueryTracker struct {
 	cfg     *Config
-	pending map[queryKey]*pendingQuery
+	pending map[triggerQueryKey]*pendingTriggerQuery
 	retryAt int64 // earliest retry, elapsed ns
 }
 
-type queryKey struct {
+type triggerQueryKey struct {
 	number uint64 // schedule number
-	kind   QueryKind
+	kind   TriggerQueryKind
 }
 
-// A pendingQuery is a query with its result and retry state.
-type pendingQuery struct {
+// A pendingTriggerQuery is a query with its result and retry state.
+type pendingTriggerQuery struct {
 	query     *TriggerQuery
-	result    *QueryResult // nil until delivered
-	awaited   bool         // a decision is blocked on the result
-	outdated  bool         // any result must be discarded
-	recovered bool         // the result followed a failure
+	result    *TriggerQueryResult // nil until delivered
+	awaited   bool                // a decision is blocked on the result
+	outdated  bool                // any result must be discarded
+	recovered bool                // the result followed a failure
 
 	failures int
 	failed   int64 // first consecutive failure, elapsed ns
@@ -51,21 +51,23 @@ const (
 	maxSlowBackoff  = 4 * time.Second
 )
 
-func (q *queryTracker) get(number uint64, kind QueryKind) *pendingQuery {
-	return q.pending[queryKey{number, kind}]
+func (q *triggerQueryTracker) get(number uint64, kind TriggerQueryKind) *pendingTriggerQuery {
+	return q.pending[triggerQueryKey{number, kind}]
 }
 
-func (q *queryTracker) drop(number uint64, kind QueryKind) { delete(q.pending, queryKey{number, kind}) }
+func (q *triggerQueryTracker) drop(number uint64, kind TriggerQueryKind) {
+	delete(q.pending, triggerQueryKey{number, kind})
+}
 
 // forget drops all queries for a schedule.
-func (q *queryTracker) forget(number uint64) {
+func (q *triggerQueryTracker) forget(number uint64) {
 	for kind := QueryTick; kind <= lastKind; kind++ {
 		q.drop(number, kind)
 	}
 }
 
 // invalidate marks a schedule's queries to be resent when next needed.
-func (q *queryTracker) invalidate(number uint64) {
+func (q *triggerQueryTracker) invalidate(number uint64) {
 	for kind := QueryTick; kind <= lastKind; kind++ {
 		if a := q.get(number, kind); a != nil {
 			a.outdated = true
@@ -74,7 +76,7 @@ func (q *queryTracker) invalidate(number uint64) {
 }
 
 // retryNow cancels all backoff, because a node that just joined may have the trigger.
-func (q *queryTracker) retryNow() {
+func (q *triggerQueryTracker) retryNow() {
 	for _, a := range q.pending {
 		if a.retryAt != 0 {
 			a.retryAt, q.retryAt = 1, 0
@@ -84,7 +86,7 @@ func (q *queryTracker) retryNow() {
 
 // deliver records a query's result or error, and reports whether a decision is
 // waiting for it.
-func (q *queryTracker) deliver(query *TriggerQuery, result *QueryResult, err error, slow bool) (awaited bool) {
+func (q *triggerQueryTracker) deliver(query *TriggerQuery, result *TriggerQueryResult, err error, slow bool) (awaited bool) {
 	sc := query.Schedule
 	a := q.get(sc.Number, query.Kind)
 	if a == nil || a.query != query {
@@ -104,7 +106,7 @@ func (q *queryTracker) deliver(query *TriggerQuery, result *QueryResult, err err
 }
 
 // failed records a failure and schedules the retry.
-func (q *queryTracker) failed(a *pendingQuery, err error, slow bool) {
+func (q *triggerQueryTracker) failed(a *pendingTriggerQuery, err error, slow bool) {
 	elapsed := q.cfg.now().elapsed
 	if a.failures == 0 {
 		a.failed = elapsed
@@ -123,7 +125,7 @@ func (q *queryTracker) failed(a *pendingQuery, err error, slow bool) {
 }
 
 // matches reports whether the query is still valid for sc.
-func (a *pendingQuery) matches(sc *store.Schedule) bool {
+func (a *pendingTriggerQuery) matches(sc *store.Schedule) bool {
 	was := a.query.Schedule
 	switch {
 	case a.outdated || was.Version != sc.Version:
@@ -142,16 +144,16 @@ func (a *pendingQuery) matches(sc *store.Schedule) bool {
 
 // query returns the result of a query for sc, or nil if it has not arrived. It
 // sends the query if necessary.
-func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind QueryKind) *QueryResult {
+func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind TriggerQueryKind) *TriggerQueryResult {
 	queried := a.queries.get(sc.Number, kind)
 	if queried == nil || !queried.matches(sc) {
-		again := new(pendingQuery)
+		again := new(pendingTriggerQuery)
 		if queried != nil && queried.query.Schedule.Version == sc.Version { // carry over the failure state
 			again.failures, again.failed, again.err = queried.failures, queried.failed, queried.err
 			again.awaited = queried.awaited && queried.query.Schedule.Next == sc.Next
 		}
 		queried = again
-		a.queries.pending[queryKey{sc.Number, kind}] = queried
+		a.queries.pending[triggerQueryKey{sc.Number, kind}] = queried
 		a.schedules.setID(sc.Number, sc.ID)
 		a.sendQuery(st, sc, kind, queried)
 	}
@@ -160,13 +162,13 @@ func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind QueryKind) 
 
 // await returns the result of evaluating a schedule's custom trigger. If it has not
 // arrived, await returns nil and the schedule is processed again when it does.
-func (a *timerQueue) await(st *store.State, sc *store.Schedule, kind QueryKind) *QueryResult {
+func (a *timerQueue) await(st *store.State, sc *store.Schedule, kind TriggerQueryKind) *TriggerQueryResult {
 	result := a.query(st, sc, kind)
 	a.queries.get(sc.Number, kind).awaited = result == nil
 	return result
 }
 
-func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind QueryKind, queried *pendingQuery) {
+func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind TriggerQueryKind, queried *pendingTriggerQuery) {
 	queried.query = NewQuery(st, sc, kind, a.cfg.now().wall)
 	queried.query.Excluded = kind == QueryTick && a.triggers.excluded(st, sc)
 	queried.result, queried.retryAt, queried.outdated = nil, 0, false
@@ -175,7 +177,7 @@ func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind QueryKi
 
 // Deliver supplies the result or error of a query sent through [Config].Query. It
 // is safe for concurrent use and ignores superseded queries.
-func (d *Dispatcher) Deliver(q *TriggerQuery, result QueryResult, err error) {
+func (d *Dispatcher) Deliver(q *TriggerQuery, result TriggerQueryResult, err error) {
 	slow := errors.Is(err, ErrSlow) // outside the lock: err may run application code
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -201,7 +203,7 @@ func (a *timerQueue) resume(q *TriggerQuery) {
 }
 
 // retryQueries resends the failed queries whose backoff has elapsed.
-func (a *timerQueue) retryQueries(e *draftEntry) {
+func (a *timerQueue) retryQueries(e *logEntryBuilder) {
 	q := &a.queries
 	if e.elapsed < q.retryAt {
 		return
@@ -224,7 +226,7 @@ func (a *timerQueue) retryQueries(e *draftEntry) {
 	}
 }
 
-func queryNeeded(sc *store.Schedule, kind QueryKind) bool {
+func queryNeeded(sc *store.Schedule, kind TriggerQueryKind) bool {
 	switch kind {
 	case QueryTick:
 		return !sc.Paused && sc.Next != 0
@@ -248,7 +250,7 @@ type StalledSchedule struct {
 func (d *Dispatcher) StalledSchedules() []StalledSchedule {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	oldest := make(map[uint64]*pendingQuery)
+	oldest := make(map[uint64]*pendingTriggerQuery)
 	for key, a := range d.timers.queries.pending {
 		if was := oldest[key.number]; a.err != nil && (was == nil || a.failed < was.failed) {
 			oldest[key.number] = a

@@ -27,7 +27,7 @@ func (d *Dispatcher) BlockedTicks() []BlockedTick {
 
 // deferOverQuota reports whether a quota blocks the first queued tick of sc, and if
 // so sets a timer to check again. Proposing the start would cost a log entry per check.
-func (a *timerQueue) deferOverQuota(e *draftEntry, sc *store.Schedule) bool {
+func (a *timerQueue) deferOverQuota(e *logEntryBuilder, sc *store.Schedule) bool {
 	queue, blocked := e.st.BlockingQuota(sc, store.Moment{Wall: e.wall, Elapsed: e.elapsed})
 	if blocked {
 		a.armWait(sc, e.elapsed+quotaPollInterval+releaseAhead-gather)

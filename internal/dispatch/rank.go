@@ -4,29 +4,29 @@ import "container/heap"
 
 // A priorityTier holds the runs that share a priority, worker group and prefetch policy.
 // They are ordered by tenant usage, then by due time. Blocked runs are left out;
-// see [blocker].
+// see [blockingCondition].
 type priorityTier struct {
-	groups fairShareHeap[*queueGroup]
-	held   fairShareHeap[*queueGroup] // blocked by their queue
-	free   *queueGroup                // shared by all queues that cannot block
+	groups fairShareHeap[*queueReadyRuns]
+	held   fairShareHeap[*queueReadyRuns] // blocked by their queue
+	free   *queueReadyRuns                // shared by all queues that cannot block
 }
 
-// A queueGroup holds one queue's runs within a [priorityTier]. Queues without
+// A queueReadyRuns holds one queue's runs within a [priorityTier]. Queues without
 // settings that can block runs share a single group.
-type queueGroup struct {
+type queueReadyRuns struct {
 	heapPosition
 	tier   *priorityTier
-	shares fairShareHeap[*tenantShare]
-	of     map[*tenant]*tenantShare
+	shares fairShareHeap[*tenantReadyRuns]
+	of     map[*tenantState]*tenantReadyRuns
 
-	activates bool // see [queue.activates]
+	activates bool // see [queueState.activates]
 }
 
-// A tenantShare holds one tenant's ready runs of one queue and priority.
-type tenantShare struct {
+// A tenantReadyRuns holds one tenant's ready runs of one queue and priority.
+type tenantReadyRuns struct {
 	heapPosition
-	group  *queueGroup
-	tenant *tenant
+	group  *queueReadyRuns
+	tenant *tenantState
 	heaps  fairShareHeap[*runHeap]
 }
 
@@ -38,17 +38,17 @@ type heapPosition struct {
 
 func (r *heapPosition) place() *heapPosition { return r }
 
-func (w *runHeap) head() *queuedRun     { return &w.entries[0] }
-func (w *runHeap) owner() *tenant       { return w.lane.tenant }
-func (s *tenantShare) head() *queuedRun { return s.heaps[0].head() }
-func (s *tenantShare) owner() *tenant   { return s.tenant }
-func (g *queueGroup) head() *queuedRun  { return g.shares[0].head() }
-func (g *queueGroup) owner() *tenant    { return g.shares[0].tenant }
+func (w *runHeap) head() *queuedRun            { return &w.entries[0] }
+func (w *runHeap) owner() *tenantState         { return w.lane.tenant }
+func (s *tenantReadyRuns) head() *queuedRun    { return s.heaps[0].head() }
+func (s *tenantReadyRuns) owner() *tenantState { return s.tenant }
+func (g *queueReadyRuns) head() *queuedRun     { return g.shares[0].head() }
+func (g *queueReadyRuns) owner() *tenantState  { return g.shares[0].tenant }
 
 // A fairShareHeap is a heap ordered by tenant usage, then by earliest run.
 type fairShareHeap[T interface {
 	head() *queuedRun
-	owner() *tenant
+	owner() *tenantState
 	place() *heapPosition
 }] []T
 
@@ -116,18 +116,18 @@ func (w *runHeap) reposition() {
 	to.reposition()
 }
 
-func (s *tenantShare) reposition() {
-	if s.tenant.Paused { // block eagerly, so that [fairShare.minUsage] ignores it
+func (s *tenantReadyRuns) reposition() {
+	if s.tenant.Paused { // block eagerly, so that [fairShareScheduler.minUsage] ignores it
 		s.held, s.tenant.holding = true, true
 	}
 	s.group.shares.put(s, len(s.heaps) > 0 && !s.held)
 	s.group.reposition()
 }
 
-func (g *queueGroup) reposition() { g.parent().put(g, len(g.shares) > 0) }
+func (g *queueReadyRuns) reposition() { g.parent().put(g, len(g.shares) > 0) }
 
 // parent returns the heap that contains the group, which depends on whether it is blocked.
-func (g *queueGroup) parent() *fairShareHeap[*queueGroup] {
+func (g *queueReadyRuns) parent() *fairShareHeap[*queueReadyRuns] {
 	if g.held {
 		return &g.tier.held
 	}
@@ -135,7 +135,7 @@ func (g *queueGroup) parent() *fairShareHeap[*queueGroup] {
 }
 
 // block excludes the group from dispatch, or includes it again if held is false.
-func (g *queueGroup) block(held bool) {
+func (g *queueReadyRuns) block(held bool) {
 	if g.held != held {
 		g.parent().put(g, false)
 		g.held = held
@@ -143,9 +143,9 @@ func (g *queueGroup) block(held bool) {
 	}
 }
 
-// findShare returns the [tenantShare] for w's tenant, queue and priority, creating
+// findShare returns the [tenantReadyRuns] for w's tenant, queue and priority, creating
 // it if needed.
-func (w *runHeap) findShare() *tenantShare {
+func (w *runHeap) findShare() *tenantReadyRuns {
 	t := w.lane.group.tier(w)
 	g := t.free
 	if w.lane.queue.mayBlock() {
@@ -160,13 +160,13 @@ func (w *runHeap) findShare() *tenantShare {
 
 	s := g.of[w.lane.tenant]
 	if s == nil {
-		s = &tenantShare{heapPosition: heapPosition{at: -1}, group: g, tenant: w.lane.tenant}
+		s = &tenantReadyRuns{heapPosition: heapPosition{at: -1}, group: g, tenant: w.lane.tenant}
 		g.of[s.tenant] = s
 		s.tenant.shares = append(s.tenant.shares, s)
 	}
 	return s
 }
 
-func newGroup(t *priorityTier) *queueGroup {
-	return &queueGroup{heapPosition: heapPosition{at: -1}, tier: t, of: make(map[*tenant]*tenantShare)}
+func newGroup(t *priorityTier) *queueReadyRuns {
+	return &queueReadyRuns{heapPosition: heapPosition{at: -1}, tier: t, of: make(map[*tenantState]*tenantReadyRuns)}
 }

@@ -2,16 +2,16 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// A rateReservation keeps cheap runs from consuming the units of a rate limit while
+// A rateLimitReservation keeps cheap runs from consuming the units of a rate limit while
 // they accumulate for an expensive run ([store.Spec].Cost). It holds, per priority
 // class, the elapsed ns before which nothing starts. Then all runs compete in the
 // usual order, and the expensive run reserves again if it loses.
 //
 // A run waits for at most Burst units, so a reservation wastes none.
-type rateReservation [store.NumPriorities]int64
+type rateLimitReservation [store.NumPriorities]int64
 
 // rateOpens returns when a rate limit allows the run to start, in elapsed ns.
-func (u *usage) rateOpens(rate store.Rate, l *gateInput) int64 {
+func (u *limitUsage) rateOpens(rate store.Rate, l *preconditionInput) int64 {
 	at := rate.OpensFor(u.next, l.cost)
 	if u.reserved != nil {
 		return max(at, u.reserved[l.class])
@@ -21,9 +21,9 @@ func (u *usage) rateOpens(rate store.Rate, l *gateInput) int64 {
 
 // reserveRate reserves a rate limit for the first run in w, against all classes up
 // to its aged priority.
-func (lim *limiter) reserveRate(w *runHeap, u *usage, rate store.Rate) {
+func (lim *limitTracker) reserveRate(w *runHeap, u *limitUsage, rate store.Rate) {
 	if u.reserved == nil {
-		u.reserved = new(rateReservation)
+		u.reserved = new(rateLimitReservation)
 	}
 	head := w.head()
 	for class := range head.rank(w.class, w.lane.at.within, lim.elapsed) + 1 {
@@ -34,7 +34,7 @@ func (lim *limiter) reserveRate(w *runHeap, u *usage, rate store.Rate) {
 
 // cancelReservations drops the reservations that r may have made. Other expensive
 // runs renew theirs.
-func (lim *limiter) cancelReservations(r *store.Run) {
+func (lim *limitTracker) cancelReservations(r *store.Run) {
 	q := lim.queue(r.Spec.Queue)
 	q.reserved = nil
 	q.unblock()

@@ -13,7 +13,7 @@ import (
 // busy workers. A single heap would be rescanned each time, so runs are kept in
 // nested heaps and selection is logarithmic:
 //
-//	workerGroup ─▶ priorityTier (priority, prefetch policy) ─▶ queueGroup ─▶ tenantShare ─▶ runHeap ─▶ queuedRun
+//	workerGroup ─▶ priorityTier (priority, prefetch policy) ─▶ queueReadyRuns ─▶ tenantReadyRuns ─▶ runHeap ─▶ queuedRun
 //
 // All runs in a tier compete for the same workers: if the first finds none, neither
 // do the rest. A blocked queue, tenant or key removes its subtree from the tier
@@ -21,19 +21,19 @@ import (
 //
 // Entries may be stale and are checked against the state when popped.
 type readyQueue struct {
-	limits *limiter
-	fair   *fairShare
+	limits *limitTracker
+	fair   *fairShareScheduler
 	index  *workerIndex
 
-	lanes       map[laneKey]*runLane // non-empty lanes only
+	lanes       map[runPartitionKey]*pendingRunPartition // non-empty lanes only
 	reservation resourceReservation
 	strays      bool // see strayLocks
 	specs       store.Specs
-	looseKeys   keyHandles
+	looseKeys   keyInterner
 }
 
 // clear drops all queued runs.
-func (b *readyQueue) clear(workers map[uint64]*worker) {
+func (b *readyQueue) clear(workers map[uint64]*workerState) {
 	for _, l := range b.lanes {
 		l.release()
 		for c := range l.heaps {
@@ -44,13 +44,13 @@ func (b *readyQueue) clear(workers map[uint64]*worker) {
 	for k := range b.limits.keys.All() {
 		k.loose = 0
 	}
-	b.looseKeys = keyHandles{}
-	b.lanes, b.index.interned, b.reservation = make(map[laneKey]*runLane), make(map[string]*requirements), resourceReservation{}
+	b.looseKeys = keyInterner{}
+	b.lanes, b.index.interned, b.reservation = make(map[runPartitionKey]*pendingRunPartition), make(map[string]*workerRequirements), resourceReservation{}
 	b.setWorkers(workers)
 }
 
 // setWorkers regroups the runs after workers attached or detached.
-func (b *readyQueue) setWorkers(workers map[uint64]*worker) {
+func (b *readyQueue) setWorkers(workers map[uint64]*workerState) {
 	b.index.setWorkers(workers)
 	b.rankAll()
 }
@@ -112,10 +112,10 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 	return was.Keyed() != set.Keyed() || lanePerKey(&was) != lanePerKey(set) || !was.SameAdmission(set)
 }
 
-func (b *readyQueue) lane(at laneKey) *runLane {
+func (b *readyQueue) lane(at runPartitionKey) *pendingRunPartition {
 	l := b.lanes[at]
 	if l == nil {
-		l = &runLane{at: at, queue: b.limits.queue(at.queue), tenant: b.fair.tenant(at.tenant), group: b.index.group(at.task, at.requires)}
+		l = &pendingRunPartition{at: at, queue: b.limits.queue(at.queue), tenant: b.fair.tenant(at.tenant), group: b.index.group(at.task, at.requires)}
 		if l.tenant.lanes == 0 && b.fair.contested() {
 			b.fair.join(l.tenant)
 		}
@@ -128,12 +128,12 @@ func (b *readyQueue) lane(at laneKey) *runLane {
 	return l
 }
 
-func (b *readyQueue) laneOf(r *store.Run, q *queue, k *keyUsage) laneKey {
-	return laneKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID), q.activates(r)}
+func (b *readyQueue) laneOf(r *store.Run, q *queueState, k *keyLimitUsage) runPartitionKey {
+	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID), q.activates(r)}
 }
 
 // push adds a run that is due or nearly due.
-func (b *readyQueue) push(r *store.Run, now instant) {
+func (b *readyQueue) push(r *store.Run, now clockReading) {
 	e, q, k := entryOf(r, now), b.limits.queue(r.Spec.Queue), b.limits.keyOf(r)
 	at := q.laneKeyFor(k, now.elapsed)
 	if e.cost > 1 && q.KeyRate.N > 0 { // laneKeyFor assumes one unit per run
@@ -151,7 +151,7 @@ func (b *readyQueue) push(r *store.Run, now instant) {
 
 // admitKey checks the per-key limits of a run that was queued in a lane shared by
 // many keys. If they block the run, it moves to its key's lane and the result is false.
-func (b *readyQueue) admitKey(key *keyUsage, r *store.Run, l *gateInput) bool {
+func (b *readyQueue) admitKey(key *keyLimitUsage, r *store.Run, l *preconditionInput) bool {
 	if key == nil {
 		return true
 	}
@@ -159,11 +159,11 @@ func (b *readyQueue) admitKey(key *keyUsage, r *store.Run, l *gateInput) bool {
 	if !l.key.full(l.queue.KeyLimit) && !l.keyRateLimited() && !l.keyAtMaxActive() && !l.keyTripped() {
 		return true
 	}
-	b.lane(b.laneOf(r, l.queue, key)).heaps[r.Spec.Priority].push(entryOf(r, l.instant))
+	b.lane(b.laneOf(r, l.queue, key)).heaps[r.Spec.Priority].push(entryOf(r, l.clockReading))
 	return false
 }
 
-func entryOf(r *store.Run, now instant) queuedRun {
+func entryOf(r *store.Run, now clockReading) queuedRun {
 	since := now.elapsedAt(r.Clock, r.Due)
 	if ofWorkflow(r) {
 		since = queuedSince(r.ID, r.Spec, since, now)
@@ -177,9 +177,9 @@ func entryOf(r *store.Run, now instant) queuedRun {
 	}
 }
 
-// pop removes and returns the first run in w, and frees its [runLane] if that is now empty.
+// pop removes and returns the first run in w, and frees its [pendingRunPartition] if that is now empty.
 // key is the run's key if it waited in a keyless lane.
-func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyUsage) {
+func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyLimitUsage) {
 	e = w.pop()
 	if e.loose != 0 {
 		key = b.looseKeys.release(e.loose)
@@ -201,7 +201,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	if r.ID == b.reservation.run {
 		b.reservation = resourceReservation{}
 	}
-	for _, k := range [...]*keyUsage{nil, b.limits.keyOf(r)} {
+	for _, k := range [...]*keyLimitUsage{nil, b.limits.keyOf(r)} {
 		if l := b.lanes[b.laneOf(r, b.limits.queue(r.Spec.Queue), k)]; l != nil {
 			for w := &l.heaps[r.Spec.Priority]; len(w.entries) > 0 && !w.isCurrent(w.head(), st.LiveRun(w.head().id)); {
 				b.pop(w)
@@ -212,7 +212,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 
 // front returns the heap that holds the tier's next run, or nil. It skips runs
 // blocked by a queue, tenant or key limit, and also returns any other unmet condition.
-func (b *readyQueue) front(t *priorityTier, now instant) (*runHeap, gateInput, *gate) {
+func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, preconditionInput, *leasePrecondition) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
 		if own := w.lane.tenant; own.asOf != b.limits.elapsed && b.fair.contested() {
@@ -226,11 +226,11 @@ func (b *readyQueue) front(t *priorityTier, now instant) (*runHeap, gateInput, *
 		}
 		b.limits.block(w, &lk, g)
 	}
-	return nil, gateInput{}, nil
+	return nil, preconditionInput{}, nil
 }
 
 // next returns the time, in ns, until a blocked run may become eligible to start.
-func (b *readyQueue) next(now instant) int64 {
+func (b *readyQueue) next(now clockReading) int64 {
 	b.limits.advance(now.elapsed)
 	wait := int64(time.Hour)
 	for t := range b.index.tiers() {
@@ -257,11 +257,11 @@ func (b *readyQueue) pruneRequirements() {
 	if len(b.index.interned) <= max(2*b.index.internedLeft, maxInterned) {
 		return
 	}
-	wanted := make(map[*requirements]bool)
+	wanted := make(map[*workerRequirements]bool)
 	for at := range b.lanes {
 		wanted[at.requires] = true
 	}
-	maps.DeleteFunc(b.index.interned, func(_ string, n *requirements) bool { return !wanted[n] })
+	maps.DeleteFunc(b.index.interned, func(_ string, n *workerRequirements) bool { return !wanted[n] })
 	if b.index.internedLeft = len(b.index.interned); len(b.index.groups) > maxInterned {
 		b.rankAll()
 	}

@@ -33,7 +33,7 @@ type randomFixture struct {
 	rnd      *rand.Rand
 	sessions []uint64
 	tasks    [][]string // by session
-	running  []dispatch.Grant
+	running  []dispatch.LeaseGrant
 	waiting  []store.RunID
 	wide     int // if 2, workers declare slots and some limits exceed them
 }
@@ -147,7 +147,7 @@ func (c *randomFixture) enqueueSome() {
 }
 
 func (c *randomFixture) completeSome() {
-	var kept []dispatch.Grant
+	var kept []dispatch.LeaseGrant
 	outcomes := []store.Outcome{store.OutcomeSucceeded, store.OutcomeSucceeded, store.OutcomeFailed, store.OutcomeReleased}
 	for _, g := range c.running {
 		if c.rnd.IntN(2) == 0 {

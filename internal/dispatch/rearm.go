@@ -19,7 +19,7 @@ func stepped(offset, seen int64) bool { return offset < seen-stepBack || offset 
 // followClock handles a wall clock step. After a forward step, skipped timers are
 // simply due. After a backward step, undecided ticks are recomputed and it returns
 // true: the caller must then rearm the runs on the wall clock.
-func (a *timerQueue) followClock(e *draftEntry) (back bool) {
+func (a *timerQueue) followClock(e *logEntryBuilder) (back bool) {
 	offset, before := e.wall-e.elapsed, a.offset
 	a.offset = offset
 	if !stepped(offset, before) {
@@ -40,7 +40,7 @@ func (a *timerQueue) followClock(e *draftEntry) (back bool) {
 
 // turnBack rebuilds the wall-clock schedule timers after the clock stepped back,
 // and queues their ticks for recomputation.
-func (a *timerQueue) turnBack(e *draftEntry) {
+func (a *timerQueue) turnBack(e *logEntryBuilder) {
 	a.held = slices.DeleteFunc(a.held, func(h deferredTick) bool { return h.clock == store.Wall })
 	a.wheels[store.Wall].Reset(e.wall)
 
@@ -82,7 +82,7 @@ func (a *timerQueue) mayRecompute() bool {
 
 // recomputeAll proposes a new next tick for each schedule in toRecompute. It leaves
 // due ticks alone, and defers schedules with a command in flight.
-func (a *timerQueue) recomputeAll(e *draftEntry) {
+func (a *timerQueue) recomputeAll(e *logEntryBuilder) {
 	if len(a.toRecompute) == 0 {
 		return
 	}
@@ -125,7 +125,7 @@ func (a *timerQueue) rearmRejected(st *store.State, m *store.Rearm) {
 
 // nextTick returns the next undecided tick, or false if the trigger cannot be
 // evaluated yet.
-func (a *timerQueue) nextTick(e *draftEntry, sc *store.Schedule) (int64, bool) {
+func (a *timerQueue) nextTick(e *logEntryBuilder, sc *store.Schedule) (int64, bool) {
 	if a.triggers.isCustom(sc) {
 		result := a.await(e.st, sc, QueryNext)
 		if result == nil {

@@ -26,7 +26,7 @@ func TestLeases_AreNeverRejected(t *testing.T) {
 				w.batch(store.Command{Kind: store.KindPutQueue, Queue: &q})
 			}
 		}
-		var at []dispatch.Grant // running
+		var at []dispatch.LeaseGrant // running
 		for range 200 {
 			at = append(at, w.take()...)
 			var cmds []store.Command

@@ -15,20 +15,20 @@ import (
 // outlasts the worker's runs, and idles at most half of its capacity.
 type resourceReservation struct {
 	run    store.RunID
-	lane   *runLane // the run's lane; unlike its group, it survives worker changes
-	worker *worker  // nil during the off phase
-	phase  int64    // length of this phase, ns
-	until  int64    // end of this phase, elapsed ns
+	lane   *pendingRunPartition // the run's lane; unlike its group, it survives worker changes
+	worker *workerState         // nil during the off phase
+	phase  int64                // length of this phase, ns
+	until  int64                // end of this phase, elapsed ns
 }
 
 const firstPhase = int64(30 * time.Second)
 
 // updateReservation starts, advances or ends the reservation after a grant pass.
-func (b *readyQueue) updateReservation(now instant) {
+func (b *readyQueue) updateReservation(now clockReading) {
 	if len(b.index.interned) == 0 {
 		return
 	}
-	first, needs, in := leastUrgent, (*gateInput)(nil), (*runLane)(nil)
+	first, needs, in := leastUrgent, (*preconditionInput)(nil), (*pendingRunPartition)(nil)
 	for t := range b.index.tiers() {
 		w, lk, g := b.front(t, now)
 		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.needsResources() {
@@ -58,7 +58,7 @@ func (b *readyQueue) updateReservation(now instant) {
 
 // nearest returns the worker with the smallest resource shortfall, or nil if all
 // are draining.
-func (l *gateInput) nearest() (best *worker) {
+func (l *preconditionInput) nearest() (best *workerState) {
 	least := 0
 	for _, w := range l.group.workers {
 		if w.draining() {
@@ -76,7 +76,7 @@ func (l *gateInput) nearest() (best *worker) {
 }
 
 // excludes reports whether the run would use resources reserved on w.
-func (s *resourceReservation) excludes(w *worker, l *gateInput) bool {
+func (s *resourceReservation) excludes(w *workerState, l *preconditionInput) bool {
 	if s.worker != w || s.lane.group == l.group && slices.Equal(s.lane.at.uses(), l.at.uses()) {
 		return false
 	}

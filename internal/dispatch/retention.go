@@ -6,9 +6,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A pruner enforces the retention limits.
-type pruner struct {
-	keep Retention
+// A historyPruner enforces the retention limits.
+type historyPruner struct {
+	keep RetentionPolicy
 	next int64 // earliest next check, elapsed ns
 	by   int64 // latest next check, elapsed ns
 }
@@ -28,13 +28,13 @@ const (
 	keepDeleted = int64(time.Minute)
 )
 
-func (h *pruner) lead(elapsed int64) {
+func (h *historyPruner) lead(elapsed int64) {
 	h.next = elapsed + pruneEvery
 	h.by = h.next
 }
 
 // due reports whether retention should be checked now, and schedules the next check.
-func (h *pruner) due(elapsed int64) bool {
+func (h *historyPruner) due(elapsed int64) bool {
 	if elapsed < h.next {
 		return false
 	}
@@ -44,7 +44,7 @@ func (h *pruner) due(elapsed int64) bool {
 
 // prune drops history beyond the limits, oldest first. MaxAge is ignored while a
 // clock jump is unconfirmed.
-func (h *pruner) prune(e *draftEntry, doubt bool) {
+func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 	drop := &store.Prune{Segments: h.segmentsOver(e, doubt)}
 	if !doubt {
 		drop.Schedules = h.expiredDeletions(e)
@@ -56,7 +56,7 @@ func (h *pruner) prune(e *draftEntry, doubt bool) {
 
 // segmentsOver returns the segments to drop. A size limit never drops a segment
 // while keeping an older one of the same kind.
-func (h *pruner) segmentsOver(e *draftEntry, doubt bool) (over []store.SegmentKey) {
+func (h *historyPruner) segmentsOver(e *logEntryBuilder, doubt bool) (over []store.SegmentKey) {
 	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}
 	bytes := e.st.HistoryBytes()
 
@@ -99,7 +99,7 @@ func (h *pruner) segmentsOver(e *draftEntry, doubt bool) (over []store.SegmentKe
 }
 
 // expiredDeletions returns the deleted schedules to prune.
-func (h *pruner) expiredDeletions(e *draftEntry) (ids []string) {
+func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 	age := int64(h.keep.MaxAge)
 	gone := e.st.DeletedSchedules()
 	for i, sc := range gone {

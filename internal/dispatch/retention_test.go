@@ -47,7 +47,7 @@ func TestRetention_KeepsNewestRuns(t *testing.T) {
 }
 
 func TestRetention_PinnedStepsDoNotEvictNewRuns(t *testing.T) {
-	w := newFixture(t, 10, func(c *dispatch.Config) { c.Retention = dispatch.Retention{MaxRuns: 3, MaxBytes: 1000} })
+	w := newFixture(t, 10, func(c *dispatch.Config) { c.Retention = dispatch.RetentionPolicy{MaxRuns: 3, MaxBytes: 1000} })
 	w.enqueue(spec(), 0)
 	workflow := w.take()[0]
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
@@ -68,7 +68,7 @@ func TestRetention_PinnedStepsDoNotEvictNewRuns(t *testing.T) {
 func TestRetention_CostIsIndependentOfHistoryLength(t *testing.T) {
 	allocs := func(hours int) float64 {
 		w := newFixture(t, 1, func(c *dispatch.Config) {
-			c.Retention = dispatch.Retention{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
+			c.Retention = dispatch.RetentionPolicy{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
 		for range hours {
 			w.hour(1)
@@ -86,7 +86,7 @@ func TestRetention_CostIsIndependentOfHistoryLength(t *testing.T) {
 func TestRetention_SkipsWorkflowScanBelowLimits(t *testing.T) {
 	allocs := func(workflows int) float64 {
 		w := newFixture(t, 1000, func(c *dispatch.Config) {
-			c.Retention = dispatch.Retention{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
+			c.Retention = dispatch.RetentionPolicy{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
 		w.hour(0)
 		for range workflows {

@@ -13,11 +13,11 @@ const (
 )
 
 // choose returns the best worker with capacity for the run, or nil.
-func (l *gateInput) choose() *worker {
+func (l *preconditionInput) choose() *workerState {
 	if l.queue.Routing == store.RouteByKey && l.key != nil {
 		l.loadLimit = l.group.loadLimit()
 	}
-	var best *worker
+	var best *workerState
 	for _, w := range l.group.workers {
 		if w.accepts(l) && !l.reservation.excludes(w, l) && (best == nil || l.prefers(w, best)) { // ties go to the oldest session
 			best = w
@@ -27,7 +27,7 @@ func (l *gateInput) choose() *worker {
 }
 
 // prefers reports whether w is a better choice than other under the queue's routing.
-func (l *gateInput) prefers(w, other *worker) bool {
+func (l *preconditionInput) prefers(w, other *workerState) bool {
 	if a, b := l.avoids(w), l.avoids(other); a != b {
 		return b
 	}
@@ -55,13 +55,13 @@ func (l *gateInput) prefers(w, other *worker) bool {
 
 // avoids reports whether w is a last resort: it is unhealthy, or could not decode
 // the input.
-func (l *gateInput) avoids(w *worker) bool {
+func (l *preconditionInput) avoids(w *workerState) bool {
 	return w.health < poorHealth || l.avoidSession != 0 && uint32(w.session) == l.avoidSession
 }
 
 // affinity scores a worker for a key by rendezvous hashing, so that adding or
 // removing a worker moves few keys.
-func affinity(key store.KeyID, w *worker) uint64 {
+func affinity(key store.KeyID, w *workerState) uint64 {
 	var h xxhash.Digest
 	h.Reset()
 	for _, part := range [...]string{key.Queue, key.Tenant, key.Key, w.capabilities.Node} {
@@ -84,10 +84,10 @@ func (c *workerGroup) loadLimit() int {
 
 // turn returns a worker's virtual time for round-robin routing; the lowest goes
 // next. A busy worker accumulates no credit.
-func (q *queue) turn(w *worker) float64 { return max(q.turns[w.session], q.last) }
+func (q *queueState) turn(w *workerState) float64 { return max(q.turns[w.session], q.last) }
 
 // advanceTurn advances w's turn by the inverse of its weight.
-func (q *queue) advanceTurn(w *worker) {
+func (q *queueState) advanceTurn(w *workerState) {
 	if q.Routing != store.RouteInTurn && q.Routing != store.RouteWeighted {
 		return
 	}
@@ -111,22 +111,22 @@ func (d *Dispatcher) SetHealth(session uint64, health int) {
 	}
 }
 
-// AttachedWorker is the load and health of an attached worker.
-type AttachedWorker struct {
+// WorkerStatus is the load and health of an attached worker.
+type WorkerStatus struct {
 	Runs   int `json:"runs"`
 	Health int `json:"health"` // percent
 }
 
 // Attached returns the workers that are attached, by session, on the leader; nil elsewhere.
-func (d *Dispatcher) Attached() map[uint64]AttachedWorker {
+func (d *Dispatcher) Attached() map[uint64]WorkerStatus {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.leading {
 		return nil
 	}
-	all := make(map[uint64]AttachedWorker, len(d.tracker.workers))
+	all := make(map[uint64]WorkerStatus, len(d.tracker.workers))
 	for session, w := range d.tracker.workers {
-		all[session] = AttachedWorker{w.held, w.health}
+		all[session] = WorkerStatus{w.held, w.health}
 	}
 	return all
 }

@@ -15,8 +15,8 @@ type AttemptStats struct {
 	Duration          time.Duration // total of the successful attempts
 }
 
-// TaskScores is the result of calling the application's router for one task.
-type TaskScores struct {
+// TaskRoutingScores is the result of calling the application's router for one task.
+type TaskRoutingScores struct {
 	BySession map[uint64]float64 // higher is better
 	Error     string             // why there are no scores, if the router failed
 }
@@ -57,7 +57,7 @@ func (r *leaseTracker) countAttempt(run *store.Run, rep *store.Report) {
 }
 
 // SetScores replaces the router's scores, by task. It takes ownership of the map.
-func (d *Dispatcher) SetScores(scores map[string]TaskScores) {
+func (d *Dispatcher) SetScores(scores map[string]TaskRoutingScores) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.scores = scores
@@ -76,7 +76,7 @@ func (d *Dispatcher) SetScores(scores map[string]TaskScores) {
 
 // score returns the router's score of w for a task. ok is false if there is none or
 // all of w's slots are taken, so that runs never queue up behind a preferred worker.
-func (w *worker) score(task string) (score float64, ok bool) {
+func (w *workerState) score(task string) (score float64, ok bool) {
 	if w.scores == nil || w.held >= w.effectiveSlots {
 		return 0, false
 	}
@@ -86,16 +86,16 @@ func (w *worker) score(task string) (score float64, ok bool) {
 
 // explainRouter appends an open gate that describes the router's effect on the run,
 // if it has any. The other gates must have been evaluated.
-func (d *Dispatcher) explainRouter(all []Gate, l *gateInput) []Gate {
+func (d *Dispatcher) explainRouter(all []PreconditionResult, l *preconditionInput) []PreconditionResult {
 	if l.queue.Routing != store.RouteLeastLoaded {
 		return all
 	}
 	if text := d.scores[l.at.task].Error; text != "" {
-		return append(all, Gate{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterFailed, text)})
+		return append(all, PreconditionResult{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterFailed, text)})
 	}
 	if w := l.worker; w != nil {
 		if _, ok := w.score(l.at.task); ok {
-			return append(all, Gate{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterPrefers, w.capabilities.Node)})
+			return append(all, PreconditionResult{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterPrefers, w.capabilities.Node)})
 		}
 	}
 	return all

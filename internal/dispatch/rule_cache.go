@@ -7,14 +7,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A ruleCache caches compiled triggers. Custom triggers use a [TriggerQuery] instead.
-type ruleCache struct {
+// A triggerCache caches compiled triggers. Custom triggers use a [TriggerQuery] instead.
+type triggerCache struct {
 	cfg   *Config
-	rules map[uint64]compiledRule // by schedule number
+	rules map[uint64]triggerCacheEntry // by schedule number
 }
 
-// A compiledRule is the result of compiling one version of a schedule's trigger.
-type compiledRule struct {
+// A triggerCacheEntry is the result of compiling one version of a schedule's trigger.
+type triggerCacheEntry struct {
 	version uint64
 	rule    CompiledTrigger
 	err     error
@@ -25,19 +25,19 @@ type compiledRule struct {
 const maxRules = 1 << 16
 
 // isCustom reports whether sc's trigger must be evaluated through a query.
-func (t *ruleCache) isCustom(sc *store.Schedule) bool {
+func (t *triggerCache) isCustom(sc *store.Schedule) bool {
 	return t.cfg.Query != nil && sc.Trigger.Kind == store.TriggerCustom
 }
 
 // rule returns the compiled trigger of a schedule.
-func (t *ruleCache) rule(st *store.State, sc *store.Schedule) (CompiledTrigger, error) {
+func (t *triggerCache) rule(st *store.State, sc *store.Schedule) (CompiledTrigger, error) {
 	c, ok := t.rules[sc.Number]
 	if ok && c.version == sc.Version {
 		return c.rule, c.err
 	}
 
 	rule, err := t.cfg.Compile(st, sc)
-	c = compiledRule{sc.Version, rule, err}
+	c = triggerCacheEntry{sc.Version, rule, err}
 	if len(t.rules) >= maxRules && !ok {
 		for other := range t.rules { // evict an arbitrary rule
 			delete(t.rules, other)
@@ -52,14 +52,14 @@ func (t *ruleCache) rule(st *store.State, sc *store.Schedule) (CompiledTrigger, 
 }
 
 // forget evicts a rule, and reports whether it had failed to compile.
-func (t *ruleCache) forget(number uint64) (failed bool) {
+func (t *triggerCache) forget(number uint64) (failed bool) {
 	failed = t.rules[number].err != nil
 	delete(t.rules, number)
 	return failed
 }
 
 // stamp computes a schedule's first tick using the leader's clock and time zone data.
-func (t *ruleCache) stamp(e *draftEntry, put *store.PutSchedule) {
+func (t *triggerCache) stamp(e *logEntryBuilder, put *store.PutSchedule) {
 	if t.isCustom(&put.Schedule) {
 		return // the caller has evaluated it
 	}
@@ -76,13 +76,13 @@ func (t *ruleCache) stamp(e *draftEntry, put *store.PutSchedule) {
 
 // lacksPeriodStart reports whether the schedule's last success cannot mark the start
 // of the next period: a migration left it unknown, or a wrong clock put it in the future.
-func (*ruleCache) lacksPeriodStart(e *draftEntry, sc *store.Schedule) bool {
+func (*triggerCache) lacksPeriodStart(e *logEntryBuilder, sc *store.Schedule) bool {
 	return sc.Done == 0 || sc.Done > e.on(sc.Trigger.TickClock())+releaseAhead
 }
 
 // before returns the tick preceding tick, or 0 if there is none or the trigger is
 // custom. rule may be nil.
-func (t *ruleCache) before(st *store.State, sc *store.Schedule, rule CompiledTrigger, tick int64) int64 {
+func (t *triggerCache) before(st *store.State, sc *store.Schedule, rule CompiledTrigger, tick int64) int64 {
 	switch trigger := &sc.Trigger; {
 	case t.isCustom(sc):
 		return 0
@@ -112,7 +112,7 @@ const (
 //
 // An explicit timeout overrides the result. A manual run needs the default anyway,
 // because the schedule may change in the same log entry.
-func (t *ruleCache) limit(e *draftEntry, sc *store.Schedule, tick int64) int64 {
+func (t *triggerCache) limit(e *logEntryBuilder, sc *store.Schedule, tick int64) int64 {
 	if tick != 0 && sc.Spec.Timeout != 0 && (sc.Canary == nil || sc.Canary.Spec.Timeout != 0) {
 		return 0
 	}
@@ -136,7 +136,7 @@ func (t *ruleCache) limit(e *draftEntry, sc *store.Schedule, tick int64) int64 {
 
 // excluded reports whether a calendar now excludes the tick sc.Next. Calendars
 // changed after the tick was due are ignored.
-func (t *ruleCache) excluded(st *store.State, sc *store.Schedule) bool {
+func (t *triggerCache) excluded(st *store.State, sc *store.Schedule) bool {
 	if st.CalendarsOf(sc) == 0 {
 		return false
 	}

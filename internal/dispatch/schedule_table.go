@@ -2,11 +2,11 @@ package dispatch
 
 // A scheduleTable maps schedule numbers to IDs and armed ticks. Numbers are dense,
 // so pages take half the memory of a plain map. Empty pages are freed.
-type scheduleTable map[uint64]*schedulePage
+type scheduleTable map[uint64]*scheduleTablePage
 
 const pageSize = 256
 
-type schedulePage struct {
+type scheduleTablePage struct {
 	schedules [pageSize]scheduleRow
 	n         int // rows in use
 }
@@ -29,7 +29,7 @@ func (r scheduleTable) set(number uint64, s scheduleRow) {
 		if s == (scheduleRow{}) {
 			return
 		}
-		p = new(schedulePage)
+		p = new(scheduleTablePage)
 		r[number/pageSize] = p
 	}
 	place := &p.schedules[number%pageSize]

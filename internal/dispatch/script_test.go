@@ -137,7 +137,7 @@ func (s *script) report(name string, o store.Outcome) error {
 	if err != nil {
 		return err
 	}
-	s.complete(dispatch.Grant{Run: s.st.LiveRun(id)}, o)
+	s.complete(dispatch.LeaseGrant{Run: s.st.LiveRun(id)}, o)
 	return nil
 }
 

@@ -12,10 +12,10 @@ import (
 // shardCheckInterval is how often (ns) the shards of an unavailable worker are checked.
 const shardCheckInterval = int64(time.Second)
 
-// A shardTracker cancels the pending broadcast shards of lost workers. A shard is
+// A broadcastShardTracker cancels the pending broadcast shards of lost workers. A shard is
 // pinned to one worker session, so it would otherwise wait forever. A running shard
 // first loses its lease like any other run.
-type shardTracker struct {
+type broadcastShardTracker struct {
 	tracker *leaseTracker
 
 	bySession map[uint64]map[store.RunID]bool // unfinished shards
@@ -26,7 +26,7 @@ type shardTracker struct {
 }
 
 // track adds or removes r if it is a shard.
-func (s *shardTracker) track(r *store.Run) {
+func (s *broadcastShardTracker) track(r *store.Run) {
 	session, pinned := runspec.PinnedSession(r.Spec.Labels)
 	switch {
 	case !pinned || r.Spec.Task == store.Locks:
@@ -43,7 +43,7 @@ func (s *shardTracker) track(r *store.Run) {
 
 // lost reports whether a session's worker has stopped accepting runs or has been
 // disconnected for its lease timeout.
-func (s *shardTracker) lost(ses *store.Session, elapsed int64) bool {
+func (s *broadcastShardTracker) lost(ses *store.Session, elapsed int64) bool {
 	if ses.Ended || ses.Stops {
 		return true
 	}
@@ -51,7 +51,7 @@ func (s *shardTracker) lost(ses *store.Session, elapsed int64) bool {
 }
 
 // cancelLost adds a cancel command to e for each pending shard of a lost worker.
-func (s *shardTracker) cancelLost(e *draftEntry) {
+func (s *broadcastShardTracker) cancelLost(e *logEntryBuilder) {
 	if len(s.bySession) == 0 || e.elapsed < s.nextCheck {
 		return
 	}
@@ -83,7 +83,7 @@ func needsWorker(r *store.Run) bool {
 }
 
 // next returns the ns until the next check, capped at sleep.
-func (s *shardTracker) next(now instant, sleep int64) int64 {
+func (s *broadcastShardTracker) next(now clockReading, sleep int64) int64 {
 	for session := range s.bySession {
 		if w := s.tracker.workers[session]; w == nil || w.draining() {
 			return min(sleep, s.nextCheck-now.elapsed)
@@ -108,9 +108,9 @@ func (d *Dispatcher) BroadcastTargets(st *store.State, id store.RunID) []runspec
 	if r == nil || runspec.BroadcastPolicy(r.Spec) == "" {
 		return targets
 	}
-	needs := &requirements{labels: runspec.ReplaceLabel(r.Spec.Labels, runspec.BroadcastLabel), uses: r.Spec.Uses}
+	needs := &workerRequirements{labels: runspec.ReplaceLabel(r.Spec.Labels, runspec.BroadcastLabel), uses: r.Spec.Uses}
 	for ses := range st.Sessions() {
-		w := worker{capabilities: &ses}
+		w := workerState{capabilities: &ses}
 		if ses.Slots > 0 && slices.Contains(ses.Tasks, r.Spec.Task) && w.satisfies(needs) && !d.shards.lost(&ses, now.elapsed) {
 			targets = append(targets, runspec.BroadcastTarget{
 				WorkerID: runspec.WorkerID{Name: ses.Node, Remote: ses.Worker}, Session: ses.ID, Connected: d.tracker.workers[ses.ID] != nil,

@@ -50,7 +50,7 @@ func (a *timerQueue) freed(st *store.State, r *store.Run) {
 }
 
 // start proposes starting a schedule's first queued tick or run, if it is eligible.
-func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
+func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 	if a.waits[number] != due {
 		a.stale-- // it has been decided, or moved
 		return
@@ -91,7 +91,7 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 // startRule returns the trigger that generates a schedule's first range of queued
 // ticks. If there is none, queried reports whether a custom trigger is still being
 // evaluated.
-func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
+func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
 		return tickListTrigger{w.From}, false
@@ -123,7 +123,7 @@ func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule Compiled
 }
 
 // startCommand builds the command that starts the runs for sc.Waiting[0].
-func (a *timerQueue) startCommand(e *draftEntry, rule CompiledTrigger, sc *store.Schedule) *store.StartCommand {
+func (a *timerQueue) startCommand(e *logEntryBuilder, rule CompiledTrigger, sc *store.Schedule) *store.StartCommand {
 	w := sc.Waiting[0]
 	c := &store.StartCommand{Schedule: sc.ID, Wait: w}
 	if w.Kind.OfRun() {

@@ -6,35 +6,35 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Unschedulable identifies runs that no live worker can execute.
-type Unschedulable struct {
+// UnschedulableRuns identifies runs that no live worker can execute.
+type UnschedulableRuns struct {
 	Task string
 	Why  string // the unmet requirement; "" if the handler is missing
 }
 
 // Unschedulable counts the due runs that no live worker can execute. It scans every
 // lane, and is empty on a follower.
-func (d *Dispatcher) Unschedulable() map[Unschedulable]int {
+func (d *Dispatcher) Unschedulable() map[UnschedulableRuns]int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	runs := make(map[Unschedulable]int)
+	runs := make(map[UnschedulableRuns]int)
 	for key, l := range d.ready.lanes {
 		if len(l.group.workers) > 0 {
 			continue
 		}
-		gate, why := (&gateInput{at: key, group: l.group}).lacking()
+		gate, why := (&preconditionInput{at: key, group: l.group}).lacking()
 		if gate == "handler" {
 			why = ""
 		}
 		for c := range l.heaps {
-			runs[Unschedulable{key.task, why}] += len(l.heaps[c].entries)
+			runs[UnschedulableRuns{key.task, why}] += len(l.heaps[c].entries)
 		}
 	}
 	return runs
 }
 
-// ReadyRuns summarizes a queue's due runs.
-type ReadyRuns struct {
+// ReadyRunStats summarizes a queue's due runs.
+type ReadyRunStats struct {
 	Runs   int           `json:"runs"`           // includes canceled runs not yet popped
 	Held   int           `json:"held,omitempty"` // blocked by a limit or pause, so more workers would not help
 	Work   time.Duration `json:"work,omitempty"` // estimated total run time, excluding runs blocked by a rate or key
@@ -50,7 +50,7 @@ type ReadyRuns struct {
 
 // Ready summarizes the due runs by queue, or returns nil on a follower. It scans
 // every lane.
-func (d *Dispatcher) Ready() map[string]ReadyRuns {
+func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	now := d.cfg.now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -58,8 +58,8 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 		return nil
 	}
 
-	ready := make(map[string]ReadyRuns)
-	open := make(map[*queue]*spareCapacity)
+	ready := make(map[string]ReadyRunStats)
+	open := make(map[*queueState]*spareCapacity)
 	for _, l := range d.ready.lanes {
 		l.addDemand(now.elapsed, d.limits.slots, open)
 	}
@@ -109,7 +109,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 }
 
 // heldBy names the limit that blocks the first run in w, or returns "worker" if none does.
-func (b *readyQueue) heldBy(w *runHeap, now instant) string {
+func (b *readyQueue) heldBy(w *runHeap, now clockReading) string {
 	l := b.headInput(w, now)
 	for i := range gates {
 		if gates[i].name == "due" { // the remaining gates concern workers
@@ -128,14 +128,14 @@ const demandAhead = int64(time.Minute)
 
 // spareCapacity is the unused concurrency and rate budget of a queue or tenant.
 type spareCapacity struct {
-	permits int            // free permits, capped at starts
-	starts  int            // rate limit units within demandAhead
-	demand  int            // units that pending runs need
-	active  int            // runs that MaxActive still admits
-	taken   map[*queue]int // permits assigned, by queue; see startable
+	permits int                 // free permits, capped at starts
+	starts  int                 // rate limit units within demandAhead
+	demand  int                 // units that pending runs need
+	active  int                 // runs that MaxActive still admits
+	taken   map[*queueState]int // permits assigned, by queue; see startable
 }
 
-func (q *queue) headroom(elapsed int64, slots uint64) *spareCapacity {
+func (q *queueState) headroom(elapsed int64, slots uint64) *spareCapacity {
 	end := elapsed + demandAhead
 	limit := q.Rate.RoomUntil(q.next, elapsed, end)
 	switch {
@@ -145,7 +145,7 @@ func (q *queue) headroom(elapsed int64, slots uint64) *spareCapacity {
 		limit = min(limit, 1)
 	}
 	places := freePermits(q.Limit, q.executing(slots)+int(q.permits[store.PlaceResuming]))
-	return &spareCapacity{permits: min(places, limit), starts: limit, active: q.active.free(q.MaxActive), taken: make(map[*queue]int)}
+	return &spareCapacity{permits: min(places, limit), starts: limit, active: q.active.free(q.MaxActive), taken: make(map[*queueState]int)}
 }
 
 // fraction returns the share of the pending runs that the rate limit allows to start.
@@ -154,10 +154,12 @@ func (o *spareCapacity) fraction() float64 {
 }
 
 // queues returns the limits that apply to the runs: their queue's and their tenant's.
-func (l *runLane) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
+func (l *pendingRunPartition) queues() [2]*queueState {
+	return [2]*queueState{l.queue, &l.tenant.queueState}
+}
 
 // demand returns how many of the runs could start within demandAhead under per-key limits.
-func (l *runLane) demand(elapsed int64) (n int) {
+func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
 	}
@@ -174,7 +176,7 @@ func (l *runLane) demand(elapsed int64) (n int) {
 }
 
 // cost estimates the units of rate that each run needs, from the first runs.
-func (l *runLane) cost(rate store.Rate) int {
+func (l *pendingRunPartition) cost(rate store.Rate) int {
 	units := 1
 	for c := range l.heaps {
 		if w := &l.heaps[c]; rate.N > 0 && len(w.entries) > 0 {
@@ -185,12 +187,12 @@ func (l *runLane) cost(rate store.Rate) int {
 }
 
 // runsFor estimates how many runs can start with the given units of rate.
-func (l *runLane) runsFor(rate store.Rate, units int) int {
+func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 	return max(units/l.cost(rate), min(units, 1))
 }
 
 // addDemand counts the lane's runs as demand on its queue and tenant.
-func (l *runLane) addDemand(elapsed int64, slots uint64, open map[*queue]*spareCapacity) {
+func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*queueState]*spareCapacity) {
 	none := false
 	for _, q := range l.queues() {
 		if open[q] == nil {
@@ -203,15 +205,15 @@ func (l *runLane) addDemand(elapsed int64, slots uint64, open map[*queue]*spareC
 	}
 	n := l.demand(elapsed)
 	open[l.queue].demand += n * l.cost(l.queue.Rate)
-	open[&l.tenant.queue].demand += n
+	open[&l.tenant.queueState].demand += n
 }
 
 // startable returns how many of the lane's runs could start immediately given
 // enough workers, and how many within demandAhead. Rate budget is split
 // proportionally, and a tenant's permits count in each of its queues, so the totals
 // do not depend on lane order.
-func (l *runLane) startable(elapsed int64, open map[*queue]*spareCapacity) (at int, follow float64) {
-	own, tenant := open[l.queue], open[&l.tenant.queue]
+func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spareCapacity) (at int, follow float64) {
+	own, tenant := open[l.queue], open[&l.tenant.queueState]
 	if own.permits == 0 || tenant.permits == 0 {
 		return 0, 0
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // newSteps makes the command that adds steps to the run of a grant.
-func (w *fixture) newSteps(g dispatch.Grant, steps ...store.NewStep) store.Command {
+func (w *fixture) newSteps(g dispatch.LeaseGrant, steps ...store.NewStep) store.Command {
 	add := &store.AddSteps{Run: g.Run.ID, Fence: g.Run.Fence, Specs: [][]byte{spec().Encode()}, Steps: steps}
 	if had := w.st.LiveRun(g.Run.ID).Steps(); had != nil {
 		add.Before = had.Added
@@ -27,7 +27,7 @@ func (w *fixture) newStep(name string, needs ...store.NewStep) store.NewStep {
 }
 
 // succeeded makes the command that reports the success of grants.
-func (w *fixture) succeeded(follow store.RunID, grants ...dispatch.Grant) store.Command {
+func (w *fixture) succeeded(follow store.RunID, grants ...dispatch.LeaseGrant) store.Command {
 	c := &store.Complete{Session: w.session}
 	for _, g := range grants {
 		c.Reports = append(c.Reports, store.Report{Run: g.Run.ID, Fence: g.Run.Fence, Outcome: store.OutcomeSucceeded, Follow: follow})

@@ -57,7 +57,7 @@ func (a *timerQueue) disarm(number uint64) {
 }
 
 // tick handles a fired tick timer.
-func (a *timerQueue) tick(e *draftEntry, number uint64, due int64) {
+func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 	if a.schedules.armed(number) != due {
 		a.stale-- // the tick was decided or moved
 		return
@@ -77,7 +77,7 @@ func (a *timerQueue) tick(e *draftEntry, number uint64, due int64) {
 }
 
 // decideHeld processes the deferred ticks that are now due.
-func (a *timerQueue) decideHeld(e *draftEntry) {
+func (a *timerQueue) decideHeld(e *logEntryBuilder) {
 	left := a.held[:0]
 	for _, h := range a.held {
 		if h.due > e.on(h.clock) {
@@ -93,7 +93,7 @@ func (a *timerQueue) decideHeld(e *draftEntry) {
 }
 
 // decideTick adds a command to e that runs or skips each of sc's due ticks.
-func (a *timerQueue) decideTick(e *draftEntry, sc *store.Schedule) {
+func (a *timerQueue) decideTick(e *logEntryBuilder, sc *store.Schedule) {
 	if a.triggers.isCustom(sc) {
 		a.decideCustom(e, sc)
 		return
@@ -105,7 +105,7 @@ func (a *timerQueue) decideTick(e *draftEntry, sc *store.Schedule) {
 
 // decideCustom is decideTick for a custom trigger. It does nothing until the result
 // arrives.
-func (a *timerQueue) decideCustom(e *draftEntry, sc *store.Schedule) {
+func (a *timerQueue) decideCustom(e *logEntryBuilder, sc *store.Schedule) {
 	result := a.await(e.st, sc, QueryTick)
 	queried := a.queries.get(sc.Number, QueryTick)
 	if result != nil {
@@ -128,7 +128,7 @@ func (a *timerQueue) decideCustom(e *draftEntry, sc *store.Schedule) {
 		}
 		a.propose(e, sc, &t)
 	default:
-		a.decideBy(e, twoTickTrigger{sc.Next, result.Next}, sc)
+		a.decideBy(e, precomputedTrigger{sc.Next, result.Next}, sc)
 	}
 }
 
@@ -147,7 +147,7 @@ func blameTrigger(t *store.TickCommand) {
 }
 
 // decideBy implements decideTick for an already compiled trigger.
-func (a *timerQueue) decideBy(e *draftEntry, rule CompiledTrigger, sc *store.Schedule) {
+func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *store.Schedule) {
 	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.triggers.excluded(e.st, sc))
 	if t != nil {
 		a.propose(e, sc, t)
@@ -161,7 +161,7 @@ func (a *timerQueue) decideBy(e *draftEntry, rule CompiledTrigger, sc *store.Sch
 }
 
 // propose fills in a tick command's run ID and timeout, and adds it to e.
-func (a *timerQueue) propose(e *draftEntry, sc *store.Schedule, t *store.TickCommand) {
+func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.TickCommand) {
 	e.decisions++
 	a.schedules.arm(sc.Number, deciding)
 
@@ -175,7 +175,7 @@ func (a *timerQueue) propose(e *draftEntry, sc *store.Schedule, t *store.TickCom
 	e.add(store.Command{Kind: store.KindTick, Tick: t})
 
 	if t.Nominal != 0 && !sc.Contended() {
-		e.fresh = append(e.fresh, draftRun{t.Run, sc.Spec, sc.Spec.KeyID(sc.Spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
+		e.fresh = append(e.fresh, uncommittedRun{t.Run, sc.Spec, sc.Spec.KeyID(sc.Spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
 	}
 }
 

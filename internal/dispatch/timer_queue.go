@@ -20,7 +20,7 @@ type timerQueue struct {
 	cfg   *Config
 	ready *readyQueue // receives runs that become due
 
-	wheels   [2]*engine.Wheel[timer]       // by store.Clock
+	wheels   [2]*engine.Wheel[timerEntry]  // by store.Clock
 	stale    int                           // approximate number of stale timers
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
@@ -29,17 +29,17 @@ type timerQueue struct {
 	overQuota   map[uint64]BlockedTick // by schedule number; a subset of waits
 	held        []deferredTick         // ticks that must not be decided early
 	toRecompute []uint64               // schedule numbers whose next tick must be recomputed
-	triggers    ruleCache
-	queries     queryTracker
+	triggers    triggerCache
+	queries     triggerQueryTracker
 
-	leap   *store.Leap // unconfirmed jump of the elapsed clock, if any
-	hold   *clockHold  // nil unless runs are waiting for clock synchronization
-	offset int64       // wall - elapsed, as last seen
+	leap   *store.Leap     // unconfirmed jump of the elapsed clock, if any
+	hold   *clockJumpDelay // nil unless runs are waiting for clock synchronization
+	offset int64           // wall - elapsed, as last seen
 }
 
-// A timer refers to a run, or to a schedule whose number is stored in the first
+// A timerEntry refers to a run, or to a schedule whose number is stored in the first
 // eight bytes of id.
-type timer struct {
+type timerEntry struct {
 	id   store.RunID
 	kind timerKind
 }
@@ -53,13 +53,13 @@ const (
 	startDue
 )
 
-func scheduleTimer(number uint64, kind timerKind) timer {
-	t := timer{kind: kind}
+func scheduleTimer(number uint64, kind timerKind) timerEntry {
+	t := timerEntry{kind: kind}
 	binary.BigEndian.PutUint64(t.id[:], number)
 	return t
 }
 
-func (t timer) schedule() uint64 { return binary.BigEndian.Uint64(t.id[:]) }
+func (t timerEntry) schedule() uint64 { return binary.BigEndian.Uint64(t.id[:]) }
 
 // When the earliest timer is releaseAhead-gather away, everything due within
 // releaseAhead is released. Nearby timers thus share a log entry (ns).
@@ -75,22 +75,22 @@ func (a *timerQueue) reset() {
 		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
 		overQuota: make(map[uint64]BlockedTick),
-		triggers:  ruleCache{cfg: a.cfg, rules: make(map[uint64]compiledRule)},
-		queries:   queryTracker{cfg: a.cfg, pending: make(map[queryKey]*pendingQuery), retryAt: math.MaxInt64},
+		triggers:  triggerCache{cfg: a.cfg, rules: make(map[uint64]triggerCacheEntry)},
+		queries:   triggerQueryTracker{cfg: a.cfg, pending: make(map[triggerQueryKey]*pendingTriggerQuery), retryAt: math.MaxInt64},
 	}
 }
 
 // lead creates the timing wheels at the start of a leader term.
-func (a *timerQueue) lead(st *store.State, now instant) {
-	a.leap, a.hold = st.Meta().Leap, newClockHold(st.Meta(), now)
+func (a *timerQueue) lead(st *store.State, now clockReading) {
+	a.leap, a.hold = st.Meta().Leap, newClockJumpDelay(st.Meta(), now)
 	// Start from the stored offset to detect clock steps between terms.
 	a.offset = st.Meta().Wall - st.Meta().Elapsed
-	a.wheels[store.Elapsed] = engine.New[timer](now.elapsed)
-	a.wheels[store.Wall] = engine.New[timer](now.wall)
+	a.wheels[store.Elapsed] = engine.New[timerEntry](now.elapsed)
+	a.wheels[store.Wall] = engine.New[timerEntry](now.wall)
 }
 
 // next returns the ns until the next timer, held tick or query retry, capped at sleep.
-func (a *timerQueue) next(now instant, sleep int64) int64 {
+func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	for clock, wheel := range a.wheels {
 		if t, ok := wheel.Next(); ok {
 			sleep = min(sleep, t-releaseAhead+gather-now.on(store.Clock(clock)))
@@ -105,7 +105,7 @@ func (a *timerQueue) next(now instant, sleep int64) int64 {
 	return min(sleep, a.queries.retryAt-now.elapsed)
 }
 
-// inDoubt reports whether r's expiry or, during a [clockHold], its due time
+// inDoubt reports whether r's expiry or, during a [clockJumpDelay], its due time
 // depends on an unconfirmed clock jump. Such a run is not leased, and is rearmed
 // once the jump is resolved or the hold ends.
 func (a *timerQueue) inDoubt(r *store.Run) bool {
@@ -113,7 +113,7 @@ func (a *timerQueue) inDoubt(r *store.Run) bool {
 }
 
 // arm sets the timers of a pending run, or adds it to the ready queue if it is due.
-func (a *timerQueue) arm(st *store.State, r *store.Run, now instant) {
+func (a *timerQueue) arm(st *store.State, r *store.Run, now clockReading) {
 	if a.inDoubt(r) {
 		return
 	}
@@ -124,7 +124,7 @@ func (a *timerQueue) arm(st *store.State, r *store.Run, now instant) {
 	case r.Due-now.on(r.Clock) <= releaseAhead:
 		a.ready.push(r, now)
 	default:
-		a.wheels[r.Clock].Set(r.Due, timer{r.ID, runDue})
+		a.wheels[r.Clock].Set(r.Due, timerEntry{r.ID, runDue})
 	}
 
 	a.watch(r)
@@ -132,7 +132,7 @@ func (a *timerQueue) arm(st *store.State, r *store.Run, now instant) {
 
 // resumed rearms a resumed run and its steps, which were dropped from the ready
 // queue if they became due during the pause.
-func (a *timerQueue) resumed(st *store.State, id store.RunID, now instant) {
+func (a *timerQueue) resumed(st *store.State, id store.RunID, now clockReading) {
 	for r := range st.Tree(id) {
 		if r.State == store.Scheduled {
 			a.arm(st, r, now)
@@ -145,7 +145,7 @@ func (a *timerQueue) watch(r *store.Run) {
 	a.unwatch(r)
 	if at := r.Deadline(); at != 0 {
 		at = min(at, math.MaxInt64-releaseAhead) + releaseAhead // never expire early
-		a.expiries[r.ID] = a.wheels[store.Elapsed].Set(at, timer{r.ID, runExpires})
+		a.expiries[r.ID] = a.wheels[store.Elapsed].Set(at, timerEntry{r.ID, runExpires})
 	}
 }
 
@@ -169,7 +169,7 @@ func (a *timerQueue) needsCompaction(live int) bool {
 }
 
 // clear drops all timers.
-func (a *timerQueue) clear(now instant) {
+func (a *timerQueue) clear(now clockReading) {
 	a.stale = 0
 	a.wheels[store.Elapsed].Reset(now.elapsed)
 	a.wheels[store.Wall].Reset(now.wall)
@@ -179,15 +179,15 @@ func (a *timerQueue) clear(now instant) {
 	clear(a.overQuota)
 }
 
-// A startTimer is a fired timer for a schedule's pending starts.
-type startTimer struct {
+// A scheduleStartTimer is a fired timer for a schedule's pending starts.
+type scheduleStartTimer struct {
 	number uint64
 	due    int64
 }
 
 // decide adds commands for due ticks, pending starts and expired runs to the entry,
 // and moves due runs to the ready queue.
-func (a *timerQueue) decide(e *draftEntry) {
+func (a *timerQueue) decide(e *logEntryBuilder) {
 	starts, expired := a.popTimers(e)
 	a.decideHeld(e)
 
@@ -201,7 +201,7 @@ func (a *timerQueue) decide(e *draftEntry) {
 }
 
 // popTimers pops the timers that are due within releaseAhead.
-func (a *timerQueue) popTimers(e *draftEntry) (starts []startTimer, expired []store.RunID) {
+func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []scheduleStartTimer, expired []store.RunID) {
 	expiredBytes := 0
 	for clock, wheel := range a.wheels {
 		// Decide early, so the lease is durable and at the worker by the due time.
@@ -224,7 +224,7 @@ func (a *timerQueue) popTimers(e *draftEntry) (starts []startTimer, expired []st
 			case tickDue:
 				a.tick(e, t.schedule(), due)
 			case startDue:
-				starts = append(starts, startTimer{t.schedule(), due})
+				starts = append(starts, scheduleStartTimer{t.schedule(), due})
 			}
 		}
 	}
@@ -232,13 +232,13 @@ func (a *timerQueue) popTimers(e *draftEntry) (starts []startTimer, expired []st
 }
 
 // runIsDue moves a run to the ready queue unless its timer is stale.
-func (a *timerQueue) runIsDue(e *draftEntry, id store.RunID, clock store.Clock, due int64) {
+func (a *timerQueue) runIsDue(e *logEntryBuilder, id store.RunID, clock store.Clock, due int64) {
 	r := e.st.LiveRun(id)
 	if r == nil || r.State != store.Scheduled || r.Clock != clock || r.Due != due {
 		a.stale--
 		return
 	}
-	a.ready.push(r, e.instant)
+	a.ready.push(r, e.clockReading)
 }
 
 // scheduleSet rearms a schedule that was updated or advanced to its next tick.

@@ -6,32 +6,34 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A blocker excludes runs from dispatch while a limit, pause or due time prevents
+// A blockingCondition excludes runs from dispatch while a limit, pause or due time prevents
 // them from starting.
-type blocker interface {
+type blockingCondition interface {
 	block(w *runHeap)
 	unblock()
 }
 
-// usage counts the permits and rate budget used by a queue or key. A lease counts
+// limitUsage counts the permits and rate budget used by a queue or key. A lease counts
 // from the moment it is proposed.
-type usage struct {
+type limitUsage struct {
 	permits [store.PlaceResuming + 1]int32 // leases by permit state
 	lanes   int32
 	next    int64 // see [store.Rate.Opens]
 
-	active   activeCount
-	reserved *rateReservation // usually nil
+	active   activeRunCount
+	reserved *rateLimitReservation // usually nil
 }
 
 // full reports whether the concurrency limit is reached, counting handlers that are
 // waiting to resume.
-func (u *usage) full(limit uint32) bool {
+func (u *limitUsage) full(limit uint32) bool {
 	return limit > 0 && u.busy() >= int(limit)
 }
 
 // busy returns the number of leases that hold or are reacquiring a permit.
-func (u *usage) busy() int { return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming]) }
+func (u *limitUsage) busy() int {
+	return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])
+}
 
 // freePermits returns the number of unused permits; a limit of 0 is unlimited.
 func freePermits(limit uint32, busy int) int {
@@ -44,44 +46,44 @@ func freePermits(limit uint32, busy int) int {
 // limitExceedsSlots reports whether the queue's concurrency limit is at least the
 // total number of worker slots, so that workers may prefetch its runs. It is false
 // while a Critical run is pending, which prefetching would starve.
-func (q *queue) limitExceedsSlots(l *gateInput) bool {
+func (q *queueState) limitExceedsSlots(l *preconditionInput) bool {
 	return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
 }
 
 // executing estimates the number of running handlers, excluding prefetched runs.
-func (q *queue) executing(slots uint64) int {
+func (q *queueState) executing(slots uint64) int {
 	return int(min(uint64(q.permits[store.PlaceHeld]), slots+uint64(q.critical)))
 }
 
-func (u *usage) unused() bool { return u.lanes == 0 && u.permits == [len(u.permits)]int32{} }
+func (u *limitUsage) unused() bool { return u.lanes == 0 && u.permits == [len(u.permits)]int32{} }
 
-// queue is the configuration and usage of a queue, as seen by the gates.
-type queue struct {
+// queueState is the configuration and usage of a queue, as seen by the gates.
+type queueState struct {
 	store.Queue
-	usage
-	breaker
+	limitUsage
+	circuitBreaker
 	critical int // leases of class Critical
 	urgent   int // pending Critical runs
 	behind   int // see [store.AdmissionCounts]
-	groups   []*queueGroup
+	groups   []*queueReadyRuns
 
-	turns map[uint64]float64 // see [queue.turn]; by session
+	turns map[uint64]float64 // see [queueState.turn]; by session
 	last  float64            // turn of the most recently chosen worker
 }
 
 // mayBlock reports whether the queue has any setting that can block runs.
-func (q *queue) mayBlock() bool {
+func (q *queueState) mayBlock() bool {
 	return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 || q.MaxActive > 0
 }
 
 // idle reports whether the queue's state can be dropped.
-func (q *queue) idle() bool {
+func (q *queueState) idle() bool {
 	return !q.mayBlock() && !q.Keyed() && !q.Ordered && q.Routing == "" && q.unused()
 }
 
 // group returns the container for the queue's runs in a priority tier, creating it
 // if needed.
-func (q *queue) group(t *priorityTier, activates bool) *queueGroup {
+func (q *queueState) group(t *priorityTier, activates bool) *queueReadyRuns {
 	for _, g := range q.groups {
 		if g.tier == t && g.activates == activates {
 			return g
@@ -94,39 +96,39 @@ func (q *queue) group(t *priorityTier, activates bool) *queueGroup {
 }
 
 // block suspends dispatch of the queue's runs that have the same priority as w.
-func (q *queue) block(w *runHeap) { w.share.group.block(true) }
+func (q *queueState) block(w *runHeap) { w.share.group.block(true) }
 
-func (q *queue) unblock() {
+func (q *queueState) unblock() {
 	for _, g := range q.groups {
 		g.block(false)
 	}
 }
 
-// keyUsage is the usage of one key in a queue with per-key limits. There may be one per
+// keyLimitUsage is the usage of one key in a queue with per-key limits. There may be one per
 // run, so keep it small.
-type keyUsage struct {
-	usage
-	loose  int32     // runs waiting in keyless lanes; see [queue.laneKeyFor]
-	handle keyHandle // valid while loose > 0
+type keyLimitUsage struct {
+	limitUsage
+	loose  int32         // runs waiting in keyless lanes; see [queueState.laneKeyFor]
+	handle internedKeyID // valid while loose > 0
 	store.Keyed
 	last  store.RunID // the last run that was leased
 	heaps []*runHeap  // blocked by this key
 
-	breaker *keyBreaker // nil unless the queue has a KeyBreaker
+	breaker *keyCircuitBreaker // nil unless the queue has a KeyBreaker
 }
 
 // idle reports whether the key's state can be dropped.
-func (k *keyUsage) idle(elapsed int64) bool {
+func (k *keyLimitUsage) idle(elapsed int64) bool {
 	return k.unused() && k.loose == 0 && k.next <= elapsed && k.active.total() == 0 && k.breaker.idle(elapsed)
 }
 
-func (k *keyUsage) block(w *runHeap) {
+func (k *keyLimitUsage) block(w *runHeap) {
 	w.blockedBy = k
 	k.heaps = append(k.heaps, w)
 	w.reposition()
 }
 
-func (k *keyUsage) unblock() {
+func (k *keyLimitUsage) unblock() {
 	lines := k.heaps
 	k.heaps = nil
 	for _, w := range lines {
@@ -136,9 +138,9 @@ func (k *keyUsage) unblock() {
 }
 
 // laneKeyFor returns k if that key's limits may block its runs, which then need a
-// [runLane] of their own. Otherwise it returns nil and the runs share one, so that
+// [pendingRunPartition] of their own. Otherwise it returns nil and the runs share one, so that
 // many keys with a run or two each cost almost nothing.
-func (q *queue) laneKeyFor(k *keyUsage, elapsed int64) *keyUsage {
+func (q *queueState) laneKeyFor(k *keyLimitUsage, elapsed int64) *keyLimitUsage {
 	if k == nil || !lanePerKey(&q.Queue) && k.lanes == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
 		return nil
 	}
@@ -150,7 +152,7 @@ func (q *queue) laneKeyFor(k *keyUsage, elapsed int64) *keyUsage {
 const maxLooseWithBreaker = 16
 
 // keyCapacity estimates how many runs of k can start before its limits block one.
-func (q *queue) keyCapacity(k *keyUsage, elapsed int64) int {
+func (q *queueState) keyCapacity(k *keyLimitUsage, elapsed int64) int {
 	n := min(freePermits(q.KeyLimit, k.busy()), k.active.free(q.KeyMaxActive), q.KeyRate.Room(k.next, elapsed))
 	switch {
 	case q.KeyBreaker.Min == 0:

@@ -11,8 +11,8 @@ const maxEarly = 16384
 // runs fail without having started.
 const lastAttemptDivisor = 2
 
-// worker is an attached worker and its load.
-type worker struct {
+// workerState is an attached worker and its load.
+type workerState struct {
 	Worker
 	session        uint64
 	tasks          map[string]bool
@@ -36,7 +36,7 @@ type worker struct {
 }
 
 // expireEarly makes prefetched runs count toward the worker's capacity once they are due.
-func (w *worker) expireEarly(elapsed int64) {
+func (w *workerState) expireEarly(elapsed int64) {
 	n := 0
 	for _, due := range w.early {
 		if due > elapsed {
@@ -48,10 +48,10 @@ func (w *worker) expireEarly(elapsed int64) {
 }
 
 // draining reports whether the worker accepts no more runs.
-func (w *worker) draining() bool { return w.retired || w.capacity == 0 }
+func (w *workerState) draining() bool { return w.retired || w.capacity == 0 }
 
 // accepts reports whether the worker has capacity for the run.
-func (w *worker) accepts(l *gateInput) bool {
+func (w *workerState) accepts(l *preconditionInput) bool {
 	if l.at.task == store.Locks { // locks use no slot
 		return !w.draining()
 	}

@@ -18,16 +18,16 @@ import (
 type workerIndex struct {
 	canaries *canaryTracker
 
-	workers      []*worker // sorted by session
-	workerSlots  int       // total
+	workers      []*workerState // sorted by session
+	workerSlots  int            // total
 	groups       []*workerGroup
 	groupOf      map[string]*workerGroup // by task, for runs without requirements
-	interned     map[string]*requirements
+	interned     map[string]*workerRequirements
 	internedLeft int // size after the last pruneRequirements
 }
 
-func (x *workerIndex) setWorkers(workers map[uint64]*worker) {
-	x.workers = slices.SortedFunc(maps.Values(workers), func(v, w *worker) int { return cmp.Compare(v.session, w.session) })
+func (x *workerIndex) setWorkers(workers map[uint64]*workerState) {
+	x.workers = slices.SortedFunc(maps.Values(workers), func(v, w *workerState) int { return cmp.Compare(v.session, w.session) })
 	x.workerSlots = 0
 	for _, w := range x.workers {
 		x.workerSlots += w.slots
@@ -42,7 +42,7 @@ func (x *workerIndex) resetGroups() {
 }
 
 // group returns the workers eligible for a task with the given requirements.
-func (x *workerIndex) group(task string, n *requirements) *workerGroup {
+func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	known := x.groupOf
 	if n != nil {
 		known = n.groupOf
@@ -92,7 +92,7 @@ func (x *workerIndex) tiers() iter.Seq[*priorityTier] {
 // eligible returns the workers that can execute a task with the given requirements.
 // byRelease also requires the matching release and excludes draining workers, which
 // may take hours to stop.
-func (x *workerIndex) eligible(task string, n *requirements, byRelease bool) (workers []*worker) {
+func (x *workerIndex) eligible(task string, n *workerRequirements, byRelease bool) (workers []*workerState) {
 	c := x.canaries.byTask[task]
 	byRelease = byRelease && c != nil && n != nil && n.release != anyRelease
 	for _, w := range x.workers {
@@ -107,15 +107,15 @@ func (x *workerIndex) eligible(task string, n *requirements, byRelease bool) (wo
 // runs waiting for them. Runs with the same eligible workers and [sizeClass]
 // share a group. Groups are rebuilt when a worker attaches or detaches.
 type workerGroup struct {
-	workers   []*worker   // by session
-	sizeClass []store.Use // nil if the runs need only a slot
-	locks     bool        // lock runs need no slot, so they must not queue behind runs that do
-	aging     []*agingGroup
+	workers   []*workerState // by session
+	sizeClass []store.Use    // nil if the runs need only a slot
+	locks     bool           // lock runs need no slot, so they must not queue behind runs that do
+	aging     []*priorityAgingGroup
 }
 
-// An agingGroup holds runs whose priority ages at the same rate, so their order
+// A priorityAgingGroup holds runs whose priority ages at the same rate, so their order
 // never changes.
-type agingGroup struct {
+type priorityAgingGroup struct {
 	within int64 // [store.Spec.Within]
 	tiers  [store.NumPriorities][numPrefetchPolicies]priorityTier
 }
@@ -126,24 +126,24 @@ func (c *workerGroup) tier(w *runHeap) *priorityTier {
 			return &l.tiers[w.class][w.prefetch()]
 		}
 	}
-	l := &agingGroup{within: w.lane.at.within}
+	l := &priorityAgingGroup{within: w.lane.at.within}
 	c.aging = append(c.aging, l)
 	return &l.tiers[w.class][w.prefetch()]
 }
 
-// requirements are the labels and resources that runs need from a worker. Values
+// workerRequirements are the labels and resources that runs need from a worker. Values
 // are interned, and nil means none. They determine the [workerGroup].
-type requirements struct {
+type workerRequirements struct {
 	labels  []store.Pair
 	uses    []store.Use
-	release releaseChannel          // see [Canary]
+	release releaseChannel          // see [CanaryRollout]
 	groupOf map[string]*workerGroup // by task
 
 	index *workerIndex
 }
 
 // requirementsOf returns the interned requirements of a run.
-func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *requirements {
+func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *workerRequirements {
 	of := x.canaries.releaseOf(spec, id)
 	if len(spec.Labels)+len(spec.Uses) == 0 && of == anyRelease {
 		return nil
@@ -158,7 +158,7 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *requirem
 	}
 	n := x.interned[string(name)]
 	if n == nil {
-		n = &requirements{labels: spec.Labels, uses: spec.Uses, release: of, groupOf: make(map[string]*workerGroup), index: x}
+		n = &workerRequirements{labels: spec.Labels, uses: spec.Uses, release: of, groupOf: make(map[string]*workerGroup), index: x}
 		x.interned[string(name)] = n
 	}
 	return n
@@ -183,12 +183,12 @@ func sizeClass(uses []store.Use) []store.Use {
 }
 
 // satisfies reports whether w, when idle, meets the requirements.
-func (w *worker) satisfies(n *requirements) bool {
+func (w *workerState) satisfies(n *workerRequirements) bool {
 	return n == nil || w.capabilities.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.capabilities.Has(u.Name) < int(u.N) })
 }
 
 // hasFree reports whether w has the given resources available.
-func (w *worker) hasFree(uses []store.Use) bool {
+func (w *workerState) hasFree(uses []store.Use) bool {
 	for _, u := range uses {
 		if w.used[u.Name]+int(u.N) > w.capabilities.Has(u.Name) {
 			return false
@@ -198,7 +198,7 @@ func (w *worker) hasFree(uses []store.Use) bool {
 }
 
 // count adds n (+1 or -1) times the lease's slot and resources to w.
-func (w *worker) count(l *lease, n int) {
+func (w *workerState) count(l *leaseState, n int) {
 	w.held += n
 	w.loadedBytes += n * int(l.loadedBytes)
 	for _, u := range l.uses {
@@ -211,11 +211,11 @@ func (w *worker) count(l *lease, n int) {
 
 // lacking returns the name and description of the requirement that no worker meets,
 // or empty strings if a worker is eligible.
-func (l *gateInput) lacking() (gate, what string) {
+func (l *preconditionInput) lacking() (gate, what string) {
 	if len(l.group.workers) > 0 {
 		return "", ""
 	}
-	n, able, labeled := l.at.requires, 0, []*worker(nil)
+	n, able, labeled := l.at.requires, 0, []*workerState(nil)
 	if n != nil {
 		for _, w := range n.index.workers {
 			if !w.tasks[l.at.task] {
@@ -248,11 +248,11 @@ func (l *gateInput) lacking() (gate, what string) {
 }
 
 // unmatchedReason explains why no worker of the task has the required labels.
-func (n *requirements) unmatchedReason(task string) string {
+func (n *workerRequirements) unmatchedReason(task string) string {
 	if _, pinned := runspec.PinnedSession(n.labels); pinned {
 		return message.ShardWorkerUnreachable
 	}
-	own := &requirements{labels: runspec.ReplaceLabel(n.labels, runspec.BroadcastLabel)}
+	own := &workerRequirements{labels: runspec.ReplaceLabel(n.labels, runspec.BroadcastLabel)}
 	if len(n.index.eligible(task, own, false)) > 0 {
 		return message.NoBroadcastSupport
 	}
@@ -261,8 +261,8 @@ func (n *requirements) unmatchedReason(task string) string {
 
 // lacks returns a predicate that reports whether no worker meets the named
 // requirement: "handler", "labels" or "resources".
-func lacks(gate string) func(*gateInput) bool {
-	return func(l *gateInput) bool {
+func lacks(gate string) func(*preconditionInput) bool {
+	return func(l *preconditionInput) bool {
 		if len(l.group.workers) > 0 { // nearly always
 			return false
 		}
@@ -271,13 +271,13 @@ func lacks(gate string) func(*gateInput) bool {
 	}
 }
 
-func lackingReason(l *gateInput) string {
+func lackingReason(l *preconditionInput) string {
 	_, what := l.lacking()
 	return what
 }
 
 // needsResources reports whether the run is blocked only by resources in use, not by slots.
-func (l *gateInput) needsResources() bool {
+func (l *preconditionInput) needsResources() bool {
 	if len(l.at.uses()) == 0 {
 		return false
 	}

@@ -25,13 +25,13 @@ func Usage() float64 {
 	return readFootprint().usage(soft, hard)
 }
 
-// A footprint is the Go runtime's memory use, in bytes.
-type footprint struct {
+// A memoryUsage is the Go runtime's memory use, in bytes.
+type memoryUsage struct {
 	live uint64 // heap after the last collection
 	peak uint64 // total expected just before the next collection
 }
 
-func readFootprint() footprint {
+func readFootprint() memoryUsage {
 	s := []metrics.Sample{
 		{Name: "/gc/heap/live:bytes"},
 		{Name: "/gc/heap/goal:bytes"},
@@ -45,7 +45,7 @@ func readFootprint() footprint {
 	value := func(i int) uint64 { return s[i].Value.Uint64() }
 	live, goal, gogc, total, objects, idle := value(0), value(1), int64(value(2)), value(3), value(4), value(5)+value(6)
 
-	f := footprint{live: live, peak: total - idle}
+	f := memoryUsage{live: live, peak: total - idle}
 	if gogc >= 0 && goal > objects { // GOGC=off has no meaningful goal
 		f.peak += goal - objects
 	}
@@ -55,7 +55,7 @@ func readFootprint() footprint {
 // usage compares f with the lower of the limits. The collector keeps garbage within
 // the soft limit, so only the live heap counts against it. It is unaware of the hard
 // limit, and by default lets the heap grow to twice the live size.
-func (f footprint) usage(soft, hard uint64) float64 {
+func (f memoryUsage) usage(soft, hard uint64) float64 {
 	if soft <= hard {
 		return float64(f.live) / float64(max(soft, 1))
 	}

@@ -19,9 +19,9 @@ type alertQueue struct {
 	failed    func(ctx context.Context, r *store.Run, wall, elapsed int64) // optional
 	recovered func(ctx context.Context, r *store.Run, wall, elapsed int64) // optional
 	missed    func(ctx context.Context, sc *store.Schedule, t *store.Tick) // optional
-	runs      *Runs
+	runs      *RunService
 	log       *slog.Logger
-	pending   chan alert
+	pending   chan alertCallback
 	dropped   atomic.Int64 // alerts lost to a full queue
 
 	cancel  context.CancelCauseFunc // cancels the callbacks; nil before start
@@ -29,8 +29,8 @@ type alertQueue struct {
 	done    chan struct{}           // closed when run returns
 }
 
-// An alert is a pending callback.
-type alert struct {
+// An alertCallback is a pending callback.
+type alertCallback struct {
 	option  string    // the option that registered it
 	subject slog.Attr // the run or schedule
 	call    func(ctx context.Context)
@@ -42,13 +42,13 @@ const (
 )
 
 // newAlertQueue returns nil if no callbacks are configured.
-func newAlertQueue(cfg *Config, runs *Runs, log *slog.Logger) *alertQueue {
+func newAlertQueue(cfg *Config, runs *RunService, log *slog.Logger) *alertQueue {
 	if cfg.Failed == nil && cfg.Recovered == nil && cfg.Missed == nil {
 		return nil
 	}
 	return &alertQueue{
 		failed: cfg.Failed, recovered: cfg.Recovered, missed: cfg.Missed, runs: runs, log: log,
-		pending: make(chan alert, maxAlerts), closing: make(chan struct{}), done: make(chan struct{}),
+		pending: make(chan alertCallback, maxAlerts), closing: make(chan struct{}), done: make(chan struct{}),
 	}
 }
 
@@ -59,10 +59,10 @@ func (a *alertQueue) runEnded(r *store.Run, wall, elapsed int64) {
 		return
 	}
 	if r.State == store.Failed && a.failed != nil {
-		a.add(alert{"WithOnFailed", slog.Any(keyRun, r.ID), func(ctx context.Context) { a.failed(ctx, a.withInput(r), wall, elapsed) }})
+		a.add(alertCallback{"WithOnFailed", slog.Any(keyRun, r.ID), func(ctx context.Context) { a.failed(ctx, a.withInput(r), wall, elapsed) }})
 	}
 	if r.State == store.Succeeded && a.recovered != nil && r.More != nil && r.More.Failing > 0 {
-		a.add(alert{"WithOnRecovered", slog.Any(keyRun, r.ID), func(ctx context.Context) { a.recovered(ctx, a.withInput(r), wall, elapsed) }})
+		a.add(alertCallback{"WithOnRecovered", slog.Any(keyRun, r.ID), func(ctx context.Context) { a.recovered(ctx, a.withInput(r), wall, elapsed) }})
 	}
 }
 
@@ -84,10 +84,10 @@ func (a *alertQueue) tickMissed(sc *store.Schedule, t *store.Tick) {
 	if a == nil || a.missed == nil || t.Outcome != store.TickSkipped && t.Outcome != store.TickMissed && t.Outcome != store.TickBlocked {
 		return
 	}
-	a.add(alert{"WithOnMissed", slog.String(keySchedule, sc.ID), func(ctx context.Context) { a.missed(ctx, sc, t) }})
+	a.add(alertCallback{"WithOnMissed", slog.String(keySchedule, sc.ID), func(ctx context.Context) { a.missed(ctx, sc, t) }})
 }
 
-func (a *alertQueue) add(x alert) {
+func (a *alertQueue) add(x alertCallback) {
 	select {
 	case a.pending <- x:
 	default:
@@ -143,7 +143,7 @@ func (a *alertQueue) deliver(ctx context.Context) {
 }
 
 // call runs a callback and recovers from its panic.
-func (a *alertQueue) call(ctx context.Context, x alert) {
+func (a *alertQueue) call(ctx context.Context, x alertCallback) {
 	defer func() {
 		if v := recover(); v != nil {
 			a.log.With(x.subject).Error("alert callback panicked",

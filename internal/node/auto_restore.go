@@ -25,9 +25,9 @@ const autoRestoreMarker = "automatic\n"
 const backupQuietPeriod = 3 * time.Second
 
 // backupSources returns the places that the node writes backups to.
-func (c *Config) backupSources() (sources []backup.Source) {
+func (c *Config) backupSources() (sources []backup.RestoreSource) {
 	if c.Backups.Dir != "" {
-		sources = append(sources, backup.Dir(c.Backups.Dir))
+		sources = append(sources, backup.DirSource(c.Backups.Dir))
 	}
 	if c.Offsite != nil {
 		sources = append(sources, c.Offsite)
@@ -57,9 +57,9 @@ func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error 
 // awaitQuietBackups returns the source with the latest changes, or nil if all are
 // empty. It waits while they keep changing, as in a rolling deployment: restoring
 // then would execute runs twice and lose the old instance's last writes.
-func (n *Node) awaitQuietBackups(ctx context.Context) (backup.Source, error) {
+func (n *Node) awaitQuietBackups(ctx context.Context) (backup.RestoreSource, error) {
 	for previous := (time.Time{}); ; {
-		var newest backup.Source
+		var newest backup.RestoreSource
 		var latest time.Time
 		for _, source := range n.cfg.backupSources() {
 			last, err := backup.LastChange(ctx, source)
@@ -86,7 +86,7 @@ func (n *Node) awaitQuietBackups(ctx context.Context) (backup.Source, error) {
 }
 
 // restoreInPlace fills the node's open, empty storage and log.
-func (n *Node) restoreInPlace(ctx context.Context, source backup.Source, log cluster.LogStore) error {
+func (n *Node) restoreInPlace(ctx context.Context, source backup.RestoreSource, log cluster.LogStore) error {
 	plan, err := source.Open(ctx, "", time.Time{})
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
 		return
 	}
 
-	histories, _ := backup.Dir(n.cfg.Backups.Dir).Histories(ctx) // the backup service reports I/O errors
+	histories, _ := backup.DirSource(n.cfg.Backups.Dir).Histories(ctx) // the backup service reports I/O errors
 	for _, h := range histories {
 		if h.Current && !h.To.IsZero() && !strings.HasPrefix(meta.Cluster, h.ID) {
 			reason := fmt.Sprintf(message.BackupsIgnored, n.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))

@@ -14,9 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A backgroundGroup runs the WithBackground functions from the end of startup until
+// A backgroundTaskGroup runs the WithBackground functions from the end of startup until
 // shutdown.
-type backgroundGroup struct {
+type backgroundTaskGroup struct {
 	functions []func(ctx context.Context) error
 	log       *slog.Logger
 
@@ -32,11 +32,11 @@ type backgroundGroup struct {
 // shutdown deadline.
 const backgroundGrace = time.Second
 
-func newBackgroundGroup(functions []func(ctx context.Context) error, log *slog.Logger) backgroundGroup {
-	return backgroundGroup{functions: functions, log: log, results: make(chan error, len(functions)), failed: make(chan struct{}, 1)}
+func newBackgroundTaskGroup(functions []func(ctx context.Context) error, log *slog.Logger) backgroundTaskGroup {
+	return backgroundTaskGroup{functions: functions, log: log, results: make(chan error, len(functions)), failed: make(chan struct{}, 1)}
 }
 
-func (b *backgroundGroup) start(ctx context.Context) {
+func (b *backgroundTaskGroup) start(ctx context.Context) {
 	ctx, b.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, f := range b.functions {
 		go func() { // stopped by close
@@ -50,7 +50,7 @@ func (b *backgroundGroup) start(ctx context.Context) {
 var errGoexit = errors.New("called runtime.Goexit")
 
 // recordExit logs and returns a function's error, unless the function was canceled.
-func (b *backgroundGroup) recordExit(ctx context.Context, err error) error {
+func (b *backgroundTaskGroup) recordExit(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return nil //nolint:nilerr // errors after cancellation are expected
 	}
@@ -64,7 +64,7 @@ func (b *backgroundGroup) recordExit(ctx context.Context, err error) error {
 }
 
 // call runs f and converts a panic to an error.
-func (b *backgroundGroup) call(ctx context.Context, f func(ctx context.Context) error) (err error) {
+func (b *backgroundTaskGroup) call(ctx context.Context, f func(ctx context.Context) error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			b.log.Error("background function panicked", keyError, fmt.Sprint(v), keyStack, string(debug.Stack()))
@@ -75,7 +75,7 @@ func (b *backgroundGroup) call(ctx context.Context, f func(ctx context.Context) 
 }
 
 // reasons returns a health message for each failed function.
-func (b *backgroundGroup) reasons() []string {
+func (b *backgroundTaskGroup) reasons() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.failures)
@@ -83,7 +83,7 @@ func (b *backgroundGroup) reasons() []string {
 
 // close cancels the functions and returns their errors. It stops waiting shortly
 // after ctx is done.
-func (b *backgroundGroup) close(ctx context.Context) error {
+func (b *backgroundTaskGroup) close(ctx context.Context) error {
 	if b.cancel == nil {
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// backpressure rejects new runs when the leader is overloaded. It depends on log
+// backpressureController rejects new runs when the leader is overloaded. It depends on log
 // latency, memory and disk space, and never affects runs already enqueued.
 //
 //	green    accepts everything
@@ -25,44 +25,44 @@ import (
 //
 // The level rises immediately, and falls one step after five seconds well below the
 // threshold, so that returning producers do not make it oscillate.
-type backpressure struct {
+type backpressureController struct {
 	replica *Replica
 	disk    diskMonitor
 
-	current atomic.Pointer[pressureReading] // nil when green
-	armed   atomic.Bool                     // a sample is scheduled
+	current atomic.Pointer[overloadSample] // nil when green
+	armed   atomic.Bool                    // a sample is scheduled
 
 	mu    sync.Mutex
-	level pressureLevel
+	level overloadLevel
 	below time.Time // since when a lower level would suffice, or zero
 }
 
-type pressureLevel uint8
+type overloadLevel uint8
 
 const (
-	green pressureLevel = iota
+	green overloadLevel = iota
 	yellow
 	red
 )
 
-func (l pressureLevel) String() string { return [...]string{"", "yellow", "red"}[l] }
+func (l overloadLevel) String() string { return [...]string{"", "yellow", "red"}[l] }
 
-// A pressureReading is a load sample taken while the node is overloaded.
-type pressureReading struct {
-	level     pressureLevel
+// An overloadSample is a load sample taken while the node is overloaded.
+type overloadSample struct {
+	level     overloadLevel
 	reason    string
 	wait      time.Duration   // estimated time to recover
 	overShare map[string]bool // tenant queues with over twice their share of pending runs
 }
 
-// A pressureMetric is a load measurement and its thresholds.
-type pressureMetric struct {
+// An overloadMetric is a load measurement and its thresholds.
+type overloadMetric struct {
 	value, yellow, red float64
 	reason             string
 	wait               time.Duration
 }
 
-func (m *pressureMetric) level(part float64) pressureLevel {
+func (m *overloadMetric) level(part float64) overloadLevel {
 	switch {
 	case m.value >= part*m.red:
 		return red
@@ -74,8 +74,8 @@ func (m *pressureMetric) level(part float64) pressureLevel {
 
 // worstOf returns the metric with the highest level, breaking ties by the ratio to
 // the red threshold.
-func worstOf(all []pressureMetric) pressureMetric {
-	return slices.MaxFunc(all, func(m, o pressureMetric) int {
+func worstOf(all []overloadMetric) overloadMetric {
+	return slices.MaxFunc(all, func(m, o overloadMetric) int {
 		return cmp.Or(cmp.Compare(m.level(1), o.level(1)), cmp.Compare(m.value/m.red, o.value/o.red))
 	})
 }
@@ -90,13 +90,13 @@ const (
 //
 // A single slow call and storage lag deliberately do not count, since bulk loaders
 // would rather wait than be rejected.
-func (p *backpressure) metrics() []pressureMetric {
+func (p *backpressureController) metrics() []overloadMetric {
 	waits := p.replica.raft.Strain()
-	all := []pressureMetric{{
+	all := []overloadMetric{{
 		waits.Seconds(), 1, 10, fmt.Sprintf(message.LogLatency, waits.Round(100*time.Millisecond)), waits,
 	}}
 	if used := memlimit.Usage(); used > 0 {
-		all = append(all, pressureMetric{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
+		all = append(all, overloadMetric{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
 	}
 	if disk := p.disk.metric(); disk != nil {
 		all = append(all, *disk)
@@ -106,7 +106,7 @@ func (p *backpressure) metrics() []pressureMetric {
 
 // checkDisk applies a shortage of disk space immediately, because a bulk load
 // can use up the reserve between two samples.
-func (p *backpressure) checkDisk() {
+func (p *backpressureController) checkDisk() {
 	if m := p.disk.metric(); m != nil && m.level(1) > green {
 		p.sample()
 		p.arm()
@@ -115,7 +115,7 @@ func (p *backpressure) checkDisk() {
 
 // sample measures the load and updates the pressure level. It returns nil unless
 // the node is overloaded.
-func (p *backpressure) sample() *pressureReading {
+func (p *backpressureController) sample() *overloadSample {
 	all := p.metrics()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -140,7 +140,7 @@ func (p *backpressure) sample() *pressureReading {
 		p.current.Store(nil)
 		return nil
 	}
-	r := &pressureReading{p.level, worst.reason, worst.wait, p.overShare()}
+	r := &overloadSample{p.level, worst.reason, worst.wait, p.overShare()}
 	p.current.Store(r)
 	return r
 }
@@ -149,7 +149,7 @@ func (p *backpressure) sample() *pressureReading {
 //
 // Shares and counts come from one pass. Comparing a share with a later count would
 // reject a sole tenant.
-func (p *backpressure) overShare() map[string]bool {
+func (p *backpressureController) overShare() map[string]bool {
 	type tenantLoad struct{ waiting, weight float64 }
 	parts := make(map[string]tenantLoad)
 	for t := range cluster.Walk(p.replica.raft, (*store.State).AllTenants) {
@@ -174,7 +174,7 @@ func (p *backpressure) overShare() map[string]bool {
 
 // arm schedules the next load sample. Sampling is on demand, so an idle node does
 // no work and a stopped node can be garbage collected.
-func (p *backpressure) arm() {
+func (p *backpressureController) arm() {
 	if p.armed.Load() || !p.armed.CompareAndSwap(false, true) {
 		return
 	}
@@ -188,7 +188,7 @@ func (p *backpressure) arm() {
 }
 
 // admit returns an error if e must be rejected.
-func (p *backpressure) admit(e *store.Enqueue) *cluster.OverloadedError {
+func (p *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedError {
 	p.arm()
 	rejected := p.current.Load().check(e)
 	if rejected == nil && p.disk.accept(e) {
@@ -198,7 +198,7 @@ func (p *backpressure) admit(e *store.Enqueue) *cluster.OverloadedError {
 }
 
 // check returns an error if any run of e must be rejected. A nil r accepts all.
-func (r *pressureReading) check(e *store.Enqueue) *cluster.OverloadedError {
+func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
 	if r == nil {
 		return nil
 	}
@@ -215,7 +215,7 @@ func (r *pressureReading) check(e *store.Enqueue) *cluster.OverloadedError {
 }
 
 // rejection returns the reason to reject a run, or "".
-func (r *pressureReading) rejection(spec *store.Spec) (what string) {
+func (r *overloadSample) rejection(spec *store.Spec) (what string) {
 	switch {
 	case spec.Priority == store.Critical, spec.Task == store.Locks: // work in progress may need a lock to finish
 		return ""
@@ -230,7 +230,7 @@ func (r *pressureReading) rejection(spec *store.Spec) (what string) {
 }
 
 // weight returns a tenant's weight, given its queue name.
-func (p *backpressure) weight(name string) (w float64) {
+func (p *backpressureController) weight(name string) (w float64) {
 	p.replica.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
 	return w
 }

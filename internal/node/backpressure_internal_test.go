@@ -8,16 +8,16 @@ import (
 
 // A green metric near its threshold must not mask a yellow one.
 func TestBackpressure_UsesHighestLevel(t *testing.T) {
-	log := pressureMetric{value: 3, yellow: 1, red: 10, reason: "the log"}
-	memory := pressureMetric{value: 0.6, yellow: 0.7, red: 0.85, reason: "memory"}
-	full := pressureMetric{value: 0.9, yellow: 0.7, red: 0.85, reason: "full memory"}
+	log := overloadMetric{value: 3, yellow: 1, red: 10, reason: "the log"}
+	memory := overloadMetric{value: 0.6, yellow: 0.7, red: 0.85, reason: "memory"}
+	full := overloadMetric{value: 0.9, yellow: 0.7, red: 0.85, reason: "full memory"}
 	for _, test := range []struct {
-		all  []pressureMetric
+		all  []overloadMetric
 		want string
 	}{
-		{[]pressureMetric{log, memory}, log.reason},
-		{[]pressureMetric{memory, log}, log.reason},
-		{[]pressureMetric{log, full}, full.reason},
+		{[]overloadMetric{log, memory}, log.reason},
+		{[]overloadMetric{memory, log}, log.reason},
+		{[]overloadMetric{log, full}, full.reason},
 	} {
 		if got := worstOf(test.all); got.reason != test.want {
 			t.Errorf("worstOf(%v) = %q, want %q", test.all, got.reason, test.want)
@@ -30,7 +30,7 @@ func TestBackpressure_UsesHighestLevel(t *testing.T) {
 func TestBackpressure_StopsSamplingWithNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		over := newLifecycle()
-		p := &backpressure{replica: &Replica{lifecycle: over}} // sampling would panic without a log
+		p := &backpressureController{replica: &Replica{lifecycle: over}} // sampling would panic without a log
 		p.arm()
 		time.Sleep(2 * sampleInterval)
 		if p.armed.Load() {

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// backupSource implements [backup.Replica] and tracks the backups in progress,
+// backupSource implements [backup.SourceReplica] and tracks the backups in progress,
 // so that shutdown can cancel and wait for them.
 type backupSource struct {
 	replica   *Replica
@@ -26,8 +26,8 @@ type backupSource struct {
 	startedEmpty bool // the data directory held no data at startup
 }
 
-func (s *backupSource) ID() string      { return s.replica.id }
-func (s *backupSource) Log() backup.Log { return s.replica.raft }
+func (s *backupSource) ID() string                { return s.replica.id }
+func (s *backupSource) Log() backup.RaftLogReader { return s.replica.raft }
 
 func (s *backupSource) ClusterID() (id string) {
 	s.replica.View(func(st *store.State) { id = st.Meta().Cluster })

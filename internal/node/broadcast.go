@@ -14,7 +14,7 @@ func (c *Config) WorkerLabels() []store.Pair {
 	return runspec.ReplaceLabel(c.Labels, runspec.BroadcastLabel, "1")
 }
 
-func (l stepLog) BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error) {
+func (l workflowStepStore) BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error) {
 	retry := time.NewTicker(100 * time.Millisecond)
 	defer retry.Stop()
 	for {

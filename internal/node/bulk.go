@@ -58,7 +58,7 @@ func changeBatch[ID any](ctx context.Context, batch []ID, change func(context.Co
 // EndsWithAncestor reports whether a step's parent, or a run above it, is already
 // failing or selected for cancellation. Canceling the ancestor lets a compensable
 // step finish and be undone; canceling the step itself skips its compensation.
-func (r *Runs) EndsWithAncestor(parent store.RunID, selected func(*store.Run) bool) bool {
+func (r *RunService) EndsWithAncestor(parent store.RunID, selected func(*store.Run) bool) bool {
 	for !parent.IsZero() {
 		run, err := r.Find(parent)
 		if err != nil {

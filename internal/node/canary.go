@@ -11,7 +11,7 @@ import (
 
 // PutCanary starts a canary of a task's handler, or ends it if c is nil. Errors:
 // [store.ErrUnknownTask].
-func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.Canary) error {
+func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.CanaryRollout) error {
 	if err := r.CheckTask(task); err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 // caller must not also retry the run, which resumes only once its failed
 // compensations have succeeded. Failed Finally steps do not block a retry, since a
 // resumed run executes them again.
-func (r *Runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
+func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
 	st := run.Steps()
 	if st == nil || !run.Becomes().Final() {
 		return false, nil
@@ -52,7 +52,7 @@ func (r *Runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, 
 
 // skipBackoff skips the backoff of a live run's steps. Unlike a retry, it does
 // nothing if the run has finished in the meantime.
-func (r *Runs) skipBackoff(ctx context.Context, id store.RunID) error {
+func (r *RunService) skipBackoff(ctx context.Context, id store.RunID) error {
 	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
 	if errors.Is(err, store.ErrNotFound) {
 		return nil
@@ -62,7 +62,7 @@ func (r *Runs) skipBackoff(ctx context.Context, id store.RunID) error {
 
 // BlockingStep returns the step that the oldest live run of a schedule is
 // waiting for, or nil.
-func (r *Runs) BlockingStep(sc *store.Schedule) (step *store.Run) {
+func (r *RunService) BlockingStep(sc *store.Schedule) (step *store.Run) {
 	if len(sc.Live) > 0 {
 		r.replica.View(func(st *store.State) { step = st.BlockingStep(sc.Live[0]) })
 	}

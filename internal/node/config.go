@@ -38,26 +38,26 @@ type Config struct {
 	App        string
 	Generation uint64
 
-	Handlers      map[string]worker.Handler   // by task
-	Tasks         []string                    // tasks enqueued here that have no local handler
-	Queues        map[string]store.Queue      // by name
-	Tenants       map[string]store.Queue      // by name
-	HandlerQueues []string                    // queues of locally handled tasks
-	Middleware    []Middleware                // outermost first
-	Slots         int                         // concurrent handlers; 0 disables the worker
-	Batches       bool                        // some handlers process runs in batches
-	Labels        []store.Pair                // worker labels, sorted
-	Resources     []store.Use                 // worker resources, sorted
-	Codec         worker.Codec                // optional
-	Host          any                         // returned by [worker.Execution.Host]
-	MaxPayload    int                         // in bytes
-	Triggers      map[string]triggereval.Func // custom triggers by name
-	Zone          string                      // default time zone of cron expressions
-	DrainTimeout  time.Duration               // how long a graceful shutdown waits for handlers
-	Retention     dispatch.Retention
+	Handlers      map[string]worker.Handler             // by task
+	Tasks         []string                              // tasks enqueued here that have no local handler
+	Queues        map[string]store.Queue                // by name
+	Tenants       map[string]store.Queue                // by name
+	HandlerQueues []string                              // queues of locally handled tasks
+	Middleware    []Middleware                          // outermost first
+	Slots         int                                   // concurrent handlers; 0 disables the worker
+	Batches       bool                                  // some handlers process runs in batches
+	Labels        []store.Pair                          // worker labels, sorted
+	Resources     []store.Use                           // worker resources, sorted
+	Codec         worker.Codec                          // optional
+	Host          any                                   // returned by [worker.Execution.Host]
+	MaxPayload    int                                   // in bytes
+	Triggers      map[string]triggereval.TriggerFactory // custom triggers by name
+	Zone          string                                // default time zone of cron expressions
+	DrainTimeout  time.Duration                         // how long a graceful shutdown waits for handlers
+	Retention     dispatch.RetentionPolicy
 	Backups       backup.Policy
-	Offsite       backup.Offsite // nil if disabled
-	AutoRestore   bool           // restore the latest backup instead of creating an empty cluster
+	Offsite       backup.OffsiteUploader // nil if disabled
+	AutoRestore   bool                   // restore the latest backup instead of creating an empty cluster
 
 	// Declare applies the application's declarations. It runs at the end of
 	// startup, after the node has joined and before it accepts calls.

@@ -17,17 +17,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// diagnostics derives health warnings and gauges from the state and the dispatcher.
-type diagnostics struct {
+// diagnosticsCollector derives health warnings and gauges from the state and the dispatcher.
+type diagnosticsCollector struct {
 	replica  *Replica
-	runs     *Runs
+	runs     *RunService
 	dispatch *dispatch.Dispatcher
 	log      *slog.Logger
 }
 
 // stalled describes the schedules, queues and runs that cannot make progress. Some
 // are visible only on the leader.
-func (d *diagnostics) stalled() []string {
+func (d *diagnosticsCollector) stalled() []string {
 	var blocked, skipping, noUpstream, incompatible, unread, tripped []string
 	for _, u := range d.dispatch.StalledSchedules() {
 		blocked = append(blocked, fmt.Sprintf(message.ScheduleBlocked, u.Schedule, describeStall(u)))
@@ -62,7 +62,7 @@ func (d *diagnostics) stalled() []string {
 
 // blockedTicks describes the schedules whose queued ticks wait for a quota. It
 // returns nil on a follower.
-func (d *diagnostics) blockedTicks() (reasons []string) {
+func (d *diagnosticsCollector) blockedTicks() (reasons []string) {
 	for _, t := range d.dispatch.BlockedTicks() {
 		format := message.TickAwaitsQueue
 		name, isTenant := t.Queue.OfTenant()
@@ -76,7 +76,7 @@ func (d *diagnostics) blockedTicks() (reasons []string) {
 
 // unschedulable describes pending runs that no live worker can execute. It returns
 // nil on a follower.
-func (d *diagnostics) unschedulable() (reasons []string) {
+func (d *diagnosticsCollector) unschedulable() (reasons []string) {
 	for of, runs := range d.dispatch.Unschedulable() {
 		reasons = append(reasons, fmt.Sprintf(message.TaskUnschedulable, runs, of.Task, cmp.Or(of.Why, message.TaskNoHandler)))
 	}
@@ -85,7 +85,7 @@ func (d *diagnostics) unschedulable() (reasons []string) {
 
 // logUnschedulable logs unschedulable runs once workers have had time to connect,
 // and then hourly. Such runs, as after renaming a task, never fail and would go unnoticed.
-func (d *diagnostics) logUnschedulable(ctx context.Context) {
+func (d *diagnosticsCollector) logUnschedulable(ctx context.Context) {
 	read := time.NewTimer(lostAfter)
 	defer read.Stop()
 	for {
@@ -102,7 +102,7 @@ func (d *diagnostics) logUnschedulable(ctx context.Context) {
 }
 
 // queueGauges returns queue metrics on the leader, and nil elsewhere.
-func (d *diagnostics) queueGauges() []telemetry.QueueGauge {
+func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 	if !d.replica.raft.Leading() {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (d *diagnostics) queueGauges() []telemetry.QueueGauge {
 }
 
 // nodeGauges returns follower metrics on the leader, and nil elsewhere.
-func (d *diagnostics) nodeGauges() []telemetry.NodeGauge {
+func (d *diagnosticsCollector) nodeGauges() []telemetry.NodeGauge {
 	if !d.replica.raft.Leading() {
 		return nil
 	}
@@ -132,9 +132,9 @@ func (d *diagnostics) nodeGauges() []telemetry.NodeGauge {
 }
 
 // failedCanaries returns a message for each canary that was stopped.
-func (d *diagnostics) failedCanaries() (over []string) {
+func (d *diagnosticsCollector) failedCanaries() (over []string) {
 	for r := range cluster.Walk(d.replica.raft, (*store.State).Records) {
-		var c dispatch.Canary
+		var c dispatch.CanaryRollout
 		if r.Space == dispatch.Canaries && json.Unmarshal(r.Data, &c) == nil && c.Over() {
 			over = append(over, fmt.Sprintf(message.CanaryStopped,
 				c.Version, r.Key, c.Failed, FirstLine(c.Error)))

@@ -46,7 +46,7 @@ func (d *diskMonitor) accept(e *store.Enqueue) (recheck bool) {
 // metric returns the reserve as a share of the available space, or nil if that is
 // unknown. A file system that reports no free space at all may still be writable
 // (FUSE, or blocks reserved for root); if it is not, calls fail with ErrStorage.
-func (d *diskMonitor) metric() *pressureMetric {
+func (d *diskMonitor) metric() *overloadMetric {
 	latest := d.latest.Load()
 	if latest == nil || latest.Free <= 0 {
 		return nil
@@ -62,7 +62,7 @@ func (d *diskMonitor) metric() *pressureMetric {
 	if d.fixedReserve != nil {
 		reserve = *d.fixedReserve
 	}
-	return &pressureMetric{
+	return &overloadMetric{
 		value: float64(reserve) / float64(available), yellow: 0.8, red: 1,
 		reason: fmt.Sprintf(message.DiskSpaceLow, available>>20, reserve>>20), wait: recoveryDelay,
 	}

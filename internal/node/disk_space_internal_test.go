@@ -11,7 +11,7 @@ func TestDiskMonitor_PressureLevel(t *testing.T) {
 	for name, test := range map[string]struct {
 		space   boltstore.Space
 		reserve *int64
-		want    pressureLevel
+		want    overloadLevel
 	}{
 		"little data, little space": {space: boltstore.Space{Free: 5 * mib, LiveRuns: 100, LiveBytes: 40_000, HistoryBytes: mib}},
 		"long history, no backlog":  {space: boltstore.Space{Free: 200 * mib, HistoryBytes: 100 * gib}},

@@ -35,19 +35,19 @@ func (m *IDGenerator) Next(at time.Time) store.RunID {
 }
 
 // NewRunID returns an ID for a new run.
-func (r *Runs) NewRunID() store.RunID { return r.ids.Next(r.replica.clock.Now()) }
+func (r *RunService) NewRunID() store.RunID { return r.ids.Next(r.replica.clock.Now()) }
 
 // Enqueue atomically enqueues e's runs. It fills in missing IDs, which are valid
 // even if the outcome is unknown. task names the first run's task, for tracing. A
 // forwarded call may set e.AsOf to the log index at which it began.
-func (r *Runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
+func (r *RunService) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
 	_, err := r.Submit(ctx, task, e)
 	return err
 }
 
-// Submit is like [Runs.Enqueue], and also returns the result, which identifies the
+// Submit is like [RunService.Enqueue], and also returns the result, which identifies the
 // calls that were skipped or merged.
-func (r *Runs) Submit(ctx context.Context, task string, e *store.Enqueue) (store.Result, error) {
+func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) (store.Result, error) {
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
 	trace := r.tel.Traceparent(ctx)
 	if e.AsOf == 0 {
@@ -72,7 +72,7 @@ func (r *Runs) Submit(ctx context.Context, task string, e *store.Enqueue) (store
 // Apply sees only live and recent runs, never the history. So the history is
 // checked here, and the command carries the log index of that check. If the index
 // is too old when the command is applied, it has no effect and is retried.
-func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) (res store.Result, err error) {
+func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res store.Result, err error) {
 	for read := e.Named; ; read = true {
 		if read {
 			if e, err = r.checkUnused(*e); err != nil {
@@ -111,7 +111,7 @@ func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) (res store.Res
 //
 // Errors: [store.ErrConflict] for an ID in use, unless e skips duplicates;
 // [store.ErrNotFound] if retention may have deleted such a run.
-func (r *Runs) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
+func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 	if e.AsOf = r.replica.raft.Applied(); e.SkipDuplicates {
 		e.Runs = slices.Clone(e.Runs)
 	}
@@ -135,13 +135,13 @@ func (r *Runs) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 }
 
 // historyCovers reports whether all runs enqueued since wall (Unix ns) are retained.
-func (r *Runs) historyCovers(wall int64) (all bool) {
+func (r *RunService) historyCovers(wall int64) (all bool) {
 	r.replica.View(func(st *store.State) { all = st.Remembers(wall) })
 	return all
 }
 
 // RunNow enqueues a run of a schedule. Reusing id returns [store.ErrConflict].
-func (r *Runs) RunNow(ctx context.Context, schedule string, id store.RunID) error {
+func (r *RunService) RunNow(ctx context.Context, schedule string, id store.RunID) error {
 	if err := r.replica.lifecycle.Check(); err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // Events yields the packed events after a log index, oldest first.
-func (r *Runs) Events(ctx context.Context, after uint64) iter.Seq2[store.PackedEvents, error] {
+func (r *RunService) Events(ctx context.Context, after uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		if err := r.replica.Read(ctx); err != nil {
 			yield(store.PackedEvents{}, err)
@@ -25,7 +25,7 @@ func (r *Runs) Events(ctx context.Context, after uint64) iter.Seq2[store.PackedE
 }
 
 // localEvents is Events without waiting for this node to catch up.
-func (r *Runs) localEvents(ctx context.Context, after uint64) iter.Seq2[store.PackedEvents, error] {
+func (r *RunService) localEvents(ctx context.Context, after uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		// Collect unflushed events first, so that a concurrent flush loses none.
 		// Duplicates are skipped below.
@@ -59,7 +59,7 @@ const (
 // Follow yields past and then new events until ctx is done. It then reads once
 // more, so that a slow consumer gets every event from before the cancellation. That
 // read stops at a fixed index, so it always ends.
-func (r *Runs) Follow(ctx context.Context, after uint64) iter.Seq2[store.PackedEvents, error] {
+func (r *RunService) Follow(ctx context.Context, after uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		last := uint64(math.MaxUint64) // last index to yield
 		read := func(ctx context.Context, events func(context.Context, uint64) iter.Seq2[store.PackedEvents, error]) (more bool) {

@@ -17,7 +17,7 @@ func (c *Config) eviction(source store.RunSource) *store.Eviction {
 
 // load returns a record from the state with its input and checkpoint. The result
 // may be a newer version of the run. Errors: [store.ErrNotFound], [ErrCorrupt].
-func (r *Runs) load(run *store.Run) (*store.Run, error) {
+func (r *RunService) load(run *store.Run) (*store.Run, error) {
 	run, err := loadRun(r.replica.raft.LoadPayloads, run)
 	if err == nil && run == nil {
 		err = store.ErrNotFound

@@ -14,23 +14,23 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// An Explanation describes why a run is in its current state.
-type Explanation struct {
+// A RunStateExplanation describes why a run is in its current state.
+type RunStateExplanation struct {
 	Run     *store.Run
 	Handler worker.Running // progress, if it is running and its node responded
 	Reason  string
 
 	// Gates are the conditions for a pending run to start, in order. The first
 	// closed one blocks it.
-	Gates []dispatch.Gate
+	Gates []dispatch.PreconditionResult
 	Ahead int // runs ahead of it in its queue; see [dispatch.Dispatcher.Ahead]
 
 	SignalWait store.RunID // the step waiting for a signal, if any
 }
 
 // block records the named gate as the only reason that the run cannot start.
-func (e *Explanation) block(name, reason string) {
-	e.Reason, e.Gates = reason, []dispatch.Gate{{Name: name, Reason: reason}}
+func (e *RunStateExplanation) block(name, reason string) {
+	e.Reason, e.Gates = reason, []dispatch.PreconditionResult{{Name: name, Reason: reason}}
 }
 
 // Explain reports why a run has not started, its progress, or how it finished. For
@@ -38,13 +38,13 @@ func (e *Explanation) block(name, reason string) {
 //
 // Errors: [store.ErrNotFound]; [cluster.ErrNotLeader] if no leader responds before
 // ctx is done.
-func (r *Runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error) {
+func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExplanation, error) {
 	run, err := r.Get(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 
-	e := &Explanation{Run: run, SignalWait: r.openSignalWait(run)}
+	e := &RunStateExplanation{Run: run, SignalWait: r.openSignalWait(run)}
 	switch phase := run.Phase(r.replica.Now()); {
 	case phase.Final():
 		e.Reason = finalMessages[phase]
@@ -75,7 +75,7 @@ func (r *Runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 			e.Reason += "; " + message.RunPausedWhileRunning
 		}
 		if gate != "" {
-			e.Gates = []dispatch.Gate{{Name: gate, Reason: strings.TrimPrefix(waits, "; ")}}
+			e.Gates = []dispatch.PreconditionResult{{Name: gate, Reason: strings.TrimPrefix(waits, "; ")}}
 		}
 	case phase == store.Assigned:
 		e.block("due", message.RunAssigned)
@@ -88,7 +88,7 @@ func (r *Runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 }
 
 // explainPending explains a run that has no lease.
-func (r *Runs) explainPending(ctx context.Context, e *Explanation) error {
+func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation) error {
 	run := e.Run
 	if reason := r.overlapReason(run); reason != "" {
 		e.block("overlap", reason)
@@ -108,7 +108,7 @@ func (r *Runs) explainPending(ctx context.Context, e *Explanation) error {
 			explainDue(g, run)
 		}
 	}
-	closed := slices.IndexFunc(e.Gates, func(g dispatch.Gate) bool { return !g.Open })
+	closed := slices.IndexFunc(e.Gates, func(g dispatch.PreconditionResult) bool { return !g.Open })
 	switch {
 	case closed >= 0:
 		e.Reason = e.Gates[closed].Reason
@@ -122,7 +122,7 @@ func (r *Runs) explainPending(ctx context.Context, e *Explanation) error {
 
 // explainOrder reports whether the run awaits its turn in an ordered queue, and if
 // so completes e.
-func (r *Runs) explainOrder(e *Explanation) (blocked bool) {
+func (r *RunService) explainOrder(e *RunStateExplanation) (blocked bool) {
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(e.Run.ID)
 		if blocked = run != nil && st.AwaitsTurn(run); blocked {
@@ -135,7 +135,7 @@ func (r *Runs) explainOrder(e *Explanation) (blocked bool) {
 }
 
 // pauseReason names the paused run that blocks run, or returns "".
-func (r *Runs) pauseReason(run *store.Run) (reason string) {
+func (r *RunService) pauseReason(run *store.Run) (reason string) {
 	r.replica.View(func(st *store.State) {
 		switch by := st.PausedBy(run); {
 		case by == nil:
@@ -149,7 +149,7 @@ func (r *Runs) pauseReason(run *store.Run) (reason string) {
 }
 
 // stepsReason describes a running workflow's progress, or returns "" if no step is open.
-func (r *Runs) stepsReason(run *store.Run) string {
+func (r *RunService) stepsReason(run *store.Run) string {
 	if run.Steps() == nil {
 		return ""
 	}
@@ -188,7 +188,7 @@ func waitsForSteps(run *store.Run) bool {
 
 // dependencyReason describes the steps, signal or timer that a workflow or step is
 // waiting for.
-func (r *Runs) dependencyReason(run *store.Run) string {
+func (r *RunService) dependencyReason(run *store.Run) string {
 	var first *store.Run
 	var more int
 	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run) })
@@ -241,7 +241,7 @@ func describeSteps(first *store.Run, more int) string {
 }
 
 // waitDeadline returns when a run's sleep or signal wait expires, in elapsed ns, or 0.
-func (r *Runs) waitDeadline(run *store.Run) int64 {
+func (r *RunService) waitDeadline(run *store.Run) int64 {
 	if steps := run.Steps(); steps != nil && len(steps.Awaits) == 1 {
 		run = r.inMemory(steps.Awaits[0])
 	}
@@ -253,7 +253,7 @@ func (r *Runs) waitDeadline(run *store.Run) int64 {
 
 // unreadSignalReason names a received signal that no step waits for, which may be
 // misspelled, or returns "".
-func (r *Runs) unreadSignalReason(run *store.Run) string {
+func (r *RunService) unreadSignalReason(run *store.Run) string {
 	if run.Step != nil && run.Step.Kind == store.StepSignal {
 		run = r.inMemory(run.Step.Parent)
 	}
@@ -274,7 +274,7 @@ func (r *Runs) unreadSignalReason(run *store.Run) string {
 }
 
 // openSignalWait returns run's first unanswered signal wait, which may be run itself.
-func (r *Runs) openSignalWait(run *store.Run) store.RunID {
+func (r *RunService) openSignalWait(run *store.Run) store.RunID {
 	open := func(step *store.Run) bool {
 		return step.Step.Kind == store.StepSignal && !step.State.Final() && step.Answer() == nil
 	}
@@ -297,7 +297,7 @@ func (r *Runs) openSignalWait(run *store.Run) store.RunID {
 
 // overlapReason names the run of the same schedule that run is queued behind, or
 // returns "".
-func (r *Runs) overlapReason(run *store.Run) (reason string) {
+func (r *RunService) overlapReason(run *store.Run) (reason string) {
 	if run.More == nil || run.Due != store.Never {
 		return ""
 	}
@@ -318,7 +318,7 @@ func (r *Runs) overlapReason(run *store.Run) (reason string) {
 
 // yieldReason describes a running handler that has released its concurrency permit
 // to wait. It returns empty strings for other runs.
-func (r *Runs) yieldReason(id store.RunID) (gate, reason string) {
+func (r *RunService) yieldReason(id store.RunID) (gate, reason string) {
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(id)
 		if run == nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // explainDue refines the closed "due" gate of a pending run with the cause of the delay.
-func explainDue(g *dispatch.Gate, run *store.Run) {
+func explainDue(g *dispatch.PreconditionResult, run *store.Run) {
 	switch {
 	case run.UnreadableTo() != 0: // this does not use up an attempt
 		g.Reason = fmt.Sprintf(message.AwaitingCompatibleCode, displayError(run))

@@ -22,7 +22,7 @@ type Health struct {
 	Level              int
 	Reasons            []string // problems and warnings
 	Backup             backup.Status
-	Offsite            backup.OffsiteStatus
+	Offsite            backup.OffsiteUploadStatus
 	Pressure           string // "yellow", "red", or empty without backpressure
 }
 

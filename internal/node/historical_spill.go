@@ -20,10 +20,10 @@ type spillFile struct {
 	file    *os.File // nil until buf first fills
 	written int64    // size of file
 	buf     []byte   // logically follows the contents of file
-	index   map[store.RunID]spillExtent
+	index   map[store.RunID]spillFileRange
 }
 
-type spillExtent struct{ offset, size int64 }
+type spillFileRange struct{ offset, size int64 }
 
 const (
 	spillBufferBytes  = 1 << 20
@@ -31,7 +31,7 @@ const (
 )
 
 func newSpillFile(dir string) *spillFile {
-	return &spillFile{dir: dir, index: make(map[store.RunID]spillExtent)}
+	return &spillFile{dir: dir, index: make(map[store.RunID]spillFileRange)}
 }
 
 // put stores a run's payloads, superseding any earlier ones.
@@ -44,7 +44,7 @@ func (s *spillFile) put(r *store.Run) (err error) {
 	if s.buf, err = payloads.MarshalMsg(s.buf); err != nil {
 		return err
 	}
-	s.index[r.ID] = spillExtent{s.written + int64(start), int64(len(s.buf) - start)}
+	s.index[r.ID] = spillFileRange{s.written + int64(start), int64(len(s.buf) - start)}
 
 	if len(s.buf) < spillBufferBytes {
 		return nil

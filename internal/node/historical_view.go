@@ -79,11 +79,11 @@ func checkViewSize(st *store.State) error {
 }
 
 // newThrottle limits archive work to about a tenth of a CPU on small machines.
-func newThrottle() *throttle.Budget {
+func newThrottle() *throttle.CPUBudget {
 	if runtime.GOMAXPROCS(0) > 4 {
 		return nil
 	}
-	return &throttle.Budget{Pause: time.Millisecond}
+	return &throttle.CPUBudget{Pause: time.Millisecond}
 }
 
 // A fixedClock always returns the same time.
@@ -165,9 +165,9 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineConfig) (*Node, e
 // the gates.
 type noopWorker struct{}
 
-func (noopWorker) Assign([]dispatch.Grant)    {}
-func (noopWorker) Cancel(*store.Run, uint64)  {}
-func (noopWorker) Preempt(*store.Run, uint64) {}
+func (noopWorker) Assign([]dispatch.LeaseGrant) {}
+func (noopWorker) Cancel(*store.Run, uint64)    {}
+func (noopWorker) Preempt(*store.Run, uint64)   {}
 
 // historicalLogs yields the live node's log lines for a run, up to the view's time.
 func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {

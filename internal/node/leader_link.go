@@ -15,10 +15,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A leaderLink keeps the local pool attached to the leader's dispatcher: directly
+// A leaderConnector keeps the local pool attached to the leader's dispatcher: directly
 // while this node is the leader, and otherwise through a network session. It also serves
 // the leader's end of sessions, which even a single node needs for remote workers.
-type leaderLink struct {
+type leaderConnector struct {
 	replica *Replica
 	worker  *localWorker
 	log     *slog.Logger
@@ -36,8 +36,8 @@ type leaderLink struct {
 	endTerm context.CancelFunc // nil unless this node is the leader
 }
 
-func newLeaderLink(r *Replica, h *localWorker, log *slog.Logger) *leaderLink {
-	l := &leaderLink{replica: r, worker: h, log: log, woken: make(chan struct{}, 1)}
+func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *leaderConnector {
+	l := &leaderConnector{replica: r, worker: h, log: log, woken: make(chan struct{}, 1)}
 	l.serving, l.stopServing = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by stepDown
 	l.server = session.NewServer(session.ServerConfig{
 		Dispatcher: h.dispatch, Term: l.term.Load, View: r.View,
@@ -47,7 +47,7 @@ func newLeaderLink(r *Replica, h *localWorker, log *slog.Logger) *leaderLink {
 }
 
 // open creates the session client. The pool and its session must exist.
-func (l *leaderLink) open() *session.Client {
+func (l *leaderConnector) open() *session.Client {
 	l.client = session.NewClient(session.ClientConfig{
 		Dial:    l.dialLeader,
 		Session: func() uint64 { return l.worker.session },
@@ -61,7 +61,7 @@ func (l *leaderLink) open() *session.Client {
 }
 
 // dialLeader connects to a remote leader.
-func (l *leaderLink) dialLeader(ctx context.Context) (session.Conn, error) {
+func (l *leaderConnector) dialLeader(ctx context.Context) (session.Conn, error) {
 	conn, err := l.replica.raft.DialLeader(ctx)
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (l *leaderLink) dialLeader(ctx context.Context) (session.Conn, error) {
 
 // lead records a leadership change, under the state lock. term is 0 if this node
 // does not lead.
-func (l *leaderLink) lead(term uint64) {
+func (l *leaderConnector) lead(term uint64) {
 	l.mu.Lock()
 	if l.endTerm != nil {
 		l.endTerm()
@@ -86,17 +86,17 @@ func (l *leaderLink) lead(term uint64) {
 }
 
 // wake signals the run loop that the leader may have changed.
-func (l *leaderLink) wake() { wake(l.woken) }
+func (l *leaderConnector) wake() { wake(l.woken) }
 
 // serve handles another node's worker session.
-func (l *leaderLink) serve(ctx context.Context, conn net.Conn, from string) {
+func (l *leaderConnector) serve(ctx context.Context, conn net.Conn, from string) {
 	if err := l.serveStream(ctx, session.NewConn(conn, 0)); err != nil {
 		l.log.Debug("worker session ended", keyPeer, from, keyError, err)
 	}
 }
 
 // serveStream handles a session until ctx is done, the stream closes or leadership is lost.
-func (l *leaderLink) serveStream(ctx context.Context, line session.Conn) error {
+func (l *leaderConnector) serveStream(ctx context.Context, line session.Conn) error {
 	l.mu.Lock()
 	termCtx := l.termCtx
 	l.mu.Unlock()
@@ -112,7 +112,7 @@ func (l *leaderLink) serveStream(ctx context.Context, line session.Conn) error {
 }
 
 // run keeps the pool attached until ctx is done.
-func (l *leaderLink) run(ctx context.Context) {
+func (l *leaderConnector) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if l.term.Load() == 0 {
 			l.attachRemote(ctx)
@@ -135,7 +135,7 @@ func (l *leaderLink) run(ctx context.Context) {
 }
 
 // attachRemote keeps the pool attached to a remote leader until this node is the leader.
-func (l *leaderLink) attachRemote(ctx context.Context) {
+func (l *leaderConnector) attachRemote(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var kept sync.WaitGroup
 	kept.Go(func() { l.client.Run(ctx) })
@@ -153,7 +153,7 @@ func (l *leaderLink) attachRemote(ctx context.Context) {
 // retire asks the leader to stop leasing runs to this node's pool, which releases
 // any leases still in flight. cancel must cancel ctx; the returned function calls
 // it and waits for the request to end.
-func (l *leaderLink) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
+func (l *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
 	if l.client == nil {
 		return func() {}
 	}
@@ -175,7 +175,7 @@ func (l *leaderLink) retire(ctx context.Context, cancel context.CancelFunc) (awa
 //
 // Once it returns, the session gets no further leases, so the worker can release
 // all that it has not started.
-func (l *leaderLink) retireSession(ctx context.Context, session uint64) error {
+func (l *leaderConnector) retireSession(ctx context.Context, session uint64) error {
 	_, err := l.replica.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	if err != nil {
 		return err

@@ -31,8 +31,8 @@ type localWorker struct {
 	cfg       *Config
 	tel       *telemetry.Telemetry
 	log       *slog.Logger
-	permits   *permitTracker
-	logSender *runlog.Sender
+	permits   *concurrencyPermitTracker
+	logSender *runlog.BufferedSender
 	stalls    *stall.Tracker
 	dispatch  *dispatch.Dispatcher
 	client    *session.Client // to a remote leader; nil on a single node
@@ -132,7 +132,7 @@ func (h *localWorker) open(ctx context.Context) error {
 
 // attach connects the pool to the local dispatcher.
 func (h *localWorker) attach() {
-	h.dispatch.Attach(h.session, poolWorker{h.pool}, slices.Collect(maps.Keys(h.cfg.Handlers)), h.cfg.Slots)
+	h.dispatch.Attach(h.session, workerPoolAdapter{h.pool}, slices.Collect(maps.Keys(h.cfg.Handlers)), h.cfg.Slots)
 	h.offer()
 }
 
@@ -225,10 +225,10 @@ func (h *localWorker) logUnreachableLimits() {
 	}
 }
 
-// poolWorker adapts the pool to [dispatch.Worker].
-type poolWorker struct{ pool *worker.Pool }
+// workerPoolAdapter adapts the pool to [dispatch.Worker].
+type workerPoolAdapter struct{ pool *worker.Pool }
 
-func (w poolWorker) Assign(grants []dispatch.Grant) {
+func (w workerPoolAdapter) Assign(grants []dispatch.LeaseGrant) {
 	list := make([]worker.Assignment, len(grants))
 	for i, g := range grants {
 		list[i] = worker.Assignment{Run: g.Run, Fence: g.Run.Fence, In: g.In}
@@ -236,7 +236,7 @@ func (w poolWorker) Assign(grants []dispatch.Grant) {
 	w.pool.Assign(list)
 }
 
-func (w poolWorker) Cancel(run *store.Run, fence uint64) {
+func (w workerPoolAdapter) Cancel(run *store.Run, fence uint64) {
 	cause := worker.ErrLeaseLost
 	switch {
 	case run.More != nil && run.More.TimedOut:
@@ -247,7 +247,7 @@ func (w poolWorker) Cancel(run *store.Run, fence uint64) {
 	w.pool.Cancel(run.ID, fence, cause)
 }
 
-func (w poolWorker) Preempt(run *store.Run, fence uint64) {
+func (w workerPoolAdapter) Preempt(run *store.Run, fence uint64) {
 	w.pool.Cancel(run.ID, fence, worker.ErrPreempted)
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Locks provides distributed locks.
+// LockService provides distributed locks.
 //
 // A lock is an exclusive run keyed by the lock's name and pinned to this node's
 // worker. Its handler wakes the caller and returns on Unlock. Ordering, fencing,
@@ -19,15 +19,15 @@ import (
 //
 // The handler uses no slot. Otherwise handlers waiting for a lock could fill all
 // slots and deadlock.
-type Locks struct {
-	runs    *Runs
+type LockService struct {
+	runs    *RunService
 	worker  *localWorker
 	tryGo   func(f func(ctx context.Context)) bool // [Node.TryGo]
 	waiting sync.Map                               // store.RunID to lockWaiter
 }
 
-// A Lock is an acquired distributed lock.
-type Lock struct {
+// A DistributedLock is an acquired distributed lock.
+type DistributedLock struct {
 	Fence uint64
 	Ctx   context.Context //nolint:containedctx // canceled before the lock passes on
 
@@ -40,16 +40,16 @@ type Lock struct {
 // errAcquired ends the wait for a lock.
 var errAcquired = errors.New("lock acquired")
 
-// Lock blocks until it acquires the named lock. Errors: those of [Runs.Enqueue];
+// Lock blocks until it acquires the named lock. Errors: those of [RunService.Enqueue];
 // the cause of ctx; [store.ErrInvalid] if the node has no worker.
-func (l *Locks) Lock(ctx context.Context, name string) (*Lock, error) {
+func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, error) {
 	if l.worker.pool == nil {
 		return nil, fmt.Errorf("locks require a worker on this node, see WithConcurrency: %w", store.ErrInvalid)
 	}
 	id := l.runs.NewRunID()
 	waiting, endWait := context.WithCancelCause(ctx)
 	defer endWait(nil)
-	lock := &Lock{acquired: make(chan struct{}), released: make(chan struct{})}
+	lock := &DistributedLock{acquired: make(chan struct{}), released: make(chan struct{})}
 	lock.Ctx, lock.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	l.waiting.Store(id, lockWaiter{lock, endWait})
 
@@ -81,7 +81,7 @@ func (l *Locks) Lock(ctx context.Context, name string) (*Lock, error) {
 }
 
 // lockRun returns the run for a lock, pinned to this process's session.
-func (l *Locks) lockRun(id store.RunID, name string) *store.Enqueue {
+func (l *LockService) lockRun(id store.RunID, name string) *store.Enqueue {
 	spec := &store.Spec{
 		Task: store.Locks, Queue: store.Locks, Tenant: store.Locks, Priority: store.Normal, Exclusive: true,
 		Retry:  store.Retry{Factor: 1, Attempts: 1},
@@ -90,14 +90,14 @@ func (l *Locks) lockRun(id store.RunID, name string) *store.Enqueue {
 	return &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id, Key: name}}}
 }
 
-// A lockWaiter is a pending call of [Locks.Lock].
+// A lockWaiter is a pending call of [LockService.Lock].
 type lockWaiter struct {
-	*Lock
+	*DistributedLock
 	endWait context.CancelCauseFunc
 }
 
 // hold is the handler of a lock's run. It wakes the caller of Lock and blocks until Unlock.
-func (l *Locks) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
+func (l *LockService) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	found, waits := l.waiting.LoadAndDelete(x.ID())
 	if !waits {
 		return nil, nil // the caller gave up
@@ -121,7 +121,7 @@ func (l *Locks) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
 }
 
 // Unlock releases the lock. It is idempotent.
-func (l *Lock) Unlock() {
+func (l *DistributedLock) Unlock() {
 	l.once.Do(func() {
 		l.cancel(context.Canceled)
 		close(l.released)

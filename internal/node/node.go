@@ -26,11 +26,11 @@ import (
 // [Node.Start] and never replaced once the node is ready.
 type Node struct {
 	Replica       *Replica
-	Runs          *Runs
-	Locks         *Locks
-	Peers         *Peers
-	Triggers      *Triggers
-	RemoteWorkers *RemoteWorkers
+	Runs          *RunService
+	Locks         *LockService
+	Peers         *PeerClient
+	Triggers      *TriggerService
+	RemoteWorkers *RemoteWorkerService
 
 	cfg       Config
 	tel       *telemetry.Telemetry
@@ -40,22 +40,22 @@ type Node struct {
 	alarm       *clock.Timer
 	dispatch    *dispatch.Dispatcher
 	worker      *localWorker
-	link        *leaderLink
+	link        *leaderConnector
 	waiters     *runWaiters
-	permits     *permitTracker
-	pressure    *backpressure
-	logs        *runLogs
+	permits     *concurrencyPermitTracker
+	pressure    *backpressureController
+	logs        *runLogService
 	snapshots   *backupSource
 	backups     *backup.Service
 	alerts      *alertQueue // nil if no callbacks are configured
 	events      *eventRecorder
-	diagnostics *diagnostics
-	background  backgroundGroup
+	diagnostics *diagnosticsCollector
+	background  backgroundTaskGroup
 
 	leaderTerm   atomic.Pointer[leaderTerm]
-	healthChecks sync.Map         // of func() []string; see AddHealthCheck
-	live         *Node            // the live node, if this is a historical view
-	throttle     *throttle.Budget // shared by all work on the archive
+	healthChecks sync.Map            // of func() []string; see AddHealthCheck
+	live         *Node               // the live node, if this is a historical view
+	throttle     *throttle.CPUBudget // shared by all work on the archive
 
 	loops  sync.WaitGroup
 	runCtx context.Context    //nolint:containedctx // lifetime of the loops
@@ -70,28 +70,28 @@ func New(cfg Config) (*Node, error) {
 	}
 	n := &Node{
 		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(), throttle: newThrottle(),
-		waiters: &runWaiters{missed: make(chan struct{}, 1)}, permits: new(permitTracker),
+		waiters: &runWaiters{missed: make(chan struct{}, 1)}, permits: new(concurrencyPermitTracker),
 	}
 	replica := &Replica{id: cfg.ID, singleNode: cfg.Cluster == nil, app: cfg.author(), clock: cfg.Clock, lifecycle: n.lifecycle}
 	n.Replica = replica
-	n.pressure = &backpressure{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
+	n.pressure = &backpressureController{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
 	stalls := new(stall.Tracker)
 	storing := stalls.Loop("storing run logs")
-	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
+	sender := runlog.NewBufferedSender(func(_ context.Context, chunks []runlog.Chunk) error {
 		return storing.Try(func() error { return logStore.Put(chunks) })
 	})
 	n.worker = &localWorker{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
-	n.Peers = &Peers{replica: replica, worker: n.worker}
-	n.Runs = &Runs{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, tel: tel}
-	n.logs = &runLogs{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
-	n.RemoteWorkers = &RemoteWorkers{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
-	n.Triggers = newTriggers(replica, n.Peers, cfg.Triggers, func(q *dispatch.TriggerQuery, res dispatch.QueryResult, err error) {
+	n.Peers = &PeerClient{replica: replica, worker: n.worker}
+	n.Runs = &RunService{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, tel: tel}
+	n.logs = &runLogService{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
+	n.RemoteWorkers = &RemoteWorkerService{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
+	n.Triggers = newTriggerService(replica, n.Peers, cfg.Triggers, func(q *dispatch.TriggerQuery, res dispatch.TriggerQueryResult, err error) {
 		n.dispatch.Deliver(q, res, err)
 	})
 
-	n.Locks = &Locks{runs: n.Runs, worker: n.worker, tryGo: n.TryGo}
+	n.Locks = &LockService{runs: n.Runs, worker: n.worker, tryGo: n.TryGo}
 	if cfg.hasWorker() {
 		n.cfg.Handlers = maps.Clone(cfg.Handlers)
 		n.cfg.Handlers[store.Locks] = n.Locks.hold
@@ -101,7 +101,7 @@ func New(cfg Config) (*Node, error) {
 	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.throttle})
 	n.alerts = newAlertQueue(&n.cfg, n.Runs, n.log)
 	n.events = &eventRecorder{tel: tel, alerts: n.alerts, log: n.log}
-	n.background = newBackgroundGroup(cfg.Background, n.log)
+	n.background = newBackgroundTaskGroup(cfg.Background, n.log)
 	return n, nil
 }
 
@@ -129,7 +129,7 @@ func (n *Node) DrainTimeout() time.Duration { return n.cfg.DrainTimeout }
 // Logger returns the scheduler's non-blocking logger.
 func (n *Node) Logger() *slog.Logger { return n.log }
 
-// Logs yields the log lines of a run's attempts. Errors: those of [Runs.Get].
+// Logs yields the log lines of a run's attempts. Errors: those of [RunService.Get].
 func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
 	if n.Replica.historical {
 		return n.historicalLogs(ctx, id, f)

@@ -37,29 +37,29 @@ type progressRequest struct {
 
 // A peerResponse has only the requested fields set.
 type peerResponse struct {
-	Gates   []dispatch.Gate       `json:"gates,omitempty"`
-	Ahead   int                   `json:"ahead,omitempty"` // runs ahead in the queue
-	Trigger *triggereval.Response `json:"trigger,omitempty"`
-	Stalled string                `json:"waits,omitempty"` // empty if not stalled
-	Running []worker.Running      `json:"running,omitempty"`
+	Gates   []dispatch.PreconditionResult `json:"gates,omitempty"`
+	Ahead   int                           `json:"ahead,omitempty"` // runs ahead in the queue
+	Trigger *triggereval.Response         `json:"trigger,omitempty"`
+	Stalled string                        `json:"waits,omitempty"` // empty if not stalled
+	Running []worker.Running              `json:"running,omitempty"`
 
-	Ready          map[string]dispatch.ReadyRuns      `json:"ready,omitzero"` // by queue; nil only if the node does not lead
-	RemoteProgress []session.HandlerProgress          `json:"said,omitempty"`
-	Workers        map[uint64]dispatch.AttachedWorker `json:"workers,omitempty"` // by session
-	Log            runlog.Page                        `json:"log,omitzero"`
-	Health         MemberHealth                       `json:"health,omitzero"`
+	Ready          map[string]dispatch.ReadyRunStats `json:"ready,omitzero"` // by queue; nil only if the node does not lead
+	RemoteProgress []session.HandlerProgress         `json:"said,omitempty"`
+	Workers        map[uint64]dispatch.WorkerStatus  `json:"workers,omitempty"` // by session
+	Log            runlog.Page                       `json:"log,omitzero"`
+	Health         MemberHealth                      `json:"health,omitzero"`
 
 	Broadcast []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
 }
 
-// A peerServer serves the requests that other nodes send through [Peers].
+// A peerServer serves the requests that other nodes send through [PeerClient].
 type peerServer struct {
 	replica   *Replica
 	dispatch  *dispatch.Dispatcher
 	evaluator *triggereval.Evaluator
 	worker    *localWorker
 	sessions  *session.Server
-	logs      *runLogs
+	logs      *runLogService
 	health    func() MemberHealth
 }
 

@@ -19,9 +19,9 @@ import (
 // peerTimeout limits requests for optional details.
 const peerTimeout = time.Second
 
-// Peers fetches unreplicated information, such as handler progress and dispatcher
+// PeerClient fetches unreplicated information, such as handler progress and dispatcher
 // state, from the node that has it.
-type Peers struct {
+type PeerClient struct {
 	replica  *Replica
 	dispatch *dispatch.Dispatcher
 	worker   *localWorker
@@ -29,7 +29,7 @@ type Peers struct {
 }
 
 // remoteProgress returns the progress that a remote worker reported to the leader.
-func (p *Peers) remoteProgress(ctx context.Context, session uint64) (list []worker.Running) {
+func (p *PeerClient) remoteProgress(ctx context.Context, session uint64) (list []worker.Running) {
 	all := p.sessions.Progress(session)
 	if !p.replica.raft.Leading() {
 		all = p.tryRequest(ctx, "", peerRequest{RemoteProgress: session}).RemoteProgress
@@ -41,7 +41,7 @@ func (p *Peers) remoteProgress(ctx context.Context, session uint64) (list []work
 }
 
 // request sends q to a node, or to the leader if node is empty.
-func (p *Peers) request(ctx context.Context, node string, q peerRequest) (a peerResponse, err error) {
+func (p *PeerClient) request(ctx context.Context, node string, q peerRequest) (a peerResponse, err error) {
 	requested, err := json.Marshal(q)
 	if err != nil {
 		return a, err
@@ -63,7 +63,7 @@ func (p *Peers) request(ctx context.Context, node string, q peerRequest) (a peer
 
 // tryRequest is a best-effort request. It returns a zero response on error or after
 // peerTimeout.
-func (p *Peers) tryRequest(ctx context.Context, node string, q peerRequest) peerResponse {
+func (p *PeerClient) tryRequest(ctx context.Context, node string, q peerRequest) peerResponse {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	a, err := p.request(ctx, node, q)
@@ -74,7 +74,7 @@ func (p *Peers) tryRequest(ctx context.Context, node string, q peerRequest) peer
 }
 
 // running returns the progress of a session's handlers, or nil if unavailable.
-func (p *Peers) running(ctx context.Context, session uint64, id store.RunID) []worker.Running {
+func (p *PeerClient) running(ctx context.Context, session uint64, id store.RunID) []worker.Running {
 	if p.replica.historical || p.replica.lifecycle.Check() != nil { // progress is not stored
 		return nil
 	}
@@ -95,7 +95,7 @@ func (p *Peers) running(ctx context.Context, session uint64, id store.RunID) []w
 // gates queries the leader for a run's gates and the number of runs ahead of it.
 // The gates are nil if it is no longer pending. Errors: [cluster.ErrNotLeader]; the
 // context's error.
-func (p *Peers) gates(ctx context.Context, r *store.Run) (all []dispatch.Gate, ahead int, err error) {
+func (p *PeerClient) gates(ctx context.Context, r *store.Run) (all []dispatch.PreconditionResult, ahead int, err error) {
 	if all, leads := p.dispatch.Explain(r); leads {
 		return all, p.dispatch.Ahead(r), nil
 	}
@@ -107,15 +107,15 @@ func (p *Peers) gates(ctx context.Context, r *store.Run) (all []dispatch.Gate, a
 }
 
 // Backlog returns the runs waiting for a worker, by queue, or nil without a leader.
-func (p *Peers) Backlog(ctx context.Context) map[string]dispatch.ReadyRuns {
+func (p *PeerClient) Backlog(ctx context.Context) map[string]dispatch.ReadyRunStats {
 	if p.replica.raft.Leading() {
 		return p.dispatch.Ready()
 	}
 	return p.tryRequest(ctx, "", peerRequest{Ready: true}).Ready
 }
 
-// A Worker describes a node's pool or a remote worker.
-type Worker struct {
+// A WorkerInfo describes a node's pool or a remote worker.
+type WorkerInfo struct {
 	store.Session
 	Attached bool // to the leader; false if the leader is unreachable
 	Runs     int  // leases held
@@ -123,24 +123,24 @@ type Worker struct {
 }
 
 // Workers returns all workers, sorted by name.
-func (p *Peers) Workers(ctx context.Context) []Worker {
+func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
 	attached := p.dispatch.Attached()
 	if !p.replica.raft.Leading() {
 		attached = p.tryRequest(ctx, "", peerRequest{Workers: true}).Workers
 	}
 
-	var all []Worker
+	var all []WorkerInfo
 	for ses := range cluster.Walk(p.replica.raft, (*store.State).Sessions) {
 		if !ses.Ended && len(ses.Tasks) > 0 {
 			at, ok := attached[ses.ID]
-			all = append(all, Worker{ses, ok, at.Runs, at.Health})
+			all = append(all, WorkerInfo{ses, ok, at.Runs, at.Health})
 		}
 	}
-	slices.SortFunc(all, func(a, b Worker) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(all, func(a, b WorkerInfo) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.ID, b.ID)) })
 	return all
 }
 
-// stallReason implements [Peers.StallReason] on the leader.
+// stallReason implements [PeerClient.StallReason] on the leader.
 func stallReason(d *dispatch.Dispatcher, id string) string {
 	for _, u := range d.StalledSchedules() {
 		if u.Schedule == id {
@@ -156,7 +156,7 @@ func describeStall(u dispatch.StalledSchedule) string {
 
 // StallReason explains why a schedule is waiting for its custom trigger. It returns
 // "" if it is not, or if there is no leader.
-func (p *Peers) StallReason(ctx context.Context, id string) string {
+func (p *PeerClient) StallReason(ctx context.Context, id string) string {
 	if p.replica.raft.Leading() {
 		return stallReason(p.dispatch, id)
 	}

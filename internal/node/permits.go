@@ -9,18 +9,18 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A permitTracker yields and reacquires the concurrency permits of running
+// A concurrencyPermitTracker yields and reacquires the concurrency permits of running
 // handlers. A handler that waits for another run releases its permit, so it can
 // wait for runs in its own full queue without deadlock.
 //
 // The state machine grants the permits. The tracker wakes local handlers whenever
 // theirs may have changed.
-type permitTracker struct {
+type concurrencyPermitTracker struct {
 	mu    sync.Mutex
 	byRun map[store.RunID]chan struct{} // signaled on a possible change
 }
 
-func (p *permitTracker) watch(id store.RunID) <-chan struct{} {
+func (p *concurrencyPermitTracker) watch(id store.RunID) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byRun == nil {
@@ -32,7 +32,7 @@ func (p *permitTracker) watch(id store.RunID) <-chan struct{} {
 }
 
 // unwatch removes a watch, unless a newer one has replaced it.
-func (p *permitTracker) unwatch(id store.RunID, watch <-chan struct{}) {
+func (p *concurrencyPermitTracker) unwatch(id store.RunID, watch <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byRun[id] == watch {
@@ -41,7 +41,7 @@ func (p *permitTracker) unwatch(id store.RunID, watch <-chan struct{}) {
 }
 
 // notify wakes the handlers affected by an entry's events.
-func (p *permitTracker) notify(events []store.Event) {
+func (p *concurrencyPermitTracker) notify(events []store.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.byRun) == 0 {
@@ -58,13 +58,13 @@ func (p *permitTracker) notify(events []store.Event) {
 }
 
 // wakeAll wakes all waiting handlers after a snapshot install, which produces no events.
-func (p *permitTracker) wakeAll() {
+func (p *concurrencyPermitTracker) wakeAll() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.wakeAllLocked()
 }
 
-func (p *permitTracker) wakeAllLocked() {
+func (p *concurrencyPermitTracker) wakeAllLocked() {
 	for _, ch := range p.byRun {
 		wake(ch)
 	}
@@ -91,7 +91,7 @@ const longWait = time.Second
 //
 // It compares the actual and desired state after every change, so it tolerates
 // limit changes, failovers and missed events.
-func (p *permitTracker) yield(ctx context.Context, replica *Replica, r *store.Run, resume <-chan struct{}) error {
+func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, r *store.Run, resume <-chan struct{}) error {
 	changed := p.watch(r.ID)
 	defer p.unwatch(r.ID, changed)
 	pause, began := time.NewTimer(longWait), time.Now()

@@ -9,14 +9,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A RemedyError is an error together with the command to run next.
-type RemedyError struct {
+// An ErrorWithHint is an error together with the command to run next.
+type ErrorWithHint struct {
 	Err    error
 	Remedy string
 }
 
-func (e *RemedyError) Error() string { return e.Err.Error() + "; " + e.Remedy }
-func (e *RemedyError) Unwrap() error { return e.Err }
+func (e *ErrorWithHint) Error() string { return e.Err.Error() + "; " + e.Remedy }
+func (e *ErrorWithHint) Unwrap() error { return e.Err }
 
 // IsCorruption reports whether err was caused by corrupt stored data.
 func IsCorruption(err error) bool {
@@ -26,10 +26,10 @@ func IsCorruption(err error) bool {
 // WithRemedy adds the command that diagnoses path to a corruption error that
 // names none yet, and returns other errors unchanged. path may be empty if unknown.
 func WithRemedy(err error, path string) error {
-	if _, named := errors.AsType[*RemedyError](err); named || !IsCorruption(err) {
+	if _, named := errors.AsType[*ErrorWithHint](err); named || !IsCorruption(err) {
 		return err
 	}
-	return &RemedyError{err, fmt.Sprintf("run `escapement verify %s` for recovery options", ShellQuote(cmp.Or(path, "DATA_DIR")))}
+	return &ErrorWithHint{err, fmt.Sprintf("run `escapement verify %s` for recovery options", ShellQuote(cmp.Or(path, "DATA_DIR")))}
 }
 
 // ShellQuote quotes a path or URL for a POSIX shell, if necessary.

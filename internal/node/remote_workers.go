@@ -11,13 +11,13 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// RemoteWorkers serves out-of-process workers. They may connect to any node, which
+// RemoteWorkerService serves out-of-process workers. They may connect to any node, which
 // proposes their commands and relays their sessions to the leader.
-type RemoteWorkers struct {
-	runs       *Runs
+type RemoteWorkerService struct {
+	runs       *RunService
 	replica    *Replica
-	link       *leaderLink
-	permits    *permitTracker
+	link       *leaderConnector
+	permits    *concurrencyPermitTracker
 	maxPayload int
 }
 
@@ -25,14 +25,14 @@ type RemoteWorkers struct {
 var ErrReplaced = errors.New("another process has taken the worker's name")
 
 // MaxPayload returns the size limit of an input, result or checkpoint in bytes.
-func (g *RemoteWorkers) MaxPayload() int { return g.maxPayload }
+func (g *RemoteWorkerService) MaxPayload() int { return g.maxPayload }
 
 // OpenWorker opens a worker session and returns its ID. last is the process's
 // previous session, or 0.
 //
 // If two processes share a name, the newer one wins. When the older one reconnects
 // it gets [ErrReplaced], so that the two do not keep evicting each other.
-func (g *RemoteWorkers) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
+func (g *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
 	open.Worker = true
 	for {
 		if err := g.replica.Read(Linearizable(ctx)); err != nil {
@@ -63,7 +63,7 @@ func (g *RemoteWorkers) OpenWorker(ctx context.Context, open store.OpenSession, 
 }
 
 // newestSession returns the named worker's latest session and the next session ID.
-func (g *RemoteWorkers) newestSession(name string) (newest store.Session, next uint64) {
+func (g *RemoteWorkerService) newestSession(name string) (newest store.Session, next uint64) {
 	g.replica.View(func(st *store.State) { next = st.Meta().Session + 1 })
 	for ses := range cluster.Walk(g.replica.raft, (*store.State).Sessions) {
 		if ses.Worker && ses.Node == name && ses.ID > newest.ID {
@@ -75,7 +75,7 @@ func (g *RemoteWorkers) newestSession(name string) (newest store.Session, next u
 
 // WorkerSession returns a worker's session, even one just opened through another
 // node. Errors include [store.ErrNotFound].
-func (g *RemoteWorkers) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
+func (g *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
 	known := false
 	read := func(st *store.State) { ses, known = st.Session(id) }
 	if g.replica.View(read); !known {
@@ -92,7 +92,7 @@ func (g *RemoteWorkers) WorkerSession(ctx context.Context, id uint64) (ses store
 
 // CheckLease returns [worker.ErrLeaseLost] unless the session holds the lease. It
 // catches up with the leader before rejecting.
-func (g *RemoteWorkers) CheckLease(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
+func (g *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	holds := false
 	read := func(st *store.State) {
 		r := st.LiveRun(run)
@@ -119,7 +119,7 @@ func (g *RemoteWorkers) CheckLease(ctx context.Context, session uint64, run stor
 }
 
 // CloseWorker ends the session of a drained worker.
-func (g *RemoteWorkers) CloseWorker(ctx context.Context, session uint64) error {
+func (g *RemoteWorkerService) CloseWorker(ctx context.Context, session uint64) error {
 	_, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: session}})
 	return callError(err)
 }
@@ -127,7 +127,7 @@ func (g *RemoteWorkers) CloseWorker(ctx context.Context, session uint64) error {
 // YieldPermit releases a run's concurrency permit until ctx is done. If resume is
 // set, it instead returns once the run holds a permit again. Errors:
 // [worker.ErrLeaseLost]; the cause of ctx.
-func (g *RemoteWorkers) YieldPermit(ctx context.Context, r *store.Run, resume bool) error {
+func (g *RemoteWorkerService) YieldPermit(ctx context.Context, r *store.Run, resume bool) error {
 	wanted := make(chan struct{})
 	if resume {
 		close(wanted)
@@ -141,7 +141,7 @@ const leaderTimeout = time.Second
 // ServeWorker serves a worker's session, or relays it to the leader. It returns
 // when ctx is done, the stream closes, the leader changes or shutdown begins. The
 // worker then reconnects.
-func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Conn) error {
+func (g *RemoteWorkerService) ServeWorker(ctx context.Context, line session.Conn) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(g.link.serving, cancel) //nolint:contextcheck // merges two contexts
@@ -150,7 +150,7 @@ func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Conn) erro
 	upstream, local, err := g.leader(ctx)
 	switch {
 	case err != nil:
-		return line.Send(&session.Refused{Reason: session.RefusedNotLeading})
+		return line.Send(&session.RejectionFrame{Reason: session.RefusedNotLeading})
 	case local:
 		return g.link.serveStream(ctx, line)
 	}
@@ -161,7 +161,7 @@ func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Conn) erro
 
 // leader returns a stream to the leader, or reports that this node leads. It waits
 // up to leaderTimeout.
-func (g *RemoteWorkers) leader(ctx context.Context) (upstream session.Conn, local bool, err error) {
+func (g *RemoteWorkerService) leader(ctx context.Context) (upstream session.Conn, local bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	again := time.NewTicker(leaderTimeout / 50)

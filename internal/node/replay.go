@@ -20,8 +20,8 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// A Difference is a replayed decision that differs from the recorded one.
-type Difference = replay.Difference
+// A ReplayMismatch is a replayed decision that differs from the recorded one.
+type ReplayMismatch = replay.DecisionMismatch
 
 // Export writes an anonymized recording of a time range, for [Replay]. A zero to
 // means now. Errors: those of [Node.At] and w.
@@ -48,12 +48,12 @@ func (n *Node) Export(ctx context.Context, w io.Writer, from, to time.Time) erro
 //
 // Errors: [store.ErrCorrupt], [store.ErrNewer], and those of the reader and ctx.
 // play may also return [ErrStateMismatch].
-func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play func() ([]Difference, error), err error) {
+func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play func() ([]ReplayMismatch, error), err error) {
 	rec, err := archive.ReadRecording(recording)
 	if err != nil {
 		return nil, nil, StorageError(err)
 	}
-	r := &replayer{recording: rec, check: func(st *store.State) error { return errors.Join(checkViewSize(st), context.Cause(ctx)) }}
+	r := &recordingReplayer{recording: rec, check: func(st *store.State) error { return errors.Join(checkViewSize(st), context.Cause(ctx)) }}
 	if err := r.loadTrace(); err != nil {
 		return nil, nil, StorageError(err)
 	}
@@ -62,7 +62,7 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 	if err != nil {
 		return nil, nil, StorageError(err)
 	}
-	r.player = replay.NewPlayer(r.trace, state, slices.Collect(maps.Keys(cfg.Handlers)))
+	r.player = replay.NewTracePlayer(r.trace, state, slices.Collect(maps.Keys(cfg.Handlers)))
 	r.now.Store(state.Meta().Wall)
 	cfg.Cluster, cfg.OpenLog = nil, nil
 	n, err = newOfflineNode(ctx, cfg, &offlineConfig{
@@ -84,18 +84,18 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 	if err != nil {
 		return nil, nil, err
 	}
-	return n, func() ([]Difference, error) { return r.play(ctx, n) }, nil
+	return n, func() ([]ReplayMismatch, error) { return r.play(ctx, n) }, nil
 }
 
 // ErrStateMismatch means that applying a recording's entries did not reproduce its
 // final state.
 var ErrStateMismatch = errors.New("this build produces a different state from the same log")
 
-// A replayer drives an offline node through a recording and acts as its clock.
-type replayer struct {
-	recording *archive.Recording
+// A recordingReplayer drives an offline node through a recording and acts as its clock.
+type recordingReplayer struct {
+	recording *archive.ReplayRecording
 	trace     *replay.Trace
-	player    *replay.Player
+	player    *replay.TracePlayer
 	check     func(*store.State) error
 	mismatch  bool // see ErrStateMismatch
 	now       atomic.Int64
@@ -103,10 +103,10 @@ type replayer struct {
 }
 
 // Now implements [clock.Clock].
-func (r *replayer) Now() time.Time { return time.Unix(0, r.now.Load()) }
+func (r *recordingReplayer) Now() time.Time { return time.Unix(0, r.now.Load()) }
 
 // loadTrace applies the recording unchanged, to extract its inputs and outcomes.
-func (r *replayer) loadTrace() error {
+func (r *recordingReplayer) loadTrace() error {
 	state, err := r.recording.State()
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (r *replayer) loadTrace() error {
 }
 
 // applied passes a replayed log entry's declarations or events to the player.
-func (r *replayer) applied(st *store.State, b *store.Batch, events []store.Event) {
+func (r *recordingReplayer) applied(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
 		r.player.Override(b)
 		return
@@ -125,7 +125,7 @@ func (r *replayer) applied(st *store.State, b *store.Batch, events []store.Event
 	r.player.Outcomes.Observe(st, events)
 }
 
-func (r *replayer) play(ctx context.Context, n *Node) ([]Difference, error) {
+func (r *recordingReplayer) play(ctx context.Context, n *Node) ([]ReplayMismatch, error) {
 	end := n.Replica.raft.Rehearse()
 	defer end()
 	r.declaring = true
@@ -135,7 +135,7 @@ func (r *replayer) play(ctx context.Context, n *Node) ([]Difference, error) {
 		return nil, fmt.Errorf("apply declarations: %w", err)
 	}
 
-	err = r.player.Play(replay.Target{Dispatcher: n.dispatch, Set: r.now.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)
+	err = r.player.Play(replay.TargetScheduler{Dispatcher: n.dispatch, Set: r.now.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)
 	if err == nil && r.mismatch {
 		err = ErrStateMismatch
 	}
@@ -144,7 +144,7 @@ func (r *replayer) play(ctx context.Context, n *Node) ([]Difference, error) {
 
 // declare applies the declarations once and stops their retry loops, since a
 // missing trigger cannot appear later.
-func (r *replayer) declare(ctx context.Context, n *Node) error {
+func (r *recordingReplayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
 	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))
 	asks := store.OpenSession{Node: n.Replica.id, App: n.cfg.App, Gen: n.cfg.Generation}

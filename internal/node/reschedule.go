@@ -11,7 +11,7 @@ import (
 
 // Reschedule changes a pending run. Errors: [store.ErrNotFound]; [store.ErrConflict]
 // if its state does not allow the change.
-func (r *Runs) Reschedule(ctx context.Context, c *store.Reschedule) error {
+func (r *RunService) Reschedule(ctx context.Context, c *store.Reschedule) error {
 	for {
 		err := r.replica.Call(ctx, store.Command{Kind: store.KindReschedule, Reschedule: c})
 		if !errors.Is(err, store.ErrNotFound) {

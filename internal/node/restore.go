@@ -23,7 +23,7 @@ import (
 // [CreateDataDir].
 func Restore(ctx context.Context, dir string, plan *backup.RestorePlan, id string) error {
 	defer plan.Snapshot.Close() //nolint:errcheck // read-only
-	_, err := CreateDataDir(dir, id, func(db *boltstore.Store) (backup.IssuedIDs, error) {
+	_, err := CreateDataDir(dir, id, func(db *boltstore.Store) (backup.IDHighWaterMarks, error) {
 		_, err := plan.Apply(ctx, db, nil)
 		return plan.Issued, err
 	})
@@ -39,14 +39,14 @@ func RestoreInto(ctx context.Context, db cluster.Storage, log cluster.LogStore, 
 	return err
 }
 
-// A FillFunc writes the state of a new data directory to db.
-type FillFunc func(db *boltstore.Store) (backup.IssuedIDs, error)
+// A StorageInitFunc writes the state of a new data directory to db.
+type StorageInitFunc func(db *boltstore.Store) (backup.IDHighWaterMarks, error)
 
 // CreateDataDir creates the data directory of a new single-node cluster and returns
 // its node ID. dir must be empty or absent. If id is empty, a single node's state
 // keeps its ID and a cluster's gets a new one. After an error or crash, dir cannot
 // be opened but can be created again.
-func CreateDataDir(dir, id string, fill FillFunc) (string, error) {
+func CreateDataDir(dir, id string, fill StorageInitFunc) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
@@ -67,7 +67,7 @@ func CreateDataDir(dir, id string, fill FillFunc) (string, error) {
 // CheckRestoreFinished returns [ErrCorrupt] for a partly restored data directory.
 func CheckRestoreFinished(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, restoringFile)); err == nil {
-		return &RemedyError{
+		return &ErrorWithHint{
 			Err:    fmt.Errorf("%w: a restore into %s failed or was interrupted", ErrCorrupt, dir),
 			Remedy: "run `escapement restore` or `escapement recover` again",
 		}
@@ -127,7 +127,7 @@ func removeLeftovers(dir, mark string) error {
 }
 
 // createFiles creates the database, log and node ID file, and returns the node ID.
-func createFiles(dir, id string, fill FillFunc) (_ string, err error) {
+func createFiles(dir, id string, fill StorageInitFunc) (_ string, err error) {
 	db, err := boltstore.Open(dir, boltstore.Options{})
 	if err != nil {
 		return "", err
@@ -147,7 +147,7 @@ func createFiles(dir, id string, fill FillFunc) (_ string, err error) {
 
 // initCluster turns the state in db into a new cluster and returns the ID of its
 // only node. begin initializes the log at a position and returns the configuration.
-func initCluster(db cluster.Storage, id string, issued backup.IssuedIDs, begin func(at store.Meta, id string) ([]byte, error)) (string, error) {
+func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, begin func(at store.Meta, id string) ([]byte, error)) (string, error) {
 	img, err := db.Image()
 	if err != nil {
 		return "", err

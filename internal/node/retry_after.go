@@ -12,11 +12,11 @@ import (
 // from its recent drain rate. It tracks only those that rejected a call in the last minute.
 type retryAfterEstimator struct {
 	mu    sync.Mutex
-	rates map[string]*drainRate // by queue name
+	rates map[string]*queueDrainRate // by queue name
 }
 
-// drainRate measures how fast runs leave a queue.
-type drainRate struct {
+// queueDrainRate measures how fast runs leave a queue.
+type queueDrainRate struct {
 	since    int64         // ns elapsed
 	left     uint64        // [store.QueueStats.Left] at that time
 	interval time.Duration // mean time between departures in the previous window
@@ -32,9 +32,9 @@ func (r *retryAfterEstimator) estimate(q *store.QueueStats, missing int, now int
 	l := r.rates[q.Name]
 	if l == nil || now-l.since > int64(time.Minute) || q.Left < l.left { // a snapshot install resets the counter
 		if r.rates == nil || len(r.rates) >= maxTrackedQueues {
-			r.rates = make(map[string]*drainRate)
+			r.rates = make(map[string]*queueDrainRate)
 		}
-		l = &drainRate{now, q.Left, time.Second / time.Duration(missing)} // initial guess
+		l = &queueDrainRate{now, q.Left, time.Second / time.Duration(missing)} // initial guess
 		r.rates[q.Name] = l
 	}
 

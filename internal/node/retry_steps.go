@@ -11,7 +11,7 @@ import (
 
 // RetrySteps retries a finished run and repeats some of its descendants, even
 // if their failures were handled.
-func (r *Runs) RetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) error {
+func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) error {
 	if err := r.replica.RequireLevel(ctx, store.Level2, "RetrySteps"); err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (r *Runs) RetrySteps(ctx context.Context, id store.RunID, steps []store.Run
 }
 
 // checkResumable rejects a run that is unfinished or has a failed compensation step.
-func (r *Runs) checkResumable(run *store.Run) error {
+func (r *RunService) checkResumable(run *store.Run) error {
 	if !run.State.Final() {
 		return fmt.Errorf("the run has not finished: %w", store.ErrConflict)
 	}
@@ -59,7 +59,7 @@ func (r *Runs) checkResumable(run *store.Run) error {
 }
 
 // withAncestors validates steps and adds the child workflows between them and root.
-func (r *Runs) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
+func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
 	for _, first := range steps {
 		for id := first; id == first || id != root; {
 			step, err := r.Find(id)
@@ -80,7 +80,7 @@ func (r *Runs) withAncestors(root store.RunID, steps []store.RunID) (all []store
 
 // withForced returns a copy of a finished workflow's record, marked so that the
 // next retry repeats the given steps, including steps of child workflows.
-func (r *Runs) withForced(row *store.Run, forced []store.RunID) (*store.Run, error) {
+func (r *RunService) withForced(row *store.Run, forced []store.RunID) (*store.Run, error) {
 	if len(forced) == 0 || row.Steps() == nil {
 		return row, nil
 	}

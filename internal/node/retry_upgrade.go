@@ -16,7 +16,7 @@ import (
 // Handlers at format level 1 did not record which failures they handled, so this
 // infers it: a step was declared after the failure, and the run's stored error does
 // not name it. Other rows are returned unchanged.
-func (r *Runs) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
+func (r *RunService) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
 	if st := row.Steps(); st == nil || st.Added == 0 || st.Waits != nil || !r.replica.AtLevel(store.Level2) {
 		return row, nil
 	}

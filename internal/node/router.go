@@ -19,41 +19,41 @@ const routerInterval = time.Second
 
 var errRouterTimeout = errors.New("timed out")
 
-// A Router returns one score per candidate for a task, or none to use the
+// A WorkerScoreFunc returns one score per candidate for a task, or none to use the
 // least-loaded worker.
-type Router func(ctx context.Context, task string, candidates []RouteCandidate) ([]float64, error)
+type WorkerScoreFunc func(ctx context.Context, task string, candidates []CandidateWorker) ([]float64, error)
 
-// A RouteCandidate is a worker with its attempts of a task since the previous round.
-type RouteCandidate struct {
-	*Worker
+// A CandidateWorker is a worker with its attempts of a task since the previous round.
+type CandidateWorker struct {
+	*WorkerInfo
 	dispatch.AttemptStats
 }
 
-// A routerLoop periodically calls the application's router on the leader and passes
+// A workerScoringLoop periodically calls the application's router on the leader and passes
 // the scores to the dispatcher, which therefore never waits for application code.
-type routerLoop struct {
-	newRouter func() Router
-	peers     *Peers
+type workerScoringLoop struct {
+	newRouter func() WorkerScoreFunc
+	peers     *PeerClient
 	dispatch  *dispatch.Dispatcher
 	log       *slog.Logger
 
 	lastWarning time.Time
 }
 
-// A scoringRound holds the router's results for all tasks.
-type scoringRound struct {
-	scores map[string]dispatch.TaskScores
+// A workerScoringResults holds the router's results for all tasks.
+type workerScoringResults struct {
+	scores map[string]dispatch.TaskRoutingScores
 	err    error // the last failure
 }
 
-func (r *scoringRound) fail(task string, err error) {
+func (r *workerScoringResults) fail(task string, err error) {
 	r.err = fmt.Errorf("task %q: %w", task, err)
-	r.scores[task] = dispatch.TaskScores{Error: FirstLine(fmt.Sprint(err))} // Sprint survives a panicking Error method
+	r.scores[task] = dispatch.TaskRoutingScores{Error: FirstLine(fmt.Sprint(err))} // Sprint survives a panicking Error method
 }
 
 // failedRound returns a round in which every task failed with err.
-func failedRound(tasks map[string][]RouteCandidate, err error) scoringRound {
-	round := scoringRound{scores: make(map[string]dispatch.TaskScores)}
+func failedRound(tasks map[string][]CandidateWorker, err error) workerScoringResults {
+	round := workerScoringResults{scores: make(map[string]dispatch.TaskRoutingScores)}
 	for task := range tasks {
 		round.fail(task, err)
 	}
@@ -62,8 +62,8 @@ func failedRound(tasks map[string][]RouteCandidate, err error) scoringRound {
 
 // RunRouter scores the workers periodically until ctx is done. It calls newRouter
 // once per round. The node must have started.
-func (n *Node) RunRouter(ctx context.Context, newRouter func() Router) {
-	l := &routerLoop{newRouter: newRouter, peers: n.Peers, dispatch: n.dispatch, log: n.log}
+func (n *Node) RunRouter(ctx context.Context, newRouter func() WorkerScoreFunc) {
+	l := &workerScoringLoop{newRouter: newRouter, peers: n.Peers, dispatch: n.dispatch, log: n.log}
 	ticker := time.NewTicker(routerInterval)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
@@ -77,32 +77,32 @@ func (n *Node) RunRouter(ctx context.Context, newRouter func() Router) {
 
 // candidates returns the available workers of each task that has more than one. It
 // returns nil on a follower.
-func (l *routerLoop) candidates(ctx context.Context) map[string][]RouteCandidate {
+func (l *workerScoringLoop) candidates(ctx context.Context) map[string][]CandidateWorker {
 	stats := l.dispatch.TakeAttemptStats()
 	if !l.peers.replica.raft.Leading() {
 		return nil
 	}
-	tasks := make(map[string][]RouteCandidate)
+	tasks := make(map[string][]CandidateWorker)
 	for _, w := range l.peers.Workers(ctx) {
 		if !w.Attached || w.Stops {
 			continue
 		}
 		for _, task := range w.Tasks {
-			tasks[task] = append(tasks[task], RouteCandidate{&w, stats[w.ID][task]})
+			tasks[task] = append(tasks[task], CandidateWorker{&w, stats[w.ID][task]})
 		}
 	}
-	maps.DeleteFunc(tasks, func(_ string, candidates []RouteCandidate) bool { return len(candidates) < 2 })
+	maps.DeleteFunc(tasks, func(_ string, candidates []CandidateWorker) bool { return len(candidates) < 2 })
 	return tasks
 }
 
 // refresh runs one round. After a timeout it clears the scores, but keeps waiting
 // for the router until ctx is done, so that calls never overlap.
-func (l *routerLoop) refresh(ctx context.Context, tasks map[string][]RouteCandidate) {
+func (l *workerScoringLoop) refresh(ctx context.Context, tasks map[string][]CandidateWorker) {
 	limited, cancel := context.WithTimeout(ctx, routerInterval)
 	defer cancel()
-	done := make(chan scoringRound, 1)
+	done := make(chan workerScoringResults, 1)
 	go func() { // abandoned at shutdown if the router ignores its context
-		var round scoringRound
+		var round workerScoringResults
 		defer func() {
 			if round.scores == nil {
 				round = failedRound(tasks, errGoexit)
@@ -124,8 +124,8 @@ func (l *routerLoop) refresh(ctx context.Context, tasks map[string][]RouteCandid
 	}
 }
 
-func (l *routerLoop) scoreAll(ctx context.Context, tasks map[string][]RouteCandidate) scoringRound {
-	round := scoringRound{scores: make(map[string]dispatch.TaskScores, len(tasks))}
+func (l *workerScoringLoop) scoreAll(ctx context.Context, tasks map[string][]CandidateWorker) workerScoringResults {
+	round := workerScoringResults{scores: make(map[string]dispatch.TaskRoutingScores, len(tasks))}
 	router := l.newRouter()
 	for _, task := range slices.Sorted(maps.Keys(tasks)) {
 		switch scores, err := router.score(ctx, task, tasks[task]); {
@@ -134,14 +134,14 @@ func (l *routerLoop) scoreAll(ctx context.Context, tasks map[string][]RouteCandi
 		case err != nil:
 			round.fail(task, err)
 		default:
-			round.scores[task] = dispatch.TaskScores{BySession: scores}
+			round.scores[task] = dispatch.TaskRoutingScores{BySession: scores}
 		}
 	}
 	return round
 }
 
 // score calls the router for one task and validates its result.
-func (r Router) score(ctx context.Context, task string, candidates []RouteCandidate) (bySession map[uint64]float64, err error) {
+func (r WorkerScoreFunc) score(ctx context.Context, task string, candidates []CandidateWorker) (bySession map[uint64]float64, err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
@@ -165,7 +165,7 @@ func (r Router) score(ctx context.Context, task string, candidates []RouteCandid
 }
 
 // publish applies a round's scores, and logs a failure at most once a minute.
-func (l *routerLoop) publish(ctx context.Context, round scoringRound) {
+func (l *workerScoringLoop) publish(ctx context.Context, round workerScoringResults) {
 	l.dispatch.SetScores(round.scores)
 	if round.err != nil && ctx.Err() == nil && time.Since(l.lastWarning) >= time.Minute {
 		l.lastWarning = time.Now()

@@ -12,26 +12,26 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// runLogs stores and reads run logs. They are not replicated: each node stores the
+// runLogService stores and reads run logs. They are not replicated: each node stores the
 // output of its own pool and of the remote workers connected to it, and readers
 // merge the parts from all nodes.
-type runLogs struct {
+type runLogService struct {
 	replica *Replica
-	runs    *Runs
-	peers   *Peers
+	runs    *RunService
+	peers   *PeerClient
 	waiters *runWaiters
 	store   *runlog.Store
-	sender  *runlog.Sender // used by the local pool
+	sender  *runlog.BufferedSender // used by the local pool
 }
 
 // close flushes buffered lines and closes the store.
-func (l *runLogs) close(ctx context.Context) error {
+func (l *runLogService) close(ctx context.Context) error {
 	_ = l.sender.Flush(ctx) // write errors are logged and do not fail the shutdown
 	return l.store.Close()
 }
 
 // appendRemote stores a remote worker's logs, dropping those for other workers' attempts.
-func (l *runLogs) appendRemote(ctx context.Context, from store.Session, chunks []runlog.Chunk) error {
+func (l *runLogService) appendRemote(ctx context.Context, from store.Session, chunks []runlog.Chunk) error {
 	var owned []runlog.Chunk
 	for _, c := range chunks {
 		run, err := l.runs.Find(c.Run)
@@ -50,7 +50,7 @@ func (l *runLogs) appendRemote(ctx context.Context, from store.Session, chunks [
 
 // mayOwn reports whether an attempt may belong to a worker. Only the latest lease's
 // holder is recorded, so for earlier attempts it checks just the worker's tasks.
-func (l *runLogs) mayOwn(worker store.Session, run *store.Run, fence uint64) bool {
+func (l *runLogService) mayOwn(worker store.Session, run *store.Run, fence uint64) bool {
 	var holder store.Session
 	if fence == run.Fence {
 		l.replica.View(func(st *store.State) { holder, _ = st.Session(run.Session) })
@@ -59,7 +59,7 @@ func (l *runLogs) mayOwn(worker store.Session, run *store.Run, fence uint64) boo
 }
 
 // pruneHourly calls prune until ctx is done.
-func (l *runLogs) pruneHourly(ctx context.Context) {
+func (l *runLogService) pruneHourly(ctx context.Context) {
 	hourly := time.NewTicker(time.Hour)
 	defer hourly.Stop()
 	for {
@@ -76,7 +76,7 @@ func (l *runLogs) pruneHourly(ctx context.Context) {
 // prune deletes the logs of runs that retention has deleted. It skips runs newer
 // than the retention horizon, and those of the last hour, which a lagging node may
 // not have applied.
-func (l *runLogs) prune() error {
+func (l *runLogService) prune() error {
 	var m store.Meta
 	l.replica.View(func(st *store.State) { m = st.Meta() })
 	if m.Dropped == 0 {
@@ -102,7 +102,7 @@ type LogFilter struct {
 }
 
 // read implements [Node.Logs].
-func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
+func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
 	return func(yield func(runlog.Entry, error) bool) {
 		if _, err := l.runs.Get(ctx, id); err != nil {
 			yield(runlog.Entry{}, err)
@@ -110,7 +110,7 @@ func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Se
 		}
 
 		r := &logReader{
-			replica: l.replica, logs: l, merger: runlog.NewMerger(f.Last), cursors: make(map[string]runlog.Position),
+			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.Position),
 			query: logRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
 		}
 		for again, sure := true, false; ; {
@@ -140,7 +140,7 @@ func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Se
 }
 
 // ended reports whether a run can produce no more output.
-func (l *runLogs) ended(id store.RunID) bool {
+func (l *runLogService) ended(id store.RunID) bool {
 	run, err := l.runs.Find(id)
 	return err != nil || run.State.Final()
 }
@@ -154,9 +154,9 @@ type logRequest struct {
 // A logReader merges a run's log from all nodes.
 type logReader struct {
 	replica *Replica
-	logs    *runLogs
+	logs    *runLogService
 	query   logRequest
-	merger  *runlog.Merger
+	merger  *runlog.PageMerger
 	cursors map[string]runlog.Position // by node
 }
 
@@ -173,19 +173,19 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	defer requested.Wait()
 	defer stop()
 
-	type pageResult struct {
+	type logPageResult struct {
 		node string
 		page runlog.Page
 		err  error
 	}
 	nodes := append([]string{r.replica.id}, r.replica.otherNodes()...)
-	answers := make(chan pageResult, len(nodes)) // one per node
+	answers := make(chan logPageResult, len(nodes)) // one per node
 	for _, node := range nodes {
 		q := r.query
 		q.After = r.cursors[node]
 		requested.Go(func() {
 			page, err := r.fetch(fetchCtx, node, q)
-			answers <- pageResult{node, page, err}
+			answers <- logPageResult{node, page, err}
 		})
 	}
 
@@ -196,7 +196,7 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	}
 	r.merger.Unreachable = nil
 	for left := len(nodes); left > 0; {
-		var a pageResult
+		var a logPageResult
 		select {
 		case <-ended:
 			ended = nil
@@ -241,7 +241,7 @@ func (r *logReader) fetch(ctx context.Context, node string, q logRequest) (runlo
 }
 
 // page reads a local page. Unless long-polling, it flushes the pool's buffered lines first.
-func (l *runLogs) page(ctx context.Context, q logRequest) (runlog.Page, error) {
+func (l *runLogService) page(ctx context.Context, q logRequest) (runlog.Page, error) {
 	if !q.Wait {
 		_ = l.sender.Flush(ctx) // unwritten lines appear in a later read
 	}

@@ -83,19 +83,19 @@ const (
 // memory instead.
 const queryFlushTimeout = 2 * time.Second
 
-type allowStaleReadKey struct{}
+type staleReadContextKey struct{}
 
 // Relaxed returns a context whose queries never force a flush. Under load they may
 // miss recent changes.
 func Relaxed(ctx context.Context) context.Context {
-	return context.WithValue(ctx, allowStaleReadKey{}, true)
+	return context.WithValue(ctx, staleReadContextKey{}, true)
 }
 
 // runsToMerge returns the unflushed runs that a query must merge, newest ID first.
 // Above limit it flushes instead, which is cheaper than scanning them for every query.
 func runsToMerge(ctx context.Context, n *cluster.Node, limit int) []store.Unflushed {
 	if n.Status().Unflushed > limit {
-		if ctx.Value(allowStaleReadKey{}) != nil {
+		if ctx.Value(staleReadContextKey{}) != nil {
 			return nil
 		}
 		soon, cancel := context.WithTimeout(ctx, queryFlushTimeout)

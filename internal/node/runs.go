@@ -15,12 +15,12 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Runs enqueues, queries and changes runs. Live runs are in the state and finished
+// RunService enqueues, queries and changes runs. Live runs are in the state and finished
 // runs in storage; a run is briefly in both.
-type Runs struct {
+type RunService struct {
 	codec      worker.Codec // may be nil
 	replica    *Replica
-	peers      *Peers
+	peers      *PeerClient
 	waiters    *runWaiters
 	retryAfter retryAfterEstimator
 	ids        IDGenerator
@@ -28,7 +28,7 @@ type Runs struct {
 }
 
 // Get returns a run at the consistency that ctx requires. Errors: [store.ErrNotFound].
-func (r *Runs) Get(ctx context.Context, id store.RunID) (*store.Run, error) {
+func (r *RunService) Get(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func (r *Runs) Get(ctx context.Context, id store.RunID) (*store.Run, error) {
 
 // Find returns a run without waiting for this node to catch up. Errors:
 // [store.ErrNotFound].
-func (r *Runs) Find(id store.RunID) (*store.Run, error) {
+func (r *RunService) Find(id store.RunID) (*store.Run, error) {
 	if run := r.inMemory(id); run != nil {
 		return r.load(run)
 	}
@@ -49,19 +49,19 @@ func (r *Runs) Find(id store.RunID) (*store.Run, error) {
 }
 
 // inMemory returns a run from the state, or nil. It may be evicted.
-func (r *Runs) inMemory(id store.RunID) (run *store.Run) {
+func (r *RunService) inMemory(id store.RunID) (run *store.Run) {
 	r.replica.View(func(st *store.State) { run = st.Run(id) })
 	return run
 }
 
 // liveSteps yields a run's unfinished steps, excluding cleanup steps.
-func (r *Runs) liveSteps(id store.RunID) iter.Seq[*store.Run] {
+func (r *RunService) liveSteps(id store.RunID) iter.Seq[*store.Run] {
 	return cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.LiveSteps(id) })
 }
 
 // Finished returns, for each ID, the run if it has finished and is still in memory,
 // and otherwise nil.
-func (r *Runs) Finished(ids []store.RunID) []*store.Run {
+func (r *RunService) Finished(ids []store.RunID) []*store.Run {
 	const chunkSize = 4096 // limits how long the state lock is held
 	all := make([]*store.Run, 0, len(ids))
 	for some := range slices.Chunk(ids, chunkSize) {
@@ -80,7 +80,7 @@ func (r *Runs) Finished(ids []store.RunID) []*store.Run {
 
 // Await waits for a run to finish and returns it. Errors: [store.ErrNotFound];
 // [cluster.ErrParked]; the cause of ctx.
-func (r *Runs) Await(ctx context.Context, id store.RunID) (*store.Run, error) {
+func (r *RunService) Await(ctx context.Context, id store.RunID) (*store.Run, error) {
 	return r.awaitUntil(ctx, id, nil)
 }
 
@@ -88,7 +88,7 @@ var errAwaitTimeout = errors.New("timed out waiting for the run")
 
 // awaitUntil is Await with a timeout channel. A context deadline would cost a
 // goroutine per wait when thousands expire together.
-func (r *Runs) awaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error) {
+func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error) {
 	if err := r.replica.lifecycle.Check(); err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (r *Runs) awaitUntil(ctx context.Context, id store.RunID, stop <-chan time.
 
 // receive returns the next run from a [runWaiters] channel. It fails if stop fires,
 // ctx is done or the node stops.
-func (r *Runs) receive(ctx context.Context, received <-chan *store.Run, stop <-chan time.Time) (*store.Run, error) {
+func (r *RunService) receive(ctx context.Context, received <-chan *store.Run, stop <-chan time.Time) (*store.Run, error) {
 	select {
 	case run, open := <-received:
 		if !open && r.replica.historical {
@@ -132,7 +132,7 @@ func (r *Runs) receive(ctx context.Context, received <-chan *store.Run, stop <-c
 }
 
 // List yields matching runs, newest ID first, with the guarantees of listRuns.
-func (r *Runs) List(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
+func (r *RunService) List(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		for run, err := range listRuns(ctx, r.replica.raft, r.replica.storage, q) {
 			if err != nil {
@@ -147,14 +147,14 @@ func (r *Runs) List(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, e
 }
 
 // Count counts matching runs, grouped by a field.
-func (r *Runs) Count(ctx context.Context, q *store.Query, by store.Field) (store.Tally, error) {
+func (r *RunService) Count(ctx context.Context, q *store.Query, by store.Field) (store.Tally, error) {
 	tally, err := countRuns(ctx, r.replica.raft, r.replica.storage, q, by)
 	return tally, StorageError(err)
 }
 
-// ProgressLookup returns a function like [Runs.Progress] that queries each worker
+// ProgressLookup returns a function like [RunService.Progress] that queries each worker
 // only once.
-func (r *Runs) ProgressLookup(ctx context.Context) func(*store.Run) (worker.Running, bool) {
+func (r *RunService) ProgressLookup(ctx context.Context) func(*store.Run) (worker.Running, bool) {
 	cache := make(map[uint64][]worker.Running) // by session
 	return func(run *store.Run) (worker.Running, bool) {
 		all, requested := cache[run.Session]
@@ -167,7 +167,7 @@ func (r *Runs) ProgressLookup(ctx context.Context) func(*store.Run) (worker.Runn
 }
 
 // Progress returns the progress of a run's handler, if its node responds.
-func (r *Runs) Progress(ctx context.Context, run *store.Run) (worker.Running, bool) {
+func (r *RunService) Progress(ctx context.Context, run *store.Run) (worker.Running, bool) {
 	return handlerOf(run, r.peers.running(ctx, run.Session, run.ID))
 }
 
@@ -181,7 +181,7 @@ func handlerOf(run *store.Run, all []worker.Running) (worker.Running, bool) {
 
 // Retry makes a pending run due now, or restarts an unsuccessful one. Errors:
 // [store.ErrNotFound]; [store.ErrConflict] if it is running or has succeeded.
-func (r *Runs) Retry(ctx context.Context, id store.RunID) error {
+func (r *RunService) Retry(ctx context.Context, id store.RunID) error {
 	run, err := r.Get(ctx, id)
 	if err != nil {
 		return err
@@ -199,7 +199,7 @@ func (r *Runs) Retry(ctx context.Context, id store.RunID) error {
 
 // Pause pauses or resumes a run. Errors: [store.ErrNotFound]; [store.ErrConflict]
 // if it has finished.
-func (r *Runs) Pause(ctx context.Context, id store.RunID, pause bool) error {
+func (r *RunService) Pause(ctx context.Context, id store.RunID, pause bool) error {
 	kind := store.KindResumeRun
 	if pause {
 		kind = store.KindPauseRun
@@ -207,7 +207,7 @@ func (r *Runs) Pause(ctx context.Context, id store.RunID, pause bool) error {
 	return r.change(ctx, kind, id)
 }
 
-func (r *Runs) change(ctx context.Context, kind store.Kind, id store.RunID) error {
+func (r *RunService) change(ctx context.Context, kind store.Kind, id store.RunID) error {
 	for {
 		c := store.RunCommand{ID: id}
 		run, err := r.Get(ctx, id)
@@ -232,7 +232,7 @@ func (r *Runs) change(ctx context.Context, kind store.Kind, id store.RunID) erro
 
 // finalRow builds a command that includes a finished run's stored record, because
 // the state machine never reads the disk.
-func (r *Runs) finalRow(ctx context.Context, id store.RunID) (store.RunCommand, error) {
+func (r *RunService) finalRow(ctx context.Context, id store.RunID) (store.RunCommand, error) {
 	c := store.RunCommand{ID: id}
 	r.replica.View(func(st *store.State) { c.AsOf = st.Meta().Index })
 	if err := r.replica.raft.Flush(ctx); err != nil {

@@ -20,7 +20,7 @@ import (
 //
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has finished or the
 // wait was already answered.
-func (r *Runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
+func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
 	for {
 		if next := r.liveSuccessor(id); next != nil {
 			id = next.ID
@@ -62,7 +62,7 @@ func (r *Runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) 
 
 // checkEncodedSignal decodes and validates a signal's value, which the codec hides
 // from the state machine. If decoding fails, validation is left to the handler.
-func (r *Runs) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
+func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
 	if r.codec == nil {
 		return nil
 	}
@@ -81,7 +81,7 @@ func (r *Runs) checkEncodedSignal(ctx context.Context, id store.RunID, signal *s
 
 // replacement returns the step that superseded a withdrawn signal wait step, or
 // wait if there is none.
-func (r *Runs) replacement(parent, wait *store.Run) *store.Run {
+func (r *RunService) replacement(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
 			if step.OriginalWait() == wait.OriginalWait() {
@@ -94,7 +94,7 @@ func (r *Runs) replacement(parent, wait *store.Run) *store.Run {
 
 // Latest returns the last run of the continue-as-new chain that id belongs to.
 // The first ID of a live chain stays valid after retention has dropped its run.
-func (r *Runs) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
+func (r *RunService) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func (r *Runs) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
 	}
 }
 
-func (r *Runs) liveSuccessor(origin store.RunID) (run *store.Run) {
+func (r *RunService) liveSuccessor(origin store.RunID) (run *store.Run) {
 	r.replica.View(func(st *store.State) { run = st.LiveSuccessor(origin) })
 	return run
 }
@@ -118,7 +118,7 @@ func (r *Runs) liveSuccessor(origin store.RunID) (run *store.Run) {
 // Cancel cancels a run, or its latest successor.
 //
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if it has finished.
-func (r *Runs) Cancel(ctx context.Context, id store.RunID) error {
+func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 	for {
 		err := r.change(ctx, store.KindCancel, id)
 		if err == nil {
@@ -141,7 +141,7 @@ const canceledHandlerWait = 2 * time.Second
 // awaitCanceledHandler waits briefly for a canceled run that is live only because
 // it uses inline steps; see [store.Waits].Inline. Callers expect a run without
 // cleanup steps to be finished, and its unique key free, when Cancel returns.
-func (r *Runs) awaitCanceledHandler(ctx context.Context, id store.RunID) {
+func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	inline := false
 	for run := range cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.Tree(id) }) {
 		if run.ID != id && run.Step.When != store.StepNow {
@@ -161,7 +161,7 @@ var ErrStillFinishing = errors.New("the previous run is still finishing")
 
 // SignalOrStart sends e.Signal to the run that has the unique key or the ID of
 // e's only run. If there is none, it enqueues that run with the signal.
-func (r *Runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
+func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
 	if err := r.replica.RequireLevel(ctx, store.Level2, "SendOrStart"); err != nil {
 		return store.RunID{}, err
 	}
@@ -202,7 +202,7 @@ func (r *Runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue)
 }
 
 // existing returns the ID of the run that already has n's unique key or ID.
-func (r *Runs) existing(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
+func (r *RunService) existing(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return id, err
 	}

@@ -82,10 +82,10 @@ func (n *Node) openLog(ctx context.Context) error {
 // connect wires up the components that depend on the dispatcher.
 func (n *Node) connect(d *dispatch.Dispatcher) {
 	n.dispatch, n.worker.dispatch = d, d
-	n.link = newLeaderLink(n.Replica, n.worker, n.log)
+	n.link = newLeaderConnector(n.Replica, n.worker, n.log)
 	n.RemoteWorkers.link = n.link
 	n.Peers.dispatch, n.Peers.sessions = d, n.link.server
-	n.diagnostics = &diagnostics{replica: n.Replica, runs: n.Runs, dispatch: d, log: n.log}
+	n.diagnostics = &diagnosticsCollector{replica: n.Replica, runs: n.Runs, dispatch: d, log: n.log}
 }
 
 func (n *Node) setup() cluster.Setup {

@@ -43,7 +43,7 @@ func (n *Node) observeStatus() {
 
 // scheduleGauges yields the active schedules on the leader, and nothing elsewhere.
 // Declared schedules come first, since only a limited number get their own series.
-func (d *diagnostics) scheduleGauges(yield func(telemetry.ScheduleGauge) bool) {
+func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleGauge) bool) {
 	if !d.replica.raft.Leading() {
 		return
 	}

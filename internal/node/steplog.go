@@ -14,19 +14,23 @@ import (
 // livePageSize is the number of steps that Live returns at a time.
 const livePageSize = 1 << 16
 
-// stepLog implements [workflow.StepLog] on this node.
-type stepLog struct {
+// workflowStepStore implements [workflow.StepLog] on this node.
+type workflowStepStore struct {
 	replica *Replica
-	runs    *Runs
+	runs    *RunService
 	run     store.RunID
 }
 
 // StepLog returns access to the steps of a run.
-func (r *Runs) StepLog(run store.RunID) workflow.StepLog { return stepLog{r.replica, r, run} }
+func (r *RunService) StepLog(run store.RunID) workflow.StepLog {
+	return workflowStepStore{r.replica, r, run}
+}
 
-func (l stepLog) CatchUp(ctx context.Context) error { return l.replica.Read(Linearizable(ctx)) }
+func (l workflowStepStore) CatchUp(ctx context.Context) error {
+	return l.replica.Read(Linearizable(ctx))
+}
 
-func (l stepLog) Level(ctx context.Context) (uint16, error) {
+func (l workflowStepStore) Level(ctx context.Context) (uint16, error) {
 	if l.replica.AtLevel(store.FormatLevel) {
 		return store.FormatLevel, nil
 	}
@@ -40,11 +44,11 @@ func (l stepLog) Level(ctx context.Context) (uint16, error) {
 	return store.FormatLevel, nil
 }
 
-func (l stepLog) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
+func (l workflowStepStore) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
 	return l.runs.Get(ctx, id)
 }
 
-func (l stepLog) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
+func (l workflowStepStore) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
 	if timeout == 0 {
 		return l.runs.Await(ctx, id)
 	}
@@ -53,7 +57,7 @@ func (l stepLog) Await(ctx context.Context, id store.RunID, timeout time.Duratio
 	return l.runs.awaitUntil(ctx, id, timer.C)
 }
 
-func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
+func (l workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
 	if steps.Waits != nil && len(steps.Waits.Resume) > 0 {
 		if steps, err = l.withChildRows(ctx, *steps); err != nil {
 			return false, err
@@ -81,7 +85,7 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 }
 
 // withOwnRow adds the workflow's stored record to the command if the workflow has finished.
-func (l stepLog) withOwnRow(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
+func (l workflowStepStore) withOwnRow(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	late := store.RunCommand{ID: l.run}
 	run, err := l.runs.Get(Linearizable(ctx), l.run)
 	if err == nil && !run.AcceptsLateSteps(add.Fence) {
@@ -100,7 +104,7 @@ func (l stepLog) withOwnRow(ctx context.Context, add store.AddSteps) (*store.Add
 // withChildRows attaches the stored rows of the children to resume, because
 // applying a command never reads the disk. It omits the children that an
 // earlier copy of the command has resumed.
-func (l stepLog) withChildRows(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
+func (l workflowStepStore) withChildRows(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	parent, err := l.runs.Get(Linearizable(ctx), l.run)
 	if err != nil {
 		return nil, err
@@ -136,7 +140,7 @@ func (l stepLog) withChildRows(ctx context.Context, add store.AddSteps) (*store.
 	return &add, nil
 }
 
-func (l stepLog) Live(_ context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
+func (l workflowStepStore) Live(_ context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
 	for r := range l.runs.liveSteps(l.run) {
 		if r.Step.Number <= after || r.Step.Nested {
 			continue
@@ -148,7 +152,7 @@ func (l stepLog) Live(_ context.Context, after uint32) (ids []store.RunID, last 
 	return ids, 0, nil
 }
 
-func (l stepLog) Cancel(ctx context.Context, id store.RunID) error {
+func (l workflowStepStore) Cancel(ctx context.Context, id store.RunID) error {
 	err := l.replica.Call(ctx, store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id, Dropped: true}})
 	if errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrNotFound) {
 		return nil

@@ -13,19 +13,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Triggers compiles and evaluates schedule triggers. They depend on replicated
+// TriggerService compiles and evaluates schedule triggers. They depend on replicated
 // calendars and on custom Go functions, which may exist only on other nodes and are
 // called with a timeout.
-type Triggers struct {
+type TriggerService struct {
 	replica   *Replica
-	calendars trigger.Cache
+	calendars trigger.CalendarCache
 	evaluator *triggereval.Evaluator
 }
 
-func newTriggers(r *Replica, peers *Peers, funcs map[string]triggereval.Func, deliver func(*dispatch.TriggerQuery, dispatch.QueryResult, error)) *Triggers {
-	t := &Triggers{replica: r}
+func newTriggerService(r *Replica, peers *PeerClient, funcs map[string]triggereval.TriggerFactory, deliver func(*dispatch.TriggerQuery, dispatch.TriggerQueryResult, error)) *TriggerService {
+	t := &TriggerService{replica: r}
 	t.evaluator = triggereval.New(triggereval.Config{
-		Trigger:   func(name string) triggereval.Func { return funcs[name] },
+		Trigger:   func(name string) triggereval.TriggerFactory { return funcs[name] },
 		Calendars: &t.calendars,
 		Peers:     r.otherNodes,
 		CallPeer: func(ctx context.Context, node string, q *triggereval.Request) (*triggereval.Response, error) {
@@ -41,13 +41,15 @@ func newTriggers(r *Replica, peers *Peers, funcs map[string]triggereval.Func, de
 }
 
 // Query starts an evaluation that may call local custom triggers until ctx is done.
-func (t *Triggers) Query(ctx context.Context) *triggereval.Preview { return t.evaluator.Preview(ctx) }
+func (t *TriggerService) Query(ctx context.Context) *triggereval.PreviewEvaluator {
+	return t.evaluator.Preview(ctx)
+}
 
 // Env returns the environment for compiling sc's trigger. It resolves calendars
 // through find immediately. If q is nil, custom triggers are unavailable.
-func (t *Triggers) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.Preview) trigger.Env {
+func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.PreviewEvaluator) trigger.CompileEnv {
 	wall, elapsed := t.replica.Now()
-	env := trigger.Env{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
+	env := trigger.CompileEnv{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
 	if q != nil {
 		env.Custom = func(name string, params []byte) (cron.Schedule, error) { return q.Build(sc.ID, name, params) }
 	}
@@ -64,7 +66,7 @@ func (t *Triggers) Env(find func(name string) *store.Calendar, sc *store.Schedul
 
 // compile compiles a built-in trigger. The dispatcher evaluates custom triggers
 // asynchronously instead.
-func (t *Triggers) compile(st *store.State, sc *store.Schedule) (*trigger.CompiledTrigger, error) {
+func (t *TriggerService) compile(st *store.State, sc *store.Schedule) (*trigger.CompiledTrigger, error) {
 	rule, err := trigger.Compile(&sc.Trigger, t.Env(st.Calendar, sc, nil))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)
@@ -74,7 +76,7 @@ func (t *Triggers) compile(st *store.State, sc *store.Schedule) (*trigger.Compil
 
 // FirstTick evaluates a new schedule's custom trigger for its first tick. Errors:
 // [triggereval.ErrUnavailable], [store.ErrInvalid], the context's error.
-func (t *Triggers) FirstTick(ctx context.Context, sc *store.Schedule, timeout time.Duration) (int64, error) {
+func (t *TriggerService) FirstTick(ctx context.Context, sc *store.Schedule, timeout time.Duration) (int64, error) {
 	wall, _ := t.replica.LeaderNow()
 	var q *dispatch.TriggerQuery
 	t.replica.View(func(st *store.State) { q = dispatch.NewQuery(st, sc, dispatch.QueryNext, wall) })

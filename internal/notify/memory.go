@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A MemoryStore is a [Store] for one tracker. It ignores versions.
+// A MemoryStore is an [IncidentStore] for one tracker. It ignores versions.
 type MemoryStore[T any] map[string]Incident[T]
 
 // All yields the incidents in no particular order.

@@ -27,7 +27,7 @@ func TestTracker_Timeline(t *testing.T) {
 		"kept open":     {"xxxkkkk...", "++++++++++", "..F......R"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			tracker := notify.Tracker[int]{Store: notify.MemoryStore[int]{}, Delay: 2 * time.Second}
+			tracker := notify.IncidentTracker[int]{Store: notify.MemoryStore[int]{}, Delay: 2 * time.Second}
 			var got strings.Builder
 			for i, state := range tc.problem {
 				sent := ""
@@ -38,7 +38,7 @@ func TestTracker_Timeline(t *testing.T) {
 					sent += map[bool]string{true: "F", false: "R"}[incident.Resolved.IsZero()]
 					return nil
 				}
-				seen := notify.Observation[int]{KeepOpen: func(string, int) bool { return state == 'k' }}
+				seen := notify.ActiveProblems[int]{KeepOpen: func(string, int) bool { return state == 'k' }}
 				if state == 'x' {
 					seen.Problems = map[string]int{"key": i}
 				}
@@ -57,7 +57,7 @@ func TestTracker_Timeline(t *testing.T) {
 
 func TestTracker_LimitsIncidentsAndContinuesAfterRejection(t *testing.T) {
 	tries := 0
-	tracker := notify.Tracker[int]{Store: notify.MemoryStore[int]{}, Send: func(context.Context, notify.Incident[int]) error {
+	tracker := notify.IncidentTracker[int]{Store: notify.MemoryStore[int]{}, Send: func(context.Context, notify.Incident[int]) error {
 		tries++
 		return notify.ErrRejected
 	}}
@@ -65,7 +65,7 @@ func TestTracker_LimitsIncidentsAndContinuesAfterRejection(t *testing.T) {
 	for i := range 2 * notify.MaxIncidents {
 		problems[strconv.Itoa(i)] = i
 	}
-	if err := tracker.Observe(t.Context(), notify.Observation[int]{Problems: problems}); err != nil {
+	if err := tracker.Observe(t.Context(), notify.ActiveProblems[int]{Problems: problems}); err != nil {
 		t.Fatal(err)
 	}
 	if err := tracker.Deliver(t.Context()); !errors.Is(err, notify.ErrRejected) || tries != notify.MaxIncidents {
@@ -76,7 +76,7 @@ func TestTracker_LimitsIncidentsAndContinuesAfterRejection(t *testing.T) {
 func TestTracker_RejectedIncidentDoesNotHideRecurrence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		delivered := 0
-		tracker := notify.Tracker[string]{Store: notify.MemoryStore[string]{}, Send: func(_ context.Context, i notify.Incident[string]) error {
+		tracker := notify.IncidentTracker[string]{Store: notify.MemoryStore[string]{}, Send: func(_ context.Context, i notify.Incident[string]) error {
 			if i.Problem == "too large" {
 				return notify.ErrRejected
 			}
@@ -84,7 +84,7 @@ func TestTracker_RejectedIncidentDoesNotHideRecurrence(t *testing.T) {
 			return nil
 		}}
 		for _, problems := range []map[string]string{{"key": "too large"}, nil, nil, {"key": "small"}} {
-			err := errors.Join(tracker.Observe(t.Context(), notify.Observation[string]{Problems: problems}), tracker.Deliver(t.Context()))
+			err := errors.Join(tracker.Observe(t.Context(), notify.ActiveProblems[string]{Problems: problems}), tracker.Deliver(t.Context()))
 			if err != nil && !errors.Is(err, notify.ErrRejected) {
 				t.Fatal(err)
 			}
@@ -109,7 +109,7 @@ func (s *scriptedTransport) RoundTrip(*http.Request) (res *http.Response, err er
 
 func TestSender_HandlesFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		sender := notify.Sender{URL: "https://hook.invalid/secret", Transport: &scriptedTransport{
+		sender := notify.WebhookSender{URL: "https://hook.invalid/secret", Transport: &scriptedTransport{
 			{StatusCode: http.StatusFound, Header: http.Header{"Location": {"/login"}}},
 			{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"60"}}},
 			{StatusCode: http.StatusNoContent},

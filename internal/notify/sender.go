@@ -25,9 +25,9 @@ const (
 	maxRetryAfter = time.Hour
 )
 
-// A Sender posts JSON to a webhook, at most once a second. It is not safe for
+// A WebhookSender posts JSON to a webhook, at most once a second. It is not safe for
 // concurrent use.
-type Sender struct {
+type WebhookSender struct {
 	URL       string
 	Header    http.Header
 	Transport http.RoundTripper // nil means the default
@@ -37,7 +37,7 @@ type Sender struct {
 
 // Post sends body once. It fails immediately during a Retry-After period. Errors
 // omit the URL, which often contains a secret.
-func (s *Sender) Post(ctx context.Context, idempotencyKey string, body any) error {
+func (s *WebhookSender) Post(ctx context.Context, idempotencyKey string, body any) error {
 	wait := time.Until(s.notBefore)
 	if wait > minSpacing {
 		return errors.New("webhook requested a pause with Retry-After")

@@ -26,15 +26,15 @@ type Incident[T any] struct {
 	Resolved  time.Time `json:"resolved,omitzero"`
 }
 
-// A Store holds incidents by problem key. [records.Space] implements it.
-type Store[T any] interface {
+// An IncidentStore holds incidents by problem key. [records.Space] implements it.
+type IncidentStore[T any] interface {
 	All(ctx context.Context) iter.Seq2[records.Record[Incident[T]], error]
 	Put(ctx context.Context, key string, value Incident[T], version uint64) (uint64, error)
 	Delete(ctx context.Context, key string, version uint64) error
 }
 
-// An Observation lists the current problems by a key that is stable over time.
-type Observation[T any] struct {
+// An ActiveProblems lists the current problems by a key that is stable over time.
+type ActiveProblems[T any] struct {
 	Problems map[string]T
 
 	// KeepOpen, if set, reports whether an incident must stay open although its
@@ -45,10 +45,10 @@ type Observation[T any] struct {
 // MaxIncidents limits the stored incidents. Further problems wait for a free slot.
 const MaxIncidents = 200
 
-// A Tracker opens, resolves and delivers incidents. It is not safe for
+// An IncidentTracker opens, resolves and delivers incidents. It is not safe for
 // concurrent use.
-type Tracker[T any] struct {
-	Store Store[T]
+type IncidentTracker[T any] struct {
+	Store IncidentStore[T]
 	Delay time.Duration // how long a problem must be present to open, or absent to resolve
 	Send  func(context.Context, Incident[T]) error
 
@@ -56,10 +56,10 @@ type Tracker[T any] struct {
 }
 
 // Reset restarts the delays. Call it after a gap in the observations.
-func (t *Tracker[T]) Reset() { t.changing = nil }
+func (t *IncidentTracker[T]) Reset() { t.changing = nil }
 
 // Observe opens and resolves the incidents whose delay has elapsed.
-func (t *Tracker[T]) Observe(ctx context.Context, o Observation[T]) error {
+func (t *IncidentTracker[T]) Observe(ctx context.Context, o ActiveProblems[T]) error {
 	now, previous := time.Now(), t.changing
 	t.changing = make(map[string]time.Time)
 	delayElapsed := func(key string) bool {
@@ -105,7 +105,7 @@ func (t *Tracker[T]) Observe(ctx context.Context, o Observation[T]) error {
 
 // Deliver sends the pending notifications, and leaves failed ones for the next
 // call. It stops at the first error other than [ErrRejected].
-func (t *Tracker[T]) Deliver(ctx context.Context) error {
+func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 	var rejected error
 	for r, err := range t.Store.All(ctx) {
 		if err == nil {
@@ -127,7 +127,7 @@ const rejectionTimeout = time.Hour
 
 // dropIfExpired deletes a resolved incident that the receiver keeps rejecting. It
 // would otherwise hold its slot and hide recurrences of the problem permanently.
-func (t *Tracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]]) error {
+func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]]) error {
 	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < rejectionTimeout {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (t *Tracker[T]) dropIfExpired(ctx context.Context, r records.Record[Inciden
 }
 
 // deliver sends an incident's pending notifications, and keeps r up to date.
-func (t *Tracker[T]) deliver(ctx context.Context, r *records.Record[Incident[T]]) (err error) {
+func (t *IncidentTracker[T]) deliver(ctx context.Context, r *records.Record[Incident[T]]) (err error) {
 	if !r.Value.Announced {
 		opening := r.Value
 		opening.Resolved = time.Time{} // it may have cleared while the receiver was down

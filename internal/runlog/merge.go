@@ -18,10 +18,10 @@ func compare(a, b Entry) int {
 	return cmp.Or(cmp.Compare(a.Fence, b.Fence), cmp.Compare(a.Number, b.Number))
 }
 
-// A Merger combines pages from several stores into one log. It drops duplicates,
+// A PageMerger combines pages from several stores into one log. It drops duplicates,
 // orders each attempt's lines by number, and inserts a [Gap] line for missing ones.
 // Attempts appear in order, except for late lines from a partitioned node.
-type Merger struct {
+type PageMerger struct {
 	Unreachable []string // nodes whose stores did not respond
 
 	pending  []Entry          // added but not yet returned
@@ -33,12 +33,14 @@ type Merger struct {
 	evicted  bool             // a store may have evicted lines of this run
 }
 
-// NewMerger returns a Merger. If newest is positive, output starts with the last
+// NewPageMerger returns a PageMerger. If newest is positive, output starts with the last
 // newest lines, like tail -n.
-func NewMerger(newest int) *Merger { return &Merger{newest: newest, returned: make(map[uint64]int64)} }
+func NewPageMerger(newest int) *PageMerger {
+	return &PageMerger{newest: newest, returned: make(map[uint64]int64)}
+}
 
 // Add adds a page read from a store.
-func (m *Merger) Add(p *Page) {
+func (m *PageMerger) Add(p *Page) {
 	var last Entry
 	for i := range p.Chunks {
 		c := &p.Chunks[i]
@@ -55,7 +57,7 @@ func (m *Merger) Add(p *Page) {
 
 // Next returns the next log lines in order. Unless final is set, it stops at
 // missing lines, which may still arrive, and returns held = true.
-func (m *Merger) Next(final bool) (lines []Entry, held bool) {
+func (m *PageMerger) Next(final bool) (lines []Entry, held bool) {
 	slices.SortStableFunc(m.pending, compare)
 	if m.newest > 0 && len(m.pending) > 0 { // lines before the tail are skipped, not missing
 		m.pending = m.pending[max(len(m.pending)-m.newest, 0):]
@@ -98,7 +100,7 @@ func (m *Merger) Next(final bool) (lines []Entry, held bool) {
 }
 
 // gapReason explains a gap after line number known, or at the start if it is 0.
-func (m *Merger) gapReason(known int64) string {
+func (m *PageMerger) gapReason(known int64) string {
 	switch {
 	case len(m.Unreachable) > 0:
 		return m.unreachableReason()
@@ -108,7 +110,7 @@ func (m *Merger) gapReason(known int64) string {
 	return "only the first 1 MiB and last 3 MiB of an attempt are retained"
 }
 
-func (m *Merger) unreachableReason() string {
+func (m *PageMerger) unreachableReason() string {
 	if len(m.Unreachable) == 1 {
 		return fmt.Sprintf("node %s is unreachable", m.Unreachable[0])
 	}
@@ -126,7 +128,7 @@ func gap(l Entry, from, to int64, reason string) Entry {
 }
 
 // End returns a final gap entry if more lines may be missing.
-func (m *Merger) End() (l Entry, missing bool) {
+func (m *PageMerger) End() (l Entry, missing bool) {
 	l = m.last
 	l.Source, l.Level = Gap, 0
 	switch {

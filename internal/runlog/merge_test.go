@@ -16,7 +16,7 @@ func page(fence uint64, more bool, numbers ...int64) *runlog.Page {
 	return &runlog.Page{Chunks: []runlog.Chunk{c}, More: more}
 }
 
-func nextLines(m *runlog.Merger, final bool) (lines []string, held bool) {
+func nextLines(m *runlog.PageMerger, final bool) (lines []string, held bool) {
 	entries, held := m.Next(final)
 	for _, l := range entries {
 		lines = append(lines, fmt.Sprintf("%d.%d %s", l.Attempt, l.Number, l.Text))
@@ -25,7 +25,7 @@ func nextLines(m *runlog.Merger, final bool) (lines []string, held bool) {
 }
 
 func TestMerger_OrdersAndDeduplicates(t *testing.T) {
-	m := runlog.NewMerger(0)
+	m := runlog.NewPageMerger(0)
 	m.Add(page(2, false, 1, 2))
 	m.Add(page(1, true, 1, 2))
 	lines, _ := nextLines(m, false)
@@ -37,7 +37,7 @@ func TestMerger_OrdersAndDeduplicates(t *testing.T) {
 }
 
 func TestMerger_HoldsAtGapUntilFinal(t *testing.T) {
-	m := runlog.NewMerger(0)
+	m := runlog.NewPageMerger(0)
 	m.Add(page(1, false, 1, 4))
 	lines, held := nextLines(m, false)
 	want(t, lines, "1.1 x")
@@ -54,7 +54,7 @@ func TestMerger_HoldsAtGapUntilFinal(t *testing.T) {
 }
 
 func TestMerger_NamesUnreachableNodes(t *testing.T) {
-	m := runlog.NewMerger(0)
+	m := runlog.NewPageMerger(0)
 	m.Unreachable = []string{"b"}
 	m.Add(page(1, false, 3))
 	lines, _ := nextLines(m, true)
@@ -65,7 +65,7 @@ func TestMerger_NamesUnreachableNodes(t *testing.T) {
 }
 
 func TestMerger_TailsAcrossStores(t *testing.T) {
-	m := runlog.NewMerger(3)
+	m := runlog.NewPageMerger(3)
 	m.Add(page(1, false, 7, 8, 9))
 	m.Add(page(2, false, 1, 2))
 	lines, _ := nextLines(m, false)

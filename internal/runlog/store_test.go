@@ -44,7 +44,7 @@ func forEachStore(t *testing.T, f func(t *testing.T, s *runlog.Store)) {
 // writer returns a function that logs and flushes lines of one attempt.
 func writer(t *testing.T, s *runlog.Store, id store.RunID, fence uint64, attempt int) func(lines ...string) {
 	t.Helper()
-	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error { return s.Put(chunks) })
+	sender := runlog.NewBufferedSender(func(_ context.Context, chunks []runlog.Chunk) error { return s.Put(chunks) })
 	w := sender.Voice(id, fence, attempt)
 	return func(lines ...string) {
 		t.Helper()
@@ -60,7 +60,7 @@ func writer(t *testing.T, s *runlog.Store, id store.RunID, fence uint64, attempt
 // readLog returns all matching lines as "attempt.number text".
 func readLog(t *testing.T, s *runlog.Store, q runlog.Query) (lines []string) {
 	t.Helper()
-	m := runlog.NewMerger(q.Last)
+	m := runlog.NewPageMerger(q.Last)
 	for {
 		p, err := s.Read(q)
 		if err != nil {

@@ -24,8 +24,8 @@ func ResolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 
 // atMostOnceCodec returns a codec that cannot lift the guarantee of an at-most-once task.
 func atMostOnceCodec() optionCodec {
-	c := boolCodec(func(t *Template) *bool { return &t.AtMostOnce })
-	c.apply = func(t, defaults *Template, value any) error {
+	c := boolCodec(func(t *RunTemplate) *bool { return &t.AtMostOnce })
+	c.apply = func(t, defaults *RunTemplate, value any) error {
 		if value == false && defaults.AtMostOnce {
 			return &OptionConflictError{"at_most_once: false", "AtMostOnce", "the task requires it"}
 		}

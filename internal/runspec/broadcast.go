@@ -106,14 +106,14 @@ func broadcastCodec() optionCodec {
 	return optionCodec{
 		schema: map[string]any{"enum": broadcastPolicies},
 		parse:  func(d Decoder) any { return d.Text() },
-		apply: func(t, _ *Template, value any) error {
+		apply: func(t, _ *RunTemplate, value any) error {
 			if policy, _ := value.(string); policy != "" {
 				return SetBroadcast(t.Spec, policy)
 			}
 			t.Labels = ReplaceLabel(t.Labels, BroadcastLabel)
 			return nil
 		},
-		render: func(t *Template) (any, bool) {
+		render: func(t *RunTemplate) (any, bool) {
 			policy := BroadcastPolicy(t.Spec)
 			return policy, policy != ""
 		},

@@ -22,38 +22,38 @@ type Decoder interface {
 	StringMap() map[string]string
 }
 
-// An optionCodec converts one run option between its text form and a Template.
+// An optionCodec converts one run option between its text form and a RunTemplate.
 type optionCodec struct {
 	schema map[string]any
 	parse  func(Decoder) any
-	apply  func(t, defaults *Template, value any) error // value is from parse, or nil
-	render func(t *Template) (value any, present bool)
+	apply  func(t, defaults *RunTemplate, value any) error // value is from parse, or nil
+	render func(t *RunTemplate) (value any, present bool)
 }
 
 // scalarCodec returns a codec for a plain value. Null decodes to the zero value,
 // which is omitted from output.
-func scalarCodec[T comparable](jsonType any, field func(*Template) *T, parse func(Decoder) T) optionCodec {
+func scalarCodec[T comparable](jsonType any, field func(*RunTemplate) *T, parse func(Decoder) T) optionCodec {
 	var zero T
 	return optionCodec{
 		schema: map[string]any{"type": jsonType},
 		parse:  func(d Decoder) any { return parse(d) },
-		apply: func(t, _ *Template, value any) error {
+		apply: func(t, _ *RunTemplate, value any) error {
 			*field(t), _ = value.(T)
 			return nil
 		},
-		render: func(t *Template) (any, bool) { return *field(t), *field(t) != zero },
+		render: func(t *RunTemplate) (any, bool) { return *field(t), *field(t) != zero },
 	}
 }
 
-func boolCodec(field func(*Template) *bool) optionCodec {
+func boolCodec(field func(*RunTemplate) *bool) optionCodec {
 	return scalarCodec("boolean", field, Decoder.Bool)
 }
 
 // nameCodec returns a codec for a name that must pass [CheckName]. An empty name
 // selects the task's default.
-func nameCodec(what string, field func(*Template) *string) optionCodec {
+func nameCodec(what string, field func(*RunTemplate) *string) optionCodec {
 	c := scalarCodec("string", field, Decoder.Text)
-	c.apply = func(t, defaults *Template, value any) error {
+	c.apply = func(t, defaults *RunTemplate, value any) error {
 		name, _ := value.(string)
 		if *field(t) = cmp.Or(name, *field(defaults)); name == "" {
 			return nil
@@ -64,27 +64,27 @@ func nameCodec(what string, field func(*Template) *string) optionCodec {
 }
 
 // delayCodec returns a codec for a duration that is stored in nanoseconds.
-func delayCodec(field func(*Template) *int64) optionCodec {
+func delayCodec(field func(*RunTemplate) *int64) optionCodec {
 	c := scalarCodec("string", field, func(d Decoder) int64 { return int64(d.Duration()) })
-	c.render = func(t *Template) (any, bool) { return time.Duration(*field(t)).String(), *field(t) != 0 }
+	c.render = func(t *RunTemplate) (any, bool) { return time.Duration(*field(t)).String(), *field(t) != 0 }
 	return c
 }
 
 // durationCodec is like delayCodec, but zero selects the task's default.
-func durationCodec(field func(*Template) *int64) optionCodec {
+func durationCodec(field func(*RunTemplate) *int64) optionCodec {
 	return withTaskDefault(delayCodec(field), field)
 }
 
 // countCodec returns a codec for a non-negative integer. Zero selects the task's default.
-func countCodec(field func(*Template) *uint32) optionCodec {
+func countCodec(field func(*RunTemplate) *uint32) optionCodec {
 	c := scalarCodec("integer", field, func(d Decoder) uint32 { return uint32(d.Count()) })
 	c.schema["minimum"] = 0
 	return withTaskDefault(c, field)
 }
 
 // withTaskDefault makes the zero value select the task's default.
-func withTaskDefault[T comparable](c optionCodec, field func(*Template) *T) optionCodec {
-	c.apply = func(t, defaults *Template, value any) error {
+func withTaskDefault[T comparable](c optionCodec, field func(*RunTemplate) *T) optionCodec {
+	c.apply = func(t, defaults *RunTemplate, value any) error {
 		own, _ := value.(T)
 		*field(t) = cmp.Or(own, *field(defaults))
 		return nil
@@ -93,13 +93,13 @@ func withTaskDefault[T comparable](c optionCodec, field func(*Template) *T) opti
 }
 
 // numberCodec accepts a non-negative number in [low, high] and omits the default.
-func numberCodec(low, high, def float64, field func(*Template) *float64) optionCodec {
+func numberCodec(low, high, def float64, field func(*RunTemplate) *float64) optionCodec {
 	c := scalarCodec("number", field, func(d Decoder) float64 { return max(d.Number(low, high), explicitZero) })
 	c.schema["minimum"] = low
 	if high < maxFactor { // otherwise unbounded
 		c.schema["maximum"] = high
 	}
-	c.render = func(t *Template) (any, bool) {
+	c.render = func(t *RunTemplate) (any, bool) {
 		if *field(t) == explicitZero {
 			return 0, true
 		}
@@ -109,7 +109,7 @@ func numberCodec(low, high, def float64, field func(*Template) *float64) optionC
 }
 
 // withKeyword extends base with a keyword that represents a special value.
-func withKeyword[T comparable](base optionCodec, field func(*Template) *T, keyword string, value T) optionCodec {
+func withKeyword[T comparable](base optionCodec, field func(*RunTemplate) *T, keyword string, value T) optionCodec {
 	c := base
 	c.parse = func(d Decoder) any {
 		if d.Is(keyword) {
@@ -117,7 +117,7 @@ func withKeyword[T comparable](base optionCodec, field func(*Template) *T, keywo
 		}
 		return base.parse(d)
 	}
-	c.render = func(t *Template) (any, bool) {
+	c.render = func(t *RunTemplate) (any, bool) {
 		if *field(t) == value {
 			return keyword, true
 		}
@@ -127,12 +127,12 @@ func withKeyword[T comparable](base optionCodec, field func(*Template) *T, keywo
 }
 
 func timeoutCodec() optionCodec {
-	field := func(t *Template) *int64 { return &t.Timeout }
+	field := func(t *RunTemplate) *int64 { return &t.Timeout }
 	return withKeyword(durationCodec(field), field, "none", store.NoTimeout)
 }
 
 func attemptsCodec() optionCodec {
-	field := func(t *Template) *uint32 { return &t.Retry.Attempts }
+	field := func(t *RunTemplate) *uint32 { return &t.Retry.Attempts }
 	c := scalarCodec([]string{"integer", "string"}, field, func(d Decoder) uint32 { return uint32(d.Count()) })
 	c.schema["minimum"], c.schema["pattern"] = 0, "^unlimited$"
 	return withKeyword(c, field, "unlimited", store.Unlimited)
@@ -143,7 +143,7 @@ func priorityCodec() optionCodec {
 	return optionCodec{
 		schema: map[string]any{"enum": names},
 		parse:  func(d Decoder) any { return d.Text() },
-		apply: func(t, defaults *Template, value any) error {
+		apply: func(t, defaults *RunTemplate, value any) error {
 			name, _ := value.(string)
 			class := slices.Index(names, cmp.Or(name, defaults.Priority.String()))
 			if class < 0 {
@@ -152,7 +152,7 @@ func priorityCodec() optionCodec {
 			t.Priority = store.Priority(class)
 			return nil
 		},
-		render: func(t *Template) (any, bool) { return t.Priority, true },
+		render: func(t *RunTemplate) (any, bool) { return t.Priority, true },
 	}
 }
 
@@ -167,7 +167,7 @@ func metaCodec() optionCodec {
 	return optionCodec{
 		schema: map[string]any{"type": "object", "additionalProperties": map[string]any{"type": "string"}},
 		parse:  func(d Decoder) any { return d.StringMap() },
-		apply: func(t, defaults *Template, value any) error {
+		apply: func(t, defaults *RunTemplate, value any) error {
 			meta := toMap(defaults.Meta)
 			overrides, _ := value.(map[string]string)
 			maps.Copy(meta, overrides)
@@ -181,6 +181,6 @@ func metaCodec() optionCodec {
 			}
 			return nil
 		},
-		render: func(t *Template) (any, bool) { return toMap(t.Meta), len(t.Meta) > 0 },
+		render: func(t *RunTemplate) (any, bool) { return toMap(t.Meta), len(t.Meta) > 0 },
 	}
 }

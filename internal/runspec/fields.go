@@ -2,8 +2,8 @@ package runspec
 
 import "maps"
 
-// A Field is a run option as it appears in schedule files and the HTTP API.
-type Field struct {
+// An OptionField is a run option as it appears in schedule files and the HTTP API.
+type OptionField struct {
 	Name    string
 	example any
 	optionCodec
@@ -12,17 +12,17 @@ type Field struct {
 
 // Fields lists the run options. To keep the hashes of declared schedules stable,
 // do not reorder it, and omit a new option from the output when it is unset.
-var Fields = []Field{
+var Fields = []OptionField{
 	{
-		"queue", "reports", nameCodec("queue name", func(t *Template) *string { return &t.Queue }),
+		"queue", "reports", nameCodec("queue name", func(t *RunTemplate) *string { return &t.Queue }),
 		"Queue of the runs. Defaults to the task's queue.",
 	},
 	{
-		"tenant", "acme", nameCodec("tenant name", func(t *Template) *string { return &t.Tenant }),
+		"tenant", "acme", nameCodec("tenant name", func(t *RunTemplate) *string { return &t.Tenant }),
 		"Tenant of the runs. Defaults to the task's tenant.",
 	},
 	{
-		"key", "customer-42", nameCodec("key", func(t *Template) *string { return &t.Key }),
+		"key", "customer-42", nameCodec("key", func(t *RunTemplate) *string { return &t.Key }),
 		"Concurrency key for the queue's per-key limits.",
 	},
 	{
@@ -34,15 +34,15 @@ var Fields = []Field{
 		`Time limit per attempt, or "none". By default, a scheduled run times out at the third tick after it starts, but not before an hour.`,
 	},
 	{
-		"total_timeout", "6h", durationCodec(func(t *Template) *int64 { return &t.EndAfter }),
+		"total_timeout", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.EndAfter }),
 		"Time limit for the whole run, including retries. Unlimited by default.",
 	},
 	{
-		"expire_after", "90s", durationCodec(func(t *Template) *int64 { return &t.ExpireAfter }),
+		"expire_after", "90s", durationCodec(func(t *RunTemplate) *int64 { return &t.ExpireAfter }),
 		"A run expires if it has not started within this duration.",
 	},
 	{
-		"exclusive", true, boolCodec(func(t *Template) *bool { return &t.Exclusive }),
+		"exclusive", true, boolCodec(func(t *RunTemplate) *bool { return &t.Exclusive }),
 		"Prevents attempts from overlapping during a network partition.",
 	},
 	{
@@ -54,19 +54,19 @@ var Fields = []Field{
 		`Maximum attempts including the first, or "unlimited". Defaults to 25.`,
 	},
 	{
-		"backoff", "90s", delayCodec(func(t *Template) *int64 { return &t.Retry.Initial }),
+		"backoff", "90s", delayCodec(func(t *RunTemplate) *int64 { return &t.Retry.Initial }),
 		"Delay before the first retry. Defaults to 1s.",
 	},
 	{
-		"max_backoff", "10m", delayCodec(func(t *Template) *int64 { return &t.Retry.Max }),
+		"max_backoff", "10m", delayCodec(func(t *RunTemplate) *int64 { return &t.Retry.Max }),
 		"Maximum delay between retries. Defaults to 1h.",
 	},
 	{
-		"backoff_factor", 1.5, numberCodec(1, maxFactor, defaultFactor, func(t *Template) *float64 { return &t.Retry.Factor }),
+		"backoff_factor", 1.5, numberCodec(1, maxFactor, defaultFactor, func(t *RunTemplate) *float64 { return &t.Retry.Factor }),
 		"Multiplier applied to the delay after each retry. Defaults to 2.",
 	},
 	{
-		"backoff_jitter", 0.5, numberCodec(0, 1, defaultJitter, func(t *Template) *float64 { return &t.Retry.Jitter }),
+		"backoff_jitter", 0.5, numberCodec(0, 1, defaultJitter, func(t *RunTemplate) *float64 { return &t.Retry.Jitter }),
 		"Fraction of each delay that is randomized. Defaults to 1.",
 	},
 	{
@@ -76,7 +76,7 @@ var Fields = []Field{
 		"Searchable key-value pairs, merged with those of the task.",
 	},
 	{
-		"cost", 500, countCodec(func(t *Template) *uint32 { return &t.Cost }),
+		"cost", 500, countCodec(func(t *RunTemplate) *uint32 { return &t.Cost }),
 		"Units of the queue's rate limits that each start consumes. Defaults to the task's cost, or 1.",
 	},
 	{
@@ -85,11 +85,11 @@ var Fields = []Field{
 	},
 }
 
-// Parse decodes the field's value for use in [Values].
-func (f Field) Parse(d Decoder) any { return f.parse(d) }
+// Parse decodes the field's value for use in [OptionValues].
+func (f OptionField) Parse(d Decoder) any { return f.parse(d) }
 
 // Schema returns the field's JSON Schema.
-func (f Field) Schema() map[string]any {
+func (f OptionField) Schema() map[string]any {
 	s := maps.Clone(f.schema)
 	s["description"], s["examples"] = f.description, []any{f.example}
 	return s

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func apply(t *testing.T, old *runspec.Template, fields any) (runspec.Template, string, error) {
+func apply(t *testing.T, old *runspec.RunTemplate, fields any) (runspec.RunTemplate, string, error) {
 	t.Helper()
 	data, err := json.Marshal(fields)
 	if err != nil {
@@ -21,13 +21,13 @@ func apply(t *testing.T, old *runspec.Template, fields any) (runspec.Template, s
 	if err != nil {
 		t.Fatal(err)
 	}
-	return parsed.Options.Apply(old, runspec.Template{Spec: new(runspec.Default("task"))})
+	return parsed.Options.Apply(old, runspec.RunTemplate{Spec: new(runspec.Default("task"))})
 }
 
 func TestFields_SetRenderAndReset(t *testing.T) {
 	for _, f := range runspec.Fields {
 		t.Run(f.Name, func(t *testing.T) {
-			mustApply := func(old *runspec.Template, fields any) runspec.Template {
+			mustApply := func(old *runspec.RunTemplate, fields any) runspec.RunTemplate {
 				got, _, err := apply(t, old, fields)
 				if err != nil {
 					t.Fatal(err)

@@ -22,19 +22,19 @@ func Default(task string) store.Spec {
 	return store.Spec{Task: task, Queue: DefaultQueue, Priority: store.Normal, Retry: retry}
 }
 
-// A Template describes the runs that a schedule or step creates.
-type Template struct {
+// A RunTemplate describes the runs that a schedule or step creates.
+type RunTemplate struct {
 	*store.Spec
 	Input []byte // JSON
 	Meta  []store.Pair
 }
 
-// Values holds the results of [Field.Parse] by field name. Null is stored as nil.
-type Values map[string]any
+// OptionValues holds the results of [OptionField.Parse] by field name. Null is stored as nil.
+type OptionValues map[string]any
 
 // Apply returns a copy of old, or of the task's defaults if old is nil, with v
 // applied. On an error it also returns the name of the invalid field.
-func (v Values) Apply(old *Template, defaults Template) (t Template, field string, err error) {
+func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTemplate, field string, err error) {
 	if t = defaults; old != nil {
 		t = *old
 	}
@@ -70,7 +70,7 @@ func (v Values) Apply(old *Template, defaults Template) (t Template, field strin
 
 // MarshalJSON renders the task, the input and the options in table order. The
 // result for a step is part of its schedule's hash, so it must not change.
-func (t Template) MarshalJSON() ([]byte, error) {
+func (t RunTemplate) MarshalJSON() ([]byte, error) {
 	b, err := json.Marshal(struct {
 		Task  string          `json:"task,omitempty"`
 		Input json.RawMessage `json:"input,omitempty"`

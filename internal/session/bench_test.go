@@ -96,7 +96,7 @@ func BenchmarkAssign(b *testing.B) {
 	n, out := 0, 0
 	b.ReportAllocs()
 	for b.Loop() {
-		grants := make([]dispatch.Grant, batch)
+		grants := make([]dispatch.LeaseGrant, batch)
 		for i := range grants {
 			grants[i].Run = benchRun(n, spec, 0)
 			n++
@@ -127,7 +127,7 @@ func BenchmarkLateness(b *testing.B) {
 // A localWorker assigns directly to a pool.
 type localWorker struct{ *worker.Pool }
 
-func (d localWorker) Assign(grants []dispatch.Grant) {
+func (d localWorker) Assign(grants []dispatch.LeaseGrant) {
 	for _, g := range grants {
 		d.Pool.Assign([]worker.Assignment{{Run: g.Run, Fence: g.Run.Fence, In: g.In}})
 	}
@@ -151,7 +151,7 @@ func benchLateness(b *testing.B, choose func(dispatch.Worker, *worker.Pool) disp
 	n := 0
 	for b.Loop() {
 		out.Add(1)
-		w.Assign([]dispatch.Grant{{Run: benchRun(n, spec, ahead), In: ahead}})
+		w.Assign([]dispatch.LeaseGrant{{Run: benchRun(n, spec, ahead), In: ahead}})
 		n++
 		time.Sleep(time.Millisecond)
 	}

@@ -233,15 +233,15 @@ func (c *Client) Retire(ctx context.Context) error {
 }
 
 // credit returns the pool's capacity, which is zero once it is retiring.
-func (c *Client) credit() (want Credit, retiring bool) {
+func (c *Client) credit() (want CapacityUpdate, retiring bool) {
 	c.mu.Lock()
 	retiring = c.retiring
 	c.mu.Unlock()
 
 	if retiring {
-		return Credit{}, true
+		return CapacityUpdate{}, true
 	}
-	return Credit{c.cfg.Pool.Capacity(), c.cfg.Pool.Reserved(), c.cfg.Pool.Slots()}, false
+	return CapacityUpdate{c.cfg.Pool.Capacity(), c.cfg.Pool.Reserved(), c.cfg.Pool.Slots()}, false
 }
 
 // markRetired records that the leader has stopped assigning runs, unblocking Retire.

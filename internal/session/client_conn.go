@@ -14,10 +14,10 @@ type clientConn struct {
 	*Client
 	conn       Conn
 	session    uint64
-	sentCredit Credit      // last credit sent; owned by write after attach
-	offset     clockOffset // owned by read
-	renewed    int64       // send time of the last acknowledged request; owned by read
-	deferred   []*Assign   // see DeferLateRuns; owned by read, and resent by the leader after a reconnect
+	sentCredit CapacityUpdate     // last credit sent; owned by write after attach
+	offset     clockOffset        // owned by read
+	renewed    int64              // send time of the last acknowledged request; owned by read
+	deferred   []*AssignmentFrame // see DeferLateRuns; owned by read, and resent by the leader after a reconnect
 
 	idle    atomic.Bool   // pinging at the idle interval
 	pingNow chan struct{} // capacity 1; requests an immediate ping
@@ -26,7 +26,7 @@ type clientConn struct {
 // attach performs the handshake: it lists the worker's leases and cancels those
 // that have ended.
 func (k *clientConn) attach() error {
-	hello := &Attach{Session: k.session, Term: k.seenTerm(), Tasks: k.cfg.Tasks, Slots: k.cfg.Slots}
+	hello := &AttachRequest{Session: k.session, Term: k.seenTerm(), Tasks: k.cfg.Tasks, Slots: k.cfg.Slots}
 
 	// Truncation is safe, because the leader resends omitted leases.
 	held := k.cfg.Pool.Held()
@@ -50,7 +50,7 @@ func (k *clientConn) attach() error {
 	}
 
 	switch f := f.(type) {
-	case *Attached:
+	case *AttachResponse:
 		if !k.acceptTerm(f.Term) {
 			return fmt.Errorf("%w: stale leader term %d", ErrProtocol, f.Term)
 		}
@@ -59,7 +59,7 @@ func (k *clientConn) attach() error {
 		k.cfg.Logger.Info("attached to the leader", keySession, k.session, keyTerm, f.Term,
 			keyHeld, len(held), keyEnded, len(f.Ended))
 		return nil
-	case *Refused:
+	case *RejectionFrame:
 		return k.refused(f)
 	default:
 		return fmt.Errorf("%w: unexpected frame %d during handshake", ErrProtocol, f.kind())
@@ -83,7 +83,7 @@ func (k *clientConn) write(ctx context.Context) error {
 		var err error
 		if want, retiring := k.credit(); retiring && !requested {
 			requested = true
-			err = k.conn.Send(new(Retire))
+			err = k.conn.Send(new(DrainRequest))
 		} else if want != k.sentCredit && !retiring {
 			k.sentCredit = want
 			err = k.conn.Send(&want)
@@ -141,22 +141,22 @@ func (k *clientConn) read() error {
 		}
 
 		switch f := f.(type) {
-		case *Assign:
+		case *AssignmentFrame:
 			k.deferred = append(k.deferred, f)
 			if !k.shouldDefer() {
 				k.assignDeferred()
 			}
-		case *Cancel:
+		case *LeaseRevocation:
 			k.assignDeferred() // the pool can cancel only runs that it holds
 			k.cancelLeases(f.Ended)
 		case *Pong:
 			if err = k.pong(f); err == nil && !k.shouldDefer() {
 				k.assignDeferred()
 			}
-		case *Retired:
+		case *DrainResponse:
 			k.assignDeferred()
 			k.markRetired()
-		case *Refused:
+		case *RejectionFrame:
 			err = k.refused(f)
 		default:
 			err = fmt.Errorf("%w: unexpected frame %d from leader", ErrProtocol, f.kind())
@@ -181,7 +181,7 @@ func (k *clientConn) assignDeferred() {
 	k.deferred = k.deferred[:0]
 }
 
-func (k *clientConn) assign(f *Assign) {
+func (k *clientConn) assign(f *AssignmentFrame) {
 	now := k.clock.now()
 	k.offset.observe(f.At, now)
 
@@ -198,7 +198,7 @@ func (k *clientConn) assign(f *Assign) {
 	}
 }
 
-func (k *clientConn) cancelLeases(list []EndedLease) {
+func (k *clientConn) cancelLeases(list []RevokedLease) {
 	for i := range list {
 		cause := worker.ErrLeaseLost
 		switch list[i].Reason {
@@ -241,7 +241,7 @@ func (k *clientConn) extendDeadlines(sent int64) {
 	k.cutoffAt = sent + int64(cutoffDelay(k.cfg.TTL))
 }
 
-func (k *clientConn) refused(f *Refused) error {
+func (k *clientConn) refused(f *RejectionFrame) error {
 	if f.Reason == RefusedEnded {
 		// The session cannot resume, and its leases are being reassigned.
 		for _, h := range k.cfg.Pool.Held() {

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Frame is a protocol message, such as [*Attach] or [*Pong].
+// A Frame is a protocol message, such as [*AttachRequest] or [*Pong].
 type Frame interface{ kind() frameKind }
 
 // A Conn carries frames in order between a worker and a leader. It supports one
@@ -24,22 +24,24 @@ type Conn interface {
 	Close() error            // unblocks Send and Receive; safe at any time
 }
 
-// An IdleGrace extends a read timeout by the delay announced in the last ping,
+// An IdleTimeoutExtension extends a read timeout by the delay announced in the last ping,
 // because idle workers ping less often. Both peers and any relay keep one.
-type IdleGrace struct{ pause atomic.Int64 }
+type IdleTimeoutExtension struct{ pause atomic.Int64 }
 
 // maxIdleGrace caps the delay that a worker can announce.
 const maxIdleGrace = 10 * time.Second
 
 // Observe records a sent or received frame.
-func (c *IdleGrace) Observe(f Frame) {
+func (c *IdleTimeoutExtension) Observe(f Frame) {
 	if p, ok := f.(*Ping); ok {
 		c.pause.Store(min(max(p.Pause, 0), int64(maxIdleGrace)))
 	}
 }
 
 // Extend returns d plus the announced delay.
-func (c *IdleGrace) Extend(d time.Duration) time.Duration { return d + time.Duration(c.pause.Load()) }
+func (c *IdleTimeoutExtension) Extend(d time.Duration) time.Duration {
+	return d + time.Duration(c.pause.Load())
+}
 
 // NewConn wraps a connection between nodes. The timeout applies to each read and
 // write, and defaults to 3 s.
@@ -52,7 +54,7 @@ const defaultTimeout = 3 * time.Second
 type framedConn struct {
 	conn    net.Conn
 	timeout time.Duration
-	grace   IdleGrace
+	grace   IdleTimeoutExtension
 
 	out []byte // owned by Send
 
@@ -66,7 +68,7 @@ func (s *framedConn) Send(f Frame) (err error) {
 	s.grace.Observe(f)
 	body, plain := f.(wireFrame)
 	if !plain {
-		body = pack(f.(*Assign))
+		body = pack(f.(*AssignmentFrame))
 	}
 	if s.out, err = appendFrame(s.out[:0], body); err != nil {
 		return err
@@ -90,7 +92,7 @@ func (s *framedConn) Receive() (Frame, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a, ok := f.(*wireAssign); ok {
+	if a, ok := f.(*encodedAssignment); ok {
 		return a.unpack(&s.specs)
 	}
 	s.grace.Observe(f)

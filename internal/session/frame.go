@@ -31,50 +31,50 @@ type wireFrame interface {
 	check() error // validates the decoded fields
 }
 
-func (*Attach) kind() frameKind     { return kindAttach }
-func (*Credit) kind() frameKind     { return kindCapacity }
-func (*Ping) kind() frameKind       { return kindPing }
-func (*Retire) kind() frameKind     { return kindRetire }
-func (*Attached) kind() frameKind   { return kindAttached }
-func (*Refused) kind() frameKind    { return kindRefused }
-func (*wireAssign) kind() frameKind { return kindAssign }
-func (*Assign) kind() frameKind     { return kindAssign }
-func (*Cancel) kind() frameKind     { return kindCancel }
-func (*Pong) kind() frameKind       { return kindPong }
-func (*Retired) kind() frameKind    { return kindRetired }
+func (*AttachRequest) kind() frameKind     { return kindAttach }
+func (*CapacityUpdate) kind() frameKind    { return kindCapacity }
+func (*Ping) kind() frameKind              { return kindPing }
+func (*DrainRequest) kind() frameKind      { return kindDrainRequest }
+func (*AttachResponse) kind() frameKind    { return kindAttached }
+func (*RejectionFrame) kind() frameKind    { return kindRefused }
+func (*encodedAssignment) kind() frameKind { return kindAssign }
+func (*AssignmentFrame) kind() frameKind   { return kindAssign }
+func (*LeaseRevocation) kind() frameKind   { return kindCancel }
+func (*Pong) kind() frameKind              { return kindPong }
+func (*DrainResponse) kind() frameKind     { return kindDrainResponse }
 
 // newFrame returns an empty frame, or nil if k is unknown.
 func newFrame(k frameKind) wireFrame {
 	switch k {
 	case kindAttach:
-		return new(Attach)
+		return new(AttachRequest)
 	case kindCapacity:
-		return new(Credit)
+		return new(CapacityUpdate)
 	case kindPing:
 		return new(Ping)
-	case kindRetire:
-		return new(Retire)
+	case kindDrainRequest:
+		return new(DrainRequest)
 	case kindAttached:
-		return new(Attached)
+		return new(AttachResponse)
 	case kindRefused:
-		return new(Refused)
+		return new(RejectionFrame)
 	case kindAssign:
-		return new(wireAssign)
+		return new(encodedAssignment)
 	case kindCancel:
-		return new(Cancel)
+		return new(LeaseRevocation)
 	case kindPong:
 		return new(Pong)
-	case kindRetired:
-		return new(Retired)
+	case kindDrainResponse:
+		return new(DrainResponse)
 	}
 	return nil
 }
 
 // check validates the capacity. It allows session 0, which the leader rejects as
 // unknown so that the worker opens a new session.
-func (a *Attach) check() error { return checkCapacity(a.Capacity, a.Reserved) }
+func (a *AttachRequest) check() error { return checkCapacity(a.Capacity, a.Reserved) }
 
-func (c *Credit) check() error {
+func (c *CapacityUpdate) check() error {
 	return cmp.Or(checkCapacity(c.Capacity, c.Reserved), checkCapacity(c.Slots, 0))
 }
 
@@ -87,10 +87,10 @@ func checkCapacity(capacity, reserved int) error {
 	return nil
 }
 
-func (a *Attached) check() error { return checkEnded(a.Ended) }
-func (c *Cancel) check() error   { return checkEnded(c.Ended) }
+func (a *AttachResponse) check() error  { return checkEnded(a.Ended) }
+func (c *LeaseRevocation) check() error { return checkEnded(c.Ended) }
 
-func checkEnded(list []EndedLease) error {
+func checkEnded(list []RevokedLease) error {
 	for i := range list {
 		if w := list[i].Reason; w < CauseLost || w > CausePreempted {
 			return fmt.Errorf("ended lease has unknown cause %d", w)
@@ -99,7 +99,7 @@ func checkEnded(list []EndedLease) error {
 	return nil
 }
 
-func (a *wireAssign) check() error {
+func (a *encodedAssignment) check() error {
 	for i := range a.Grants {
 		if g := &a.Grants[i]; g.Run == nil || g.Run.Spec != nil || int(g.Spec) >= len(a.Specs) {
 			return fmt.Errorf("assignment %d lacks a run or its options", i)
@@ -109,8 +109,8 @@ func (a *wireAssign) check() error {
 }
 
 // pack converts f to its wire form, deduplicating specs by pointer.
-func pack(f *Assign) *wireAssign {
-	a := &wireAssign{At: f.At, Grants: make([]wireGrant, len(f.Grants))}
+func pack(f *AssignmentFrame) *encodedAssignment {
+	a := &encodedAssignment{At: f.At, Grants: make([]encodedLeaseGrant, len(f.Grants))}
 	specs := make(map[*store.Spec]uint32)
 	for i := range f.Grants {
 		r := *f.Grants[i].Run
@@ -121,28 +121,28 @@ func pack(f *Assign) *wireAssign {
 			a.Specs = append(a.Specs, r.Spec.Encode())
 		}
 		r.Spec = nil
-		a.Grants[i] = wireGrant{f.Grants[i].Due, n, &r}
+		a.Grants[i] = encodedLeaseGrant{f.Grants[i].Due, n, &r}
 	}
 	return a
 }
 
 // Encode returns the frame's msgp body.
-func (a *Assign) Encode() ([]byte, error) { return pack(a).MarshalMsg(nil) }
+func (a *AssignmentFrame) Encode() ([]byte, error) { return pack(a).MarshalMsg(nil) }
 
-// An AssignDecoder reverses [Assign.Encode], interning specs across calls.
-type AssignDecoder struct{ specs store.Specs }
+// An AssignmentDecoder reverses [AssignmentFrame.Encode], interning specs across calls.
+type AssignmentDecoder struct{ specs store.Specs }
 
 // Decode decodes one frame without retaining data. Errors wrap [ErrProtocol].
-func (d *AssignDecoder) Decode(data []byte) (*Assign, error) {
+func (d *AssignmentDecoder) Decode(data []byte) (*AssignmentFrame, error) {
 	f, err := decode(kindAssign, data)
 	if err != nil {
 		return nil, err
 	}
-	return f.(*wireAssign).unpack(&d.specs)
+	return f.(*encodedAssignment).unpack(&d.specs)
 }
 
-// unpack converts the wire form to an Assign, which takes ownership of the runs.
-func (a *wireAssign) unpack(known *store.Specs) (*Assign, error) {
+// unpack converts the wire form to an AssignmentFrame, which takes ownership of the runs.
+func (a *encodedAssignment) unpack(known *store.Specs) (*AssignmentFrame, error) {
 	specs := make([]*store.Spec, len(a.Specs))
 	for i, raw := range a.Specs {
 		var err error
@@ -151,19 +151,19 @@ func (a *wireAssign) unpack(known *store.Specs) (*Assign, error) {
 		}
 	}
 
-	f := &Assign{At: a.At, Grants: make([]Grant, len(a.Grants))}
+	f := &AssignmentFrame{At: a.At, Grants: make([]LeaseGrant, len(a.Grants))}
 	for i, g := range a.Grants {
 		g.Run.Spec = specs[g.Spec]
-		f.Grants[i] = Grant{g.Due, g.Run}
+		f.Grants[i] = LeaseGrant{g.Due, g.Run}
 	}
 	return f, nil
 }
 
-func (*Ping) check() error    { return nil }
-func (*Retire) check() error  { return nil }
-func (*Refused) check() error { return nil }
-func (*Pong) check() error    { return nil }
-func (*Retired) check() error { return nil }
+func (*Ping) check() error           { return nil }
+func (*DrainRequest) check() error   { return nil }
+func (*RejectionFrame) check() error { return nil }
+func (*Pong) check() error           { return nil }
+func (*DrainResponse) check() error  { return nil }
 
 // appendFrame appends the header and body of f to dst.
 func appendFrame(dst []byte, f wireFrame) ([]byte, error) {

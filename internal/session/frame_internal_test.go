@@ -21,16 +21,16 @@ func frames() []wireFrame {
 		More: &store.RunMore{Checkpoint: []byte("so far"), Meta: []store.Pair{{Key: "k", Value: "v"}}},
 	}
 	return []wireFrame{
-		&Attach{Session: 3, Term: 2, Tasks: []string{"work"}, Slots: 4, Capacity: 3, Reserved: 1, Held: []Lease{{id, 7}}},
-		&Credit{5, 1, 4},
+		&AttachRequest{Session: 3, Term: 2, Tasks: []string{"work"}, Slots: 4, Capacity: 3, Reserved: 1, Held: []Lease{{id, 7}}},
+		&CapacityUpdate{5, 1, 4},
 		&Ping{Sent: 9, Wall: 10, Progress: []HandlerProgress{{7, 0.5, "half"}}},
-		new(Retire),
-		&Attached{Term: 2, Ended: []EndedLease{{id, 7, CauseLost}}},
-		&Refused{RefusedEnded},
-		&wireAssign{At: 11, Specs: [][]byte{spec.Encode()}, Grants: []wireGrant{{12, 0, run}}},
-		&Cancel{Ended: []EndedLease{{id, 7, CauseCanceled}}},
+		new(DrainRequest),
+		&AttachResponse{Term: 2, Ended: []RevokedLease{{id, 7, CauseLost}}},
+		&RejectionFrame{RefusedEnded},
+		&encodedAssignment{At: 11, Specs: [][]byte{spec.Encode()}, Grants: []encodedLeaseGrant{{12, 0, run}}},
+		&LeaseRevocation{Ended: []RevokedLease{{id, 7, CauseCanceled}}},
 		&Pong{9, 10, 11, 12, 13},
-		new(Retired),
+		new(DrainResponse),
 	}
 }
 
@@ -48,7 +48,7 @@ func TestFrame_RoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(want, got, cmp.AllowUnexported(Attach{}), cmpopts.IgnoreUnexported(store.Run{})); diff != "" {
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(AttachRequest{}), cmpopts.IgnoreUnexported(store.Run{})); diff != "" {
 			t.Fatalf("frame %d, -want +got:\n%s", want.kind(), diff)
 		}
 	}
@@ -64,12 +64,12 @@ func TestFrame_RejectsMalformed(t *testing.T) {
 		"kind 0":            {0, 0, 0, 1, 0, 0x80},
 		"too long":          {0xff, 0xff, 0xff, 0xff, byte(kindPing)},
 		"no body":           {0, 0, 0, 0, byte(kindPing)},
-		"trailing":          {0, 0, 0, 2, byte(kindRetire), 0x80, 0x80},
+		"trailing":          {0, 0, 0, 2, byte(kindDrainRequest), 0x80, 0x80},
 		"oversized list":    {0, 0, 0, 8, byte(kindAttach), 0x81, 0xa1, 'h', 0xdd, 0xff, 0xff, 0xff, 0xff},
-		"negative capacity": encoded(t, &Credit{Capacity: -1}),
-		"unknown cause":     encoded(t, &Cancel{[]EndedLease{{id, 1, 9}}}),
-		"no run":            encoded(t, &wireAssign{Specs: [][]byte{{}}, Grants: []wireGrant{{}}}),
-		"no spec":           encoded(t, &wireAssign{Grants: []wireGrant{{0, 0, new(store.Run)}}}),
+		"negative capacity": encoded(t, &CapacityUpdate{Capacity: -1}),
+		"unknown cause":     encoded(t, &LeaseRevocation{[]RevokedLease{{id, 1, 9}}}),
+		"no run":            encoded(t, &encodedAssignment{Specs: [][]byte{{}}, Grants: []encodedLeaseGrant{{}}}),
+		"no spec":           encoded(t, &encodedAssignment{Grants: []encodedLeaseGrant{{0, 0, new(store.Run)}}}),
 		"an HTTP request":   []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestFrame_RejectsMalformed(t *testing.T) {
 
 func TestFrame_RejectsOversized(t *testing.T) {
 	run := &store.Run{Input: make([]byte, maxFrame)}
-	if _, err := appendFrame(nil, &wireAssign{Grants: []wireGrant{{0, 0, run}}}); err == nil {
+	if _, err := appendFrame(nil, &encodedAssignment{Grants: []encodedLeaseGrant{{0, 0, run}}}); err == nil {
 		t.Fatal("appendFrame succeeded, want an error")
 	}
 }

@@ -105,7 +105,7 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 		return err
 	}
 
-	hello, ok := f.(*Attach)
+	hello, ok := f.(*AttachRequest)
 	if !ok {
 		return fmt.Errorf("%w: unexpected frame %d during handshake", ErrProtocol, f.kind())
 	}
@@ -131,16 +131,16 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 			}
 			resp := &Pong{Sent: f.Sent, SentWall: f.Wall, Got: s.clock.now(), GotWall: s.cfg.Now().UnixNano()}
 			if reason := s.checkSession(l); reason != 0 {
-				l.push(queuedMessage{frame: &Refused{reason}})
+				l.push(queuedMessage{frame: &RejectionFrame{reason}})
 				continue // the writer closes the connection after sending it
 			}
 			l.push(queuedMessage{frame: resp})
-		case *Credit:
+		case *CapacityUpdate:
 			s.ifCurrent(l, func() {
 				s.cfg.Dispatcher.SetSlots(l.session, f.Slots)
 				s.cfg.Dispatcher.SetCapacity(l.session, f.Capacity, f.Reserved)
 			})
-		case *Retire:
+		case *DrainRequest:
 			if retiring {
 				continue
 			}
@@ -167,7 +167,7 @@ func (s *Server) Progress(session uint64) []HandlerProgress {
 }
 
 // attach binds l to its session and returns the response or a refusal.
-func (s *Server) attach(l *serverConn, a *Attach) (*Attached, Refusal) {
+func (s *Server) attach(l *serverConn, a *AttachRequest) (*AttachResponse, RejectionReason) {
 	l.session, l.term, l.held = a.Session, s.cfg.Term(), make(map[Lease]struct{}, len(a.Held))
 	for _, h := range a.Held {
 		l.held[h] = struct{}{}
@@ -191,7 +191,7 @@ func (s *Server) attach(l *serverConn, a *Attach) (*Attached, Refusal) {
 
 	// Read the state after attaching. The dispatcher reports every lease that ends
 	// from then on, so none is missed.
-	greeting := &Attached{Term: l.term}
+	greeting := &AttachResponse{Term: l.term}
 	s.cfg.View(func(st *store.State) { greeting.Ended = endedLeases(st, l.session, a.Held) })
 
 	s.ifCurrent(l, func() { s.cfg.Dispatcher.SetCapacity(l.session, a.Capacity, a.Reserved) })
@@ -200,7 +200,7 @@ func (s *Server) attach(l *serverConn, a *Attach) (*Attached, Refusal) {
 }
 
 // checkSession returns the reason to refuse l, or 0 if there is none.
-func (s *Server) checkSession(l *serverConn) (reason Refusal) {
+func (s *Server) checkSession(l *serverConn) (reason RejectionReason) {
 	if term := s.cfg.Term(); term == 0 || term != l.term {
 		return RefusedNotLeading
 	}
@@ -216,32 +216,32 @@ func (s *Server) checkSession(l *serverConn) (reason Refusal) {
 }
 
 // endedLeases returns the leases in held that the session no longer owns.
-func endedLeases(st *store.State, session uint64, held []Lease) []EndedLease {
-	var gone []EndedLease
+func endedLeases(st *store.State, session uint64, held []Lease) []RevokedLease {
+	var gone []RevokedLease
 	for _, h := range held {
 		r := st.Run(h.Run)
 		owned := r != nil && r.Fence == h.Fence && r.Session == session
 		switch {
 		case owned && r.State == store.Running:
 		case owned && r.More != nil && r.More.TimedOut:
-			gone = append(gone, EndedLease{h.Run, h.Fence, CauseTimedOut})
+			gone = append(gone, RevokedLease{h.Run, h.Fence, CauseTimedOut})
 		case owned && r.Becomes() == store.Canceled,
 			st.Revoked(store.RevokedLease{Run: h.Run, Fence: h.Fence, Session: session}): // cleanup waits for its report
-			gone = append(gone, EndedLease{h.Run, h.Fence, CauseCanceled})
+			gone = append(gone, RevokedLease{h.Run, h.Fence, CauseCanceled})
 		default: // or already reported, which the pool detects
-			gone = append(gone, EndedLease{h.Run, h.Fence, CauseLost})
+			gone = append(gone, RevokedLease{h.Run, h.Fence, CauseLost})
 		}
 	}
 	return gone
 }
 
-// retire stops assigning runs to the worker and confirms with a Retired frame.
+// retire stops assigning runs to the worker and confirms with a DrainResponse.
 func (s *Server) retire(ctx context.Context, l *serverConn) {
 	if err := s.cfg.Retire(ctx, l.session); err != nil {
 		l.fail(fmt.Errorf("retire: %w", err)) // the worker retries with the next leader
 		return
 	}
-	l.push(queuedMessage{frame: new(Retired)})
+	l.push(queuedMessage{frame: new(DrainResponse)})
 }
 
 // ifCurrent calls f with mu held, unless a newer connection has replaced l.

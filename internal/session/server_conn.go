@@ -32,10 +32,10 @@ type serverConn struct {
 
 // A queuedMessage is an entry in a connection's send queue.
 type queuedMessage struct {
-	run   *store.Run // an assignment
-	due   int64      // ns on the leader's monotonic clock
-	ended EndedLease // a cancellation, if Reason is set
-	frame Frame      // anything else
+	run   *store.Run   // an assignment
+	due   int64        // ns on the leader's monotonic clock
+	ended RevokedLease // a cancellation, if Reason is set
+	frame Frame        // anything else
 }
 
 const (
@@ -52,7 +52,7 @@ func newServerConn(conn Conn, clock monotonicClock, fail context.CancelCauseFunc
 }
 
 // Assign implements [dispatch.Worker].
-func (l *serverConn) Assign(grants []dispatch.Grant) {
+func (l *serverConn) Assign(grants []dispatch.LeaseGrant) {
 	now := l.clock.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -73,12 +73,12 @@ func (l *serverConn) Cancel(run *store.Run, fence uint64) {
 	case run.Becomes() == store.Canceled:
 		reason = CauseCanceled
 	}
-	l.push(queuedMessage{ended: EndedLease{run.ID, fence, reason}})
+	l.push(queuedMessage{ended: RevokedLease{run.ID, fence, reason}})
 }
 
 // Preempt implements [dispatch.Worker].
 func (l *serverConn) Preempt(run *store.Run, fence uint64) {
-	l.push(queuedMessage{ended: EndedLease{run.ID, fence, CausePreempted}})
+	l.push(queuedMessage{ended: RevokedLease{run.ID, fence, CausePreempted}})
 }
 
 func (l *serverConn) push(m queuedMessage) {
@@ -134,7 +134,7 @@ func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 		queue = l.take(queue)
 		for rest := queue; len(rest) > 0; {
 			f, n := l.pack(rest)
-			if r, ok := f.(*Refused); ok {
+			if r, ok := f.(*RejectionFrame); ok {
 				return l.refuse(r.Reason)
 			}
 			if err := l.conn.Send(f); err != nil {
@@ -145,9 +145,9 @@ func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 	}
 }
 
-// refuse sends a final Refused frame.
-func (l *serverConn) refuse(reason Refusal) error {
-	return cmp.Or(l.conn.Send(&Refused{reason}), fmt.Errorf("%w: %v", ErrRefused, reason))
+// refuse sends a final RejectionFrame.
+func (l *serverConn) refuse(reason RejectionReason) error {
+	return cmp.Or(l.conn.Send(&RejectionFrame{reason}), fmt.Errorf("%w: %v", ErrRefused, reason))
 }
 
 // pack batches leading messages into one frame and returns how many it used.
@@ -156,7 +156,7 @@ func (l *serverConn) pack(queue []queuedMessage) (Frame, int) {
 	case m.run != nil:
 		return l.packAssign(queue)
 	case m.ended.Reason != 0:
-		c := new(Cancel)
+		c := new(LeaseRevocation)
 		for i := range queue {
 			if queue[i].ended.Reason == 0 || i == maxListed {
 				break
@@ -172,11 +172,11 @@ func (l *serverConn) pack(queue []queuedMessage) (Frame, int) {
 	}
 }
 
-func (l *serverConn) packAssign(queue []queuedMessage) (*Assign, int) {
-	a := &Assign{At: l.clock.now()}
+func (l *serverConn) packAssign(queue []queuedMessage) (*AssignmentFrame, int) {
+	a := &AssignmentFrame{At: l.clock.now()}
 	for i, size := 0, 0; i < len(queue) && queue[i].run != nil && size < maxPacked; i++ {
 		size += queue[i].run.Msgsize()
-		a.Grants = append(a.Grants, Grant{queue[i].due, queue[i].run})
+		a.Grants = append(a.Grants, LeaseGrant{queue[i].due, queue[i].run})
 	}
 	return a, len(a.Grants)
 }

@@ -6,8 +6,8 @@ import "github.com/escapement-go/scheduler/store"
 
 // Reject corrupt lengths before allocating.
 //msgp:limit arrays:131072 maps:64
-//msgp:tuple Lease EndedLease HandlerProgress wireGrant
-//msgp:ignore frameKind Frame wireFrame Assign Grant
+//msgp:tuple Lease RevokedLease HandlerProgress encodedLeaseGrant
+//msgp:ignore frameKind Frame wireFrame AssignmentFrame LeaseGrant
 
 // maxListed limits list lengths. It must match the msgp limit above.
 const maxListed = 131072
@@ -19,17 +19,17 @@ const (
 	kindAttach frameKind = 1 + iota // from the worker
 	kindCapacity
 	kindPing
-	kindRetire
+	kindDrainRequest
 	kindAttached // from the leader
 	kindRefused
 	kindAssign
 	kindCancel
 	kindPong
-	kindRetired
+	kindDrainResponse
 )
 
-// Attach binds a connection to a session. It is the worker's first frame.
-type Attach struct {
+// AttachRequest binds a connection to a session. It is the worker's first frame.
+type AttachRequest struct {
 	Session  uint64   `msg:"s"`
 	Term     uint64   `msg:"t"` // highest leader term the worker has seen
 	Tasks    []string `msg:"k"`
@@ -45,11 +45,11 @@ type Lease struct {
 	Fence uint64      `msg:"g"`
 }
 
-// Credit sets how many assignments the worker can hold at once.
-type Credit struct {
+// CapacityUpdate sets how many assignments the worker can hold at once.
+type CapacityUpdate struct {
 	Capacity int `msg:"c"`
 	Reserved int `msg:"r"` // additional capacity for Critical runs
-	Slots    int `msg:"n"` // current concurrency; 0 means Attach.Slots
+	Slots    int `msg:"n"` // current concurrency; 0 means AttachRequest.Slots
 }
 
 // Ping is a heartbeat that also samples the leader's clocks.
@@ -70,76 +70,76 @@ type HandlerProgress struct {
 	Note     string  `msg:"n"`
 }
 
-// Retire requests that no more runs be assigned.
-type Retire struct{}
+// DrainRequest requests that no more runs be assigned.
+type DrainRequest struct{}
 
-// Attached is the leader's response to a successful Attach.
-type Attached struct {
-	Term  uint64       `msg:"t"`
-	Ended []EndedLease `msg:"e"` // subset of Attach.Held
+// AttachResponse is the leader's response to a successful AttachRequest.
+type AttachResponse struct {
+	Term  uint64         `msg:"t"`
+	Ended []RevokedLease `msg:"e"` // subset of AttachRequest.Held
 }
 
-// EndedLease is a lease that the worker must give up.
-type EndedLease struct {
-	Run    store.RunID `msg:"r"`
-	Fence  uint64      `msg:"g"`
-	Reason Cause       `msg:"w"`
+// RevokedLease is a lease that the worker must give up.
+type RevokedLease struct {
+	Run    store.RunID      `msg:"r"`
+	Fence  uint64           `msg:"g"`
+	Reason RevocationReason `msg:"w"`
 }
 
-// A Cause is the reason a lease ended.
-type Cause uint8
+// A RevocationReason is the reason a lease ended.
+type RevocationReason uint8
 
-// Values of Cause.
+// Values of RevocationReason.
 const (
-	CauseLost      Cause = 1 + iota // another worker may have the run
-	CauseCanceled                   // the run was canceled
-	CauseTimedOut                   // the run's total timeout expired
-	CausePreempted                  // still leased, but a higher-priority run needs the slot
+	CauseLost      RevocationReason = 1 + iota // another worker may have the run
+	CauseCanceled                              // the run was canceled
+	CauseTimedOut                              // the run's total timeout expired
+	CausePreempted                             // still leased, but a higher-priority run needs the slot
 )
 
-// Refused is the last frame of a rejected connection.
-type Refused struct {
-	Reason Refusal `msg:"w"`
+// RejectionFrame is the last frame of a rejected connection.
+type RejectionFrame struct {
+	Reason RejectionReason `msg:"w"`
 }
 
-// A Refusal is the reason a connection was rejected.
-type Refusal uint8
+// A RejectionReason is the reason a connection was rejected.
+type RejectionReason uint8
 
-// Values of Refusal.
+// Values of RejectionReason.
 const (
-	RefusedNotLeading Refusal = 1 + iota // the node is not a ready leader
-	RefusedUnknown                       // the session is unknown
-	RefusedEnded                         // the session has ended
+	RefusedNotLeading RejectionReason = 1 + iota // the node is not a ready leader
+	RefusedUnknown                               // the session is unknown
+	RefusedEnded                                 // the session has ended
 )
 
-// Assign gives leased runs to the worker.
-type Assign struct {
+// AssignmentFrame gives leased runs to the worker.
+type AssignmentFrame struct {
 	At     int64 // send time, ns on the leader's monotonic clock
-	Grants []Grant
+	Grants []LeaseGrant
 }
 
-// Grant is a leased run.
-type Grant struct {
+// LeaseGrant is a leased run.
+type LeaseGrant struct {
 	Due int64 // ns on the leader's monotonic clock
 	Run *store.Run
 }
 
-// wireAssign is the encoded form of [Assign], with each spec listed once.
-type wireAssign struct {
-	At     int64       `msg:"a"` // send time, ns on the leader's monotonic clock
-	Specs  [][]byte    `msg:"p"`
-	Grants []wireGrant `msg:"g"`
+// encodedAssignment is the encoded form of [AssignmentFrame], with each spec listed once.
+type encodedAssignment struct {
+	At     int64               `msg:"a"` // send time, ns on the leader's monotonic clock
+	Specs  [][]byte            `msg:"p"`
+	Grants []encodedLeaseGrant `msg:"g"`
 }
 
-type wireGrant struct {
+type encodedLeaseGrant struct {
 	Due  int64      `msg:"d"` // ns on the leader's monotonic clock
 	Spec uint32     `msg:"s"` // index into Specs
 	Run  *store.Run `msg:"r"` // without its Spec
 }
 
-// Cancel is the frame with which the leader revokes a worker's leases.
-type Cancel struct {
-	Ended []EndedLease `msg:"e"`
+// LeaseRevocation is the frame with which the leader revokes a worker's leases.
+type LeaseRevocation struct {
+	Ended []RevokedLease `msg:"e"`
 }
 
 // Pong is the response to a Ping.
@@ -151,11 +151,11 @@ type Pong struct {
 	At       int64 `msg:"a"` // send time, ns on the leader's monotonic clock
 }
 
-// Retired confirms that the worker's last assignment has been sent.
-type Retired struct{}
+// DrainResponse confirms that the worker's last assignment has been sent.
+type DrainResponse struct{}
 
 // String implements [fmt.Stringer].
-func (r Refusal) String() string {
+func (r RejectionReason) String() string {
 	switch r {
 	case RefusedNotLeading:
 		return "node is not the leader"

@@ -14,7 +14,7 @@ const (
 )
 
 // MarshalMsg implements msgp.Marshaler
-func (z *Attach) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *AttachRequest) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 7
 	// string "s"
@@ -55,7 +55,7 @@ func (z *Attach) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Attach) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *AttachRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -180,7 +180,7 @@ func (z *Attach) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *Attach) Msgsize() (s int) {
+func (z *AttachRequest) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Tasks {
 		s += msgp.StringPrefixSize + len(z.Tasks[za0001])
@@ -193,7 +193,7 @@ func (z *Attach) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *Attached) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *AttachResponse) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 2
 	// string "t"
@@ -217,7 +217,7 @@ func (z *Attached) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Attached) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *AttachResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -258,7 +258,7 @@ func (z *Attached) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			if cap(z.Ended) >= int(zb0002) {
 				z.Ended = (z.Ended)[:zb0002]
 			} else {
-				z.Ended = make([]EndedLease, zb0002)
+				z.Ended = make([]RevokedLease, zb0002)
 			}
 			for za0001 := range z.Ended {
 				var zb0003 uint32
@@ -288,7 +288,7 @@ func (z *Attached) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Ended", za0001, "Reason")
 						return
 					}
-					z.Ended[za0001].Reason = Cause(zb0004)
+					z.Ended[za0001].Reason = RevocationReason(zb0004)
 				}
 			}
 		default:
@@ -304,7 +304,7 @@ func (z *Attached) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *Attached) Msgsize() (s int) {
+func (z *AttachResponse) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Ended {
 		s += 1 + z.Ended[za0001].Run.Msgsize() + msgp.Uint64Size + msgp.Uint8Size
@@ -313,7 +313,7 @@ func (z *Attached) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *Cancel) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *LeaseRevocation) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 1
 	// string "e"
@@ -334,7 +334,7 @@ func (z *Cancel) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Cancel) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *LeaseRevocation) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -369,7 +369,7 @@ func (z *Cancel) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			if cap(z.Ended) >= int(zb0002) {
 				z.Ended = (z.Ended)[:zb0002]
 			} else {
-				z.Ended = make([]EndedLease, zb0002)
+				z.Ended = make([]RevokedLease, zb0002)
 			}
 			for za0001 := range z.Ended {
 				var zb0003 uint32
@@ -399,7 +399,7 @@ func (z *Cancel) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Ended", za0001, "Reason")
 						return
 					}
-					z.Ended[za0001].Reason = Cause(zb0004)
+					z.Ended[za0001].Reason = RevocationReason(zb0004)
 				}
 			}
 		default:
@@ -415,7 +415,7 @@ func (z *Cancel) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *Cancel) Msgsize() (s int) {
+func (z *LeaseRevocation) Msgsize() (s int) {
 	s = 1 + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Ended {
 		s += 1 + z.Ended[za0001].Run.Msgsize() + msgp.Uint64Size + msgp.Uint8Size
@@ -424,14 +424,14 @@ func (z *Cancel) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z Cause) MarshalMsg(b []byte) (o []byte, err error) {
+func (z RevocationReason) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	o = msgp.AppendUint8(o, uint8(z))
 	return
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Cause) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *RevocationReason) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	{
 		var zb0001 uint8
 		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
@@ -439,20 +439,20 @@ func (z *Cause) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err)
 			return
 		}
-		(*z) = Cause(zb0001)
+		(*z) = RevocationReason(zb0001)
 	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Cause) Msgsize() (s int) {
+func (z RevocationReason) Msgsize() (s int) {
 	s = msgp.Uint8Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z Credit) MarshalMsg(b []byte) (o []byte, err error) {
+func (z CapacityUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 3
 	// string "c"
@@ -468,7 +468,7 @@ func (z Credit) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Credit) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *CapacityUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -520,13 +520,13 @@ func (z *Credit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Credit) Msgsize() (s int) {
+func (z CapacityUpdate) Msgsize() (s int) {
 	s = 1 + 2 + msgp.IntSize + 2 + msgp.IntSize + 2 + msgp.IntSize
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *EndedLease) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *RevokedLease) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
 	o = append(o, 0x93)
@@ -541,7 +541,7 @@ func (z *EndedLease) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *EndedLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *RevokedLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var zb0001 uint32
 	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
 	if err != nil {
@@ -569,14 +569,14 @@ func (z *EndedLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Reason")
 			return
 		}
-		z.Reason = Cause(zb0002)
+		z.Reason = RevocationReason(zb0002)
 	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *EndedLease) Msgsize() (s int) {
+func (z *RevokedLease) Msgsize() (s int) {
 	s = 1 + z.Run.Msgsize() + msgp.Uint64Size + msgp.Uint8Size
 	return
 }
@@ -935,14 +935,14 @@ func (z *Pong) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z Refusal) MarshalMsg(b []byte) (o []byte, err error) {
+func (z RejectionReason) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	o = msgp.AppendUint8(o, uint8(z))
 	return
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Refusal) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *RejectionReason) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	{
 		var zb0001 uint8
 		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
@@ -950,20 +950,20 @@ func (z *Refusal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err)
 			return
 		}
-		(*z) = Refusal(zb0001)
+		(*z) = RejectionReason(zb0001)
 	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Refusal) Msgsize() (s int) {
+func (z RejectionReason) Msgsize() (s int) {
 	s = msgp.Uint8Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z Refused) MarshalMsg(b []byte) (o []byte, err error) {
+func (z RejectionFrame) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 1
 	// string "w"
@@ -973,7 +973,7 @@ func (z Refused) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Refused) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *RejectionFrame) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -1002,7 +1002,7 @@ func (z *Refused) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Reason")
 					return
 				}
-				z.Reason = Refusal(zb0002)
+				z.Reason = RejectionReason(zb0002)
 			}
 		default:
 			bts, err = msgp.Skip(bts)
@@ -1017,13 +1017,13 @@ func (z *Refused) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Refused) Msgsize() (s int) {
+func (z RejectionFrame) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Uint8Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z Retire) MarshalMsg(b []byte) (o []byte, err error) {
+func (z DrainRequest) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 0
 	_ = z
@@ -1032,7 +1032,7 @@ func (z Retire) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Retire) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *DrainRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -1066,13 +1066,13 @@ func (z *Retire) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Retire) Msgsize() (s int) {
+func (z DrainRequest) Msgsize() (s int) {
 	s = 1
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z Retired) MarshalMsg(b []byte) (o []byte, err error) {
+func (z DrainResponse) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 0
 	_ = z
@@ -1081,7 +1081,7 @@ func (z Retired) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Retired) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *DrainResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -1115,13 +1115,13 @@ func (z *Retired) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Retired) Msgsize() (s int) {
+func (z DrainResponse) Msgsize() (s int) {
 	s = 1
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *wireAssign) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *encodedAssignment) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 3
 	// string "a"
@@ -1147,7 +1147,7 @@ func (z *wireAssign) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *wireAssign) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *encodedAssignment) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -1227,7 +1227,7 @@ func (z *wireAssign) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			if cap(z.Grants) >= int(zb0004) {
 				z.Grants = (z.Grants)[:zb0004]
 			} else {
-				z.Grants = make([]wireGrant, zb0004)
+				z.Grants = make([]encodedLeaseGrant, zb0004)
 			}
 			for za0002 := range z.Grants {
 				bts, err = z.Grants[za0002].UnmarshalMsg(bts)
@@ -1249,7 +1249,7 @@ func (z *wireAssign) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *wireAssign) Msgsize() (s int) {
+func (z *encodedAssignment) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Specs {
 		s += msgp.BytesPrefixSize + len(z.Specs[za0001])
@@ -1262,7 +1262,7 @@ func (z *wireAssign) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *wireGrant) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *encodedLeaseGrant) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
 	o = append(o, 0x93)
@@ -1281,7 +1281,7 @@ func (z *wireGrant) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *wireGrant) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *encodedLeaseGrant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var zb0001 uint32
 	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
 	if err != nil {
@@ -1323,7 +1323,7 @@ func (z *wireGrant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *wireGrant) Msgsize() (s int) {
+func (z *encodedLeaseGrant) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Uint32Size
 	if z.Run == nil {
 		s += msgp.NilSize

@@ -15,7 +15,7 @@ const Timeout = 10 * time.Second
 // ready, and safe for concurrent use.
 type Tracker struct {
 	mu      sync.Mutex
-	failing map[*Loop]failureStreak
+	failing map[*RetryLoopMonitor]failureStreak
 }
 
 // A failureStreak describes a loop's consecutive failures.
@@ -27,8 +27,8 @@ type failureStreak struct {
 }
 
 // Loop returns a handle for one retry loop.
-func (t *Tracker) Loop(operation string) *Loop {
-	return &Loop{tracker: t, operation: operation}
+func (t *Tracker) Loop(operation string) *RetryLoopMonitor {
+	return &RetryLoopMonitor{tracker: t, operation: operation}
 }
 
 // Check returns an error for the loop that has been stalled longest, if any.
@@ -48,14 +48,14 @@ func (t *Tracker) Check() (err error) {
 	return err
 }
 
-// A Loop reports the tries of one operation to a Tracker.
-type Loop struct {
+// A RetryLoopMonitor reports the tries of one operation to a Tracker.
+type RetryLoopMonitor struct {
 	tracker   *Tracker
 	operation string
 }
 
 // Record stores the outcome of a try. A loop that gives up must record nil.
-func (l *Loop) Record(err error) {
+func (l *RetryLoopMonitor) Record(err error) {
 	t := l.tracker
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -71,7 +71,7 @@ func (l *Loop) Record(err error) {
 
 // Try calls f and records its result. The time that f blocks counts toward a stall,
 // which suits operations that retry internally. Calls must not overlap.
-func (l *Loop) Try(f func() error) error {
+func (l *RetryLoopMonitor) Try(f func() error) error {
 	t := l.tracker
 	t.mu.Lock()
 	s := l.streakLocked()
@@ -87,10 +87,10 @@ func (l *Loop) Try(f func() error) error {
 var errNoResponse = errors.New("no response")
 
 // streakLocked returns the loop's current failure streak, or a new one.
-func (l *Loop) streakLocked() failureStreak {
+func (l *RetryLoopMonitor) streakLocked() failureStreak {
 	t := l.tracker
 	if t.failing == nil {
-		t.failing = make(map[*Loop]failureStreak)
+		t.failing = make(map[*RetryLoopMonitor]failureStreak)
 	}
 	if s, ok := t.failing[l]; ok {
 		return s

@@ -11,7 +11,7 @@ import (
 // An asyncLog delivers records to the application's handler on its own goroutine.
 // The handler's level is also queried there, and cached for a second.
 type asyncLog struct {
-	*deliveryQueue[logEntry]
+	*callbackQueue[logEntry]
 	to         slog.Handler
 	lowest     atomic.Int64 // cached minimum level
 	levelState atomic.Int32 // stale, refreshing or fresh
@@ -39,7 +39,7 @@ func newAsyncLog(to slog.Handler) *asyncLog {
 	l := &asyncLog{to: to}
 	l.lowest.Store(math.MinInt64) // accept everything until the level is known
 	l.levelState.Store(refreshing)
-	l.deliveryQueue = newQueue(maxLines, l.write)
+	l.callbackQueue = newQueue(maxLines, l.write)
 	l.missed, l.begin = l.logDropped, l.refreshLevel
 	return l
 }

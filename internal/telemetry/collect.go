@@ -30,7 +30,7 @@ func (t *Telemetry) ObserveQueues(queues func() []QueueGauge) {
 	t.meters.observeQueues(queues)
 }
 
-func (m *meters) observeQueues(queues func() []QueueGauge) { m.observe.Store(&queues) }
+func (m *metricRegistry) observeQueues(queues func() []QueueGauge) { m.observe.Store(&queues) }
 
 // NodeGauge holds the leader's measurements of another node.
 type NodeGauge struct {
@@ -65,7 +65,7 @@ func (t *Telemetry) ObserveWorker(worker func() WorkerGauge) {
 	t.meters.worker.Store(&worker)
 }
 
-func (m *meters) reportWorker(o metric.Observer) {
+func (m *metricRegistry) reportWorker(o metric.Observer) {
 	worker := m.worker.Load()
 	if worker == nil || *worker == nil {
 		return
@@ -88,7 +88,7 @@ func (t *Telemetry) ObserveScheduleFiles(rejected func() bool) {
 	t.meters.scheduleFiles.Store(&rejected)
 }
 
-func (m *meters) reportScheduleFiles(o metric.Observer) {
+func (m *metricRegistry) reportScheduleFiles(o metric.Observer) {
 	rejected := m.scheduleFiles.Load()
 	if rejected == nil {
 		return
@@ -100,15 +100,15 @@ func (m *meters) reportScheduleFiles(o metric.Observer) {
 	o.ObserveInt64(m.filesRejected, n)
 }
 
-// queueSeries holds the precomputed metric attributes of one queue.
-type queueSeries struct {
+// queueMetricAttributes holds the precomputed metric attributes of one queue.
+type queueMetricAttributes struct {
 	depth [store.Running + 1][]metric.ObserveOption // by live state
 	age   []metric.ObserveOption
 }
 
-func newQueueSeries(name string) *queueSeries {
+func newQueueMetricAttributes(name string) *queueMetricAttributes {
 	queue := attribute.String("queue", name)
-	q := &queueSeries{age: newSeries(queue).observe}
+	q := &queueMetricAttributes{age: newSeries(queue).observe}
 	for state := range q.depth {
 		q.depth[state] = newSeries(queue, attribute.String("state", store.RunState(state).String())).observe
 	}
@@ -116,7 +116,7 @@ func newQueueSeries(name string) *queueSeries {
 }
 
 // reportCounters observes all counters during a metric collection.
-func (m *meters) reportCounters(_ context.Context, o metric.Observer) error {
+func (m *metricRegistry) reportCounters(_ context.Context, o metric.Observer) error {
 	for _, t := range m.tasks.all() {
 		t.enqueued.report(o, m.enqueued)
 		t.started.report(o, m.started)
@@ -135,7 +135,7 @@ func (m *meters) reportCounters(_ context.Context, o metric.Observer) error {
 }
 
 // reportGauges observes all gauges during a metric collection.
-func (m *meters) reportGauges(_ context.Context, o metric.Observer) error {
+func (m *metricRegistry) reportGauges(_ context.Context, o metric.Observer) error {
 	var leading int64
 	if m.leading.Load() {
 		leading = 1
@@ -172,7 +172,7 @@ func (m *meters) reportGauges(_ context.Context, o metric.Observer) error {
 	return nil
 }
 
-func (m *meters) reportNodes(o metric.Observer) {
+func (m *metricRegistry) reportNodes(o metric.Observer) {
 	peers := m.peers.Load()
 	if peers == nil || *peers == nil {
 		return
@@ -187,7 +187,7 @@ func (m *meters) reportNodes(o metric.Observer) {
 	}
 }
 
-func (m *meters) reportQueue(o metric.Observer, s *queueSeries, q *QueueGauge) {
+func (m *metricRegistry) reportQueue(o metric.Observer, s *queueMetricAttributes, q *QueueGauge) {
 	for state, n := range [...]int{q.Scheduled, q.Ready, q.Assigned, q.Running} {
 		o.ObserveInt64(m.depth, int64(n), s.depth[state]...)
 	}

@@ -16,7 +16,7 @@ func (t *Telemetry) Enqueued(task string, n int) {
 	t.meters.runsEnqueued(task, n)
 }
 
-func (m *meters) runsEnqueued(task string, n int) { m.tasks.get(task).enqueued.n.Add(int64(n)) }
+func (m *metricRegistry) runsEnqueued(task string, n int) { m.tasks.get(task).enqueued.n.Add(int64(n)) }
 
 // OutboxDuplicate counts an outbox row that was dropped because of its unique key.
 func (t *Telemetry) OutboxDuplicate(task string) {
@@ -34,7 +34,7 @@ func (t *Telemetry) Leased(task string, waited time.Duration) {
 	t.meters.runLeased(task, waited)
 }
 
-func (m *meters) runLeased(task string, waited time.Duration) {
+func (m *metricRegistry) runLeased(task string, waited time.Duration) {
 	m.samples.put(histogramSample{runWait, int64(max(waited, 0)), m.tasks.get(task).started})
 }
 
@@ -55,7 +55,7 @@ func (t *Telemetry) Started(task string, lateness time.Duration) {
 	t.meters.runStarted(task, lateness)
 }
 
-func (m *meters) runStarted(task string, lateness time.Duration) {
+func (m *metricRegistry) runStarted(task string, lateness time.Duration) {
 	s := m.tasks.get(task).started
 	s.n.Add(1)
 	m.samples.put(histogramSample{startLateness, int64(max(lateness, 0)), s})
@@ -70,7 +70,7 @@ func (t *Telemetry) Finished(task string, outcome store.Outcome, state store.Run
 	t.meters.attemptFinished(task, outcome, state, took)
 }
 
-func (m *meters) attemptFinished(task string, outcome store.Outcome, state store.RunState, took time.Duration) {
+func (m *metricRegistry) attemptFinished(task string, outcome store.Outcome, state store.RunState, took time.Duration) {
 	s := m.tasks.get(task)
 	if state.Final() {
 		s.finished.at(state).n.Add(1)
@@ -98,7 +98,7 @@ func (t *Telemetry) LeaseEnded(outcome store.Outcome) {
 	t.meters.leaseEnded(outcome)
 }
 
-func (m *meters) leaseEnded(outcome store.Outcome) { m.leases.at(outcome).n.Add(1) }
+func (m *metricRegistry) leaseEnded(outcome store.Outcome) { m.leases.at(outcome).n.Add(1) }
 
 // Tick counts a schedule's ledger row by outcome. A zero outcome is ignored.
 func (t *Telemetry) Tick(outcome store.TickOutcome) {
@@ -108,7 +108,7 @@ func (t *Telemetry) Tick(outcome store.TickOutcome) {
 	t.meters.ticked(outcome)
 }
 
-func (m *meters) ticked(outcome store.TickOutcome) { m.ticks.at(outcome).n.Add(1) }
+func (m *metricRegistry) ticked(outcome store.TickOutcome) { m.ticks.at(outcome).n.Add(1) }
 
 // Committed records the size and commit latency of a batch.
 func (t *Telemetry) Committed(commands, bytes int, took time.Duration) {
@@ -118,7 +118,7 @@ func (t *Telemetry) Committed(commands, bytes int, took time.Duration) {
 	t.meters.committed(commands, bytes, took)
 }
 
-func (m *meters) committed(commands, bytes int, took time.Duration) {
+func (m *metricRegistry) committed(commands, bytes int, took time.Duration) {
 	m.samples.put(
 		histogramSample{commitDuration, int64(max(took, 0)), nil},
 		histogramSample{commitCommands, int64(commands), nil},
@@ -135,7 +135,7 @@ func (t *Telemetry) Flushed(rows int, took time.Duration, err error) {
 	t.meters.flushed(rows, took, err)
 }
 
-func (m *meters) flushed(rows int, took time.Duration, err error) {
+func (m *metricRegistry) flushed(rows int, took time.Duration, err error) {
 	if err != nil {
 		m.flushErrors.n.Add(1)
 		return
@@ -151,7 +151,7 @@ func (t *Telemetry) Leader(leading bool) {
 	t.meters.lead(leading)
 }
 
-func (m *meters) lead(leading bool) {
+func (m *metricRegistry) lead(leading bool) {
 	if m.leading.Swap(leading) != leading {
 		m.leadChanges.n.Add(1)
 	}

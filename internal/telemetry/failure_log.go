@@ -16,12 +16,12 @@ import (
 type failureLog struct {
 	log *slog.Logger
 
-	mu     sync.Mutex                         // guards recent
-	recent map[failureKey]*suppressedFailures // failures logged within the last second; nil once closed
+	mu     sync.Mutex                              // guards recent
+	recent map[failureDedupKey]*suppressedFailures // failures logged within the last second; nil once closed
 }
 
-// A failureKey identifies duplicate failures.
-type failureKey struct{ message, task, text string }
+// A failureDedupKey identifies duplicate failures.
+type failureDedupKey struct{ message, task, text string }
 
 type suppressedFailures struct {
 	newest failedAttempt
@@ -30,7 +30,7 @@ type suppressedFailures struct {
 
 type failedAttempt struct {
 	level slog.Level
-	failureKey
+	failureDedupKey
 	stack string
 	run   *store.Run
 	next  time.Duration
@@ -121,9 +121,9 @@ func (l *failureLog) add(f failedAttempt) {
 	if l.recent == nil {
 		return
 	}
-	kind := f.failureKey
+	kind := f.failureDedupKey
 	if l.recent[kind] == nil && len(l.recent) >= maxKinds {
-		kind = failureKey{message: f.message}
+		kind = failureDedupKey{message: f.message}
 	}
 	if h := l.recent[kind]; h != nil {
 		h.newest = f
@@ -136,7 +136,7 @@ func (l *failureLog) add(f failedAttempt) {
 }
 
 // secondOver flushes a key's suppressed failures and starts the next interval.
-func (l *failureLog) secondOver(kind failureKey) {
+func (l *failureLog) secondOver(kind failureDedupKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	h := l.recent[kind]

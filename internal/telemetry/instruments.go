@@ -54,7 +54,7 @@ var (
 	rowsBounds  = []float64{1, 4, 16, 64, 256, 1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20}
 )
 
-// present returns the gauges that [meters.reportGauges] observes.
+// present returns the gauges that [metricRegistry.reportGauges] observes.
 func (i *instruments) present() []metric.Observable {
 	return []metric.Observable{
 		i.leader, i.depth, i.oldest, i.contact, i.clockOffset, i.clockDrift, i.slots, i.unreported, i.lost, i.filesRejected,
@@ -62,7 +62,7 @@ func (i *instruments) present() []metric.Observable {
 	}
 }
 
-// counters are the instruments that [meters.reportCounters] observes.
+// counters are the instruments that [metricRegistry.reportCounters] observes.
 func (i *instruments) counters() []metric.Observable {
 	return []metric.Observable{
 		i.enqueued, i.started, i.finished, i.attempts, i.failedAttempts, i.leaseEnds, i.tickRows, i.flushFaults, i.leaderChanges, i.outboxDuplicates,

@@ -10,65 +10,65 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// meters holds the instruments and the counters behind them.
-type meters struct {
+// metricRegistry holds the instruments and the counters behind them.
+type metricRegistry struct {
 	instruments
-	samples *deliveryQueue[histogramSample] // for the histograms
+	samples *callbackQueue[histogramSample] // for the histograms
 
-	tasks  *nameTable[*taskSeries]
-	leases *enumSeries[store.Outcome]
-	ticks  *enumSeries[store.TickOutcome]
+	tasks  *boundedLabelMap[*taskCounters]
+	leases *countersByEnum[store.Outcome]
+	ticks  *countersByEnum[store.TickOutcome]
 
-	duplicates  *nameTable[*metricSeries] // outbox rows, by task
+	duplicates  *boundedLabelMap[*metricSeries] // outbox rows, by task
 	flushErrors *metricSeries
 	leadChanges *metricSeries
 	leading     atomic.Bool
 
-	queues        *nameTable[*queueSeries]
+	queues        *boundedLabelMap[*queueMetricAttributes]
 	observe       atomic.Pointer[func() []QueueGauge]
-	nodes         *nameTable[*metricSeries]
+	nodes         *boundedLabelMap[*metricSeries]
 	peers         atomic.Pointer[func() []NodeGauge]
 	worker        atomic.Pointer[func() WorkerGauge]
 	scheduleFiles atomic.Pointer[func() bool]
 	gauges        metric.Registration
 
 	status    atomic.Pointer[func() StatusGauge]
-	schedules *nameTable[*metricSeries]
+	schedules *boundedLabelMap[*metricSeries]
 
 	used, free *metricSeries // slots
 }
 
-// taskSeries holds one task's counters.
-type taskSeries struct {
+// taskCounters holds one task's counters.
+type taskCounters struct {
 	enqueued, started *metricSeries
 	failed            *metricSeries // attempts
-	attempts          *enumSeries[store.Outcome]
-	finished          *enumSeries[store.RunState]
+	attempts          *countersByEnum[store.Outcome]
+	finished          *countersByEnum[store.RunState]
 }
 
-func newTaskSeries(name string) *taskSeries {
+func newTaskCounters(name string) *taskCounters {
 	task := attribute.String("task", name)
-	return &taskSeries{
+	return &taskCounters{
 		enqueued: newSeries(task),
 		started:  newSeries(task),
 		failed:   newSeries(task),
-		attempts: newEnumSeries[store.Outcome](outcomePlaces, "outcome", task),
-		finished: newEnumSeries[store.RunState](statePlaces, "state", task),
+		attempts: newCountersByEnum[store.Outcome](outcomePlaces, "outcome", task),
+		finished: newCountersByEnum[store.RunState](statePlaces, "state", task),
 	}
 }
 
-// newMeters creates the instruments and registers the collection callbacks.
-func newMeters(meter metric.Meter) (*meters, error) {
-	m := &meters{
-		tasks:       newTable(maxNames, newTaskSeries),
-		leases:      newEnumSeries[store.Outcome](outcomePlaces, "outcome"),
-		ticks:       newEnumSeries[store.TickOutcome](tickPlaces, "outcome"),
+// newMetricRegistry creates the instruments and registers the collection callbacks.
+func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
+	m := &metricRegistry{
+		tasks:       newTable(maxNames, newTaskCounters),
+		leases:      newCountersByEnum[store.Outcome](outcomePlaces, "outcome"),
+		ticks:       newCountersByEnum[store.TickOutcome](tickPlaces, "outcome"),
 		duplicates:  newTable(maxNames, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
 		flushErrors: newSeries(),
 		leadChanges: newSeries(),
 		used:        newSeries(attribute.String("state", "used")),
 		free:        newSeries(attribute.String("state", "free")),
-		queues:      newTable(maxNames, newQueueSeries),
+		queues:      newTable(maxNames, newQueueMetricAttributes),
 		schedules:   newTable(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("schedule", id)) }),
 		nodes:       newTable(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
 	}
@@ -97,7 +97,7 @@ func newMeters(meter metric.Meter) (*meters, error) {
 	return m, nil
 }
 
-func (m *meters) close() error {
+func (m *metricRegistry) close() error {
 	m.observe.Store(nil)
 	m.peers.Store(nil)
 	m.worker.Store(nil)

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// A deliveryQueue passes values to application code, which may block, panic or call
+// A callbackQueue passes values to application code, which may block, panic or call
 // the scheduler, on a dedicated goroutine. Producers never block: overflow is
 // dropped and counted.
-type deliveryQueue[T any] struct {
+type callbackQueue[T any] struct {
 	capacity int
 	gather   time.Duration // batching delay after a wake-up
 	deliver  func(T)       // calls the application
@@ -29,12 +29,12 @@ type deliveryQueue[T any] struct {
 // maxKept limits the buffer retained after a burst.
 const maxKept = 1 << 14
 
-func newQueue[T any](room int, deliver func(T)) *deliveryQueue[T] {
-	return &deliveryQueue[T]{capacity: room, deliver: deliver, woken: make(chan struct{}, 1), ended: make(chan struct{})}
+func newQueue[T any](room int, deliver func(T)) *callbackQueue[T] {
+	return &callbackQueue[T]{capacity: room, deliver: deliver, woken: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
 // put enqueues values, dropping any overflow. It may be called under any lock.
-func (q *deliveryQueue[T]) put(all ...T) {
+func (q *callbackQueue[T]) put(all ...T) {
 	q.mu.Lock()
 	before := len(q.waiting)
 	fit := min(len(all), q.capacity-before)
@@ -48,7 +48,7 @@ func (q *deliveryQueue[T]) put(all ...T) {
 	}
 }
 
-func (q *deliveryQueue[T]) wake() {
+func (q *callbackQueue[T]) wake() {
 	select {
 	case q.woken <- struct{}{}:
 	default: // already signaled
@@ -56,7 +56,7 @@ func (q *deliveryQueue[T]) wake() {
 }
 
 // run delivers until the queue is closed and empty, or abandoned.
-func (q *deliveryQueue[T]) run() {
+func (q *callbackQueue[T]) run() {
 	defer close(q.ended)
 	var batch []T
 	for {
@@ -88,7 +88,7 @@ func (q *deliveryQueue[T]) run() {
 
 // deliverAll delivers the values in rest. It removes each value first, so that
 // delivery can resume after a panic.
-func (q *deliveryQueue[T]) deliverAll(rest *[]T) {
+func (q *callbackQueue[T]) deliverAll(rest *[]T) {
 	for len(*rest) > 0 && !q.abandoned.Load() {
 		v := (*rest)[0]
 		*rest = (*rest)[1:]
@@ -97,7 +97,7 @@ func (q *deliveryQueue[T]) deliverAll(rest *[]T) {
 }
 
 // wait blocks until woken, plus the batching delay.
-func (q *deliveryQueue[T]) wait() {
+func (q *callbackQueue[T]) wait() {
 	<-q.woken
 	if q.gather == 0 {
 		return
@@ -112,7 +112,7 @@ func (q *deliveryQueue[T]) wait() {
 
 // take returns the pending values and the drop count, and resets both. The previous
 // batch is reused as the queue's buffer.
-func (q *deliveryQueue[T]) take(before []T) (batch []T, lost int, closing bool) {
+func (q *callbackQueue[T]) take(before []T) (batch []T, lost int, closing bool) {
 	clear(before)
 	if cap(before) > maxKept {
 		before = nil
@@ -125,7 +125,7 @@ func (q *deliveryQueue[T]) take(before []T) (batch []T, lost int, closing bool) 
 }
 
 // guard runs application code and returns false if it panicked.
-func (q *deliveryQueue[T]) guard(call func()) (returned bool) {
+func (q *callbackQueue[T]) guard(call func()) (returned bool) {
 	defer func() {
 		if !returned {
 			_ = recover() // counted as dropped
@@ -136,7 +136,7 @@ func (q *deliveryQueue[T]) guard(call func()) (returned bool) {
 }
 
 // close makes the delivery goroutine exit once the queue is empty.
-func (q *deliveryQueue[T]) close() {
+func (q *callbackQueue[T]) close() {
 	q.mu.Lock()
 	q.closing = true
 	q.mu.Unlock()

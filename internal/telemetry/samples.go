@@ -31,7 +31,7 @@ const (
 	flushedRows
 )
 
-func (m *meters) record(s histogramSample) {
+func (m *metricRegistry) record(s histogramSample) {
 	seconds := time.Duration(s.value).Seconds()
 	switch s.of {
 	case runWait:

@@ -31,15 +31,15 @@ func (s *metricSeries) report(o metric.Observer, c metric.Int64Observable) {
 	o.ObserveInt64(c, s.n.Load(), s.observe...)
 }
 
-// Sizes of an enumSeries: one element per value, plus one for unknown values.
+// Sizes of a countersByEnum: one element per value, plus one for unknown values.
 const (
 	outcomePlaces = int(store.Outcomes) + 1
 	tickPlaces    = int(store.TickBlocked) + 2
 	statePlaces   = int(store.Skipped) + 2
 )
 
-// An enumSeries holds one lazily created series per outcome or state.
-type enumSeries[W stringerEnum] struct {
+// A countersByEnum holds one lazily created series per outcome or state.
+type countersByEnum[W stringerEnum] struct {
 	key  string               // attribute key of the enum
 	with []attribute.KeyValue // the other attributes
 	of   []atomic.Pointer[metricSeries]
@@ -50,12 +50,12 @@ type stringerEnum interface {
 	String() string
 }
 
-func newEnumSeries[W stringerEnum](places int, key string, with ...attribute.KeyValue) *enumSeries[W] {
-	return &enumSeries[W]{key: key, with: with, of: make([]atomic.Pointer[metricSeries], places)}
+func newCountersByEnum[W stringerEnum](places int, key string, with ...attribute.KeyValue) *countersByEnum[W] {
+	return &countersByEnum[W]{key: key, with: with, of: make([]atomic.Pointer[metricSeries], places)}
 }
 
 // at returns the metric series for an enum value, creating it on first use.
-func (f *enumSeries[W]) at(w W) *metricSeries {
+func (f *countersByEnum[W]) at(w W) *metricSeries {
 	if int(w) >= len(f.of)-1 {
 		w = math.MaxUint8
 	}
@@ -68,7 +68,7 @@ func (f *enumSeries[W]) at(w W) *metricSeries {
 }
 
 // report observes the count of every series created so far.
-func (f *enumSeries[W]) report(o metric.Observer, c metric.Int64Observable) {
+func (f *countersByEnum[W]) report(o metric.Observer, c metric.Int64Observable) {
 	for i := range f.of {
 		if s := f.of[i].Load(); s != nil {
 			s.report(o, c)
@@ -76,32 +76,32 @@ func (f *enumSeries[W]) report(o metric.Observer, c metric.Int64Observable) {
 	}
 }
 
-// A nameTable holds one V per name up to a limit, and a shared V for the rest.
+// A boundedLabelMap holds one V per name up to a limit, and a shared V for the rest.
 // Reads are lock-free, and entries are never removed.
-type nameTable[V any] struct {
+type boundedLabelMap[V any] struct {
 	limit int
 	other V
 	build func(name string) V
 
-	snap atomic.Pointer[nameTableSnapshot[V]]
+	snap atomic.Pointer[labelMapSnapshot[V]]
 	mu   sync.Mutex // serializes the replacing of snap
 }
 
-// A nameTableSnapshot is an immutable version of a nameTable's contents.
-type nameTableSnapshot[V any] struct {
+// A labelMapSnapshot is an immutable version of a boundedLabelMap's contents.
+type labelMapSnapshot[V any] struct {
 	byName map[string]V
 	all    []V  // in insertion order, so the SDK's cardinality limit always affects the same series
 	full   bool // the overflow entry is in use, and comes last
 }
 
-func newTable[V any](limit int, build func(name string) V) *nameTable[V] {
-	t := &nameTable[V]{limit: limit, other: build(Other), build: build}
-	t.snap.Store(new(nameTableSnapshot[V]))
+func newTable[V any](limit int, build func(name string) V) *boundedLabelMap[V] {
+	t := &boundedLabelMap[V]{limit: limit, other: build(Other), build: build}
+	t.snap.Store(new(labelMapSnapshot[V]))
 	return t
 }
 
 // get returns the value for name, or the shared overflow value.
-func (t *nameTable[V]) get(name string) V {
+func (t *boundedLabelMap[V]) get(name string) V {
 	snap := t.snap.Load()
 	if v, ok := snap.byName[name]; ok {
 		return v
@@ -113,7 +113,7 @@ func (t *nameTable[V]) get(name string) V {
 }
 
 // add inserts name by copy-on-write, which happens at most limit+1 times.
-func (t *nameTable[V]) add(name string) V {
+func (t *boundedLabelMap[V]) add(name string) V {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	old := t.snap.Load()
@@ -124,7 +124,7 @@ func (t *nameTable[V]) add(name string) V {
 	case old.full:
 		return t.other
 	case len(old.byName) == t.limit:
-		t.snap.Store(&nameTableSnapshot[V]{byName: old.byName, all: append(old.all, t.other), full: true})
+		t.snap.Store(&labelMapSnapshot[V]{byName: old.byName, all: append(old.all, t.other), full: true})
 		return t.other
 	}
 	name = strings.Clone(name) // it may alias a large buffer
@@ -133,9 +133,9 @@ func (t *nameTable[V]) add(name string) V {
 	maps.Copy(byName, old.byName)
 	byName[name] = v
 	// Appending in place is safe: readers of the older snapshots do not look beyond their length.
-	t.snap.Store(&nameTableSnapshot[V]{byName: byName, all: append(old.all, v)})
+	t.snap.Store(&labelMapSnapshot[V]{byName: byName, all: append(old.all, v)})
 	return v
 }
 
 // all returns every value in insertion order.
-func (t *nameTable[V]) all() []V { return t.snap.Load().all }
+func (t *boundedLabelMap[V]) all() []V { return t.snap.Load().all }

@@ -5,8 +5,8 @@ import (
 	"log/slog"
 )
 
-// defaultHandler writes to [slog.Default].
-type defaultHandler struct {
+// defaultLogHandler writes to [slog.Default].
+type defaultLogHandler struct {
 	lowest slog.Level
 	target func() slog.Handler // applies attributes and groups to the current default
 }
@@ -14,25 +14,25 @@ type defaultHandler struct {
 // Standard returns a handler that writes records at or above lowest to
 // [slog.Default], resolved on each call since the application may set it later.
 func Standard(lowest slog.Level) slog.Handler {
-	return defaultHandler{lowest, func() slog.Handler { return slog.Default().Handler() }}
+	return defaultLogHandler{lowest, func() slog.Handler { return slog.Default().Handler() }}
 }
 
 // Enabled implements [slog.Handler].
-func (s defaultHandler) Enabled(ctx context.Context, level slog.Level) bool {
+func (s defaultLogHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= s.lowest && slog.Default().Enabled(ctx, level)
 }
 
 // Handle implements [slog.Handler].
-func (s defaultHandler) Handle(ctx context.Context, r slog.Record) error {
+func (s defaultLogHandler) Handle(ctx context.Context, r slog.Record) error {
 	return s.target().Handle(ctx, r)
 }
 
 // WithAttrs implements [slog.Handler].
-func (s defaultHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return defaultHandler{s.lowest, func() slog.Handler { return s.target().WithAttrs(attrs) }}
+func (s defaultLogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return defaultLogHandler{s.lowest, func() slog.Handler { return s.target().WithAttrs(attrs) }}
 }
 
 // WithGroup implements [slog.Handler].
-func (s defaultHandler) WithGroup(name string) slog.Handler {
-	return defaultHandler{s.lowest, func() slog.Handler { return s.target().WithGroup(name) }}
+func (s defaultLogHandler) WithGroup(name string) slog.Handler {
+	return defaultLogHandler{s.lowest, func() slog.Handler { return s.target().WithGroup(name) }}
 }

@@ -38,7 +38,7 @@ func (t *Telemetry) ObserveStatus(status func() StatusGauge) {
 	t.meters.status.Store(&status)
 }
 
-func (m *meters) reportStatus(o metric.Observer) {
+func (m *metricRegistry) reportStatus(o metric.Observer) {
 	status := m.status.Load()
 	if status == nil {
 		return

@@ -32,9 +32,9 @@ var noSpan = context.Background() //nolint:forbidigo // see above; nothing waits
 // Metric and log methods never block, so they may be called under locks. Span
 // methods call the application's tracer directly.
 type Telemetry struct {
-	meters *meters      // nil: no metrics
-	tracer trace.Tracer // nil: no traces
-	lines  *asyncLog    // nil: no log
+	meters *metricRegistry // nil: no metrics
+	tracer trace.Tracer    // nil: no traces
+	lines  *asyncLog       // nil: no log
 
 	failures failureLog // goes to lines
 
@@ -50,7 +50,7 @@ func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*T
 	switch mp.(type) {
 	case nil, metricnoop.MeterProvider:
 	default:
-		m, err := newMeters(mp.Meter(Scope))
+		m, err := newMetricRegistry(mp.Meter(Scope))
 		if err != nil {
 			return nil, fmt.Errorf("telemetry: %w", err)
 		}
@@ -63,7 +63,7 @@ func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*T
 	}
 	if log != nil && log != slog.DiscardHandler {
 		t.lines = newAsyncLog(log)
-		t.failures.log, t.failures.recent = t.lines.logger(), make(map[failureKey]*suppressedFailures)
+		t.failures.log, t.failures.recent = t.lines.logger(), make(map[failureDedupKey]*suppressedFailures)
 	}
 	return t, nil
 }

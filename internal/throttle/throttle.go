@@ -25,23 +25,23 @@ const (
 	maxSlice = 500 * time.Microsecond
 )
 
-// A Budget limits the CPU share of each goroutine that uses it. A nil Budget is
+// A CPUBudget limits the CPU share of each goroutine that uses it. A nil CPUBudget is
 // unlimited.
-type Budget struct {
+type CPUBudget struct {
 	Pause time.Duration // after each slice; timers resolve about a millisecond
 }
 
 // Context returns a context for one goroutine, whose Err method pauses between
 // slices. Long operations call Err regularly without holding a lock, so they
 // need no other support for throttling.
-func (b *Budget) Context(ctx context.Context) context.Context {
+func (b *CPUBudget) Context(ctx context.Context) context.Context {
 	if b == nil {
 		return ctx
 	}
-	return &pacedContext{Context: ctx, pause: b.Pause, sliceEnd: time.Now().Add(minSlice)}
+	return &throttledContext{Context: ctx, pause: b.Pause, sliceEnd: time.Now().Add(minSlice)}
 }
 
-type pacedContext struct {
+type throttledContext struct {
 	context.Context //nolint:containedctx // this type is a context
 	pause           time.Duration
 
@@ -50,7 +50,7 @@ type pacedContext struct {
 }
 
 // Err pauses if the slice has ended, then returns the parent's error.
-func (c *pacedContext) Err() error {
+func (c *throttledContext) Err() error {
 	now := time.Now()
 	c.mu.Lock()
 	expired := !now.Before(c.sliceEnd)

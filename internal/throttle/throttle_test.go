@@ -22,7 +22,7 @@ func work(ctx context.Context) time.Duration {
 
 func TestBudget_PausesAfterEachSlice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for budget, want := range map[*throttle.Budget]time.Duration{
+		for budget, want := range map[*throttle.CPUBudget]time.Duration{
 			nil:                       1500 * time.Microsecond,
 			{Pause: time.Millisecond}: 11500 * time.Microsecond,
 		} {
@@ -38,7 +38,7 @@ func TestBudget_CancellationEndsPause(t *testing.T) {
 		cause := errors.New("enough")
 		parent, cancel := context.WithTimeoutCause(t.Context(), time.Second, cause)
 		defer cancel()
-		ctx := (&throttle.Budget{Pause: time.Hour}).Context(parent)
+		ctx := (&throttle.CPUBudget{Pause: time.Hour}).Context(parent)
 		if got := work(ctx); got != time.Second || !errors.Is(context.Cause(ctx), cause) {
 			t.Errorf("work ended after %v with %v, want 1s and %v", got, context.Cause(ctx), cause)
 		}

@@ -11,18 +11,18 @@ import (
 // Clients call the functions in this file so that a handler never notices that
 // its steps are buffered. Outside of a workflow handler they have no effect.
 
-// current returns the Flow of the handler that ctx belongs to, or nil.
-func current(ctx context.Context) *Flow {
+// current returns the StepTracker of the handler that ctx belongs to, or nil.
+func current(ctx context.Context) *StepTracker {
 	if x := worker.Current(ctx); x != nil && !x.Ended() {
-		if holder, ok := x.Flow(nil).(interface{ self() *Flow }); ok {
+		if holder, ok := x.Flow(nil).(interface{ self() *StepTracker }); ok {
 			return holder.self()
 		}
 	}
 	return nil
 }
 
-// self gives access to the Flow embedded in another type.
-func (f *Flow) self() *Flow { return f }
+// self gives access to the StepTracker embedded in another type.
+func (f *StepTracker) self() *StepTracker { return f }
 
 // Sync flushes the buffered steps of the handler that ctx belongs to. Call it
 // before an operation that blocks or may refer to those steps.
@@ -33,7 +33,7 @@ func Sync(ctx context.Context) error {
 	return nil
 }
 
-func (f *Flow) beforeBlocking(ctx context.Context) error {
+func (f *StepTracker) beforeBlocking(ctx context.Context) error {
 	return f.locked(ctx, func(op context.Context) error {
 		if !f.batch.hasDeclared() && !f.outcomes.dirty {
 			return nil

@@ -24,8 +24,8 @@ type stepBuffer struct {
 
 	resumeAfter []store.NewStep // see [store.WaitUpdate]
 
-	failedOn        set[string] // goroutines whose failed inline steps are buffered
-	failedOnHandler bool        // one of them is the handler's own
+	failedOn        lazySet[string] // goroutines whose failed inline steps are buffered
+	failedOnHandler bool            // one of them is the handler's own
 
 	specs [][]byte
 	index map[*store.Spec]uint32 // into specs
@@ -108,7 +108,7 @@ func (b *stepBuffer) commit(n int) {
 // discard drops buffered steps after a failed attempt, and returns their IDs. It
 // keeps inline results, whose work must not be repeated, and cleanup steps that
 // depend on no dropped step.
-func (b *stepBuffer) discard() (dropped set[store.RunID]) {
+func (b *stepBuffer) discard() (dropped lazySet[store.RunID]) {
 	for _, id := range b.resume {
 		dropped.add(id)
 	}

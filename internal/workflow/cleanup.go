@@ -12,7 +12,7 @@ import (
 // and survives a crash. The first cleanup step is therefore written immediately,
 // unless other changes are buffered. So are all those of a canceled handler, which
 // would not be replayed after a crash.
-func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
+func (f *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if f.x.Ended() {
 		var cancel context.CancelFunc
 		ctx, cancel = FinalContext(ctx)
@@ -34,7 +34,7 @@ func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *
 
 // announceInlineLocked sets [store.Waits].Inline before a run's first inline
 // function is called.
-func (f *Flow) announceInlineLocked(ctx context.Context) error {
+func (f *StepTracker) announceInlineLocked(ctx context.Context) error {
 	if f.usesInline || f.x.Ended() {
 		return nil
 	}
@@ -46,8 +46,8 @@ func (f *Flow) announceInlineLocked(ctx context.Context) error {
 	return err
 }
 
-// inlineDone ends an inline step, which [Flow.Exit] may be waiting for.
-func (f *Flow) inlineDone() {
+// inlineDone ends an inline step, which [StepTracker.Exit] may be waiting for.
+func (f *StepTracker) inlineDone() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.executing--
@@ -57,7 +57,7 @@ func (f *Flow) inlineDone() {
 // Exit must be called on the handler's goroutine when the handler returns, panics
 // or is suspended. If the attempt was interrupted, Exit waits for inline steps on
 // other goroutines, so that cleanup steps cannot overlap them.
-func (f *Flow) Exit(ctx context.Context, succeeded bool) {
+func (f *StepTracker) Exit(ctx context.Context, succeeded bool) {
 	defer f.verifier.Wait()
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -7,7 +7,7 @@
 //   - An outcome that a handler acted on never changes. Every outcome is a
 //     step record. outcomes.go tracks which failures the handler moved past,
 //     and history.go selects the steps that a retry repeats. An error that is
-//     not an outcome ends the attempt instead, see [Flow.Check].
+//     not an outcome ends the attempt instead, see [StepTracker.Check].
 //   - A signal reaches exactly one wait. The state machine delivers it to one
 //     step, and signals.go withdraws the steps that the handler does not read.
 //   - A declared step exists before any call that blocks or refers to it, see

@@ -25,7 +25,7 @@ type recordedError struct {
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // exported plain fields
 	Matches []errorKey                 `json:"is,omitempty"`     // targets that an Is method accepted
 	Wrapped []*recordedError           `json:"wraps,omitempty"`
-	Matcher *matcherRecord             `json:"matcher,omitempty"`
+	Matcher *errorMatcherRecord        `json:"matcher,omitempty"`
 }
 
 // An errorKey identifies an error value across processes.

@@ -9,7 +9,7 @@ import (
 // WaitExternal returns the outcome of await, which waits for a run that is not
 // a step of this one. That run can be retried or dropped by retention, so the
 // outcome is recorded. Nothing is written for a handler that has no steps.
-func (f *Flow) WaitExternal(ctx context.Context, id store.RunID, await func() ([]byte, error)) (value []byte, err error) {
+func (f *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await func() ([]byte, error)) (value []byte, err error) {
 	var failed error
 	replayed, subject := false, "run "+id.String()
 	if f.history.total > 0 {
@@ -42,7 +42,7 @@ func (f *Flow) WaitExternal(ctx context.Context, id store.RunID, await func() ([
 	return value, failed
 }
 
-func (f *Flow) recordExternal(ctx context.Context, id store.RunID, subject string, value []byte, failed error) error {
+func (f *StepTracker) recordExternal(ctx context.Context, id store.RunID, subject string, value []byte, failed error) error {
 	return f.locked(ctx, func(op context.Context) error {
 		hasSteps := len(f.declared) > 0
 		switch {

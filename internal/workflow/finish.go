@@ -34,7 +34,7 @@ func (e *FinalError) Unwrap() error { return e.err }
 
 // Follow makes a step's result the result of the run. If the step has already
 // finished, Follow returns its record and its error, if any.
-func (f *Flow) Follow(ctx context.Context, id store.RunID) (r *store.Run, err error) {
+func (f *StepTracker) Follow(ctx context.Context, id store.RunID) (r *store.Run, err error) {
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		if err := f.guardLocked(op, id); err != nil {
 			return err
@@ -60,7 +60,7 @@ func (f *Flow) Follow(ctx context.Context, id store.RunID) (r *store.Run, err er
 
 // Finish completes the attempt after the handler has returned err, and returns
 // the error to report. If next is not nil, the run continues as that new run.
-func (f *Flow) Finish(ctx context.Context, err error, next *store.Continuation) error {
+func (f *StepTracker) Finish(ctx context.Context, err error, next *store.Continuation) error {
 	ctx, cancel := FinalContext(ctx)
 	defer cancel()
 	f.mu.Lock() // the handler may have left goroutines behind
@@ -103,7 +103,7 @@ func (f *Flow) Finish(ctx context.Context, err error, next *store.Continuation) 
 
 // finalize makes err permanent if it wraps a recorded failure, and refers to
 // failed steps by name.
-func (o *failureTracker) finalize(err error, wrapped []int, dropped set[store.RunID]) error {
+func (o *failureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
 	var recorded int
 	var renames []string
 	for _, i := range wrapped {
@@ -133,7 +133,7 @@ func IsFinal(err error) bool {
 
 // Fail completes an attempt whose handler did not return, as after a panic. It
 // writes inline results and cleanup steps. Other buffered steps never start.
-func (f *Flow) Fail(ctx context.Context) error {
+func (f *StepTracker) Fail(ctx context.Context) error {
 	ctx, cancel := FinalContext(ctx)
 	defer cancel()
 	f.mu.Lock()
@@ -145,7 +145,7 @@ func (f *Flow) Fail(ctx context.Context) error {
 	return f.flushFinalLocked(ctx)
 }
 
-func (f *Flow) discardLocked() set[store.RunID] {
+func (f *StepTracker) discardLocked() lazySet[store.RunID] {
 	if f.batch.sent == 0 {
 		f.signals.withdrawing, f.signals.rejecting = nil, nil
 	}
@@ -153,7 +153,7 @@ func (f *Flow) discardLocked() set[store.RunID] {
 	return f.batch.discard()
 }
 
-func (f *Flow) succeedLocked(ctx context.Context, next *store.Continuation) error {
+func (f *StepTracker) succeedLocked(ctx context.Context, next *store.Continuation) error {
 	if len(f.declared) == 0 {
 		f.batch.discard() // outcomes of other runs, which no step depends on
 	}
@@ -177,7 +177,7 @@ func (f *Flow) succeedLocked(ctx context.Context, next *store.Continuation) erro
 
 // cancelUnusedLocked cancels the steps that this release no longer declares,
 // and the timers that nothing waits for.
-func (f *Flow) cancelUnusedLocked(ctx context.Context) error {
+func (f *StepTracker) cancelUnusedLocked(ctx context.Context) error {
 	if err := f.history.catchUp(ctx); err != nil {
 		return err
 	}

@@ -11,16 +11,16 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Flow tracks the steps of a run during one attempt. Declared steps are
+// A StepTracker tracks the steps of a run during one attempt. Declared steps are
 // buffered, and written in one log entry when the handler blocks or returns.
 //
 // A replayed handler declares the same steps under the same names. A step's ID
 // derives from its name, so an existing step is found rather than created.
 //
-// A Flow is safe for concurrent use.
-type Flow struct {
+// A StepTracker is safe for concurrent use.
+type StepTracker struct {
 	log  StepLog
-	host Host
+	host APIAdapter
 	x    *worker.Execution
 	run  *store.Run // as leased
 
@@ -31,16 +31,16 @@ type Flow struct {
 	history  stepHistory
 	batch    stepBuffer
 	outcomes failureTracker
-	signals  signalWaits
-	scopes   scopeTracker
+	signals  signalWaiterSet
+	scopes   stepScopeTracker
 	level    uint16 // 0 until queried
 	aborted  error  // see abort
 	misfit   bool   // aborted by Misfit
 	follows  bool   // see Follow
 
-	idleTimers set[store.RunID] // not seen finished, and not needed by a step
-	canceled   set[store.RunID] // by the handler
-	external   set[store.RunID] // other runs whose results this attempt recorded
+	idleTimers lazySet[store.RunID] // not seen finished, and not needed by a step
+	canceled   lazySet[store.RunID] // by the handler
+	external   lazySet[store.RunID] // other runs whose results this attempt recorded
 	publisher  statePublisher
 	versions   map[string]int
 
@@ -57,13 +57,13 @@ type Flow struct {
 	replay         *forcedReplay // nil outside of tests
 }
 
-// NewFlow returns the Flow of an attempt.
-func NewFlow(x *worker.Execution, log StepLog, host Host) *Flow {
-	return newFlow(x, x.Run(), log, host)
+// NewStepTracker returns the StepTracker of an attempt.
+func NewStepTracker(x *worker.Execution, log StepLog, host APIAdapter) *StepTracker {
+	return newExecution(x, x.Run(), log, host)
 }
 
-func newFlow(x *worker.Execution, run *store.Run, log StepLog, host Host) *Flow {
-	f := &Flow{log: log, host: host, x: x, run: run, declared: make(map[store.RunID]string), history: newHistory(run, log)}
+func newExecution(x *worker.Execution, run *store.Run, log StepLog, host APIAdapter) *StepTracker {
+	f := &StepTracker{log: log, host: host, x: x, run: run, declared: make(map[store.RunID]string), history: newHistory(run, log)}
 	f.inlineReturned.L = &f.mu
 	waits := run.Waits()
 	f.batch.written = f.history.total
@@ -76,8 +76,8 @@ func newFlow(x *worker.Execution, run *store.Run, log StepLog, host Host) *Flow 
 // Declare declares a step unless the run already has it, and returns its ID.
 // Steps with equal options should share spec.
 //
-// Errors: [store.ErrDuplicate], [store.ErrInvalid]; see also [Flow.Misfit].
-func (f *Flow) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (id store.RunID, err error) {
+// Errors: [store.ErrDuplicate], [store.ErrInvalid]; see also [StepTracker.Misfit].
+func (f *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (id store.RunID, err error) {
 	err = f.locked(ctx, func(op context.Context) error {
 		n.Step.Nested = n.Step.Kind != store.StepSleep && f.scopes.of(ctx) != nil
 		if n.Step.When != store.StepNow {
@@ -91,7 +91,7 @@ func (f *Flow) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (
 	return id, err
 }
 
-func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepOrdering) (stepLookup, error) {
+func (f *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepOrdering) (stepLookupResult, error) {
 	found, err := f.claimLocked(ctx, n.Step.Name, order)
 	if err != nil {
 		return found, err
@@ -142,7 +142,7 @@ func (f *Flow) declareLocked(ctx context.Context, n store.NewStep, spec *store.S
 }
 
 // addLocked buffers a new step.
-func (f *Flow) addLocked(n store.NewStep, spec *store.Spec) {
+func (f *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 	if later := f.history.laterStep(); later != 0 {
 		n.Step.More = n.Step.More.Clone()
 		n.Step.More.Precedes = later
@@ -151,13 +151,13 @@ func (f *Flow) addLocked(n store.NewStep, spec *store.Spec) {
 }
 
 // claimLocked reserves a step name for this attempt and looks up its record.
-func (f *Flow) claimLocked(ctx context.Context, name string, order stepOrdering) (stepLookup, error) {
+func (f *StepTracker) claimLocked(ctx context.Context, name string, order stepOrdering) (stepLookupResult, error) {
 	id := f.history.id(name)
 	if _, twice := f.declared[id]; twice {
-		return stepLookup{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
+		return stepLookupResult{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
 	}
 	if len(f.declared) >= store.MaxSteps {
-		return stepLookup{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
+		return stepLookupResult{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
 	}
 	f.declared[id] = name
 	f.noteDeclaredLocked(name)
@@ -170,7 +170,7 @@ func (f *Flow) claimLocked(ctx context.Context, name string, order stepOrdering)
 }
 
 // Has reports whether this attempt has declared the step.
-func (f *Flow) Has(id store.RunID) bool {
+func (f *StepTracker) Has(id store.RunID) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	_, ok := f.declared[id]
@@ -178,7 +178,7 @@ func (f *Flow) Has(id store.RunID) bool {
 }
 
 // RequireLevel2 returns a [*store.LevelError] if the cluster is at level 1.
-func (f *Flow) RequireLevel2(ctx context.Context, feature string) error {
+func (f *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
 	return f.locked(ctx, func(op context.Context) error {
 		if ok, err := f.upgradedLocked(op); ok || err != nil {
 			return err
@@ -189,15 +189,15 @@ func (f *Flow) RequireLevel2(ctx context.Context, feature string) error {
 
 // upgradedLocked reports whether format level 2 is active. The result does not
 // change during an attempt.
-func (f *Flow) upgradedLocked(ctx context.Context) (ok bool, err error) {
+func (f *StepTracker) upgradedLocked(ctx context.Context) (ok bool, err error) {
 	if f.level == 0 {
 		f.level, err = f.log.Level(ctx)
 	}
 	return f.level >= store.Level2, err
 }
 
-// locked calls do with f.mu held, and passes its error through [Flow.Check].
-func (f *Flow) locked(ctx context.Context, do func(op context.Context) error) error {
+// locked calls do with f.mu held, and passes its error through [StepTracker.Check].
+func (f *StepTracker) locked(ctx context.Context, do func(op context.Context) error) error {
 	return f.Check(ctx, func() error {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -211,7 +211,7 @@ func (f *Flow) locked(ctx context.Context, do func(op context.Context) error) er
 // logContext returns the context for [StepLog] calls. That is the attempt's
 // context, since the caller's deadline must not change a replayed outcome, or ctx
 // if ctx has outlived the attempt.
-func (f *Flow) logContext(ctx context.Context) context.Context {
+func (f *StepTracker) logContext(ctx context.Context) context.Context {
 	if f.x.Ended() && ctx.Err() == nil {
 		return ctx
 	}
@@ -221,7 +221,7 @@ func (f *Flow) logContext(ctx context.Context) context.Context {
 // Check returns err unchanged if it is nil or means that the call was invalid. Any
 // other error, such as a lost leader or a failing codec, aborts the attempt, so
 // that the handler cannot mistake it for a failed step.
-func (f *Flow) Check(ctx context.Context, err error) error {
+func (f *StepTracker) Check(ctx context.Context, err error) error {
 	if err == nil || isRejection(err) && !f.x.Ended() {
 		return err
 	}
@@ -247,7 +247,7 @@ func isRejection(err error) bool {
 // abort ends the attempt as if the handler had returned err or, if that is nil,
 // the cause of its context. On the handler's goroutine it does not return.
 // Elsewhere it returns the error, which overrides the handler's result.
-func (f *Flow) abort(ctx context.Context, err error) error {
+func (f *StepTracker) abort(ctx context.Context, err error) error {
 	err = f.host.AttemptError(err)
 	if f.x.OnOwnGoroutine() {
 		_ = f.Fail(ctx) // this may be the last attempt, so cleanup steps must be written
@@ -264,7 +264,7 @@ func (f *Flow) abort(ctx context.Context, err error) error {
 // Misfit releases the attempt because this release's code does not match the
 // run's recorded steps. On the handler's goroutine it does not return.
 // Elsewhere it returns the error, which overrides the handler's result.
-func (f *Flow) Misfit(err error) error {
+func (f *StepTracker) Misfit(err error) error {
 	err = worker.Misfit(err)
 	if f.x.OnOwnGoroutine() {
 		f.x.Leave(err)
@@ -277,7 +277,7 @@ func (f *Flow) Misfit(err error) error {
 }
 
 // An incompatibleError reports that the handler's code does not match the recorded
-// steps. [Flow.Check] passes it to [Flow.Misfit].
+// steps. [StepTracker.Check] passes it to [StepTracker.Misfit].
 type incompatibleError string
 
 func (e incompatibleError) Error() string { return string(e) }
@@ -286,12 +286,12 @@ func misfitf(format string, args ...any) error {
 	return incompatibleError(fmt.Sprintf(format, args...))
 }
 
-// A set is a map that allocates on the first add, because most attempts never use it.
-type set[T comparable] map[T]bool
+// A lazySet is a map that allocates on the first add, because most attempts never use it.
+type lazySet[T comparable] map[T]bool
 
-func (s *set[T]) add(v T) {
+func (s *lazySet[T]) add(v T) {
 	if *s == nil {
-		*s = make(set[T])
+		*s = make(lazySet[T])
 	}
 	(*s)[v] = true
 }

@@ -54,11 +54,11 @@ func (l *fakeLog) Add(_ context.Context, add *store.AddSteps) (outdated bool, er
 	return false, err
 }
 
-func testFlow(log StepLog) *Flow {
-	return newFlow(new(worker.Execution), &store.Run{ID: testRun, Spec: new(store.Spec)}, log, nil)
+func testFlow(log StepLog) *StepTracker {
+	return newExecution(new(worker.Execution), &store.Run{ID: testRun, Spec: new(store.Spec)}, log, nil)
 }
 
-func declare(t *testing.T, f *Flow, name string, needs ...store.RunID) {
+func declare(t *testing.T, f *StepTracker, name string, needs ...store.RunID) {
 	t.Helper()
 	if _, err := f.Declare(t.Context(), store.NewStep{Step: store.Step{Name: name, Needs: needs}}, testSpec); err != nil {
 		t.Fatal(err)
@@ -177,7 +177,7 @@ func TestFinish_LeavesStepsOfLaterAttempts(t *testing.T) {
 var errRunFailed = errors.New("run failed")
 
 // fakeHost describes steps that have no stored result.
-type fakeHost struct{ Host }
+type fakeHost struct{ APIAdapter }
 
 func (fakeHost) Result(context.Context, *store.Run) ([]byte, error) { return nil, nil }
 func (fakeHost) FailureWithCause(_ *store.Run, cause error) error {

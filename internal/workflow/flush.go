@@ -15,15 +15,15 @@ import (
 const maxResends = 3
 
 // Flush writes the buffered steps and records which failures the handler has
-// handled. Errors pass through [Flow.Check].
-func (f *Flow) Flush(ctx context.Context) error { return f.locked(ctx, f.flushLocked) }
+// handled. Errors pass through [StepTracker.Check].
+func (f *StepTracker) Flush(ctx context.Context) error { return f.locked(ctx, f.flushLocked) }
 
 // flushLocked writes until nothing is buffered.
 //
 // The state machine recognizes a duplicate by the number of steps that preceded
 // it. After an unknown outcome, the same steps are therefore sent again, and
 // later ones follow in a separate command.
-func (f *Flow) flushLocked(ctx context.Context) error {
+func (f *StepTracker) flushLocked(ctx context.Context) error {
 	if err := f.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (f *Flow) flushLocked(ctx context.Context) error {
 }
 
 // resendLocked flushes if the outcome of the last command is unknown.
-func (f *Flow) resendLocked(ctx context.Context) error {
+func (f *StepTracker) resendLocked(ctx context.Context) error {
 	if f.batch.sent == 0 {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (f *Flow) resendLocked(ctx context.Context) error {
 
 // updateWaitsLocked writes u in a command of its own, so that buffered steps do
 // not start early.
-func (f *Flow) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
+func (f *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
 	if err := f.resendLocked(ctx); err != nil {
 		return err
 	}
@@ -78,13 +78,13 @@ func (f *Flow) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error 
 }
 
 // bufferedLocked reports whether there are unwritten changes to the run's steps.
-func (f *Flow) bufferedLocked() bool {
+func (f *StepTracker) bufferedLocked() bool {
 	return len(f.batch.steps)+len(f.batch.resume)+len(f.signals.withdrawing) > 0 || f.batch.next != nil
 }
 
 // commandLocked builds an AddSteps command from the buffered changes. The data it
 // references must not be modified while its log entry is in flight.
-func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
+func (f *StepTracker) commandLocked(ctx context.Context) (*store.AddSteps, error) {
 	b := &f.batch
 	add := &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: b.written, Specs: b.specs, Steps: slices.Clip(b.steps)}
 	if b.sent > 0 {
@@ -129,7 +129,7 @@ func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
 
 // sendLocked writes a command unless it is empty. Losing the connection to the leader
 // is not the handler's failure, so the command is resent.
-func (f *Flow) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
+func (f *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
 	if len(add.Steps) == 0 && add.Waits == nil && add.Publish == nil {
 		return false, nil
 	}
@@ -146,7 +146,7 @@ func (f *Flow) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bo
 
 // resolveNeedsLocked moves each step's finished dependencies to the front of Needs,
 // and marks the step as skipped if any of them did not succeed.
-func (f *Flow) resolveNeedsLocked(ctx context.Context, steps []store.NewStep) error {
+func (f *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewStep) error {
 	if !slices.ContainsFunc(steps, func(n store.NewStep) bool { return len(n.Step.Needs) > 0 }) {
 		return nil
 	}

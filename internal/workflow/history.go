@@ -20,10 +20,10 @@ type stepHistory struct {
 	total      uint32 // steps that the run had when it was leased
 	caughtUp   bool
 
-	causes   set[store.RunID]        // see [store.Waits].Repeat
-	stale    set[store.RunID]        // steps that were cleaned up or repeated, and their dependents
-	lost     set[store.RunID]        // the stale steps whose dependents are repeated by default
-	policies map[string]RepeatPolicy // by step name
+	causes   lazySet[store.RunID]       // see [store.Waits].Repeat
+	stale    lazySet[store.RunID]       // steps that were cleaned up or repeated, and their dependents
+	lost     lazySet[store.RunID]       // the stale steps whose dependents are repeated by default
+	policies map[string]StepRerunPolicy // by step name
 
 	replayProgress
 }
@@ -37,8 +37,8 @@ const (
 	inserted   stepOrdering = false // may have been added behind later steps
 )
 
-// A stepLookup is the result of looking up a step by name.
-type stepLookup struct {
+// A stepLookupResult is the result of looking up a step by name.
+type stepLookupResult struct {
 	id       store.RunID
 	record   *store.Run  // nil if the step has to be executed
 	previous *store.Run  // the execution that is being repeated, if any
@@ -64,8 +64,8 @@ func newHistory(run *store.Run, log StepLog) stepHistory {
 func (h *stepHistory) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
 
 // find looks up a step, given its name and h.id(name).
-func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, order stepOrdering) (stepLookup, error) {
-	found := stepLookup{id: id}
+func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, order stepOrdering) (stepLookupResult, error) {
+	found := stepLookupResult{id: id}
 	if h.total == 0 {
 		return found, nil
 	}
@@ -81,7 +81,7 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 		h.stale.add(latest.ID) // dependents are always declared later
 	}
 	if generation == h.generation || !h.repeats(latest) {
-		return stepLookup{id: latest.ID, record: latest}, nil
+		return stepLookupResult{id: latest.ID, record: latest}, nil
 	}
 
 	found.previous, found.lostNeed = latest, h.hasLostNeed(latest)
@@ -158,7 +158,7 @@ func (h *stepHistory) catchUp(ctx context.Context) error {
 
 // resumable reports whether the step is a child workflow whose completed steps
 // are still in effect, so that starting over would execute them twice.
-func (l *stepLookup) resumable(spec *store.Spec) bool {
+func (l *stepLookupResult) resumable(spec *store.Spec) bool {
 	r := l.previous
 	return !l.first.IsZero() && !l.lostNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// An InlineFunc does the work of an inline step and returns its result as JSON.
+// An InlineStepFunc does the work of an inline step and returns its result as JSON.
 // It may return a result along with an error.
-type InlineFunc func(ctx context.Context) ([]byte, error)
+type InlineStepFunc func(ctx context.Context) ([]byte, error)
 
-// An InlineOutcome holds the return values of an inline function.
-type InlineOutcome struct {
+// An InlineStepResult holds the return values of an inline function.
+type InlineStepResult struct {
 	Replayed bool   // the function was not called
 	Value    []byte // if Replayed
 	Err      error
@@ -24,8 +24,8 @@ type InlineOutcome struct {
 
 // Inline calls fn unless the step has a recorded outcome. A result is written
 // before Inline returns. An error is only written if the handler continues.
-func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out InlineOutcome, err error) {
-	var in *inlineScope
+func (f *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
+	var in *inlineStepScope
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
 	err = f.locked(ctx, func(op context.Context) error {
 		found, err := f.claimLocked(op, name, sequential)
@@ -58,7 +58,7 @@ func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out Inli
 }
 
 // executeInline calls an inline function and records its outcome.
-func (f *Flow) executeInline(ctx context.Context, in *inlineScope, n store.NewStep, fn InlineFunc) (out InlineOutcome, err error) {
+func (f *StepTracker) executeInline(ctx context.Context, in *inlineStepScope, n store.NewStep, fn InlineStepFunc) (out InlineStepResult, err error) {
 	defer f.inlineDone()
 	name := n.Step.Name
 	value, failed := callInScope(ctx, in, fn)
@@ -85,7 +85,7 @@ func (f *Flow) executeInline(ctx context.Context, in *inlineScope, n store.NewSt
 // prepareInlineLocked writes what must be durable before an inline function runs:
 // cleanup steps and the outcomes that the handler has observed. Failures of
 // concurrent inline steps do not force a write, so they remain retryable.
-func (f *Flow) prepareInlineLocked(ctx context.Context) error {
+func (f *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if f.interruption != nil {
 		return f.interruption
 	}
@@ -105,19 +105,19 @@ func (f *Flow) prepareInlineLocked(ctx context.Context) error {
 	return nil // the next flush reports the invalid step
 }
 
-func (f *Flow) addInlineLocked(in *inlineScope, n store.NewStep) {
+func (f *StepTracker) addInlineLocked(in *inlineStepScope, n store.NewStep) {
 	f.scopes.exit(in)
 	if len(in.positions) > 0 {
 		n.Step.More = &store.StepMore{Positions: slices.Clone(in.positions)}
 	}
-	f.signals.withdrawAbandoned(func(w *signalWait) bool { return w.scope == in }) // a replay would not find them
+	f.signals.withdrawAbandoned(func(w *signalWaiter) bool { return w.scope == in }) // a replay would not find them
 	f.addLocked(n, f.host.ValueSpec())
 }
 
 // failInline buffers the error of an inline function.
-func (f *Flow) failInline(ctx context.Context, in *inlineScope, n store.NewStep, value []byte, failed error) (InlineOutcome, error) {
+func (f *StepTracker) failInline(ctx context.Context, in *inlineStepScope, n store.NewStep, value []byte, failed error) (InlineStepResult, error) {
 	if f.x.Ended() || errors.Is(failed, worker.ErrLeaseLost) { // a shutdown is not the step's failure
-		return InlineOutcome{Err: f.abort(ctx, failed)}, nil
+		return InlineStepResult{Err: f.abort(ctx, failed)}, nil
 	}
 
 	rec := failureRecord{Error: recordError(failed), Value: value}
@@ -143,12 +143,12 @@ func (f *Flow) failInline(ctx context.Context, in *inlineScope, n store.NewStep,
 		f.outcomes.observe(observedFailure{err: failed, steps: steps, original: true, scope: in.parent})
 		return nil
 	})
-	return InlineOutcome{Err: failed}, err
+	return InlineStepResult{Err: failed}, err
 }
 
-func (f *Flow) replayInlineLocked(ctx context.Context, in *inlineScope, r *store.Run) (InlineOutcome, error) {
+func (f *StepTracker) replayInlineLocked(ctx context.Context, in *inlineStepScope, r *store.Run) (InlineStepResult, error) {
 	if r.Step.Kind != store.StepValue {
-		return InlineOutcome{}, misfitf("step %q was a run of task %q, but this release executes it inline", r.Step.Name, r.Spec.Task)
+		return InlineStepResult{}, misfitf("step %q was a run of task %q, but this release executes it inline", r.Step.Name, r.Spec.Task)
 	}
 	if more := r.Step.More; more != nil {
 		for _, p := range more.Positions {
@@ -157,12 +157,12 @@ func (f *Flow) replayInlineLocked(ctx context.Context, in *inlineScope, r *store
 	}
 	if r.State == store.Succeeded {
 		value, err := f.host.Result(ctx, r)
-		return InlineOutcome{Replayed: true, Value: value}, err
+		return InlineStepResult{Replayed: true, Value: value}, err
 	}
 
 	rec, err := f.openFailure(ctx, r)
 	if err != nil {
-		return InlineOutcome{}, err
+		return InlineStepResult{}, err
 	}
 	steps := []stepRef{{r.ID, r.Step.Number}}
 	for _, id := range rec.Steps {
@@ -175,5 +175,5 @@ func (f *Flow) replayInlineLocked(ctx context.Context, in *inlineScope, r *store
 		failed = f.host.FailureWithCause(r, rec.Error)
 	}
 	f.outcomes.observe(observedFailure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
-	return InlineOutcome{Replayed: true, Value: rec.Value, Err: failed}, nil
+	return InlineStepResult{Replayed: true, Value: rec.Value, Err: failed}, nil
 }

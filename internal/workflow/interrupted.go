@@ -18,7 +18,7 @@ import (
 // From then on, no inline function is called.
 //
 //nolint:contextcheck,nolintlint // reads the attempt's own context; contextcheck reports this at the callers
-func (f *Flow) interruptedLocked(err error) bool {
+func (f *StepTracker) interruptedLocked(err error) bool {
 	if err == nil || !f.x.Ended() && !errors.Is(err, worker.ErrLeaseLost) {
 		return false
 	}
@@ -27,7 +27,7 @@ func (f *Flow) interruptedLocked(err error) bool {
 }
 
 // flushResultLocked writes the result of an inline step.
-func (f *Flow) flushResultLocked(ctx context.Context) error {
+func (f *StepTracker) flushResultLocked(ctx context.Context) error {
 	err := f.flushLocked(ctx)
 	if !f.interruptedLocked(err) || f.batch.hasDeclared() {
 		return err
@@ -38,7 +38,7 @@ func (f *Flow) flushResultLocked(ctx context.Context) error {
 }
 
 // flushFinalLocked is flushLocked for an attempt that is ending.
-func (f *Flow) flushFinalLocked(ctx context.Context) error {
+func (f *StepTracker) flushFinalLocked(ctx context.Context) error {
 	err := f.flushLocked(ctx)
 	if f.interruptedLocked(err) && f.exited { // salvaged cleanup may start at once
 		_ = f.salvageLocked(ctx, err) // fails if another attempt has taken over
@@ -48,7 +48,7 @@ func (f *Flow) flushFinalLocked(ctx context.Context) error {
 
 // salvageLocked saves the buffered inline results and cleanup steps if flushErr
 // means that the lease was lost. Otherwise it returns flushErr.
-func (f *Flow) salvageLocked(ctx context.Context, flushErr error) error {
+func (f *StepTracker) salvageLocked(ctx context.Context, flushErr error) error {
 	if !errors.Is(flushErr, worker.ErrLeaseLost) || f.level < store.Level2 {
 		return flushErr
 	}
@@ -66,7 +66,7 @@ func (f *Flow) salvageLocked(ctx context.Context, flushErr error) error {
 
 // settleSentLocked determines whether the last batch of steps was committed.
 // Without the lease, the batch cannot simply be resent.
-func (f *Flow) settleSentLocked(ctx context.Context) error {
+func (f *StepTracker) settleSentLocked(ctx context.Context) error {
 	b := &f.batch
 	if b.sent == 0 || store.SurvivesCancel(b.steps[:b.sent]) {
 		return nil

@@ -27,7 +27,7 @@ func internalName(kind, subject string) string {
 
 // addMarkerLocked buffers a marker, an internal step that only stores result. An
 // unflushed marker is discarded if the handler fails.
-func (f *Flow) addMarkerLocked(name string, result []byte) store.RunID {
+func (f *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
 	n := store.NewStep{
 		Run:    store.NewRun{ID: f.history.id(name)},
 		Step:   store.Step{Name: name, Kind: store.StepValue, Marker: true},
@@ -38,7 +38,7 @@ func (f *Flow) addMarkerLocked(name string, result []byte) store.RunID {
 }
 
 // findMarkerLocked returns the marker that an earlier attempt wrote, or nil.
-func (f *Flow) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
+func (f *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
 	found, err := f.history.find(ctx, f.history.id(name), name, inserted)
 	return found.record, err
 }
@@ -52,7 +52,7 @@ type failureRecord struct {
 
 // sealFailure encodes a record, with less detail if it is too large. It returns
 // nil if even the message does not fit.
-func (f *Flow) sealFailure(ctx context.Context, rec failureRecord) ([]byte, error) {
+func (f *StepTracker) sealFailure(ctx context.Context, rec failureRecord) ([]byte, error) {
 	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorKey: errorKey{Text: rec.Error.Text}}}} {
 		data, err := json.Marshal(r)
 		if err == nil {
@@ -67,7 +67,7 @@ func (f *Flow) sealFailure(ctx context.Context, rec failureRecord) ([]byte, erro
 
 // openFailure decodes the stored error of a failed step. Earlier releases stored
 // only the message.
-func (f *Flow) openFailure(ctx context.Context, r *store.Run) (rec failureRecord, err error) {
+func (f *StepTracker) openFailure(ctx context.Context, r *store.Run) (rec failureRecord, err error) {
 	rec.Error = &recordedError{errorKey: errorKey{Text: r.More.Error}}
 	data, err := f.host.Result(ctx, r)
 	if err == nil && len(data) > 0 {
@@ -92,7 +92,7 @@ func failedWaitName(subject string, position uint32) string {
 
 // replayFailedWaitLocked returns the error that an earlier attempt recorded at this
 // point while waiting for subject, a step or run. It returns nil if there is none.
-func (f *Flow) replayFailedWaitLocked(ctx context.Context, in *inlineScope, subject string) (*observedFailure, error) {
+func (f *StepTracker) replayFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string) (*observedFailure, error) {
 	sequence := failedWaits(subject)
 	r, err := f.findMarkerLocked(ctx, failedWaitName(subject, f.scopes.positions[sequence]+1))
 	if r == nil {
@@ -108,7 +108,7 @@ func (f *Flow) replayFailedWaitLocked(ctx context.Context, in *inlineScope, subj
 
 // recordFailedWaitLocked buffers a record that waiting for subject failed, so that
 // a replay returns the same error.
-func (f *Flow) recordFailedWaitLocked(ctx context.Context, in *inlineScope, subject string, cause error) (*observedFailure, error) {
+func (f *StepTracker) recordFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string, cause error) (*observedFailure, error) {
 	data, err := f.sealFailure(ctx, failureRecord{Error: recordError(cause)})
 	if err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (f *Flow) recordFailedWaitLocked(ctx context.Context, in *inlineScope, subj
 
 // Version returns the recorded version of a code change. If there is none, it
 // records latest, or 0 if the run has already passed this point.
-func (f *Flow) Version(ctx context.Context, change string, latest int) (version int, err error) {
+func (f *StepTracker) Version(ctx context.Context, change string, latest int) (version int, err error) {
 	err = f.locked(ctx, func(op context.Context) error {
 		var ok bool
 		if version, ok = f.versions[change]; ok {

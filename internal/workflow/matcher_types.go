@@ -17,16 +17,16 @@ func typelinks() (sections []unsafe.Pointer, offsets [][]int32)
 //go:linkname toType reflect.toType
 func toType(descriptor unsafe.Pointer) reflect.Type
 
-type qualifiedName struct{ pkg, name string }
+type qualifiedTypeName struct{ pkg, name string }
 
 // matcherTypes indexes the program's types T for which *T is a matcher.
-var matcherTypes = sync.OnceValue(func() map[qualifiedName]reflect.Type {
-	types := make(map[qualifiedName]reflect.Type)
+var matcherTypes = sync.OnceValue(func() map[qualifiedTypeName]reflect.Type {
+	types := make(map[qualifiedTypeName]reflect.Type)
 	sections, offsets := typelinks()
 	for i, section := range sections {
 		for _, offset := range offsets[i] {
 			if t := toType(unsafe.Add(section, offset)); t.Kind() == reflect.Pointer && t.Implements(reflect.TypeFor[errorMatcher]()) {
-				types[qualifiedName{t.Elem().PkgPath(), t.Elem().String()}] = t.Elem()
+				types[qualifiedTypeName{t.Elem().PkgPath(), t.Elem().String()}] = t.Elem()
 			}
 		}
 	}
@@ -35,5 +35,5 @@ var matcherTypes = sync.OnceValue(func() map[qualifiedName]reflect.Type {
 
 // findMatcherType returns T given the name of T or *T, or nil.
 func findMatcherType(pkg, name string) reflect.Type {
-	return matcherTypes()[qualifiedName{pkg, strings.TrimPrefix(name, "*")}]
+	return matcherTypes()[qualifiedTypeName{pkg, strings.TrimPrefix(name, "*")}]
 }

@@ -24,7 +24,7 @@ type failureTracker struct {
 
 	handled     store.StepSet // as stored
 	savedCauses []store.RunID // as stored
-	unsaved     set[uint32]
+	unsaved     lazySet[uint32]
 	causes      []store.RunID
 	dirty       bool // must be written before the handler blocks or acts
 }
@@ -38,7 +38,7 @@ type observedFailure struct {
 	// original marks an error that came straight from an inline function. It
 	// may be a sentinel that the handler also returns for other reasons.
 	original bool
-	scope    *inlineScope // that encloses the inline step
+	scope    *inlineStepScope // that encloses the inline step
 }
 
 // A stepRef identifies a step. The number is 0 for inline steps and markers,
@@ -124,7 +124,7 @@ func (o *failureTracker) quotedBy(text string) (indexes []int) {
 // failures in the handler's error, which are always selected. Failures that the
 // handler did not act on are selected too, unless they precede all returned ones.
 // While replaying, those already stored as handled stay handled.
-func (o *failureTracker) blame(returned []int, dropped set[store.RunID], replaying bool) {
+func (o *failureTracker) blame(returned []int, dropped lazySet[store.RunID], replaying bool) {
 	from := o.acted
 	if len(returned) > 0 {
 		from = max(from, returned[0])

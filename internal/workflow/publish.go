@@ -19,7 +19,7 @@ type statePublisher struct {
 // A replayed call must not overwrite a newer value. Calls known to be superseded
 // are skipped; those that might be are deferred until the handler blocks or
 // executes a new step.
-func (f *Flow) Publish(ctx context.Context, value []byte) error {
+func (f *StepTracker) Publish(ctx context.Context, value []byte) error {
 	if err := f.RequireLevel2(ctx, "Publish"); err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (f *Flow) Publish(ctx context.Context, value []byte) error {
 	})
 }
 
-func (f *Flow) flushPublishedLocked(ctx context.Context) error {
+func (f *StepTracker) flushPublishedLocked(ctx context.Context) error {
 	p := &f.publisher
 	next := p.pending
 	if next == nil {

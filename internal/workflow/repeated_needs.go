@@ -18,25 +18,25 @@ const keyStep = "step" // log attribute
 // If they are kept instead, whatever follows them still relies on the lock, so it
 // has to wait for the repeated step.
 
-// A RepeatPolicy overrides which steps a retry repeats after a Finally step has run.
-type RepeatPolicy struct {
+// A StepRerunPolicy overrides which steps a retry repeats after a Finally step has run.
+type StepRerunPolicy struct {
 	KeepDependents bool // repeating this step does not repeat its dependents
 	WithNeeds      bool // start over with a new idempotency key if a need was cleaned up
 }
 
 // SetRepeatPolicy sets the policy of the named step. Call it before declaring the step.
-func (f *Flow) SetRepeatPolicy(name string, p RepeatPolicy) {
+func (f *StepTracker) SetRepeatPolicy(name string, p StepRerunPolicy) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.history.policies == nil {
-		f.history.policies = make(map[string]RepeatPolicy)
+		f.history.policies = make(map[string]StepRerunPolicy)
 	}
 	f.history.policies[name] = p
 }
 
 // idempotencyKeyLocked returns the earlier key that a new step reuses, or zero. It
 // logs a warning if the step repeats completed work only by default.
-func (f *Flow) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookup) (store.RunID, error) {
+func (f *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
 	switch r := found.previous; {
 	case step.Kind != store.StepTask || step.When != store.StepNow:
 	case r == nil && f.run.Step != nil && !f.run.Step.First.IsZero() && !f.history.policies[step.Name].WithNeeds:
@@ -53,11 +53,11 @@ func (f *Flow) idempotencyKeyLocked(ctx context.Context, step *store.Step, found
 
 // noteRepeatedNeedsLocked records which of the declared needs of a finished step
 // r have been repeated since it ran.
-func (f *Flow) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID) {
+func (f *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID) {
 	if f.history.generation == 0 || len(needs) == 0 || !r.State.Final() || r.State == store.Skipped {
 		return
 	}
-	var original set[store.RunID]
+	var original lazySet[store.RunID]
 	for _, id := range r.Step.Needs {
 		original.add(id)
 	}
@@ -72,7 +72,7 @@ func (f *Flow) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID) {
 }
 
 // withRepeatedNeedsLocked extends needs with the repeated steps that they depend on.
-func (f *Flow) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
+func (f *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
 	all := slices.Clip(needs)
 	for _, id := range needs {
 		all = append(all, f.repeatedNeeds[id]...)
@@ -88,7 +88,7 @@ func (f *Flow) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
 // fails, so does the run: the handler must not mistake that for a failure of id.
 //
 //nolint:contextcheck // the caller's deadline must not change a replayed outcome
-func (f *Flow) awaitRepeatedNeeds(ctx context.Context, id store.RunID) error {
+func (f *StepTracker) awaitRepeatedNeeds(ctx context.Context, id store.RunID) error {
 	f.mu.Lock()
 	needs := f.repeatedNeeds[id]
 	f.mu.Unlock()

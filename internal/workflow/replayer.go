@@ -21,18 +21,18 @@ type Replayer struct {
 	runs sync.Map // store.RunID to *replayedRun
 }
 
-type replayerKey struct{}
+type replayerContextKey struct{}
 
 // Attach returns a context that enables forced replay for a handler.
 func (r *Replayer) Attach(ctx context.Context) context.Context {
-	return context.WithValue(ctx, replayerKey{}, r)
+	return context.WithValue(ctx, replayerContextKey{}, r)
 }
 
 // A replayedRun is what a Replayer retains between the attempts of a run.
 type replayedRun struct {
-	mu       sync.Mutex       // an attempt that lost its lease may overlap the next
-	forced   set[store.RunID] // steps after which the handler was restarted
-	expected set[string]      // names declared by suspended attempts
+	mu       sync.Mutex           // an attempt that lost its lease may overlap the next
+	forced   lazySet[store.RunID] // steps after which the handler was restarted
+	expected lazySet[string]      // names declared by suspended attempts
 }
 
 // A forcedReplay tracks one attempt that a [Replayer] may restart.
@@ -44,8 +44,8 @@ type forcedReplay struct {
 
 // UseReplayer enables forced replay if ctx has a [Replayer]. It must be called
 // before any other method.
-func (f *Flow) UseReplayer(ctx context.Context) {
-	r, ok := ctx.Value(replayerKey{}).(*Replayer)
+func (f *StepTracker) UseReplayer(ctx context.Context) {
+	r, ok := ctx.Value(replayerContextKey{}).(*Replayer)
 	if !ok {
 		return
 	}
@@ -57,7 +57,7 @@ func (f *Flow) UseReplayer(ctx context.Context) {
 
 // noteDeclaredLocked records a step name that a forced replay must declare again.
 // Internal and nested steps are exempt.
-func (f *Flow) noteDeclaredLocked(name string) {
+func (f *StepTracker) noteDeclaredLocked(name string) {
 	if f.replay != nil && f.executing == 0 && !strings.HasPrefix(name, "$") {
 		f.replay.declared = append(f.replay.declared, name)
 	}
@@ -66,7 +66,7 @@ func (f *Flow) noteDeclaredLocked(name string) {
 // forceReplay restarts the handler the first time that it gets past a finished
 // step. It does nothing where a restart would repeat an inline function or
 // reset a deadline.
-func (f *Flow) forceReplay(ctx context.Context, id store.RunID) {
+func (f *StepTracker) forceReplay(ctx context.Context, id store.RunID) {
 	if f.replay == nil || f.replay.past.wasForced(id) || f.x.Bounded(ctx) || !f.x.OnOwnGoroutine() || f.x.Left() {
 		return
 	}

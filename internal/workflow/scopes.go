@@ -10,38 +10,38 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A scopeTracker numbers unnamed waits in call order, and tracks which occur inside
+// A stepScopeTracker numbers unnamed waits in call order, and tracks which occur inside
 // inline steps. A replay skips finished inline steps, so it must also skip the
 // numbers that they used.
-type scopeTracker struct {
-	active    []*inlineScope
+type stepScopeTracker struct {
+	active    []*inlineStepScope
 	positions map[string]uint32 // by sequence
 }
 
-// An inlineScope represents one call of an inline step's function.
-type inlineScope struct {
-	parent    *inlineScope
+// An inlineStepScope represents one call of an inline step's function.
+type inlineStepScope struct {
+	parent    *inlineStepScope
 	positions []store.Position
 }
 
-type scopeKey struct{}
+type scopeContextKey struct{}
 
-func (s *scopeTracker) enter(ctx context.Context) *inlineScope {
-	in := &inlineScope{parent: s.of(ctx)}
+func (s *stepScopeTracker) enter(ctx context.Context) *inlineStepScope {
+	in := &inlineStepScope{parent: s.of(ctx)}
 	s.active = append(s.active, in)
 	return in
 }
 
-func (s *scopeTracker) exit(in *inlineScope) {
-	s.active = slices.DeleteFunc(s.active, func(other *inlineScope) bool { return other == in })
+func (s *stepScopeTracker) exit(in *inlineStepScope) {
+	s.active = slices.DeleteFunc(s.active, func(other *inlineStepScope) bool { return other == in })
 }
 
 // of returns the scope of the inline step that the caller is running in, or nil.
-func (s *scopeTracker) of(ctx context.Context) *inlineScope {
+func (s *stepScopeTracker) of(ctx context.Context) *inlineStepScope {
 	if len(s.active) == 0 {
 		return nil
 	}
-	if in, ok := ctx.Value(scopeKey{}).(*inlineScope); ok {
+	if in, ok := ctx.Value(scopeContextKey{}).(*inlineStepScope); ok {
 		return in
 	}
 	if calledInScope() { // the function uses the handler's context instead of its own
@@ -52,7 +52,7 @@ func (s *scopeTracker) of(ctx context.Context) *inlineScope {
 
 // advance adds n to the named wait counter and returns the new value. The increment
 // is also recorded in every enclosing scope.
-func (s *scopeTracker) advance(in *inlineScope, sequence string, n uint32) uint32 {
+func (s *stepScopeTracker) advance(in *inlineStepScope, sequence string, n uint32) uint32 {
 	for ; in != nil; in = in.parent {
 		i := slices.IndexFunc(in.positions, func(p store.Position) bool { return p.Sequence == sequence })
 		if i < 0 {
@@ -71,8 +71,8 @@ func (s *scopeTracker) advance(in *inlineScope, sequence string, n uint32) uint3
 // because calledInScope searches the stack for it.
 //
 //go:noinline
-func callInScope(ctx context.Context, in *inlineScope, fn InlineFunc) ([]byte, error) {
-	return fn(context.WithValue(ctx, scopeKey{}, in))
+func callInScope(ctx context.Context, in *inlineStepScope, fn InlineStepFunc) ([]byte, error) {
+	return fn(context.WithValue(ctx, scopeContextKey{}, in))
 }
 
 func calledInScope() bool {

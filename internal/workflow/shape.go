@@ -19,19 +19,19 @@ const (
 // store.StepMore. Unless exact is true, the shape accepts more than t does.
 func ShapeOf(t reflect.Type) (shape string, exact bool) {
 	for depth := maxShapeDepth; ; depth-- {
-		var b shapeBuilder
+		var b jsonPrototypeBuilder
 		if data, _ := json.Marshal(b.prototype(t, depth)); len(data) <= maxShapeBytes { // plain values always encode
 			return string(data), !b.approximate
 		}
 	}
 }
 
-// A shapeBuilder builds the JSON prototype of a type.
-type shapeBuilder struct {
+// A jsonPrototypeBuilder builds the JSON prototype of a type.
+type jsonPrototypeBuilder struct {
 	approximate bool // some values match the prototype but do not decode
 }
 
-func (b *shapeBuilder) prototype(t reflect.Type, depth int) any {
+func (b *jsonPrototypeBuilder) prototype(t reflect.Type, depth int) any {
 	if t == reflect.TypeFor[any]() || t == reflect.TypeFor[json.RawMessage]() {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (b *shapeBuilder) prototype(t reflect.Type, depth int) any {
 	return nil
 }
 
-func (b *shapeBuilder) structPrototype(t reflect.Type, depth int) map[string]any {
+func (b *jsonPrototypeBuilder) structPrototype(t reflect.Type, depth int) map[string]any {
 	members := make(map[string]any)
 	for field := range t.Fields() {
 		if field.Anonymous { // promoted names follow intricate rules

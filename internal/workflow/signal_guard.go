@@ -18,7 +18,7 @@ const heldSignalPoll = time.Second
 // guardLocked prepares step id for its first dependent, if it is a signal wait.
 // It rejects the undecodable signals that the wait has already received, and has
 // later ones validated before they complete it.
-func (f *Flow) guardLocked(ctx context.Context, id store.RunID) error {
+func (f *StepTracker) guardLocked(ctx context.Context, id store.RunID) error {
 	w := f.signals.byStep[id]
 	if w == nil || w.used || f.x.Ended() {
 		return nil
@@ -52,7 +52,7 @@ func (f *Flow) guardLocked(ctx context.Context, id store.RunID) error {
 
 // guardStoredLocked guards r, the step of w, and returns its new record. A signal
 // may have completed it in the meantime.
-func (f *Flow) guardStoredLocked(ctx context.Context, w *signalWait, r *store.Run) (*store.Run, error) {
+func (f *StepTracker) guardStoredLocked(ctx context.Context, w *signalWaiter, r *store.Run) (*store.Run, error) {
 	guard := store.WaitGuard{Step: r.ID, Guard: w.decoder.Guard}
 	if r.Step.More == nil || r.Step.More.Shape != w.template.Step.More.Shape { // declared by another release
 		guard.Guard = max(guard.Guard, store.GuardHandler)
@@ -65,8 +65,8 @@ func (f *Flow) guardStoredLocked(ctx context.Context, w *signalWait, r *store.Ru
 
 // verifyHeldLocked sends a verdict for each held signal whose wait the handler
 // has declared.
-func (f *Flow) verifyHeldLocked(ctx context.Context) error {
-	for done := set[uint64](nil); ; {
+func (f *StepTracker) verifyHeldLocked(ctx context.Context) error {
+	for done := lazySet[uint64](nil); ; {
 		run, err := f.log.Step(ctx, f.run.ID)
 		if err != nil {
 			return err
@@ -95,9 +95,9 @@ func (f *Flow) verifyHeldLocked(ctx context.Context) error {
 	}
 }
 
-// startVerifierLocked verifies held signals in the background until [Flow.Exit],
+// startVerifierLocked verifies held signals in the background until [StepTracker.Exit],
 // because the handler may be busy or blocked on a dependent step.
-func (f *Flow) startVerifierLocked(ctx context.Context) {
+func (f *StepTracker) startVerifierLocked(ctx context.Context) {
 	if f.stopVerifier != nil || f.exited {
 		return
 	}

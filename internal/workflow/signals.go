@@ -9,30 +9,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A signalWait is a handler's wait for one signal. It is backed by one step at
+// A signalWaiter is a handler's wait for one signal. It is backed by one step at
 // a time. The step is withdrawn if its signal is undecodable, or if the handler
 // has given up on it and a newer wait wants the signal. A replacement step is
 // declared if the handler still uses the wait after that.
-type signalWait struct {
+type signalWaiter struct {
 	id       store.RunID // of the current step
 	template store.NewStep
 	spec     *store.Spec
 	decoder  SignalDecoder
-	scope    *inlineScope
+	scope    *inlineStepScope
 
 	replacements int
 	withdrawn    *store.Run // the current step, once it is being withdrawn
 	used         bool       // read by the handler or needed by a step
-	index        int        // in signalWaits.all
-	abandonedAt  int        // len(signalWaits.all) when the handler gave up on it
+	index        int        // in signalWaiterSet.all
+	abandonedAt  int        // len(signalWaiterSet.all) when the handler gave up on it
 }
 
-// signalWaits tracks the signal waits of an attempt.
-type signalWaits struct {
-	all         []*signalWait
-	byStep      map[store.RunID]*signalWait
-	abandoned   []*signalWait // lost a race or missed a deadline
-	withdrawing []*signalWait // with the next flush
+// signalWaiterSet tracks the signal waits of an attempt.
+type signalWaiterSet struct {
+	all         []*signalWaiter
+	byStep      map[store.RunID]*signalWaiter
+	abandoned   []*signalWaiter // lost a race or missed a deadline
+	withdrawing []*signalWaiter // with the next flush
 	rejecting   []store.Withdrawal
 	withdrawn   store.StepSet // as stored
 }
@@ -44,15 +44,15 @@ const (
 )
 
 // abandon records that the handler has continued without a wait's signal.
-func (s *signalWaits) abandon(w *signalWait) {
+func (s *signalWaiterSet) abandon(w *signalWaiter) {
 	if !w.used && !slices.Contains(s.abandoned, w) {
 		w.abandonedAt, s.abandoned = len(s.all), append(s.abandoned, w)
 	}
 }
 
 // withdrawAbandoned schedules the withdrawal of the matching abandoned waits.
-func (s *signalWaits) withdrawAbandoned(match func(*signalWait) bool) {
-	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWait) bool {
+func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
+	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWaiter) bool {
 		if !match(w) {
 			return false
 		}
@@ -62,7 +62,7 @@ func (s *signalWaits) withdrawAbandoned(match func(*signalWait) bool) {
 }
 
 // commit records that an update, which may be nil, was written.
-func (s *signalWaits) commit(u *store.WaitUpdate) {
+func (s *signalWaiterSet) commit(u *store.WaitUpdate) {
 	s.withdrawing, s.rejecting = nil, nil
 	if u != nil {
 		for _, w := range u.Withdraw {
@@ -72,7 +72,7 @@ func (s *signalWaits) commit(u *store.WaitUpdate) {
 }
 
 // current returns the ID of the step that has replaced a signal wait, or else id.
-func (s *signalWaits) current(id store.RunID) store.RunID {
+func (s *signalWaiterSet) current(id store.RunID) store.RunID {
 	if w := s.byStep[id]; w != nil {
 		return w.id
 	}
@@ -80,7 +80,7 @@ func (s *signalWaits) current(id store.RunID) store.RunID {
 }
 
 // NextWaitName returns the step name of the next unnamed wait for a signal.
-func (f *Flow) NextWaitName(ctx context.Context, signal string) string {
+func (f *StepTracker) NextWaitName(ctx context.Context, signal string) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if n := f.scopes.advance(f.scopes.of(ctx), signal, 1); n > 1 {
@@ -89,11 +89,11 @@ func (f *Flow) NextWaitName(ctx context.Context, signal string) string {
 	return signal
 }
 
-// DeclareSignal is [Flow.Declare] for a signal wait, whose Step.More must be
+// DeclareSignal is [StepTracker.Declare] for a signal wait, whose Step.More must be
 // set. Signals that the decoder rejects are set aside.
-func (f *Flow) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
+func (f *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
 	err = f.locked(ctx, func(op context.Context) error {
-		w := &signalWait{template: n, spec: spec, decoder: decoder, scope: f.scopes.of(ctx), index: len(f.signals.all)}
+		w := &signalWaiter{template: n, spec: spec, decoder: decoder, scope: f.scopes.of(ctx), index: len(f.signals.all)}
 		w.template.Step.Nested = w.scope != nil
 		if id, err = f.backWaitLocked(op, w, w.template, sequential); err == nil {
 			f.signals.all = append(f.signals.all, w)
@@ -105,13 +105,13 @@ func (f *Flow) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.S
 
 // backWaitLocked declares the step that receives w's signal and returns its ID. A
 // replay skips steps whose signals were rejected.
-func (f *Flow) backWaitLocked(ctx context.Context, w *signalWait, n store.NewStep, order stepOrdering) (store.RunID, error) {
+func (f *StepTracker) backWaitLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepOrdering) (store.RunID, error) {
 	found, err := f.declareLocked(ctx, n, w.spec, order)
 	if err != nil {
 		return found.id, err
 	}
 	if f.signals.byStep == nil {
-		f.signals.byStep = make(map[store.RunID]*signalWait)
+		f.signals.byStep = make(map[store.RunID]*signalWaiter)
 	}
 	w.id, w.withdrawn, f.signals.byStep[found.id] = found.id, nil, w
 
@@ -128,13 +128,13 @@ func (f *Flow) backWaitLocked(ctx context.Context, w *signalWait, n store.NewSte
 	return found.id, err
 }
 
-func (w *signalWait) replacementName(kind string) string {
+func (w *signalWaiter) replacementName(kind string) string {
 	return fmt.Sprintf("%s #%d", internalName(kind, w.template.Step.Name), w.replacements+1)
 }
 
 // replaceLocked declares a new step for w in place of old. The new step keeps the
 // old deadline, unless the run was retried since.
-func (f *Flow) replaceLocked(ctx context.Context, w *signalWait, old *store.Run, kind string) error {
+func (f *StepTracker) replaceLocked(ctx context.Context, w *signalWaiter, old *store.Run, kind string) error {
 	n := w.template
 	n.Step.Name, n.Step.More = w.replacementName(kind), new(*n.Step.More)
 	n.Step.More.Replaces = old.OriginalWait()
@@ -148,18 +148,18 @@ func (f *Flow) replaceLocked(ctx context.Context, w *signalWait, old *store.Run,
 
 // activateLocked makes the signal waits among ids ready to receive. It withdraws
 // older, abandoned waits for the same signal, which would otherwise consume it.
-func (f *Flow) activateLocked(ctx context.Context, ids []store.RunID) error {
+func (f *StepTracker) activateLocked(ctx context.Context, ids []store.RunID) error {
 	s := &f.signals
 	if len(s.all) == 0 {
 		return nil
 	}
-	var active []*signalWait
+	var active []*signalWaiter
 	for _, id := range ids {
 		if w := s.byStep[id]; w != nil {
 			active = append(active, w)
 		}
 	}
-	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWait) bool { return slices.Contains(active, w) })
+	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWaiter) bool { return slices.Contains(active, w) })
 
 	for _, w := range active {
 		if slices.Contains(s.withdrawing, w) {
@@ -173,14 +173,14 @@ func (f *Flow) activateLocked(ctx context.Context, ids []store.RunID) error {
 				return err
 			}
 		}
-		s.withdrawAbandoned(func(old *signalWait) bool { return old.spec.Task == w.spec.Task && old.abandonedAt <= w.index })
+		s.withdrawAbandoned(func(old *signalWaiter) bool { return old.spec.Task == w.spec.Task && old.abandonedAt <= w.index })
 	}
 	return nil
 }
 
 // bindNeedsLocked marks the timers and signal waits that n depends on as used, and
 // updates the IDs of wait steps that were replaced.
-func (f *Flow) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
+func (f *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
 	if len(f.signals.all)+len(f.idleTimers) == 0 {
 		return nil
 	}
@@ -199,7 +199,7 @@ func (f *Flow) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
 
 // BindInput rewrites a step's encoded input so that references to replaced signal
 // wait steps use the new IDs. needs lists the step's dependencies.
-func (f *Flow) BindInput(ctx context.Context, input []byte, needs []store.RunID) ([]byte, error) {
+func (f *StepTracker) BindInput(ctx context.Context, input []byte, needs []store.RunID) ([]byte, error) {
 	if len(needs) == 0 {
 		return input, nil
 	}
@@ -222,7 +222,7 @@ func (f *Flow) BindInput(ctx context.Context, input []byte, needs []store.RunID)
 
 // screenLocked replaces a finished signal wait step if it was withdrawn or its
 // signal cannot be decoded, and reports whether it did.
-func (f *Flow) screenLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
+func (f *StepTracker) screenLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
 	w := f.signals.byStep[r.ID]
 	switch {
 	case w == nil:
@@ -254,7 +254,7 @@ func (f *Flow) screenLocked(ctx context.Context, r *store.Run) (replaced bool, e
 
 // withdrawalsLocked returns the signal waits to withdraw in the next command. A
 // wait keeps a signal that was already handled or was sent directly to its step.
-func (f *Flow) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
+func (f *StepTracker) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
 	list := slices.Clone(f.signals.rejecting)
 	for _, w := range f.signals.withdrawing {
 		r, err := f.log.Step(ctx, w.id)
@@ -285,10 +285,10 @@ func withdrawal(r *store.Run) store.Withdrawal {
 // releaseUnreadLocked returns the signals that the handler never read to the
 // run's inbox, where they stay visible or pass to its successor. It expects an
 // empty batch.
-func (f *Flow) releaseUnreadLocked(ctx context.Context) error {
-	f.signals.withdrawAbandoned(func(*signalWait) bool { return true })
+func (f *StepTracker) releaseUnreadLocked(ctx context.Context) error {
+	f.signals.withdrawAbandoned(func(*signalWaiter) bool { return true })
 	if !f.follows { // otherwise the run waits for its remaining signals
-		f.signals.withdrawing = slices.DeleteFunc(slices.Clone(f.signals.all), func(w *signalWait) bool { return w.used })
+		f.signals.withdrawing = slices.DeleteFunc(slices.Clone(f.signals.all), func(w *signalWaiter) bool { return w.used })
 	}
 	return f.flushLocked(ctx)
 }

@@ -9,8 +9,8 @@ import (
 
 // SuspendUntilFinished returns the records of the given steps if all have finished,
 // successfully or not. Otherwise it suspends the run immediately and does not
-// return. Unlike [Flow.Wait], it marks no failure as observed.
-func (f *Flow) SuspendUntilFinished(ctx context.Context, ids []store.RunID) (runs []*store.Run, err error) {
+// return. Unlike [StepTracker.Wait], it marks no failure as observed.
+func (f *StepTracker) SuspendUntilFinished(ctx context.Context, ids []store.RunID) (runs []*store.Run, err error) {
 	var unfinished []store.RunID
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		if runs, err = f.recordsLocked(op, ids); err != nil {

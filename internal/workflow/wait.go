@@ -24,7 +24,7 @@ const maxRacersInMemory = 32
 // Wait returns the record of a step that succeeded, or else an error. If the
 // wait is long or the attempt is interrupted, the handler is suspended until
 // the step has finished. If ctx has its own deadline, it stays in memory.
-func (f *Flow) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
+func (f *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
 	runs, _, err := f.waitFirst(ctx, id, []store.RunID{id})
 	if err == nil {
 		err = f.awaitRepeatedNeeds(ctx, runs[0].ID)
@@ -38,11 +38,11 @@ func (f *Flow) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
 
 // WaitAny returns the index of the step that finished first, and records it
 // under the given name.
-func (f *Flow) WaitAny(ctx context.Context, name string, ids []store.RunID) (winner int, err error) {
+func (f *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunID) (winner int, err error) {
 	if err := f.RequireLevel2(ctx, "WaitAny"); err != nil {
 		return -1, err
 	}
-	var race stepLookup
+	var race stepLookupResult
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		if race, err = f.claimLocked(op, name, sequential); race.record != nil {
 			winner, err = f.replayRaceLocked(op, race.record, ids)
@@ -74,7 +74,7 @@ func (f *Flow) WaitAny(ctx context.Context, name string, ids []store.RunID) (win
 	return winner, err
 }
 
-func (f *Flow) replayRaceLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {
+func (f *StepTracker) replayRaceLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {
 	var name string
 	if !marker.Step.Marker || json.Unmarshal(marker.More.Result, &name) != nil {
 		return -1, misfitf("step %q was not recorded by WaitAny", marker.Step.Name)
@@ -94,7 +94,7 @@ func (f *Flow) replayRaceLocked(ctx context.Context, marker *store.Run, ids []st
 	return winner, f.settleRaceLocked(ctx, runs, winner)
 }
 
-func (f *Flow) settleRaceLocked(ctx context.Context, runs []*store.Run, winner int) (err error) {
+func (f *StepTracker) settleRaceLocked(ctx context.Context, runs []*store.Run, winner int) (err error) {
 	if r := runs[winner]; r.State.Final() { // otherwise a retry is repeating it
 		_, err = f.observeLocked(ctx, r)
 	}
@@ -105,7 +105,7 @@ func (f *Flow) settleRaceLocked(ctx context.Context, runs []*store.Run, winner i
 // waitFirst blocks until one of the steps has finished, and returns all their
 // records and that step's index. If ctx is done first, the error is recorded for
 // replay under the name of step subject.
-func (f *Flow) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
+func (f *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
 	var missed *observedFailure
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		if err := f.activateLocked(op, ids); err != nil {
@@ -149,7 +149,7 @@ func (f *Flow) waitFirst(ctx context.Context, subject store.RunID, ids []store.R
 }
 
 // recordsLocked flushes any buffered steps and returns the current record for each ID.
-func (f *Flow) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.Run, error) {
+func (f *StepTracker) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.Run, error) {
 	if f.bufferedLocked() {
 		if err := f.flushLocked(ctx); err != nil {
 			return nil, err
@@ -171,7 +171,7 @@ func (f *Flow) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.R
 
 // firstLocked refreshes runs and returns the index of the step that finished first.
 // If none has finished, it flushes buffered changes and returns -1.
-func (f *Flow) firstLocked(ctx context.Context, ids []store.RunID, runs []*store.Run) (int, error) {
+func (f *StepTracker) firstLocked(ctx context.Context, ids []store.RunID, runs []*store.Run) (int, error) {
 	// The records are not a snapshot. Reading them again after one has finished
 	// reveals every step that finished before it.
 	for confirmed := len(runs) == 1; ; {
@@ -214,7 +214,7 @@ func earliest(runs []*store.Run) int {
 
 // block waits until a step finishes and updates its record, or until the
 // caller's own context is done. It does not return if the handler is suspended.
-func (f *Flow) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
+func (f *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
 	// Only the handler's goroutine can suspend the attempt, and nothing would
 	// resume it at the deadline of ctx.
 	var timeout time.Duration
@@ -251,7 +251,7 @@ func mayFinishSoon(r *store.Run) bool {
 }
 
 // suspend ends the attempt until one of the steps has finished.
-func (f *Flow) suspend(runs []*store.Run) {
+func (f *StepTracker) suspend(runs []*store.Run) {
 	ids := make([]store.RunID, len(runs))
 	for i, r := range runs {
 		ids[i] = r.ID
@@ -260,7 +260,7 @@ func (f *Flow) suspend(runs []*store.Run) {
 }
 
 // awaitAny waits for one of the steps to finish and updates its record.
-func (f *Flow) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Duration) error {
+func (f *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Duration) error {
 	await := func(ctx context.Context, i int) error {
 		r, err := f.log.Await(ctx, runs[i].ID, timeout)
 		if err == nil {
@@ -287,7 +287,7 @@ func (f *Flow) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Dur
 
 // giveUpLocked records a wait's failure, if any, and that the handler no longer
 // awaits the given steps.
-func (f *Flow) giveUpLocked(missed *observedFailure, runs []*store.Run) {
+func (f *StepTracker) giveUpLocked(missed *observedFailure, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
 		f.outcomes.observe(*missed)
@@ -297,7 +297,7 @@ func (f *Flow) giveUpLocked(missed *observedFailure, runs []*store.Run) {
 // abandonLocked records that the handler has stopped waiting for the given steps.
 // It returns the task steps among them, whose later failures must neither fail the
 // run nor be repeated by a retry.
-func (f *Flow) abandonLocked(runs []*store.Run) (tasks []stepRef) {
+func (f *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	for _, r := range runs {
 		if w := f.signals.byStep[r.ID]; w != nil {
 			f.signals.abandon(w)
@@ -310,7 +310,7 @@ func (f *Flow) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 
 // deliver marks a finished step as seen by the handler and returns the step's
 // error, if any.
-func (f *Flow) deliver(ctx context.Context, r *store.Run) (failed error) {
+func (f *StepTracker) deliver(ctx context.Context, r *store.Run) (failed error) {
 	if r.State == store.Succeeded && r.Step.Kind == store.StepTask {
 		return nil
 	}
@@ -322,7 +322,7 @@ func (f *Flow) deliver(ctx context.Context, r *store.Run) (failed error) {
 }
 
 // observeLocked records that the handler sees the outcome of a finished step.
-func (f *Flow) observeLocked(ctx context.Context, r *store.Run) (failed, err error) {
+func (f *StepTracker) observeLocked(ctx context.Context, r *store.Run) (failed, err error) {
 	delete(f.idleTimers, r.ID)
 	if w := f.signals.byStep[r.ID]; w != nil {
 		w.used = true
@@ -345,8 +345,8 @@ func (f *Flow) observeLocked(ctx context.Context, r *store.Run) (failed, err err
 
 // failedWithLocked returns an unsuccessful step and, if it was skipped, the steps
 // that caused that. A retry keeps or repeats them together.
-func (f *Flow) failedWithLocked(ctx context.Context, r *store.Run) (steps []stepRef, err error) {
-	var seen set[store.RunID]
+func (f *StepTracker) failedWithLocked(ctx context.Context, r *store.Run) (steps []stepRef, err error) {
+	var seen lazySet[store.RunID]
 	for queue := []*store.Run{r}; len(queue) > 0; queue = queue[1:] {
 		r := queue[0]
 		steps = append(steps, stepRef{r.ID, r.Step.Number})
@@ -373,6 +373,6 @@ func (f *Flow) failedWithLocked(ctx context.Context, r *store.Run) (steps []step
 // canceledByPeer reports whether one goroutine of the handler has canceled the
 // wait of another, as in an errgroup. That follows from some other outcome and
 // happens again on replay, so it is not recorded.
-func (f *Flow) canceledByPeer(ctx context.Context) bool {
+func (f *StepTracker) canceledByPeer(ctx context.Context) bool {
 	return errors.Is(ctx.Err(), context.Canceled) && !f.x.OnOwnGoroutine()
 }

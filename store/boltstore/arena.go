@@ -50,12 +50,12 @@ func (a *rowArena) end(row []byte) []byte {
 	return slices.Clip(row)
 }
 
-type encodable interface {
+type sizedMarshaler interface {
 	msgp.Marshaler
 	msgp.Sizer
 }
 
-func (a *rowArena) encode(key []byte, rec encodable) ([]byte, error) {
+func (a *rowArena) encode(key []byte, rec sizedMarshaler) ([]byte, error) {
 	row, err := rec.MarshalMsg(a.begin(rec.Msgsize()))
 	if err != nil {
 		return nil, fmt.Errorf("encode %T: %w", rec, err)

@@ -31,8 +31,8 @@ const (
 	maxBlockSpecs = 16
 )
 
-// A packedRun is an encoded run within a block, a row that holds many runs.
-type packedRun struct {
+// An encodedRun is an encoded run within a block, a row that holds many runs.
+type encodedRun struct {
 	id    []byte // aliases body
 	spec  []byte
 	body  []byte
@@ -46,7 +46,7 @@ type packedRun struct {
 }
 
 // size estimates the run's size in a block, excluding its spec.
-func (r *packedRun) size() int { return len(r.body) + 10 }
+func (r *encodedRun) size() int { return len(r.body) + 10 }
 
 // Bit fields of a brief's first byte.
 const (
@@ -110,7 +110,7 @@ type blockWriter struct {
 
 // pack returns a block body that is valid until the next call. If any run was read
 // from a block, that block's filter, old, is merged into the new one.
-func (w *blockWriter) pack(runs []packedRun, old *blockFilter) []byte {
+func (w *blockWriter) pack(runs []encodedRun, old *blockFilter) []byte {
 	w.specs, w.runs = w.specs[:0], w.runs[:0]
 	var m blockFilter
 	kept := false
@@ -157,7 +157,7 @@ func (w *blockWriter) spec(spec []byte) (number int, added bool) {
 
 // openBlock appends the runs of the block with the given key and row. They alias
 // row. Errors: [ErrCorrupt], [ErrNewer].
-func openBlock(runs []packedRun, path string, key, row []byte) ([]packedRun, error) {
+func openBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, error) {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
 		return runs, err
@@ -177,13 +177,13 @@ var errBlock = errors.New("malformed run block")
 
 // findInBlock returns the run with the given ID, aliasing row, or nil. Errors:
 // [ErrCorrupt], [ErrNewer].
-func findInBlock(path string, key, row, id []byte) (*packedRun, error) {
+func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
 		return nil, err
 	}
 	r, err := readBlock(body)
-	run := new(packedRun)
+	run := new(encodedRun)
 	for more := err == nil; more; {
 		if more, err = r.next(run); more && bytes.Equal(run.id, id) {
 			return run, nil
@@ -196,10 +196,10 @@ func findInBlock(path string, key, row, id []byte) (*packedRun, error) {
 }
 
 // unpack appends the runs in the body of a block.
-func unpack(runs []packedRun, body []byte) ([]packedRun, error) {
+func unpack(runs []encodedRun, body []byte) ([]encodedRun, error) {
 	r, err := readBlock(body)
 	for more := err == nil; more; {
-		var run packedRun
+		var run encodedRun
 		if more, err = r.next(&run); more {
 			runs = append(runs, run)
 		}
@@ -238,7 +238,7 @@ func readBlock(b []byte) (r blockReader, err error) {
 }
 
 // next reads one run. It returns false at the end of the block.
-func (r *blockReader) next(run *packedRun) (more bool, err error) {
+func (r *blockReader) next(run *encodedRun) (more bool, err error) {
 	if r.left == 0 {
 		if len(r.b) > 0 {
 			err = errBlock
@@ -261,7 +261,7 @@ func (r *blockReader) next(run *packedRun) (more bool, err error) {
 		return false, errBlock
 	}
 
-	*run = packedRun{spec: r.specs[spec], number: int(spec), body: r.b[:size:size], brief: brief}
+	*run = encodedRun{spec: r.specs[spec], number: int(spec), body: r.b[:size:size], brief: brief}
 	if run.id = bodyID(run.body); run.id == nil {
 		return false, errBlock
 	}
@@ -286,7 +286,7 @@ type runReader struct {
 }
 
 // read decodes a run without aliasing p. Errors: [ErrCorrupt].
-func (d *runReader) read(path string, p *packedRun) (*store.Run, error) {
+func (d *runReader) read(path string, p *encodedRun) (*store.Run, error) {
 	r := new(store.Run)
 	if err := d.readInto(r, path, p); err != nil {
 		return nil, err
@@ -295,7 +295,7 @@ func (d *runReader) read(path string, p *packedRun) (*store.Run, error) {
 }
 
 // readInto is like read, but decodes into the empty record r.
-func (d *runReader) readInto(r *store.Run, path string, p *packedRun) error {
+func (d *runReader) readInto(r *store.Run, path string, p *encodedRun) error {
 	spec, err := p.shared, error(nil)
 	if spec == nil {
 		spec, err = d.decodeSpec(p.spec)
@@ -317,7 +317,7 @@ func (d *runReader) readInto(r *store.Run, path string, p *packedRun) error {
 
 // shareSpecs decodes each spec of a block once. A corrupt spec is left nil, and
 // read reports the error.
-func (d *runReader) shareSpecs(runs []packedRun) {
+func (d *runReader) shareSpecs(runs []encodedRun) {
 	clear(d.block)
 	for i := range runs {
 		r := &runs[i]

@@ -76,7 +76,7 @@ func bloomHas(filter []byte, hash uint64) bool {
 }
 
 // add adds a newly encoded run, except for its spec.
-func (m *blockFilter) add(p *packedRun) {
+func (m *blockFilter) add(p *encodedRun) {
 	m.states |= p.brief.Phases()
 	if p.brief.State.Final() {
 		m.longest = max(m.longest, store.BinOf(p.brief.When))

@@ -56,7 +56,7 @@ func cutIndexEntry(index []byte) (key, filter, rest []byte, ok bool) {
 }
 
 // seekIndexed moves a cursor to the next block that its filter index admits.
-func (w *runScan) seekIndexed(p *blockCursor) {
+func (w *runScanner) seekIndexed(p *blockCursor) {
 	for len(p.index) > 0 {
 		key, filter, rest, ok := cutIndexEntry(p.index)
 		if !ok {

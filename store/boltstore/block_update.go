@@ -37,7 +37,7 @@ func floor(c *bbolt.Cursor, key []byte) (k, row []byte) {
 
 // findRun returns a run, valid for the transaction, or nil. Before reporting it
 // absent, it verifies the blocks on both sides; see checkNeighbors.
-func findRun(b *bbolt.Bucket, path string, id []byte) (*packedRun, error) {
+func findRun(b *bbolt.Bucket, path string, id []byte) (*encodedRun, error) {
 	c := b.Cursor()
 	k, row := floor(c, id)
 
@@ -59,8 +59,8 @@ func findRun(b *bbolt.Bucket, path string, id []byte) (*packedRun, error) {
 }
 
 // searchRun returns a run's index or insertion point.
-func searchRun(runs []packedRun, id []byte) (int, bool) {
-	return slices.BinarySearchFunc(runs, id, func(r packedRun, id []byte) int { return bytes.Compare(r.id, id) })
+func searchRun(runs []encodedRun, id []byte) (int, bool) {
+	return slices.BinarySearchFunc(runs, id, func(r encodedRun, id []byte) int { return bytes.Compare(r.id, id) })
 }
 
 // A runChange writes or deletes a run in one bucket.
@@ -74,9 +74,9 @@ type runChange struct {
 type blockUpdater struct {
 	rows    *rowArena
 	specs   map[*store.Spec][]byte
-	old     []packedRun
+	old     []encodedRun
 	filter  blockFilter // filter of the block in old
-	merged  []packedRun
+	merged  []encodedRun
 	scratch []byte // backs the bodies in merged
 	blocks  blockWriter
 }
@@ -183,7 +183,7 @@ func (p *blockUpdater) encode(r *store.Run) error {
 	p.scratch = scratch
 
 	body := scratch[at:len(scratch):len(scratch)]
-	packed := packedRun{id: bodyID(body), spec: spec, body: body, brief: r.Brief(), run: r}
+	packed := encodedRun{id: bodyID(body), spec: spec, body: body, brief: r.Brief(), run: r}
 	if packed.brief.Failed {
 		packed.cause = r.Cause()
 	}

@@ -14,9 +14,9 @@ import (
 // It scans run summaries and decodes a record only if the query requires it. Counts
 // of whole hours are cached.
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
-	w := newRunScan(q)
+	w := newRunScanner(q)
 	w.tallies = &s.tallies
-	w.count = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[groupKey]*store.Counted)}
+	w.count = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[runCountGroupKey]*store.Counted)}
 
 	for !w.done {
 		if err := cmp.Or(ctx.Err(), s.view(w.chunk)); err != nil {
@@ -41,12 +41,12 @@ type runCounter struct {
 	exclude []store.Unflushed
 	tally   store.Tally
 
-	groups map[groupKey]*store.Counted // caches lookups in tally, whose string keys are slow
+	groups map[runCountGroupKey]*store.Counted // caches lookups in tally, whose string keys are slow
 }
 
-// groupKey identifies runs that are counted in the same group, provided that they
+// runCountGroupKey identifies runs that are counted in the same group, provided that they
 // have not failed.
-type groupKey struct {
+type runCountGroupKey struct {
 	spec  *store.Spec
 	state store.RunState
 	time  int64
@@ -67,13 +67,13 @@ func (c *runCounter) skips(id []byte) bool {
 }
 
 // add counts a candidate run, or returns false if it must be decoded.
-func (c *runCounter) add(r *packedRun) bool {
+func (c *runCounter) add(r *encodedRun) bool {
 	spec := r.shared
 	if spec == nil || c.q.Records() || r.brief.EverFailed || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {
 		return false
 	}
 
-	key := groupKey{spec, r.brief.Phase(c.q.Wall, c.q.Elapsed), c.by.Time(keyTime(r.id))}
+	key := runCountGroupKey{spec, r.brief.Phase(c.q.Wall, c.q.Elapsed), c.by.Time(keyTime(r.id))}
 	counted := c.groups[key]
 	if counted == nil {
 		counted = c.tally.Of(c.by.Of(store.Group{

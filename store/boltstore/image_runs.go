@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runBatch is reusable memory for the decoded runs of consecutive blocks.
-type runBatch struct {
+// A runDecodeBuffer is reusable memory for the decoded runs of consecutive blocks.
+type runDecodeBuffer struct {
 	runs   []store.Run
 	inputs []byte // backs the runs' inputs
 }
@@ -20,7 +20,7 @@ var errScanStopped = errors.New("scan stopped")
 // large backlog, so it runs one batch ahead of the caller and reuses its memory.
 func scanRunsOf(s *Store, index uint64) func(func(*store.Run) error) error {
 	return func(yield func(*store.Run) error) error {
-		batches, stop := make(chan *runBatch), make(chan struct{})
+		batches, stop := make(chan *runDecodeBuffer), make(chan struct{})
 		var decoder sync.WaitGroup
 		var decodeErr error
 		decoder.Go(func() {
@@ -43,10 +43,10 @@ func scanRunsOf(s *Store, index uint64) func(func(*store.Run) error) error {
 
 // decodeRuns sends the live runs to the unbuffered channel out, one batch per
 // transaction, until stop is closed. A batch is valid until the next is received.
-func decodeRuns(s *Store, index uint64, out chan<- *runBatch, stop <-chan struct{}) error {
+func decodeRuns(s *Store, index uint64, out chan<- *runDecodeBuffer, stop <-chan struct{}) error {
 	var reader runReader
-	var block []packedRun
-	current, previous := new(runBatch), new(runBatch)
+	var block []encodedRun
+	current, previous := new(runDecodeBuffer), new(runDecodeBuffer)
 	blocks := rowsOf(s, index, runsBucket, func(key, row []byte) (_ struct{}, err error) {
 		if block, err = openBlock(block[:0], runsBucket, key, row); err == nil {
 			err = current.add(&reader, block)
@@ -70,7 +70,7 @@ func decodeRuns(s *Store, index uint64, out chan<- *runBatch, stop <-chan struct
 }
 
 // add decodes a block into the batch.
-func (b *runBatch) add(reader *runReader, block []packedRun) error {
+func (b *runDecodeBuffer) add(reader *runReader, block []encodedRun) error {
 	reader.shareSpecs(block)
 	for i := range block {
 		// The decoder copies an input into the spare capacity of Run.Input.

@@ -62,7 +62,7 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 
 // unpackLegacyBlock returns the runs of a block in the first release's layout. They
 // alias body.
-func unpackLegacyBlock(body []byte) ([]packedRun, error) {
+func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 	r := legacyReader{rest: body}
 	var specs [][]byte
 	for n := r.uvarint(); n > 0; n-- {
@@ -73,14 +73,14 @@ func unpackLegacyBlock(body []byte) ([]packedRun, error) {
 		specs = append(specs, r.take(uint64(len(r.rest)-len(rest))))
 	}
 
-	var runs []packedRun
+	var runs []encodedRun
 	for n := r.uvarint(); n > 0; n-- {
 		spec, run := r.uvarint(), r.bytes()
 		id := bodyID(run)
 		if id == nil || spec >= uint64(len(specs)) {
 			return nil, errBlock
 		}
-		runs = append(runs, packedRun{id: id, spec: specs[spec], body: run})
+		runs = append(runs, encodedRun{id: id, spec: specs[spec], body: run})
 	}
 	if r.truncated || len(r.rest) > 0 {
 		return nil, errBlock

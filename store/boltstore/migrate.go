@@ -46,7 +46,7 @@ type migration struct {
 	db        *bbolt.DB // the new file
 	chunks    sync.Pool
 	runs      runReader
-	block     []packedRun
+	block     []encodedRun
 	tasks     map[store.RunID]string // cache of taskOf
 }
 
@@ -309,7 +309,7 @@ func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 
 func reencode[T any, P interface {
 	recordPointer[T]
-	encodable
+	sizedMarshaler
 }](body []byte, convert func(P)) ([]byte, error) {
 	rec := P(new(T))
 	if _, err := rec.UnmarshalMsg(body); err != nil {

@@ -5,16 +5,16 @@ import "unsafe"
 // readAheadBytes is the size and alignment of the ranges that are prefetched.
 const readAheadBytes = 512 << 10
 
-// A readAhead prefetches the file around rows that are read in sequence, in either
+// A filePrefetcher prefetches the file around rows that are read in sequence, in either
 // direction. bbolt disables the kernel's read-ahead, so a backlog that is not in
 // the page cache would otherwise be read one page at a time.
-type readAhead struct {
+type filePrefetcher struct {
 	start uintptr // of the range that holds the last row
 	rows  int     // consecutive rows in that range
 }
 
 // visit notes that a row of the mapped file is about to be read.
-func (a *readAhead) visit(row []byte) {
+func (a *filePrefetcher) visit(row []byte) {
 	if start := uintptr(unsafe.Pointer(unsafe.SliceData(row))) &^ (readAheadBytes - 1); start != a.start {
 		a.start, a.rows = start, 0
 	}

@@ -36,7 +36,7 @@ func (w *flushWriter) retainSteps(key store.SegmentKey, keep *store.Keep) error 
 	slices.SortFunc(times, bytes.Compare)
 
 	var d runReader
-	var runs []packedRun
+	var runs []encodedRun
 	for _, at := range slices.CompactFunc(times, bytes.Equal) {
 		c := b.Cursor()
 		var row []byte

@@ -20,7 +20,7 @@ import (
 // It checks the filter of every block that it passes, and reads only possible matches.
 func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
-		w := newRunScan(q)
+		w := newRunScanner(q)
 		for !w.done {
 			if err := cmp.Or(ctx.Err(), s.view(w.chunk)); err != nil {
 				yield(nil, err)
@@ -35,11 +35,11 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 	}
 }
 
-// A runScan visits the runs that may match a query by descending ID, merging
+// A runScanner visits the runs that may match a query by descending ID, merging
 // cursors over the live bucket and the history buckets. It uses several short
 // transactions, because an open one prevents page reuse. Within each, a run is in
 // exactly one bucket.
-type runScan struct {
+type runScanner struct {
 	q      *store.Query
 	filter *filterQuery
 	read   runReader
@@ -79,7 +79,7 @@ const (
 // scanBlocks limits the blocks visited in one transaction.
 var scanBlocks = 1 << 13 // lowered by tests
 
-func newRunScan(q *store.Query) *runScan {
+func newRunScanner(q *store.Query) *runScanner {
 	low, high := runKeyAt(q.From), lastRunKey
 	if q.To != 0 {
 		high = runKeyAt(q.To)
@@ -87,7 +87,7 @@ func newRunScan(q *store.Query) *runScan {
 	if !q.Before.IsZero() && bytes.Compare(q.Before[:], high[:]) < 0 {
 		high = q.Before
 	}
-	return &runScan{
+	return &runScanner{
 		q: q, filter: newFilterQuery(q), low: low[:], before: high[:], limit: initialChunkRuns,
 		done: bytes.Compare(low[:], high[:]) >= 0,
 	}
@@ -97,11 +97,11 @@ func newRunScan(q *store.Query) *runScan {
 type blockCursor struct {
 	path     string
 	c        *bbolt.Cursor
-	key, row []byte      // the next block, or nil
-	runs     []packedRun // candidates from the open block, consumed from the end
-	bound    []byte      // exclusive upper bound of unopened blocks
-	index    []byte      // remaining filter index, or nil
-	ahead    readAhead
+	key, row []byte       // the next block, or nil
+	runs     []encodedRun // candidates from the open block, consumed from the end
+	bound    []byte       // exclusive upper bound of unopened blocks
+	index    []byte       // remaining filter index, or nil
+	ahead    filePrefetcher
 }
 
 // next returns the next run's ID and true or, between blocks, an exclusive upper
@@ -122,7 +122,7 @@ func (p *blockCursor) above(o *blockCursor) bool {
 }
 
 // chunk collects one transaction's results in w.found.
-func (w *runScan) chunk(tx *bbolt.Tx) error {
+func (w *runScanner) chunk(tx *bbolt.Tx) error {
 	w.found, w.cursors, w.bytes, w.blocks, w.indexReads, w.live, w.from = w.found[:0], w.cursors[:0], 0, 0, 0, nil, w.before
 	if w.q.Wants(^store.Final) {
 		w.live = w.addCursor(tx.Bucket([]byte(runsBucket)), runsBucket, w.before)
@@ -168,7 +168,7 @@ func (w *runScan) chunk(tx *bbolt.Tx) error {
 
 // hourBefore returns the latest hour up to upTo that has finished runs or, when
 // counting, live runs.
-func (w *runScan) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool) {
+func (w *runScanner) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool) {
 	if w.q.Wants(store.Final) {
 		hour, left = nextPeriod(tx.Bucket([]byte(historyBucket)), upTo, true)
 	}
@@ -199,7 +199,7 @@ func (w *runScan) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool)
 
 // finishedBefore reports whether all runs in a history bucket finished before the
 // query's FinishedSince, so that the bucket can be skipped.
-func (w *runScan) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentBucketCursor) bool {
+func (w *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentBucketCursor) bool {
 	const tolerance = int64(time.Hour) // allows for skew between the two clocks
 
 	if w.q.FinishedSince == 0 {
@@ -216,13 +216,13 @@ func (w *runScan) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentBucketCurs
 
 // full reports whether the read transaction has reached its limits and the scan
 // should resume at p in a new one. It is false until the scan has advanced.
-func (w *runScan) full(p *blockCursor) bool {
+func (w *runScanner) full(p *blockCursor) bool {
 	enough := len(w.found) >= w.limit || w.bytes >= chunkBytes || w.blocks >= scanBlocks
 	return enough && bytes.Compare(p.position(), w.from) < 0
 }
 
 // bound returns the exclusive upper bound on the run IDs left to scan in the given hour.
-func (w *runScan) bound(hour uint32) []byte {
+func (w *runScanner) bound(hour uint32) []byte {
 	end := runKeyAt(int64(hour+1) * msPerHour)
 	if bytes.Compare(end[:], w.before) > 0 {
 		return w.before
@@ -239,7 +239,7 @@ func (p *blockCursor) endsBefore(hour uint32) bool {
 }
 
 // pause saves the position of the highest cursor, p, for the next transaction.
-func (w *runScan) pause(p *blockCursor) {
+func (w *runScanner) pause(p *blockCursor) {
 	w.dense = len(w.found) >= w.limit
 	w.before, w.started, w.limit = p.position(), true, min(2*w.limit, maxChunkRuns)
 }
@@ -256,7 +256,7 @@ func (p *blockCursor) position() []byte {
 
 // addCursor includes a bucket in the scan. At the start of a scan it also verifies
 // the block just above the range, in case a corrupt key has moved a block there.
-func (w *runScan) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
+func (w *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
 	p := &blockCursor{path: path, c: b.Cursor(), bound: bound}
 	if p.key, p.row = p.c.Seek(w.before); p.key == nil {
 		p.key, p.row = p.c.Last()
@@ -275,7 +275,7 @@ func (w *runScan) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCu
 // addHistoryCursor adds a history bucket, using its filter index if the query is
 // selective. With dense matches, rereading the index in each transaction would cost
 // more than it saves.
-func (w *runScan) addHistoryCursor(tx *bbolt.Tx, part *segmentBucketCursor, bound []byte) {
+func (w *runScanner) addHistoryCursor(tx *bbolt.Tx, part *segmentBucketCursor, bound []byte) {
 	if w.filter.selective() && !w.dense {
 		if index := readFilterIndex(tx, part); index != nil {
 			p := &blockCursor{path: part.path, c: part.b.Cursor(), bound: bound, index: index}
@@ -309,7 +309,7 @@ func (p *blockCursor) below(key []byte) {
 }
 
 // highest returns the cursor that may have the newest remaining run, or nil.
-func (w *runScan) highest() (best *blockCursor) {
+func (w *runScanner) highest() (best *blockCursor) {
 	w.cursors = slices.DeleteFunc(w.cursors, func(p *blockCursor) bool { return p.key == nil && len(p.runs) == 0 })
 	for _, p := range w.cursors {
 		if best == nil || p.above(best) {
@@ -320,7 +320,7 @@ func (w *runScan) highest() (best *blockCursor) {
 }
 
 // step consumes a cursor's next run, or opens its next block.
-func (w *runScan) step(p *blockCursor) {
+func (w *runScanner) step(p *blockCursor) {
 	n := len(p.runs) - 1
 	if n < 0 {
 		w.open(p)
@@ -341,7 +341,7 @@ func (w *runScan) step(p *blockCursor) {
 }
 
 // open advances a cursor by one block, and unpacks it if its filter passes.
-func (w *runScan) open(p *blockCursor) {
+func (w *runScanner) open(p *blockCursor) {
 	w.blocks++
 	key, row := p.key, p.row
 	p.ahead.visit(row)
@@ -373,7 +373,7 @@ func (w *runScan) open(p *blockCursor) {
 }
 
 // mayMatch reports whether a run may match the query, without decoding the whole record.
-func (w *runScan) mayMatch(r *packedRun) bool {
+func (w *runScanner) mayMatch(r *encodedRun) bool {
 	if bytes.Compare(r.id, w.before) >= 0 || bytes.Compare(r.id, w.low) < 0 || !w.q.OfBrief(r.brief) {
 		return false
 	}

@@ -36,9 +36,9 @@ func (s *Store) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 type runFinder struct {
 	tx     *bbolt.Tx
 	live   *bbolt.Cursor
-	block  []packedRun // the last block of live runs read
+	block  []encodedRun // the last block of live runs read
 	reader runReader
-	ahead  readAhead
+	ahead  filePrefetcher
 }
 
 // find returns a live run, or else its latest history row, or nil.

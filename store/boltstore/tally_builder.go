@@ -62,7 +62,7 @@ func (all *runCountsBuilder) dropOversized() {
 }
 
 // add counts a finished run. It calls read only if it needs the full record.
-func (all *runCountsBuilder) add(r *packedRun, read func() (*store.Run, error)) error {
+func (all *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error)) error {
 	if r.shared == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := read()
 		if err != nil {
@@ -109,7 +109,7 @@ func (all *runCountsBuilder) add(r *packedRun, read func() (*store.Run, error)) 
 // countBucket counts a history bucket and returns the number of blocks read.
 func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *runCountsBuilder, blocks int, err error) {
 	all = newTallyBuilder()
-	var block []packedRun
+	var block []encodedRun
 	c := b.Cursor()
 	for k, row := c.First(); k != nil; k, row = c.Next() {
 		blocks++

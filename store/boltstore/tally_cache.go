@@ -166,7 +166,7 @@ func (t *runCountsCache) applyCommit(w *flushWriter) {
 		counted := p.builder()
 		for _, c := range added {
 			// The callback cannot fail.
-			_ = counted.add(&packedRun{id: c.id[:], shared: c.run.Spec, brief: c.run.Brief()}, func() (*store.Run, error) { return c.run, nil })
+			_ = counted.add(&encodedRun{id: c.id[:], shared: c.run.Spec, brief: c.run.Brief()}, func() (*store.Run, error) { return c.run, nil })
 		}
 		t.putLocked(path, counted.part(now.sum))
 	}
@@ -175,7 +175,7 @@ func (t *runCountsCache) applyCommit(w *flushWriter) {
 // countHour counts an hour's runs from cached totals, and reports whether that was
 // possible. It reads live and finished runs in one transaction, since runs move
 // between the two.
-func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor) (counted bool) {
+func (w *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor) (counted bool) {
 	c := w.count
 	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.Records() {
 		return false
@@ -223,7 +223,7 @@ func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCur
 
 // hourTallies returns an hour's run counts, and the stored versions of the
 // unflushed runs, which the caller must subtract. ok is false on errors or too many groups.
-func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
+func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := w.tally(tx, p, by)
 		if err != nil || t == nil {
@@ -255,7 +255,7 @@ func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketC
 }
 
 // storedRun returns the run with the given ID from a history bucket, or nil.
-func (w *runScan) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.Run, error) {
+func (w *runScanner) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.Run, error) {
 	packed, err := findRun(p.b, p.path, id[:])
 	if err != nil || packed == nil {
 		return nil, err
@@ -264,7 +264,7 @@ func (w *runScan) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.Run
 }
 
 // tally returns a history bucket's run counts, or nil if there are too many groups.
-func (w *runScan) tally(tx *bbolt.Tx, p *segmentBucketCursor, by store.Field) (store.Tally, error) {
+func (w *runScanner) tally(tx *bbolt.Tx, p *segmentBucketCursor, by store.Field) (store.Tally, error) {
 	body, err := lookup(tx.Bucket([]byte(sumsBucket)), sumsBucket, []byte(p.path))
 	if err != nil || len(body) != sumSize {
 		return nil, err

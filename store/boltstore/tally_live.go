@@ -88,7 +88,7 @@ func (t *runCountsCache) putLive(hour uint32, tally *liveRunCounts) {
 }
 
 // liveTally returns the counts of an hour's unfinished runs, computing them if not cached.
-func (w *runScan) liveTally(tx *bbolt.Tx, hour uint32) (*liveRunCounts, error) {
+func (w *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*liveRunCounts, error) {
 	if t := w.tallies.getLive(tx.ID(), hour, w.q); t != nil {
 		return t, nil
 	}
@@ -99,7 +99,7 @@ func (w *runScan) liveTally(tx *bbolt.Tx, hour uint32) (*liveRunCounts, error) {
 	}
 
 	begin, end := runKeyAt(int64(hour)*msPerHour), runKeyAt(int64(hour+1)*msPerHour)
-	var block []packedRun
+	var block []encodedRun
 	specs := make(map[*store.Spec]*liveSpecCounters)
 	c := tx.Bucket([]byte(runsBucket)).Cursor()
 	k, row := floor(c, begin[:])
@@ -140,7 +140,7 @@ type liveSpecCounters struct {
 	counts [2][briefStates + 1][len(baseGroupings)]*liveRunCounter
 }
 
-func (t *liveRunCounts) add(w *runScan, r *packedRun, specs map[*store.Spec]*liveSpecCounters) error {
+func (t *liveRunCounts) add(w *runScanner, r *encodedRun, specs map[*store.Spec]*liveSpecCounters) error {
 	if r.shared == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := w.read.read(runsBucket, r)
 		if err != nil {
@@ -168,7 +168,7 @@ func (t *liveRunCounts) add(w *runScan, r *packedRun, specs map[*store.Spec]*liv
 }
 
 // counts returns the counters that include the run, one for each of baseGroupings.
-func (t *liveRunCounts) counts(r *packedRun, spec *store.Spec, cause store.Cause, failedAttempts int64) (counts [len(baseGroupings)]*liveRunCounter) {
+func (t *liveRunCounts) counts(r *encodedRun, spec *store.Spec, cause store.Cause, failedAttempts int64) (counts [len(baseGroupings)]*liveRunCounter) {
 	for i, by := range baseGroupings {
 		g := liveRunGroupKey{clock: r.brief.Clock, failedAttempts: failedAttempts, Group: by.Of(store.Group{
 			Time: keyTime(r.id), Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: r.brief.State, Cause: cause,
@@ -181,7 +181,7 @@ func (t *liveRunCounts) counts(r *packedRun, spec *store.Spec, cause store.Cause
 	return counts
 }
 
-func (t *liveRunCounts) addTo(n *liveRunCounter, r *packedRun) {
+func (t *liveRunCounts) addTo(n *liveRunCounter, r *encodedRun) {
 	now := t.elapsed
 	if r.brief.Clock == store.Wall {
 		now = t.wall

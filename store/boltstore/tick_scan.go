@@ -31,14 +31,14 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 			bounds[1] = next[:]
 		}
 		if !newestFirst {
-			l := &tickScan{s: s, low: bounds[0], high: bounds[1], period: dayOf(from), last: math.MaxUint32, to: to}
+			l := &tickScanner{s: s, low: bounds[0], high: bounds[1], period: dayOf(from), last: math.MaxUint32, to: to}
 			l.each(yield)
 			return
 		}
 
 		// Rows are keyed by their last tick, so spans that extend past to come first.
 		var beyond []tickScanResult
-		l := &tickScan{s: s, low: end[:], high: bounds[1], period: dayOf(to), last: math.MaxUint32, to: to}
+		l := &tickScanner{s: s, low: end[:], high: bounds[1], period: dayOf(to), last: math.MaxUint32, to: to}
 		l.each(func(t *store.Tick, err error) bool {
 			beyond = append(beyond, tickScanResult{t, err})
 			return true
@@ -48,13 +48,13 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 				return
 			}
 		}
-		l = &tickScan{s: s, reverse: true, low: bounds[0], high: end[:], period: dayOf(to), last: dayOf(from), to: to}
+		l = &tickScanner{s: s, reverse: true, low: bounds[0], high: end[:], period: dayOf(to), last: dayOf(from), to: to}
 		l.each(yield)
 	}
 }
 
-// A tickScan reads ledger rows in order of period and key.
-type tickScan struct {
+// A tickScanner reads ledger rows in order of period and key.
+type tickScanner struct {
 	s         *Store
 	reverse   bool
 	low, high []byte // half-open key range; a nil high is unbounded
@@ -73,7 +73,7 @@ type tickScanResult struct {
 	err  error
 }
 
-func (l *tickScan) each(yield func(*store.Tick, error) bool) {
+func (l *tickScanner) each(yield func(*store.Tick, error) bool) {
 	for !l.done {
 		l.found = l.found[:0]
 		if err := l.s.view(l.chunk); err != nil {
@@ -90,7 +90,7 @@ func (l *tickScan) each(yield func(*store.Tick, error) bool) {
 }
 
 // chunk reads until the chunk is full or the scan is done.
-func (l *tickScan) chunk(tx *bbolt.Tx) error {
+func (l *tickScanner) chunk(tx *bbolt.Tx) error {
 	group := tx.Bucket([]byte(ticksBucket))
 	for !l.done {
 		period, ok := nextPeriod(group, l.period, l.reverse)
@@ -121,7 +121,7 @@ func (l *tickScan) chunk(tx *bbolt.Tx) error {
 }
 
 // read reads rows of a period until the chunk is full.
-func (l *tickScan) read(parts []*segmentBucketCursor) (full bool) {
+func (l *tickScanner) read(parts []*segmentBucketCursor) (full bool) {
 	low, high := l.rest()
 	bytesRead := 0
 	merge(parts, low, high, l.reverse, func(p *segmentBucketCursor) bool {
@@ -142,7 +142,7 @@ func (l *tickScan) read(parts []*segmentBucketCursor) (full bool) {
 
 // begin starts reading a day's buckets, checking the rows next to the key range for
 // corruption.
-func (l *tickScan) begin(parts []*segmentBucketCursor) {
+func (l *tickScanner) begin(parts []*segmentBucketCursor) {
 	l.begun = true
 	for _, p := range parts {
 		if err := checkNeighbors(p.b, p.path, l.low, l.high); err != nil {
@@ -152,7 +152,7 @@ func (l *tickScan) begin(parts []*segmentBucketCursor) {
 }
 
 // end verifies the row at each cursor, which a corrupt key may have moved past the range.
-func (l *tickScan) end(parts []*segmentBucketCursor) {
+func (l *tickScanner) end(parts []*segmentBucketCursor) {
 	for _, p := range parts {
 		if p.k == nil {
 			continue
@@ -164,7 +164,7 @@ func (l *tickScan) end(parts []*segmentBucketCursor) {
 }
 
 // rest returns the period's unread key range.
-func (l *tickScan) rest() (low, high []byte) {
+func (l *tickScanner) rest() (low, high []byte) {
 	switch {
 	case l.at == nil:
 		return l.low, l.high

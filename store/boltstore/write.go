@@ -160,7 +160,7 @@ func (w *flushWriter) live(f *store.Flush) error {
 // putAll stores records in the order of their keys and deletes those that are nil.
 func putAll[K comparable, R any, P interface {
 	*R
-	encodable
+	sizedMarshaler
 }](w *flushWriter, path string, fill float64, recs map[K]P, key func(K) []byte) error {
 	if len(recs) == 0 {
 		return nil
@@ -184,7 +184,7 @@ func putAll[K comparable, R any, P interface {
 // A rowChange writes a row, or deletes it if rec is nil.
 type rowChange struct {
 	key []byte
-	rec encodable
+	rec sizedMarshaler
 }
 
 // putSorted applies the changes to t in key order. It is separate from the generic

@@ -61,8 +61,8 @@ type database struct {
 	segments  map[store.SegmentKey]*store.Segment
 	arrivals  map[uint64]*store.Arrivals
 
-	history segmentSet[store.RunID, *store.Run]
-	ticks   segmentSet[tickKey, *store.Tick]
+	history historySegmentSet[store.RunID, *store.Run]
+	ticks   historySegmentSet[tickKey, *store.Tick]
 
 	journal      []store.PackedEvents
 	journalBytes int64
@@ -82,8 +82,8 @@ func newDatabase() *database {
 		tasks:     make(map[string]struct{}),
 		segments:  make(map[store.SegmentKey]*store.Segment),
 		arrivals:  make(map[uint64]*store.Arrivals),
-		history:   newSegmentSet[store.RunID, *store.Run](store.RunID.Compare),
-		ticks:     newSegmentSet[tickKey, *store.Tick](tickKey.compare),
+		history:   newHistorySegmentSet[store.RunID, *store.Run](store.RunID.Compare),
+		ticks:     newHistorySegmentSet[tickKey, *store.Tick](tickKey.compare),
 	}
 }
 

@@ -28,28 +28,28 @@ func (k tickKey) compare(other tickKey) int {
 	return cmp.Or(cmp.Compare(k.schedule, other.schedule), cmp.Compare(k.to, other.to), cmp.Compare(k.backfill, other.backfill))
 }
 
-// A segmentSet holds the segments of one kind. A period is an hour of runs or a day
+// A historySegmentSet holds the segments of one kind. A period is an hour of runs or a day
 // of ticks. If several of its parts have the same key, the newest wins.
-type segmentSet[K comparable, V any] struct {
+type historySegmentSet[K comparable, V any] struct {
 	compare  func(a, b K) int
-	segments map[store.SegmentKey]*segment[K, V]
+	segments map[store.SegmentKey]*historySegment[K, V]
 	rows     int
 }
 
-// segment holds rows by key. keys is sorted lazily.
-type segment[K comparable, V any] struct {
+// historySegment holds rows by key. keys is sorted lazily.
+type historySegment[K comparable, V any] struct {
 	rows map[K]V
 	keys []K
 }
 
-func newSegmentSet[K comparable, V any](compare func(a, b K) int) segmentSet[K, V] {
-	return segmentSet[K, V]{compare: compare, segments: make(map[store.SegmentKey]*segment[K, V])}
+func newHistorySegmentSet[K comparable, V any](compare func(a, b K) int) historySegmentSet[K, V] {
+	return historySegmentSet[K, V]{compare: compare, segments: make(map[store.SegmentKey]*historySegment[K, V])}
 }
 
-func (g *segmentSet[K, V]) put(at store.SegmentKey, key K, row V) {
+func (g *historySegmentSet[K, V]) put(at store.SegmentKey, key K, row V) {
 	seg := g.segments[at]
 	if seg == nil {
-		seg = &segment[K, V]{rows: make(map[K]V)}
+		seg = &historySegment[K, V]{rows: make(map[K]V)}
 		g.segments[at] = seg
 	}
 	if _, ok := seg.rows[key]; !ok {
@@ -59,7 +59,7 @@ func (g *segmentSet[K, V]) put(at store.SegmentKey, key K, row V) {
 	seg.rows[key] = row
 }
 
-func (g *segmentSet[K, V]) remove(at store.SegmentKey, key K) {
+func (g *historySegmentSet[K, V]) remove(at store.SegmentKey, key K) {
 	seg := g.segments[at]
 	if seg == nil {
 		return
@@ -71,7 +71,7 @@ func (g *segmentSet[K, V]) remove(at store.SegmentKey, key K) {
 	}
 }
 
-func (g *segmentSet[K, V]) drop(at store.SegmentKey) {
+func (g *historySegmentSet[K, V]) drop(at store.SegmentKey) {
 	if seg := g.segments[at]; seg != nil {
 		g.rows -= len(seg.rows)
 		delete(g.segments, at)
@@ -79,7 +79,7 @@ func (g *segmentSet[K, V]) drop(at store.SegmentKey) {
 }
 
 // order returns the segment's sorted keys. It requires the write lock.
-func (g *segmentSet[K, V]) order(seg *segment[K, V]) []K {
+func (g *historySegmentSet[K, V]) order(seg *historySegment[K, V]) []K {
 	if seg.keys == nil {
 		seg.keys = slices.SortedFunc(maps.Keys(seg.rows), g.compare)
 	}
@@ -87,7 +87,7 @@ func (g *segmentSet[K, V]) order(seg *segment[K, V]) []K {
 }
 
 // trim drops the oldest rows until at most limit are left.
-func (g *segmentSet[K, V]) trim(limit int) {
+func (g *historySegmentSet[K, V]) trim(limit int) {
 	if g.rows <= limit {
 		return
 	}
@@ -111,14 +111,14 @@ func (g *segmentSet[K, V]) trim(limit int) {
 }
 
 // keys returns the segments' keys, oldest first.
-func (g *segmentSet[K, V]) keys() []store.SegmentKey {
+func (g *historySegmentSet[K, V]) keys() []store.SegmentKey {
 	return slices.SortedFunc(maps.Keys(g.segments), func(a, b store.SegmentKey) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
 	})
 }
 
 // periods returns the periods that have segments, oldest first.
-func (g *segmentSet[K, V]) periods() []uint32 {
+func (g *historySegmentSet[K, V]) periods() []uint32 {
 	var all []uint32
 	for _, at := range g.keys() {
 		if n := len(all); n == 0 || all[n-1] != at.Time {
@@ -129,7 +129,7 @@ func (g *segmentSet[K, V]) periods() []uint32 {
 }
 
 // newest returns the row of a key in a period and its segment.
-func (g *segmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
+func (g *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
 	for k, seg := range g.segments { // order does not matter: the highest part wins
 		if k.Kind != kind || k.Time != period || ok && k.Part < at.Part {
 			continue
@@ -142,7 +142,7 @@ func (g *segmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) 
 }
 
 // between returns a period's rows in [low, high), in order. It requires the write lock.
-func (g *segmentSet[K, V]) between(period uint32, low, high K) []V {
+func (g *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 	newest := make(map[K]V)
 	var keys []K
 	for _, at := range g.keys() { // later parts overwrite
@@ -173,7 +173,7 @@ func (g *segmentSet[K, V]) between(period uint32, low, high K) []V {
 }
 
 // all yields every row with its segment, in no order.
-func (g *segmentSet[K, V]) all() iter.Seq2[store.SegmentKey, V] {
+func (g *historySegmentSet[K, V]) all() iter.Seq2[store.SegmentKey, V] {
 	return func(yield func(store.SegmentKey, V) bool) {
 		for at, seg := range g.segments {
 			for _, row := range seg.rows {

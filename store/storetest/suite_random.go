@@ -17,8 +17,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runModel generates random run changes and tracks a backend's expected contents.
-type runModel struct {
+// A runReferenceModel generates random run changes and tracks a backend's expected contents.
+type runReferenceModel struct {
 	rng         *rand.Rand
 	ids         []store.RunID
 	live, final map[store.RunID]*store.Run
@@ -26,9 +26,9 @@ type runModel struct {
 
 const modelHours = 4
 
-// newRunModel spreads n run IDs evenly over modelHours.
-func newRunModel(seed uint64, n int) *runModel {
-	c := &runModel{
+// newRunReferenceModel spreads n run IDs evenly over modelHours.
+func newRunReferenceModel(seed uint64, n int) *runReferenceModel {
+	c := &runReferenceModel{
 		rng:  rand.New(rand.NewPCG(seed, 7)),
 		live: make(map[store.RunID]*store.Run), final: make(map[store.RunID]*store.Run),
 	}
@@ -39,7 +39,7 @@ func newRunModel(seed uint64, n int) *runModel {
 }
 
 // spec returns one of few specs, or one that no other run has.
-func (c *runModel) spec() *store.Spec {
+func (c *runReferenceModel) spec() *store.Spec {
 	spec := *someSpec
 	switch c.rng.IntN(10) {
 	case 0:
@@ -52,7 +52,7 @@ func (c *runModel) spec() *store.Spec {
 	return &spec
 }
 
-func (c *runModel) more() *store.RunMore {
+func (c *runReferenceModel) more() *store.RunMore {
 	m := new(store.RunMore)
 	if c.rng.IntN(5) == 0 {
 		m.Schedule = pickOf(c.rng, "nightly", "hourly", "rare")
@@ -72,7 +72,7 @@ func (c *runModel) more() *store.RunMore {
 
 func pickOf[T any](rng *rand.Rand, list ...T) T { return list[rng.IntN(len(list))] }
 
-func (c *runModel) query() *store.Query {
+func (c *runReferenceModel) query() *store.Query {
 	q := &store.Query{Wall: c.rng.Int64N(3_000), Elapsed: c.rng.Int64N(3_000)}
 	some := func(n int, then func()) {
 		if c.rng.IntN(n) == 0 {
@@ -103,7 +103,7 @@ func (c *runModel) query() *store.Query {
 }
 
 // input returns a small input, or occasionally one larger than a block.
-func (c *runModel) input() []byte {
+func (c *runReferenceModel) input() []byte {
 	size := 1 + c.rng.IntN(120)
 	switch c.rng.IntN(40) {
 	case 0:
@@ -115,7 +115,7 @@ func (c *runModel) input() []byte {
 }
 
 // change adds a random insert, update, finish, revival or delete of a run to f.
-func (c *runModel) change(f *store.Flush, id store.RunID) {
+func (c *runReferenceModel) change(f *store.Flush, id store.RunID) {
 	r := liveRun(id, "")
 	r.Spec, r.Input, r.More = c.spec(), c.input(), c.more()
 	r.Due, r.Clock = c.rng.Int64N(3_000), pickOf(c.rng, store.Wall, store.Elapsed)
@@ -148,8 +148,8 @@ func (c *runModel) change(f *store.Flush, id store.RunID) {
 }
 
 func testRandomChanges(t *testing.T, p Place) {
-	c := newRunModel(1, 1500)
-	var fl flushSequence
+	c := newRunReferenceModel(1, 1500)
+	var fl flushGenerator
 	b := p.Open(t, Bounds{})
 	for round := range thorough.Rounds(t, 20, 40) {
 		f := fl.next()
@@ -186,7 +186,7 @@ func testRandomChanges(t *testing.T, p Place) {
 }
 
 // check compares the backend with the model.
-func (c *runModel) check(t *testing.T, b Backend) {
+func (c *runReferenceModel) check(t *testing.T, b Backend) {
 	if got := b.Stats(); got.LiveRuns != int64(len(c.live)) || got.FinalRuns != int64(len(c.final)) {
 		t.Fatalf("Stats() = %+v, want %d live and %d final runs", got, len(c.live), len(c.final))
 	}
@@ -222,7 +222,7 @@ func (c *runModel) check(t *testing.T, b Backend) {
 }
 
 // checkCount compares Count with a brute-force count.
-func (c *runModel) checkCount(t *testing.T, b Backend, q *store.Query) {
+func (c *runReferenceModel) checkCount(t *testing.T, b Backend, q *store.Query) {
 	by := store.Field(c.rng.IntN(1 << 7))
 	if c.rng.IntN(2) == 0 {
 		by &= store.ByMinute | store.ByState // the grouping of time series
@@ -247,7 +247,7 @@ func (c *runModel) checkCount(t *testing.T, b Backend, q *store.Query) {
 }
 
 // checkList compares Runs with a brute-force listing.
-func (c *runModel) checkList(t *testing.T, b Backend, q *store.Query) {
+func (c *runReferenceModel) checkList(t *testing.T, b Backend, q *store.Query) {
 	var want []string
 	for _, id := range slices.Backward(c.ids) {
 		for _, r := range []*store.Run{c.live[id], c.final[id]} {

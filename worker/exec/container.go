@@ -78,7 +78,7 @@ func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 		return Exit{}, err
 	}
 
-	e := newEngineClient(c.container.Socket)
+	e := newDockerClient(c.container.Socket)
 	if err := e.negotiateVersion(ctx); err != nil {
 		return Exit{}, err
 	}
@@ -119,7 +119,7 @@ func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 var errStoppedExternally = errors.New("container was stopped externally")
 
 // execute starts a container and waits for its exit and remaining output.
-func (c *containerRunner) execute(ctx context.Context, e *engineClient, name, stdin string, out, errs io.Writer) (code int, end terminationCause, err error) {
+func (c *containerRunner) execute(ctx context.Context, e *dockerClient, name, stdin string, out, errs io.Writer) (code int, end terminationCause, err error) {
 	streams, err := e.attach(ctx, name, c.Stdin)
 	if err != nil {
 		return 0, end, err
@@ -158,7 +158,7 @@ const (
 
 // clearContainers removes containers left by this run's earlier attempts and by
 // crashed schedulers on this machine.
-func clearContainers(ctx context.Context, e *engineClient) error {
+func clearContainers(ctx context.Context, e *dockerClient) error {
 	x := scheduler.Current(ctx)
 	var containers []struct {
 		ID     string
@@ -184,7 +184,7 @@ func clearContainers(ctx context.Context, e *engineClient) error {
 }
 
 // remove force-removes a container and waits until it is gone.
-func remove(ctx context.Context, e *engineClient, name string) error {
+func remove(ctx context.Context, e *dockerClient, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	for {
@@ -200,7 +200,7 @@ func remove(ctx context.Context, e *engineClient, name string) error {
 }
 
 // create creates the container, pulling the image if necessary.
-func (c *containerRunner) create(ctx context.Context, e *engineClient, name string, spec map[string]any) error {
+func (c *containerRunner) create(ctx context.Context, e *dockerClient, name string, spec map[string]any) error {
 	path := "/containers/create?name=" + name
 	err := e.call(ctx, http.MethodPost, path, spec, nil)
 	if !hasStatus(err, http.StatusNotFound) {
@@ -240,7 +240,7 @@ func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secr
 }
 
 // await waits for the container to exit, stopping it when ctx is done.
-func (c *containerRunner) await(ctx context.Context, e *engineClient, name string) (code int, end terminationCause, err error) {
+func (c *containerRunner) await(ctx context.Context, e *dockerClient, name string) (code int, end terminationCause, err error) {
 	code, err = e.wait(ctx, name)
 	if err != nil && ctx.Err() != nil {
 		code, end.stopped, err = c.terminate(ctx, e, name)
@@ -260,7 +260,7 @@ func (c *containerRunner) await(ctx context.Context, e *engineClient, name strin
 
 // terminate sends the image's stop signal, then SIGKILL once the grace period
 // elapses or the lease is lost. stopped is false if the container had already exited.
-func (c *containerRunner) terminate(ctx context.Context, e *engineClient, name string) (code int, stopped bool, err error) {
+func (c *containerRunner) terminate(ctx context.Context, e *dockerClient, name string) (code int, stopped bool, err error) {
 	grace, lost := stopGrace(ctx, c.Grace), worker.Current(ctx).Lost()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace+callTimeout)
 	defer cancel()

@@ -30,7 +30,7 @@ func signalNumber(signal string) int {
 // discardsSignal reports whether a container's main process has no handler for a
 // terminating signal. Linux discards such a signal for PID 1, so the program would
 // keep working through its grace period. It returns false if in doubt or after timeout.
-func discardsSignal(ctx context.Context, e *engineClient, name, signal string, timeout time.Duration) bool {
+func discardsSignal(ctx context.Context, e *dockerClient, name, signal string, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	number := signalNumber(signal)
@@ -72,7 +72,7 @@ type signalState struct {
 }
 
 // readSignalState samples a container's main process.
-func readSignalState(ctx context.Context, e *engineClient, info *containerInfo) (p signalState, ok bool) {
+func readSignalState(ctx context.Context, e *dockerClient, info *containerInfo) (p signalState, ok bool) {
 	var fields []string
 	if e.podman { // its top endpoint would need ps in the image
 		fields = signalFieldsFromProc(info)
@@ -84,7 +84,7 @@ func readSignalState(ctx context.Context, e *engineClient, info *containerInfo) 
 }
 
 // signalFieldsFromTop has Docker run ps on its host. It returns nil on failure.
-func signalFieldsFromTop(ctx context.Context, e *engineClient, info *containerInfo) []string {
+func signalFieldsFromTop(ctx context.Context, e *dockerClient, info *containerInfo) []string {
 	var top struct{ Processes [][]string }
 	args := url.QueryEscape("-e -o pid,state,caught:16,ignored:16,blocked:16,wchan:64")
 	if e.do(ctx, http.MethodGet, "/containers/"+info.ID+"/top?ps_args="+args, nil, &top) != nil {

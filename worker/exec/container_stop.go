@@ -14,14 +14,14 @@ import (
 // stopReportTimeout limits the wait for an engine to report why a container exited.
 const stopReportTimeout = 5 * time.Second
 
-// A stopWatcher detects that the engine stopped a container. The exit code does not
+// A containerStopWatcher detects that the engine stopped a container. The exit code does not
 // show this, because many programs exit with 0 on SIGTERM.
 //
 // Docker emits an event for each signal. Its events are followed live, since it
 // loses them when it shuts down. Podman's events omit stops, but recent versions
 // record them in the container's state.
-type stopWatcher struct {
-	engine *engineClient
+type containerStopWatcher struct {
+	engine *dockerClient
 	name   string
 	cancel context.CancelFunc
 
@@ -30,9 +30,9 @@ type stopWatcher struct {
 }
 
 // watchStops starts watching a container. The caller must close the watcher.
-func watchStops(ctx context.Context, e *engineClient, name, image string) *stopWatcher {
+func watchStops(ctx context.Context, e *dockerClient, name, image string) *containerStopWatcher {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	w := &stopWatcher{engine: e, name: name, cancel: cancel, done: make(chan struct{})}
+	w := &containerStopWatcher{engine: e, name: name, cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(w.done)
 		if e.podman {
@@ -48,7 +48,7 @@ func watchStops(ctx context.Context, e *engineClient, name, image string) *stopW
 
 // follow reads the container's past and future events until it exits or is sent
 // stopSignal. It returns true if the connection failed first.
-func (w *stopWatcher) follow(ctx context.Context, stopSignal int) (retry bool) {
+func (w *containerStopWatcher) follow(ctx context.Context, stopSignal int) (retry bool) {
 	filter := url.QueryEscape(`{"container":["` + w.name + `"],"event":["kill","die"]}`)
 	resp, err := w.engine.send(ctx, http.MethodGet, w.engine.version+"/events?since=1&filters="+filter, nil)
 	if err != nil {
@@ -72,7 +72,7 @@ func (w *stopWatcher) follow(ctx context.Context, stopSignal int) (retry bool) {
 
 // stopped reports whether the container, which has exited, was stopped. It is false
 // if the engine does not respond, so that finished work is not repeated.
-func (w *stopWatcher) stopped(ctx context.Context) bool {
+func (w *containerStopWatcher) stopped(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopReportTimeout)
 	defer cancel()
 	if w.engine.podman {
@@ -88,7 +88,7 @@ func (w *stopWatcher) stopped(ctx context.Context) bool {
 	}
 }
 
-func (w *stopWatcher) close() {
+func (w *containerStopWatcher) close() {
 	w.cancel()
 	<-w.done
 }

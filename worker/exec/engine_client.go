@@ -19,8 +19,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// An engineClient calls the Docker Engine API (Docker or Podman) on a Unix socket.
-type engineClient struct {
+// A dockerClient calls the Docker Engine API (Docker or Podman) on a Unix socket.
+type dockerClient struct {
 	socket  string
 	version string // API path prefix, set by negotiateVersion
 	podman  bool   // set by negotiateVersion
@@ -30,8 +30,8 @@ type engineClient struct {
 // callTimeout limits engine calls. It is long because some copy a whole image.
 const callTimeout = 2 * time.Minute
 
-func newEngineClient(socket string) *engineClient {
-	e := &engineClient{socket: socket}
+func newDockerClient(socket string) *dockerClient {
+	e := &dockerClient{socket: socket}
 	e.client.Transport = &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return e.dial(ctx) },
@@ -39,13 +39,13 @@ func newEngineClient(socket string) *engineClient {
 	return e
 }
 
-func (e *engineClient) dial(ctx context.Context) (net.Conn, error) {
+func (e *dockerClient) dial(ctx context.Context) (net.Conn, error) {
 	var d net.Dialer
 	return d.DialContext(ctx, "unix", e.socket)
 }
 
 // negotiateVersion fetches the API version to use in later requests.
-func (e *engineClient) negotiateVersion(ctx context.Context) error {
+func (e *dockerClient) negotiateVersion(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	resp, err := e.send(ctx, http.MethodGet, "/_ping", nil)
@@ -85,7 +85,7 @@ func hasStatus(err error, status int) bool {
 }
 
 // send sends a request. The caller closes the response body.
-func (e *engineClient) send(ctx context.Context, method, path string, body any) (*http.Response, error) {
+func (e *dockerClient) send(ctx context.Context, method, path string, body any) (*http.Response, error) {
 	var content io.Reader
 	if body != nil {
 		data, err := json.Marshal(body)
@@ -113,15 +113,15 @@ func (e *engineClient) send(ctx context.Context, method, path string, body any) 
 	return nil, newEngineError(resp)
 }
 
-// call is like [engineClient.do], but times out after callTimeout.
-func (e *engineClient) call(ctx context.Context, method, path string, body, into any) error {
+// call is like [dockerClient.do], but times out after callTimeout.
+func (e *dockerClient) call(ctx context.Context, method, path string, body, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return e.do(ctx, method, path, body, into)
 }
 
 // do sends an API request and decodes the JSON response if into is non-nil.
-func (e *engineClient) do(ctx context.Context, method, path string, body, into any) error {
+func (e *dockerClient) do(ctx context.Context, method, path string, body, into any) error {
 	resp, err := e.send(ctx, method, e.version+path, body)
 	if err != nil {
 		return err
@@ -141,10 +141,10 @@ func (e *engineClient) do(ctx context.Context, method, path string, body, into a
 const maxEngineOutage = time.Minute
 
 // wait blocks until the container exits or ctx is done, and returns the exit code.
-func (e *engineClient) wait(ctx context.Context, name string) (int, error) {
+func (e *dockerClient) wait(ctx context.Context, name string) (int, error) {
 	for until := time.Now().Add(maxEngineOutage); ; {
 		sent := time.Now()
-		var resp waitResponse
+		var resp containerWaitResponse
 		err := e.do(ctx, http.MethodPost, "/containers/"+name+"/wait", nil, &resp)
 		if err == nil {
 			return resp.exitCode()
@@ -161,14 +161,14 @@ func (e *engineClient) wait(ctx context.Context, name string) (int, error) {
 	}
 }
 
-// A waitResponse is the result of a wait request. Engines send status 200 before
+// A containerWaitResponse is the result of a wait request. Engines send status 200 before
 // they start waiting, so failures arrive here, possibly with a StatusCode of 0.
-type waitResponse struct {
+type containerWaitResponse struct {
 	StatusCode *int
 	Error      struct{ Message string }
 }
 
-func (r waitResponse) exitCode() (int, error) {
+func (r containerWaitResponse) exitCode() (int, error) {
 	if r.Error.Message != "" || r.StatusCode == nil {
 		return 0, fmt.Errorf("container engine: wait: %s", cmp.Or(r.Error.Message, "response has no exit code"))
 	}
@@ -184,13 +184,13 @@ type containerInfo struct {
 	}
 }
 
-func (e *engineClient) inspect(ctx context.Context, name string) (info containerInfo, err error) {
+func (e *dockerClient) inspect(ctx context.Context, name string) (info containerInfo, err error) {
 	err = e.call(ctx, http.MethodGet, "/containers/"+name+"/json", nil, &info)
 	return info, err
 }
 
 // kill signals a container. It returns false only if the container was not running.
-func (e *engineClient) kill(ctx context.Context, name, signal string) (signaled bool, err error) {
+func (e *dockerClient) kill(ctx context.Context, name, signal string) (signaled bool, err error) {
 	err = e.do(ctx, http.MethodPost, "/containers/"+name+"/kill?signal="+url.QueryEscape(signal), nil, nil)
 	if hasStatus(err, http.StatusConflict) {
 		return false, nil
@@ -199,14 +199,14 @@ func (e *engineClient) kill(ctx context.Context, name, signal string) (signaled 
 }
 
 // stopSignal returns an image's STOPSIGNAL, or SIGTERM if it is unset or unreadable.
-func (e *engineClient) stopSignal(ctx context.Context, image string) string {
+func (e *dockerClient) stopSignal(ctx context.Context, image string) string {
 	var resp struct{ Config struct{ StopSignal string } }
 	_ = e.do(ctx, http.MethodGet, "/images/"+image+"/json", nil, &resp) // must not prevent the stop
 	return cmp.Or(resp.Config.StopSignal, "SIGTERM")
 }
 
 // pull pulls an image. Failures arrive in the streamed response body.
-func (e *engineClient) pull(ctx context.Context, image string) error {
+func (e *dockerClient) pull(ctx context.Context, image string) error {
 	if name := image[strings.LastIndexByte(image, '/')+1:]; !strings.ContainsAny(name, ":@") {
 		image += ":latest" // otherwise Docker pulls every tag
 	}
@@ -235,7 +235,7 @@ func (e *engineClient) pull(ctx context.Context, image string) error {
 
 // attach opens the streams of a container before it starts. It dials its own
 // connection, which is upgraded to a raw stream.
-func (e *engineClient) attach(ctx context.Context, id string, stdin bool) (*attachConn, error) {
+func (e *dockerClient) attach(ctx context.Context, id string, stdin bool) (*containerAttachConn, error) {
 	conn, err := e.dial(ctx)
 	if err != nil {
 		return nil, err
@@ -269,17 +269,17 @@ func (e *engineClient) attach(ctx context.Context, id string, stdin bool) (*atta
 		_ = conn.Close() // may already be closed
 		return nil, err
 	}
-	return &attachConn{conn, from}, conn.SetDeadline(time.Time{})
+	return &containerAttachConn{conn, from}, conn.SetDeadline(time.Time{})
 }
 
-// An attachConn carries a container's standard streams.
-type attachConn struct {
+// A containerAttachConn carries a container's standard streams.
+type containerAttachConn struct {
 	net.Conn
 	reader *bufio.Reader
 }
 
 // writeStdin writes text to the container's standard input and closes it.
-func (a *attachConn) writeStdin(text string) {
+func (a *containerAttachConn) writeStdin(text string) {
 	_, _ = io.WriteString(a, text) // a program need not read its input
 	if half, ok := a.Conn.(interface{ CloseWrite() error }); ok {
 		_ = half.CloseWrite()
@@ -288,7 +288,7 @@ func (a *attachConn) writeStdin(text string) {
 
 // copyTo demultiplexes the container's output until EOF. Each frame starts with a
 // stream ID and a length.
-func (a *attachConn) copyTo(out, errs io.Writer) error {
+func (a *containerAttachConn) copyTo(out, errs io.Writer) error {
 	var head [8]byte
 	for {
 		if _, err := io.ReadFull(a.reader, head[:]); err != nil {

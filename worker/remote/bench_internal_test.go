@@ -91,7 +91,7 @@ func BenchmarkAssign(b *testing.B) {
 	n, out := 0, 0
 	b.ReportAllocs()
 	for b.Loop() {
-		grants := make([]dispatch.Grant, batch)
+		grants := make([]dispatch.LeaseGrant, batch)
 		for i := range grants {
 			n++
 			id := store.NewRunID(time.Unix(0, int64(n)), [10]byte{9: byte(n), 8: byte(n >> 8), 7: byte(n >> 16)})

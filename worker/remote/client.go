@@ -72,7 +72,7 @@ func (c *Client) ownsHandler(ctx context.Context) bool {
 	if x == nil {
 		return false
 	}
-	h, remote := x.Host().(handlerHost)
+	h, remote := x.Host().(handlerClient)
 	return remote && h.Client == c
 }
 

@@ -45,11 +45,11 @@ func (s *fragmentingStream) sendGrace() time.Duration {
 	return transferTime(flowWindow + 2*maxPayload)
 }
 
-// A reassembler joins the fragments of one stream.
-type reassembler struct{ data []byte }
+// A messageReassembler joins the fragments of one stream.
+type messageReassembler struct{ data []byte }
 
 // add returns the message that f completes, or nil if more fragments follow.
-func (r *reassembler) add(f *pb.Fragment) (*pb.FromLeader, error) {
+func (r *messageReassembler) add(f *pb.Fragment) (*pb.FromLeader, error) {
 	if len(r.data)+len(f.Data) > maxResponseSize {
 		return nil, fmt.Errorf("%w: fragmented message exceeds %d bytes", session.ErrProtocol, maxResponseSize)
 	}

@@ -14,7 +14,7 @@ import (
 func fromWorker(m *pb.FromWorker) session.Frame {
 	switch f := m.Frame.(type) {
 	case *pb.FromWorker_Attach:
-		a := &session.Attach{Session: f.Attach.Session, Term: f.Attach.Term}
+		a := &session.AttachRequest{Session: f.Attach.Session, Term: f.Attach.Term}
 		credit := toCredit(f.Attach.Credit)
 		a.Capacity, a.Reserved = credit.Capacity, credit.Reserved
 		for _, h := range f.Attach.Held {
@@ -34,20 +34,20 @@ func fromWorker(m *pb.FromWorker) session.Frame {
 		}
 		return p
 	case *pb.FromWorker_Retire:
-		return new(session.Retire)
+		return new(session.DrainRequest)
 	}
 	return nil
 }
 
 // toCredit converts c, clamping values that could overflow the dispatcher's counters.
-func toCredit(c *pb.Credit) *session.Credit {
+func toCredit(c *pb.Credit) *session.CapacityUpdate {
 	const limit = 1 << 20
-	return &session.Credit{Capacity: int(min(c.GetAny(), limit)), Reserved: int(min(c.GetCritical(), limit)), Slots: int(min(c.GetSlots(), limit))}
+	return &session.CapacityUpdate{Capacity: int(min(c.GetAny(), limit)), Reserved: int(min(c.GetCritical(), limit)), Slots: int(min(c.GetSlots(), limit))}
 }
 
 func toLeader(f session.Frame) *pb.FromWorker {
 	switch f := f.(type) {
-	case *session.Attach:
+	case *session.AttachRequest:
 		a := &pb.Attach{
 			Session: f.Session, Term: f.Term, Records: true, Fragments: true,
 			Credit: &pb.Credit{Any: uint32(f.Capacity), Critical: uint32(f.Reserved)},
@@ -56,7 +56,7 @@ func toLeader(f session.Frame) *pb.FromWorker {
 			a.Held = append(a.Held, &pb.Lease{Run: h.Run[:], Fence: h.Fence})
 		}
 		return &pb.FromWorker{Frame: &pb.FromWorker_Attach{Attach: a}}
-	case *session.Credit:
+	case *session.CapacityUpdate:
 		return &pb.FromWorker{Frame: &pb.FromWorker_Credit{Credit: &pb.Credit{
 			Any: uint32(f.Capacity), Critical: uint32(f.Reserved), Slots: uint32(f.Slots),
 		}}}
@@ -66,7 +66,7 @@ func toLeader(f session.Frame) *pb.FromWorker {
 			p.Said = append(p.Said, &pb.Said{Fence: s.Fence, Progress: s.Progress, Note: s.Note})
 		}
 		return &pb.FromWorker{Frame: &pb.FromWorker_Ping{Ping: p}}
-	case *session.Retire:
+	case *session.DrainRequest:
 		return &pb.FromWorker{Frame: &pb.FromWorker_Retire{Retire: new(pb.Retire)}}
 	}
 	return new(pb.FromWorker)
@@ -76,25 +76,25 @@ func toLeader(f session.Frame) *pb.FromWorker {
 
 func toWorker(f session.Frame, records bool) *pb.FromLeader {
 	switch f := f.(type) {
-	case *session.Attached:
+	case *session.AttachResponse:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Attached{Attached: &pb.Attached{Term: f.Term, Ended: endedOf(f.Ended)}}}
-	case *session.Refused:
+	case *session.RejectionFrame:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Refused{Refused: &pb.Refused{Why: pb.Refused_Why(f.Reason)}}}
-	case *session.Assign:
+	case *session.AssignmentFrame:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Assign{Assign: assign(f, records)}}
-	case *session.Cancel:
+	case *session.LeaseRevocation:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Cancel{Cancel: &pb.Cancel{Ended: endedOf(f.Ended)}}}
 	case *session.Pong:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Pong{Pong: &pb.Pong{
 			Sent: f.Sent, SentWall: f.SentWall, Got: f.Got, GotWall: f.GotWall, At: f.At,
 		}}}
-	case *session.Retired:
+	case *session.DrainResponse:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Retired{Retired: new(pb.Retired)}}
 	}
 	return new(pb.FromLeader)
 }
 
-func endedOf(list []session.EndedLease) []*pb.Ended {
+func endedOf(list []session.RevokedLease) []*pb.Ended {
 	all := make([]*pb.Ended, len(list))
 	for i := range list {
 		e := &list[i]
@@ -105,7 +105,7 @@ func endedOf(list []session.EndedLease) []*pb.Ended {
 
 // assign encodes runs in the format the worker requested. Go workers receive full
 // records, so handlers see the same data as on a node.
-func assign(f *session.Assign, records bool) *pb.Assign {
+func assign(f *session.AssignmentFrame, records bool) *pb.Assign {
 	if records {
 		all, err := f.Encode()
 		if err != nil {
@@ -120,7 +120,7 @@ func assign(f *session.Assign, records bool) *pb.Assign {
 	return a
 }
 
-func assignment(g session.Grant) *pb.Assignment {
+func assignment(g session.LeaseGrant) *pb.Assignment {
 	r := g.Run
 	timeout, _ := r.Timeout()
 	a := &pb.Assignment{
@@ -144,8 +144,8 @@ func assignment(g session.Grant) *pb.Assignment {
 
 // A frameDecoder decodes the leader's messages for a Go worker.
 type frameDecoder struct {
-	runs      session.AssignDecoder
-	fragments reassembler
+	runs      session.AssignmentDecoder
+	fragments messageReassembler
 }
 
 func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
@@ -157,26 +157,26 @@ func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
 		}
 		return r.fromLeader(whole)
 	case *pb.FromLeader_Attached:
-		return &session.Attached{Term: f.Attached.Term, Ended: toEnded(f.Attached.Ended)}, nil
+		return &session.AttachResponse{Term: f.Attached.Term, Ended: toEnded(f.Attached.Ended)}, nil
 	case *pb.FromLeader_Refused:
-		return &session.Refused{Reason: session.Refusal(f.Refused.Why)}, nil
+		return &session.RejectionFrame{Reason: session.RejectionReason(f.Refused.Why)}, nil
 	case *pb.FromLeader_Assign:
 		return r.runs.Decode(f.Assign.Records)
 	case *pb.FromLeader_Cancel:
-		return &session.Cancel{Ended: toEnded(f.Cancel.Ended)}, nil
+		return &session.LeaseRevocation{Ended: toEnded(f.Cancel.Ended)}, nil
 	case *pb.FromLeader_Pong:
 		p := f.Pong
 		return &session.Pong{Sent: p.Sent, SentWall: p.SentWall, Got: p.Got, GotWall: p.GotWall, At: p.At}, nil
 	case *pb.FromLeader_Retired:
-		return new(session.Retired), nil
+		return new(session.DrainResponse), nil
 	}
 	return nil, nil
 }
 
-func toEnded(list []*pb.Ended) []session.EndedLease {
-	all := make([]session.EndedLease, len(list))
+func toEnded(list []*pb.Ended) []session.RevokedLease {
+	all := make([]session.RevokedLease, len(list))
 	for i, e := range list {
-		all[i] = session.EndedLease{Run: runID(e.Run), Fence: e.Fence, Reason: session.Cause(e.Why)}
+		all[i] = session.RevokedLease{Run: runID(e.Run), Fence: e.Fence, Reason: session.RevocationReason(e.Why)}
 	}
 	return all
 }

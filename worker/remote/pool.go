@@ -21,7 +21,7 @@ import (
 // poolConfig configures the pool as on a node, but with writes sent over RPC.
 func (w *Worker) poolConfig(maxPayload int) worker.Config {
 	set := w.opts
-	set.Host, set.MaxPayload = handlerHost{w.client, w, maxPayload}, maxPayload
+	set.Host, set.MaxPayload = handlerClient{w.client, w, maxPayload}, maxPayload
 
 	cfg := set.Pool(w.tel)
 	cfg.Report, cfg.Checkpoint, cfg.Yield, cfg.Log = w.report, w.checkpoint, w.yield, w.logs
@@ -65,17 +65,17 @@ func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 type leaderConn struct {
 	streamConn[pb.FromLeader, pb.FromWorker]
 	failOver func()
-	loop     *stall.Loop
+	loop     *stall.RetryLoopMonitor
 }
 
 func (c *leaderConn) Receive() (session.Frame, error) {
 	f, err := c.streamConn.Receive()
-	switch refused, _ := f.(*session.Refused); {
+	switch refused, _ := f.(*session.RejectionFrame); {
 	case err != nil && !errors.Is(err, io.EOF), refused != nil && refused.Reason == session.RefusedNotLeading:
 		c.failOver()
 	}
 	err = errorOf(err)
-	if _, handshake := f.(*session.Attached); !handshake { // reconnecting alone is not progress
+	if _, handshake := f.(*session.AttachResponse); !handshake { // reconnecting alone is not progress
 		c.loop.Record(err)
 	}
 	return f, err

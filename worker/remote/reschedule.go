@@ -38,7 +38,7 @@ func (c *Client) Reschedule(ctx context.Context, id scheduler.RunID, opts ...sch
 // runUpdatesServer implements the RunUpdates service.
 type runUpdatesServer struct {
 	pb.UnimplementedRunUpdatesServer
-	*service
+	*sharedServerState
 }
 
 func (r runUpdatesServer) Reschedule(ctx context.Context, q *pb.RescheduleRequest) (*pb.RescheduleResponse, error) {

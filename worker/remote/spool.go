@@ -12,12 +12,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A reportSpool persists reports until a node acknowledges them. Each file holds
+// A durableReportQueue persists reports until a node acknowledges them. Each file holds
 // one encoded Complete command.
 //
 // Resending is harmless, because only the current lease holder's report is applied.
 // So the spool needs no file locks and tolerates failed deletions.
-type reportSpool struct {
+type durableReportQueue struct {
 	dir     string // "" disables the spool
 	log     *slog.Logger
 	files   []string
@@ -32,7 +32,7 @@ const spoolPattern = "*.reports"
 //
 // After a session change it rewrites them all: a report is accepted only from the
 // session that holds the lease, and some may have been saved under the old one.
-func (s *reportSpool) save(session uint64, reports []store.Report) {
+func (s *durableReportQueue) save(session uint64, reports []store.Report) {
 	if session != s.session {
 		s.n, s.session = 0, session
 	}
@@ -68,7 +68,7 @@ func decodeReports(data []byte) (*store.Complete, error) {
 }
 
 // write creates a spool file atomically.
-func (s *reportSpool) write(data []byte) (name string, err error) {
+func (s *durableReportQueue) write(data []byte) (name string, err error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return "", err
 	}
@@ -99,7 +99,7 @@ func (s *reportSpool) write(data []byte) (name string, err error) {
 
 // clear removes the files of an acknowledged batch. Newer reports form the next
 // batch and are saved again if it is delayed.
-func (s *reportSpool) clear() {
+func (s *durableReportQueue) clear() {
 	for _, file := range s.files {
 		_ = os.Remove(file)
 	}
@@ -108,7 +108,7 @@ func (s *reportSpool) clear() {
 
 // recovered yields the report batches that earlier processes left on disk. Calling
 // clear deletes the batch last yielded.
-func (s *reportSpool) recovered() iter.Seq[*store.Complete] {
+func (s *durableReportQueue) recovered() iter.Seq[*store.Complete] {
 	return func(yield func(*store.Complete) bool) {
 		if s.dir == "" {
 			return

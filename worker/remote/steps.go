@@ -17,28 +17,28 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A handlerHost gives handlers access to the scheduler and their runs' steps.
-type handlerHost struct {
+// A handlerClient gives handlers access to the scheduler and their runs' steps.
+type handlerClient struct {
 	*Client
 	w          *Worker
 	maxPayload int
 }
 
-func (h handlerHost) MaxPayload() int { return h.maxPayload }
+func (h handlerClient) MaxPayload() int { return h.maxPayload }
 
-func (h handlerHost) StepLog(x *worker.Execution) workflow.StepLog {
-	return stepLog{h.w, x.ID(), x.Fence()}
+func (h handlerClient) StepLog(x *worker.Execution) workflow.StepLog {
+	return workflowStepClient{h.w, x.ID(), x.Fence()}
 }
 
-// A stepLog implements [workflow.StepLog] over RPC.
-type stepLog struct {
+// A workflowStepClient implements [workflow.StepLog] over RPC.
+type workflowStepClient struct {
 	w     *Worker
 	run   store.RunID
 	fence uint64
 }
 
 // call sends an idempotent Steps request, failing over between nodes.
-func (l stepLog) call(ctx context.Context, limit time.Duration, req *pb.StepsRequest) (*pb.StepsResponse, error) {
+func (l workflowStepClient) call(ctx context.Context, limit time.Duration, req *pb.StepsRequest) (*pb.StepsResponse, error) {
 	req.Session, req.Run, req.Fence = l.w.session.Load(), l.run[:], l.fence
 	res := new(pb.StepsResponse)
 	_, err := l.w.client.nodes.invokeWithRetry(ctx, limit, pb.Workers_Steps_FullMethodName, req, res)
@@ -49,9 +49,9 @@ func (l stepLog) call(ctx context.Context, limit time.Duration, req *pb.StepsReq
 }
 
 // CatchUp is a no-op, because nodes serve these requests with linearizable reads.
-func (l stepLog) CatchUp(context.Context) error { return nil }
+func (l workflowStepClient) CatchUp(context.Context) error { return nil }
 
-func (l stepLog) Level(ctx context.Context) (uint16, error) {
+func (l workflowStepClient) Level(ctx context.Context) (uint16, error) {
 	session := l.w.session.Load()
 	if l.w.upgradedIn.Load() == session {
 		return store.FormatLevel, nil
@@ -66,7 +66,7 @@ func (l stepLog) Level(ctx context.Context) (uint16, error) {
 	return uint16(res.Level), err
 }
 
-func (l stepLog) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
+func (l workflowStepClient) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
 	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Get{Get: id[:]}})
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func stepOf(res *pb.StepsResponse) (*store.Run, error) {
 	return r, nil
 }
 
-func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
+func (l workflowStepClient) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
 	data, err := store.EncodeCommand(store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, fmt.Errorf("remote: steps: %w", err)
@@ -95,7 +95,7 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 // errAwaitTimeout is the cancellation cause when Await exceeds its limit.
 var errAwaitTimeout = errors.New("remote: timed out waiting for step")
 
-func (l stepLog) Await(ctx context.Context, id store.RunID, limit time.Duration) (*store.Run, error) {
+func (l workflowStepClient) Await(ctx context.Context, id store.RunID, limit time.Duration) (*store.Run, error) {
 	if limit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, limit, errAwaitTimeout)
@@ -112,7 +112,7 @@ func (l stepLog) Await(ctx context.Context, id store.RunID, limit time.Duration)
 	}
 }
 
-func (l stepLog) Live(ctx context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
+func (l workflowStepClient) Live(ctx context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
 	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Live{Live: after}})
 	for _, id := range res.Live {
 		ids = append(ids, runID(id))
@@ -120,12 +120,12 @@ func (l stepLog) Live(ctx context.Context, after uint32) (ids []store.RunID, las
 	return ids, res.Last, err
 }
 
-func (l stepLog) Cancel(ctx context.Context, id store.RunID) error {
+func (l workflowStepClient) Cancel(ctx context.Context, id store.RunID) error {
 	_, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Cancel{Cancel: id[:]}})
 	return err
 }
 
-func (l stepLog) BroadcastTargets(ctx context.Context) (targets []runspec.BroadcastTarget, err error) {
+func (l workflowStepClient) BroadcastTargets(ctx context.Context) (targets []runspec.BroadcastTarget, err error) {
 	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_BroadcastTargets{BroadcastTargets: true}})
 	if err == nil {
 		err = json.Unmarshal(res.BroadcastTargets, &targets)

@@ -27,7 +27,7 @@ type streamConn[In, Out any] struct {
 	sendGrace func() time.Duration // extends the timeout of Send; may be nil
 
 	sendTimer, recvTimer *time.Timer // nil before the first frame
-	grace                session.IdleGrace
+	grace                session.IdleTimeoutExtension
 }
 
 // armTimer schedules the stream's cancellation after d, reusing the timer.

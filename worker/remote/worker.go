@@ -35,15 +35,15 @@ type Worker struct {
 	name     string
 	patience time.Duration
 	pool     *worker.Pool // set by Run
-	spool    *reportSpool
-	logs     *runlog.Sender
+	spool    *durableReportQueue
+	logs     *runlog.BufferedSender
 	opts     node.Config
 	client   *Client
 	tel      *telemetry.Telemetry
 	log      *slog.Logger
 	process  uint64 // random ID that makes Open idempotent
 
-	streamLoop, reportLoop, logLoop *stall.Loop
+	streamLoop, reportLoop, logLoop *stall.RetryLoopMonitor
 	chunksSent                      int // progress of sendLogs, whose calls never overlap
 
 	started       atomic.Bool
@@ -83,11 +83,11 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	set.Codec = client.recordCodec
 	w := &Worker{
 		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, client: client,
-		spool: &reportSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
+		spool: &durableReportQueue{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
 		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
 		streamLoop: nodes.stalls.Loop("receiving runs"), reportLoop: nodes.stalls.Loop("reporting results"), logLoop: nodes.stalls.Loop("uploading logs"),
 	}
-	w.logs = runlog.NewSender(w.sendLogs)
+	w.logs = runlog.NewBufferedSender(w.sendLogs)
 	return w, nil
 }
 

@@ -25,7 +25,7 @@ import (
 // workersServer implements the Workers service.
 type workersServer struct {
 	pb.UnimplementedWorkersServer
-	*service
+	*sharedServerState
 }
 
 func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenResponse, error) {
@@ -92,7 +92,7 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 		pack:      func(f session.Frame) *pb.FromLeader { return toWorker(f, records.Load()) },
 		unpack: func(m *pb.FromWorker) (session.Frame, error) {
 			f := fromWorker(m)
-			hello, ok := f.(*session.Attach)
+			hello, ok := f.(*session.AttachRequest)
 			if !ok {
 				return f, nil
 			}

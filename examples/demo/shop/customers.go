@@ -14,7 +14,7 @@ var tenants = []string{"acme", "lotus", "northwind", "hill & co", "qingdao-tea"}
 const orderInterval = time.Second
 
 // customers places orders until ctx is done.
-func (h *shop) customers(ctx context.Context) {
+func (h *demoCluster) customers(ctx context.Context) {
 	if n := h.any(); n != nil {
 		_, _ = publishTask.Enqueue(ctx, n.s, 24) // start one workflow now rather than at night
 	}
@@ -46,34 +46,34 @@ func place(ctx context.Context, s *scheduler.Scheduler, order int) error {
 func orderCalls(order int, at time.Time) []scheduler.Call {
 	tenant := scheduler.ForTenant(tenants[min(rand.IntN(5), rand.IntN(5))])
 	number := scheduler.Meta("order", fmt.Sprint(order))
-	mail := email{To: "mei@example.com", Template: "receipt", Order: order}
+	mail := emailInput{To: "mei@example.com", Template: "receipt", Order: order}
 	calls := []scheduler.Call{
-		captureTask.With(payment{order, float64(100+rand.IntN(90000)) / 100, "4242 4242 4242 4242"}, tenant, number, idAt(at)),
+		captureTask.With(paymentInput{order, float64(100+rand.IntN(90000)) / 100, "4242 4242 4242 4242"}, tenant, number, idAt(at)),
 		sendTask.With(mail, tenant, number, idAt(at)),
 		deliverTask.With(mail, tenant, number, idAt(at)),
 	}
 	if order >= firstLiveOrder && rand.IntN(3) == 0 {
-		calls = append(calls, resizeTask.With(image{fmt.Sprintf("SKU-%d", 10000+rand.IntN(8000)), 1280}, tenant))
+		calls = append(calls, resizeTask.With(imageInput{fmt.Sprintf("SKU-%d", 10000+rand.IntN(8000)), 1280}, tenant))
 	}
 	return calls
 }
 
 // flood demonstrates fair sharing: one tenant's backlog does not delay another.
-func (h *shop) flood(ctx context.Context) error {
+func (h *demoCluster) flood(ctx context.Context) error {
 	n := h.any()
 	if n == nil {
 		return fmt.Errorf("no node is running")
 	}
-	images := make([]image, 2000)
+	images := make([]imageInput, 2000)
 	for i := range images {
-		images[i] = image{fmt.Sprintf("NW-%d", 10000+i), 1280}
+		images[i] = imageInput{fmt.Sprintf("NW-%d", 10000+i), 1280}
 	}
 	if _, err := resizeTask.EnqueueMany(ctx, n.s, images, scheduler.ForTenant("northwind")); err != nil {
 		return err
 	}
 
 	began := time.Now()
-	other, err := resizeTask.Enqueue(ctx, n.s, image{"LO-1", 1280}, scheduler.ForTenant("lotus"))
+	other, err := resizeTask.Enqueue(ctx, n.s, imageInput{"LO-1", 1280}, scheduler.ForTenant("lotus"))
 	if err != nil {
 		return err
 	}

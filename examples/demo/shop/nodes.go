@@ -20,9 +20,9 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// A shop is a three-node cluster. The nodes share a process for convenience; in
+// A demoCluster is a three-node cluster. The nodes share a process for convenience; in
 // production each would have its own machine.
-type shop struct {
+type demoCluster struct {
 	dir      string
 	password string // for the console
 	peers    []cluster.Peer
@@ -31,17 +31,17 @@ type shop struct {
 	provider paymentProvider
 
 	mu    sync.Mutex // guards nodes
-	nodes map[string]*node
+	nodes map[string]*clusterNode
 }
 
-type node struct {
+type clusterNode struct {
 	s           *scheduler.Scheduler
 	console     http.Handler
 	stopAdvisor context.CancelFunc
 }
 
 // open starts the three nodes.
-func (h *shop) open(ctx context.Context) error {
+func (h *demoCluster) open(ctx context.Context) error {
 	var held []net.Listener
 	for _, id := range []string{"a", "b", "c"} {
 		ln, err := hold()
@@ -90,7 +90,7 @@ func hold() (ln net.Listener, err error) {
 }
 
 // start starts or restarts a node from its data directory.
-func (h *shop) start(ctx context.Context, id string) error {
+func (h *demoCluster) start(ctx context.Context, id string) error {
 	h.mu.Lock()
 	running := h.nodes[id] != nil
 	h.mu.Unlock()
@@ -107,7 +107,7 @@ func (h *shop) start(ctx context.Context, id string) error {
 		return fmt.Errorf("unknown node %q", id)
 	}
 
-	n := new(node)
+	n := new(clusterNode)
 	var err error
 	n.s, err = scheduler.New(append(h.options(), scheduler.WithDataDir(filepath.Join(h.dir, id)), scheduler.WithCluster(conf), scheduler.WithLogger(h.logger),
 		scheduler.WithBackups(filepath.Join(h.dir, "backups"), time.Hour, 24))...) // enables historical views
@@ -135,7 +135,7 @@ func (h *shop) start(ctx context.Context, id string) error {
 }
 
 // stop gracefully stops a node. The ID "leader" selects the current leader.
-func (h *shop) stop(id string) error {
+func (h *demoCluster) stop(id string) error {
 	h.mu.Lock()
 	if id == "leader" {
 		for name, n := range h.nodes {
@@ -158,7 +158,7 @@ func (h *shop) stop(id string) error {
 }
 
 // close stops all nodes concurrently, since the last would otherwise wait for a quorum.
-func (h *shop) close() error {
+func (h *demoCluster) close() error {
 	h.mu.Lock()
 	var names []string
 	for id := range h.nodes {
@@ -174,7 +174,7 @@ func (h *shop) close() error {
 }
 
 // any returns a running node, or nil.
-func (h *shop) any() *node {
+func (h *demoCluster) any() *clusterNode {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, p := range h.peers {
@@ -186,7 +186,7 @@ func (h *shop) any() *node {
 }
 
 // handler routes each request to the first running node, like a load balancer.
-func (h *shop) handler() http.Handler {
+func (h *demoCluster) handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n := h.any()
 		if n == nil {
@@ -198,7 +198,7 @@ func (h *shop) handler() http.Handler {
 }
 
 // deployBadRelease simulates a release that deletes two schedules by mistake.
-func (h *shop) deployBadRelease(ctx context.Context) error {
+func (h *demoCluster) deployBadRelease(ctx context.Context) error {
 	n := h.any()
 	if n == nil {
 		return errors.New("no node is running")
@@ -207,7 +207,7 @@ func (h *shop) deployBadRelease(ctx context.Context) error {
 }
 
 // commands executes one command per line of input.
-func (h *shop) commands(ctx context.Context, input io.Reader) {
+func (h *demoCluster) commands(ctx context.Context, input io.Reader) {
 	for in := bufio.NewScanner(input); in.Scan(); {
 		do, what, _ := strings.Cut(strings.TrimSpace(in.Text()), " ")
 		var err error

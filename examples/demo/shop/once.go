@@ -9,7 +9,7 @@ import (
 )
 
 // check places one order and polls the HTTP API until its runs succeed.
-func check(ctx context.Context, h *shop, address string) error {
+func check(ctx context.Context, h *demoCluster, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 

@@ -59,7 +59,7 @@ func run(ctx context.Context, listen, password string, once bool, advisor Adviso
 	defer logFile.Close()
 
 	fmt.Println("Starting three nodes...")
-	shop := &shop{dir: dir, password: password, advisor: advisor, logger: slog.New(slog.NewTextHandler(logFile, nil)), nodes: make(map[string]*node)}
+	shop := &demoCluster{dir: dir, password: password, advisor: advisor, logger: slog.New(slog.NewTextHandler(logFile, nil)), nodes: make(map[string]*clusterNode)}
 	if err := shop.open(ctx); err != nil {
 		return err
 	}

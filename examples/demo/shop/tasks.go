@@ -12,17 +12,17 @@ import (
 
 // Task inputs.
 type (
-	payment struct {
+	paymentInput struct {
 		Order  int     `json:"order"`
 		Amount float64 `json:"amount"`
 		Card   string  `json:"card"` // redacted in the console
 	}
-	email struct {
+	emailInput struct {
 		To       string `json:"to"`
 		Template string `json:"template"`
 		Order    int    `json:"order"`
 	}
-	image struct {
+	imageInput struct {
 		SKU   string `json:"sku"`
 		Width int    `json:"width"`
 	}
@@ -32,10 +32,10 @@ type (
 var retries = scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Second, Max: time.Minute, Attempts: 4})
 
 var (
-	captureTask = scheduler.NewTask[payment, string]("payment.capture", scheduler.InQueue("payments"), scheduler.Timeout(10*time.Second), retries)
-	sendTask    = scheduler.NewJob[email]("email.send", scheduler.InQueue("mail"), retries)
-	resizeTask  = scheduler.NewJob[image]("image.resize", scheduler.InQueue("media"), scheduler.Uses("encoder", 1))
-	deliverTask = scheduler.NewJob[email]("webhook.deliver", retries)
+	captureTask = scheduler.NewTask[paymentInput, string]("payment.capture", scheduler.InQueue("payments"), scheduler.Timeout(10*time.Second), retries)
+	sendTask    = scheduler.NewJob[emailInput]("email.send", scheduler.InQueue("mail"), retries)
+	resizeTask  = scheduler.NewJob[imageInput]("image.resize", scheduler.InQueue("media"), scheduler.Uses("encoder", 1))
+	deliverTask = scheduler.NewJob[emailInput]("webhook.deliver", retries)
 	invoiceTask = scheduler.NewJob[string]("invoice.sync", scheduler.InQueue("partners"))
 
 	exportTask    = scheduler.NewTask[int, []string]("catalog.export")
@@ -49,11 +49,11 @@ var (
 // editors is the approval required to publish a catalog.
 var editors = scheduler.NewSignal[scheduler.Approval]("editors")
 
-func (h *shop) options() []scheduler.Option {
+func (h *demoCluster) options() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithHandler(captureTask, h.capture),
-		scheduler.WithFunc(sendTask, func(ctx context.Context, e email) error { return workOnOrder(ctx, e.Order, 180*time.Millisecond) }),
-		scheduler.WithFunc(resizeTask, func(ctx context.Context, _ image) error { return work(ctx, 3*time.Second) }),
+		scheduler.WithFunc(sendTask, func(ctx context.Context, e emailInput) error { return workOnOrder(ctx, e.Order, 180*time.Millisecond) }),
+		scheduler.WithFunc(resizeTask, func(ctx context.Context, _ imageInput) error { return work(ctx, 3*time.Second) }),
 		scheduler.WithFunc(deliverTask, deliver),
 		scheduler.WithFunc(invoiceTask, invoices),
 
@@ -80,7 +80,7 @@ func (h *shop) options() []scheduler.Option {
 		scheduler.WithCron("risk.rescore", "30 2 * * *", func(ctx context.Context) error { return work(ctx, time.Minute) }, scheduler.Zone("Europe/Berlin")),
 		scheduler.WithSchedule("invoice.sync", scheduler.Every(20*time.Second), invoiceTask.With("fennel")),
 		scheduler.WithSchedule("catalog.nightly", scheduler.Cron("40 2 * * *"), publishTask.With(24), scheduler.Zone("Asia/Shanghai")),
-		scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * MON-FRI"), sendTask.With(email{To: "team@shop.example", Template: "digest"}), scheduler.Zone("Asia/Shanghai")),
+		scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * MON-FRI"), sendTask.With(emailInput{To: "team@shop.example", Template: "digest"}), scheduler.Zone("Asia/Shanghai")),
 	}
 }
 
@@ -96,7 +96,7 @@ func work(ctx context.Context, usual time.Duration) error {
 	}
 }
 
-func (h *shop) capture(ctx context.Context, p payment) (string, error) {
+func (h *demoCluster) capture(ctx context.Context, p paymentInput) (string, error) {
 	run := scheduler.Current(ctx)
 	run.Logger().Info("requesting capture", "order", p.Order, "amount", p.Amount)
 	if err := workOnOrder(ctx, p.Order, 300*time.Millisecond); err != nil {
@@ -114,7 +114,7 @@ func (h *shop) capture(ctx context.Context, p payment) (string, error) {
 }
 
 // deliver simulates a webhook that occasionally fails.
-func deliver(ctx context.Context, e email) error {
+func deliver(ctx context.Context, e emailInput) error {
 	if err := workOnOrder(ctx, e.Order, 400*time.Millisecond); err != nil {
 		return err
 	}

@@ -57,14 +57,14 @@ type Segment struct {
 type Archive struct {
 	Dir         string
 	Backups     []File
-	Segments    []Segment    // by start time
-	BadSegments []BadSegment // wholly or partly unreadable
+	Segments    []Segment           // by start time
+	BadSegments []UnreadableSegment // wholly or partly unreadable
 
 	successor *Archive // set by Predecessor: the cluster restored from this one
 }
 
-// A BadSegment is a segment that cannot be read.
-type BadSegment struct {
+// An UnreadableSegment is a segment that cannot be read.
+type UnreadableSegment struct {
 	File
 	Err  error  // includes the path
 	next uint64 // start index of the node's next segment, or [math.MaxUint64]
@@ -111,7 +111,7 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return
 	}
-	a.BadSegments = append(a.BadSegments, BadSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
+	a.BadSegments = append(a.BadSegments, UnreadableSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
 }
 
 // endBefore sets the segment's last index and time from the next segment's header,

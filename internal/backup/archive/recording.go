@@ -19,10 +19,10 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// A Recording is an anonymized, compressed segment that covers a time range and
+// A ReplayRecording is an anonymized, compressed segment that covers a time range and
 // ends with a digest of the final state. Its data starts at a segment boundary,
 // possibly before From.
-type Recording struct {
+type ReplayRecording struct {
 	From, To time.Time
 
 	compressed []byte
@@ -113,7 +113,7 @@ func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segment
 	defer writer.Wait()
 	defer live.Close() //nolint:errcheck // never fails
 
-	source := &errorRecorder{r: io.TeeReader(live, w)}
+	source := &errorTrackingReader{r: io.TeeReader(live, w)}
 	again, err := newFrames(io.MultiReader(bytes.NewReader([]byte(magic)), source), segmentBufferSize)
 	if err != nil {
 		return nil, err
@@ -122,14 +122,14 @@ func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segment
 	return state, cmp.Or(source.err, err)
 }
 
-// An errorRecorder retains the first read error, which a frame reader may report
+// An errorTrackingReader retains the first read error, which a frame reader may report
 // as corruption.
-type errorRecorder struct {
+type errorTrackingReader struct {
 	r   io.Reader
 	err error
 }
 
-func (e *errorRecorder) Read(b []byte) (int, error) {
+func (e *errorTrackingReader) Read(b []byte) (int, error) {
 	n, err := e.r.Read(b)
 	if e.err == nil && err != io.EOF {
 		e.err = err
@@ -192,12 +192,12 @@ func (v *redactor) entry(e store.Entry) (store.Entry, error) {
 
 // ReadRecording reads the output of [Archive.Record]. Errors: [store.ErrCorrupt],
 // [store.ErrNewer], those of r.
-func ReadRecording(r io.Reader) (*Recording, error) {
+func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 	compressed, err := io.ReadAll(r)
 	if err != nil {
 		return nil, err
 	}
-	rec := &Recording{compressed: compressed}
+	rec := &ReplayRecording{compressed: compressed}
 	f, h, err := rec.open()
 	if err != nil {
 		return nil, err
@@ -220,7 +220,7 @@ func ReadRecording(r io.Reader) (*Recording, error) {
 }
 
 // open returns a reader positioned at the live state.
-func (r *Recording) open() (f *frames.Reader, h segmentHeader, err error) {
+func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) {
 	unpacked, err := gzip.NewReader(bytes.NewReader(r.compressed))
 	if err != nil {
 		return nil, h, &store.CorruptError{Reason: "not a recording: " + err.Error()}
@@ -233,7 +233,7 @@ func (r *Recording) open() (f *frames.Reader, h segmentHeader, err error) {
 }
 
 // State returns the state at From. Errors: [store.ErrCorrupt], [store.ErrFormat].
-func (r *Recording) State() (*store.State, error) {
+func (r *ReplayRecording) State() (*store.State, error) {
 	f, _, err := r.open()
 	if err != nil {
 		return nil, err
@@ -257,7 +257,7 @@ func (r *Recording) State() (*store.State, error) {
 }
 
 // Entries yields the entries after an index. Each is valid only until the next iteration.
-func (r *Recording) Entries(after uint64) iter.Seq2[store.Entry, error] {
+func (r *ReplayRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		f, _, err := r.open()
 		if err == nil {
@@ -276,7 +276,7 @@ func (r *Recording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 }
 
 // Matches reports whether state equals the recorded final state.
-func (r *Recording) Matches(state *store.State) bool { return state.Digest() == r.digest }
+func (r *ReplayRecording) Matches(state *store.State) bool { return state.Digest() == r.digest }
 
 // entriesOf yields f's remaining entries. Each is valid only until the next iteration.
 func entriesOf(f *frames.Reader) iter.Seq2[store.Entry, error] {

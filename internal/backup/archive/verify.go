@@ -73,7 +73,7 @@ func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 
 // Check reads a segment's state and entries and verifies their checksums.
 func (p *Segment) Check(ctx context.Context) error {
-	if _, err := p.live(ctx, &store.Eviction{Source: noRuns{}}); err != nil {
+	if _, err := p.live(ctx, &store.Eviction{Source: emptyRunSource{}}); err != nil {
 		return err
 	}
 	for _, err := range p.entries(p.Index) {
@@ -84,10 +84,10 @@ func (p *Segment) Check(ctx context.Context) error {
 	return nil
 }
 
-// noRuns is the empty [store.RunSource] of a state whose payloads are never read.
-type noRuns struct{}
+// emptyRunSource is the empty [store.RunSource] of a state whose payloads are never read.
+type emptyRunSource struct{}
 
-func (noRuns) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
+func (emptyRunSource) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 	return make([]*store.Run, len(ids)), nil
 }
 

@@ -17,17 +17,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A stream describes the objects of one leader term.
-type stream struct {
+// A backupStream describes the objects of one leader term.
+type backupStream struct {
 	id, lineage string
 	started     int64 // Unix ns
 
-	manifest
+	streamManifest
 	manifestErr error // the stream's own snapshots are usable even without a manifest
 
-	parent    *stream    // nil if there is none or it was pruned
-	snapshots []snapshot // oldest first
-	head      position   // end of the newest chunk, or Start
+	parent    *backupStream    // nil if there is none or it was pruned
+	snapshots []snapshotObject // oldest first
+	head      logPosition      // end of the newest chunk, or Start
 
 	restorable bool // it or an ancestor has a snapshot
 	superseded bool
@@ -36,7 +36,7 @@ type stream struct {
 var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)
 
 // load reads the manifest, and lists the snapshots and the newest chunk.
-func (s *stream) load(ctx context.Context, b Bucket) error {
+func (s *backupStream) load(ctx context.Context, b Bucket) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := s.loadManifest(ctx, b); err != nil {
@@ -51,7 +51,7 @@ func (s *stream) load(ctx context.Context, b Bucket) error {
 			s.snapshots = append(s.snapshots, snap)
 		}
 	}
-	slices.SortFunc(s.snapshots, snapshot.compare)
+	slices.SortFunc(s.snapshots, snapshotObject.compare)
 
 	s.head = s.Start
 	for newest, err := range s.chunks(ctx, b, math.MaxUint64, 1) {
@@ -61,28 +61,28 @@ func (s *stream) load(ctx context.Context, b Bucket) error {
 	return nil
 }
 
-func (s *stream) loadManifest(ctx context.Context, b Bucket) error {
+func (s *backupStream) loadManifest(ctx context.Context, b Bucket) error {
 	key := s.id + manifestName
 	data, err := download(ctx, b, key)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 
-	var m manifest
+	var m streamManifest
 	switch err := cmp.Or(err, json.Unmarshal(data, &m)); {
 	case m.Version > formatVersion:
 		s.manifestErr = fmt.Errorf("%w: %s has version %d, this build reads up to %d", store.ErrNewer, key, m.Version, formatVersion)
 	case err != nil || m.Version < 1:
 		s.manifestErr = corruptObject(key, cmp.Or(err, errors.New("version is missing")))
 	default:
-		s.manifest = m
+		s.streamManifest = m
 	}
 	return nil
 }
 
 // chunks yields the stream's chunks that end at or before last, newest first.
-func (s *stream) chunks(ctx context.Context, b Bucket, last uint64, pageSize int) iter.Seq2[chunk, error] {
-	return func(yield func(chunk, error) bool) {
+func (s *backupStream) chunks(ctx context.Context, b Bucket, last uint64, pageSize int) iter.Seq2[logChunk, error] {
+	return func(yield func(logChunk, error) bool) {
 		for o, err := range b.List(ctx, s.id+chunksDir, chunkKeyPrefix(s.id, last), pageSize) {
 			c, ok := parseChunk(s.id, o)
 			if (err != nil || ok && c.last.Index <= last) && !yield(c, err) {
@@ -93,8 +93,8 @@ func (s *stream) chunks(ctx context.Context, b Bucket, last uint64, pageSize int
 }
 
 // ancestry yields s and its ancestors, each with its last index in the log of s.
-func (s *stream) ancestry() iter.Seq2[*stream, uint64] {
-	return func(yield func(*stream, uint64) bool) {
+func (s *backupStream) ancestry() iter.Seq2[*backupStream, uint64] {
+	return func(yield func(*backupStream, uint64) bool) {
 		for a, last := s, uint64(math.MaxUint64); a != nil && yield(a, last); {
 			a, last = a.parent, a.Start.Index
 		}
@@ -102,7 +102,7 @@ func (s *stream) ancestry() iter.Seq2[*stream, uint64] {
 }
 
 // bases returns the snapshots that the log of s continues, newest first.
-func (s *stream) bases() (list []snapshot) {
+func (s *backupStream) bases() (list []snapshotObject) {
 	for a, last := range s.ancestry() {
 		for _, snap := range slices.Backward(a.snapshots) {
 			if snap.Index <= last {
@@ -114,7 +114,7 @@ func (s *stream) bases() (list []snapshot) {
 }
 
 // lastWrite returns the time of the stream's newest content, in Unix ns.
-func (s *stream) lastWrite() int64 {
+func (s *backupStream) lastWrite() int64 {
 	if n := len(s.snapshots); n > 0 {
 		return max(s.started, s.head.Wall, s.snapshots[n-1].created)
 	}
@@ -124,23 +124,23 @@ func (s *stream) lastWrite() int64 {
 // takeover returns the time before which a stream must have ended for s to
 // supersede it. Even an idle instance takes snapshots, so one that wrote nothing
 // between two snapshots of s has stopped.
-func (s *stream) takeover() int64 {
+func (s *backupStream) takeover() int64 {
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back
 	}
 	return s.started
 }
 
-// A catalog lists a bucket's streams, oldest first.
-type catalog []*stream
+// A backupCatalog lists a bucket's streams, oldest first.
+type backupCatalog []*backupStream
 
-func loadCatalog(ctx context.Context, b Bucket) (c catalog, err error) {
+func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
 	streams, err := listStreams(ctx, b)
 	if err != nil {
 		return nil, err
 	}
 
-	load := func(ctx context.Context, s *stream) (*stream, error) { return s, s.load(ctx, b) }
+	load := func(ctx context.Context, s *backupStream) (*backupStream, error) { return s, s.load(ctx, b) }
 	takeovers := make(map[string]int64) // the latest of each lineage
 	for s, err := range backup.Prefetch(ctx, streams, maxDownloads, load) {
 		if err != nil {
@@ -162,7 +162,7 @@ func loadCatalog(ctx context.Context, b Bucket) (c catalog, err error) {
 	return c, nil
 }
 
-func listStreams(ctx context.Context, b Bucket) (streams []*stream, err error) {
+func listStreams(ctx context.Context, b Bucket) (streams []*backupStream, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	for o, err := range b.List(ctx, "", "", maxPageSize) {
@@ -171,15 +171,15 @@ func listStreams(ctx context.Context, b Bucket) (streams []*stream, err error) {
 		}
 		if m := streamDirPattern.FindStringSubmatch(o.Key); m != nil {
 			started, _ := strconv.ParseInt(m[3], 10, 64) // saturates on overflow
-			streams = append(streams, &stream{id: m[1], lineage: m[2], started: started})
+			streams = append(streams, &backupStream{id: m[1], lineage: m[2], started: started})
 		}
 	}
-	slices.SortStableFunc(streams, func(a, b *stream) int { return cmp.Compare(a.started, b.started) })
+	slices.SortStableFunc(streams, func(a, b *backupStream) int { return cmp.Compare(a.started, b.started) })
 	return streams, nil
 }
 
 // find returns the stream with an ID, or nil.
-func (c catalog) find(id string) *stream {
+func (c backupCatalog) find(id string) *backupStream {
 	for _, s := range slices.Backward(c) {
 		if s.id == id {
 			return s
@@ -188,17 +188,17 @@ func (c catalog) find(id string) *stream {
 	return nil
 }
 
-func (c catalog) ofLineage(lineage string) catalog {
-	return slices.DeleteFunc(slices.Clone(c), func(s *stream) bool { return s.lineage != lineage })
+func (c backupCatalog) ofLineage(lineage string) backupCatalog {
+	return slices.DeleteFunc(slices.Clone(c), func(s *backupStream) bool { return s.lineage != lineage })
 }
 
 // current returns the restorable streams that are not superseded.
-func (c catalog) current() catalog {
-	return slices.DeleteFunc(slices.Clone(c), func(s *stream) bool { return s.superseded || !s.restorable })
+func (c backupCatalog) current() backupCatalog {
+	return slices.DeleteFunc(slices.Clone(c), func(s *backupStream) bool { return s.superseded || !s.restorable })
 }
 
 // checkVersion returns [store.ErrNewer] if a newer build wrote any stream.
-func (c catalog) checkVersion() error {
+func (c backupCatalog) checkVersion() error {
 	for _, s := range c {
 		if errors.Is(s.manifestErr, store.ErrNewer) {
 			return s.manifestErr

@@ -25,55 +25,55 @@ const (
 	chunksDir    = "/log/"
 )
 
-// A manifest is the first object of a stream.
-type manifest struct {
-	Version int      `json:"version"`
-	Cluster string   `json:"cluster"`
-	Parent  string   `json:"parent,omitempty"` // ID of the stream that ends at Start
-	Start   position `json:"start"`            // the first chunk follows it
-	Fence   uint64   `json:"fence"`            // last issued when the stream started
-	Session uint64   `json:"session"`          // likewise
+// A streamManifest is the first object of a stream.
+type streamManifest struct {
+	Version int         `json:"version"`
+	Cluster string      `json:"cluster"`
+	Parent  string      `json:"parent,omitempty"` // ID of the stream that ends at Start
+	Start   logPosition `json:"start"`            // the first chunk follows it
+	Fence   uint64      `json:"fence"`            // last issued when the stream started
+	Session uint64      `json:"session"`          // likewise
 }
 
-// A position identifies a point in a log. The timestamp distinguishes logs that
+// A logPosition identifies a point in a log. The timestamp distinguishes logs that
 // have diverged.
-type position struct {
+type logPosition struct {
 	Index uint64 `json:"index"`
 	Wall  int64  `json:"wall"` // Unix ns of the last command entry up to Index
 }
 
-func (p *position) advance(e store.Entry) { p.Index, p.Wall = e.Index, cmp.Or(e.Wall(), p.Wall) }
+func (p *logPosition) advance(e store.Entry) { p.Index, p.Wall = e.Index, cmp.Or(e.Wall(), p.Wall) }
 
-// A snapshot is a backup file compressed with Zstandard.
-type snapshot struct {
-	position
+// A snapshotObject is a backup file compressed with Zstandard.
+type snapshotObject struct {
+	logPosition
 	stream  string
 	created int64 // Unix ns
 	size    int64
 }
 
-func (s snapshot) key() string {
+func (s snapshotObject) key() string {
 	return fmt.Sprintf("%s%020d-%d-%d.zst", s.stream+snapshotsDir, s.created, s.Index, s.Wall)
 }
 
 // compare orders snapshots by index first, since the clock may be set back.
-func (s snapshot) compare(other snapshot) int {
+func (s snapshotObject) compare(other snapshotObject) int {
 	return cmp.Or(cmp.Compare(s.Index, other.Index), cmp.Compare(s.created, other.created))
 }
 
-func parseSnapshot(stream string, o Object) (snapshot, bool) {
-	s := snapshot{stream: stream, size: o.Size}
+func parseSnapshot(stream string, o Object) (snapshotObject, bool) {
+	s := snapshotObject{stream: stream, size: o.Size}
 	_, err := fmt.Sscanf(o.Key, stream+snapshotsDir+"%d-%d-%d.zst", &s.created, &s.Index, &s.Wall)
 	return s, err == nil && s.key() == o.Key
 }
 
 // open returns a reader of the decompressed backup.
-func (s snapshot) open(ctx context.Context, b Bucket) (io.ReadCloser, error) {
+func (s snapshotObject) open(ctx context.Context, b Bucket) (io.ReadCloser, error) {
 	body, err := b.Get(ctx, s.key())
 	if err != nil {
 		return nil, err
 	}
-	r := &snapshotReader{key: s.key(), body: errorRecorder{ReadCloser: body}}
+	r := &snapshotReader{key: s.key(), body: errorTrackingReader{ReadCloser: body}}
 	if r.decoder, err = zstd.NewReader(&r.body, zstd.WithDecoderConcurrency(1)); err != nil {
 		return nil, errors.Join(err, body.Close())
 	}
@@ -84,7 +84,7 @@ func (s snapshot) open(ctx context.Context, b Bucket) (io.ReadCloser, error) {
 // failed download.
 type snapshotReader struct {
 	key     string
-	body    errorRecorder
+	body    errorTrackingReader
 	decoder *zstd.Decoder
 	started bool
 }
@@ -106,13 +106,13 @@ func (r *snapshotReader) Close() error {
 	return r.body.Close()
 }
 
-// An errorRecorder retains the last read error other than [io.EOF].
-type errorRecorder struct {
+// An errorTrackingReader retains the last read error other than [io.EOF].
+type errorTrackingReader struct {
 	io.ReadCloser
 	err error
 }
 
-func (r *errorRecorder) Read(p []byte) (int, error) {
+func (r *errorTrackingReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
 		r.err = err
@@ -120,13 +120,13 @@ func (r *errorRecorder) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A chunk holds consecutive log entries, each as a MessagePack index, term and
+// A logChunk holds consecutive log entries, each as a MessagePack index, term and
 // data, in a checksummed S2 stream. Every run passes through it, and S2 takes far
 // less CPU than Zstandard.
-type chunk struct {
+type logChunk struct {
 	stream string
 	first  uint64
-	last   position
+	last   logPosition
 }
 
 const (
@@ -134,7 +134,7 @@ const (
 	maxChunkBytes = 64 << 20 // keeps a corrupt object from causing a huge allocation
 )
 
-func (c chunk) key() string {
+func (c logChunk) key() string {
 	return fmt.Sprintf("%s-%d-%d-%d.s2", chunkKeyPrefix(c.stream, c.last.Index), c.first, c.last.Index, c.last.Wall)
 }
 
@@ -143,8 +143,8 @@ func chunkKeyPrefix(stream string, last uint64) string {
 	return fmt.Sprintf("%s%016x", stream+chunksDir, ^last)
 }
 
-func parseChunk(stream string, o Object) (chunk, bool) {
-	c := chunk{stream: stream}
+func parseChunk(stream string, o Object) (logChunk, bool) {
+	c := logChunk{stream: stream}
 	_, err := fmt.Sscanf(o.Key, stream+chunksDir+"%x-%d-%d-%d.s2", new(uint64), &c.first, &c.last.Index, &c.last.Wall)
 	return c, err == nil && c.key() == o.Key && c.first <= c.last.Index
 }
@@ -181,7 +181,7 @@ func (c *chunkEncoder) encode(entries []store.Entry) ([]byte, error) {
 }
 
 // read downloads a chunk and checks that its entries match its key.
-func (c chunk) read(ctx context.Context, b Bucket) (entries []store.Entry, err error) {
+func (c logChunk) read(ctx context.Context, b Bucket) (entries []store.Entry, err error) {
 	data, err := download(ctx, b, c.key())
 	if err != nil {
 		return nil, err

@@ -117,12 +117,12 @@ func (b *memBucket) Delete(_ context.Context, keys []string) error {
 	return nil
 }
 
-var policy = objstore.Policy{SyncInterval: time.Second, SnapshotInterval: 5 * time.Minute, Retention: 10 * time.Minute}
+var policy = objstore.UploadPolicy{SyncInterval: time.Second, SnapshotInterval: 5 * time.Minute, Retention: 10 * time.Minute}
 
 func (b *memBucket) options(more ...scheduler.Option) []scheduler.Option {
 	return append([]scheduler.Option{
 		apitest.Quiet, apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
-		apitest.Root.Offsite(func() backup.Offsite { return objstore.NewUploader(b, policy) }),
+		apitest.Root.Offsite(func() backup.OffsiteUploader { return objstore.NewUploader(b, policy) }),
 	}, more...)
 }
 
@@ -137,7 +137,7 @@ func (b *memBucket) start(dir string, more ...scheduler.Option) *scheduler.Sched
 	return s
 }
 
-func (b *memBucket) source() objstore.Source { return objstore.Source{Bucket: b} }
+func (b *memBucket) source() objstore.RestoreSource { return objstore.RestoreSource{Bucket: b} }
 
 // restore returns the number of pending runs in a restored state.
 func (b *memBucket) restore(history string, at time.Time) (int64, error) {

@@ -89,14 +89,14 @@ func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
 	defer os.Remove(spool.Name()) //nolint:errcheck // leftovers are deleted at startup
 	defer spool.Close()           //nolint:errcheck // temporary file
 
-	s := snapshot{stream: w.id, created: w.node.Clock.Now().UnixNano()}
+	s := snapshotObject{stream: w.id, created: w.node.Clock.Now().UnixNano()}
 	logBytes, encoder := w.logBytes.Load(), newSnapshotEncoder(spoolWriter{spool, w.node.DataDir})
 	at, err := w.node.WriteSnapshot(ctx, encoder)
 	if err := errors.Join(err, encoder.Close()); err != nil || !w.leadsIn(w.term) { // the next leader takes over
 		return err
 	}
 
-	s.position = position{at.Index, at.Wall}
+	s.logPosition = logPosition{at.Index, at.Wall}
 	if s.size, err = spool.Seek(0, io.SeekCurrent); err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
 	return nil
 }
 
-func (w *streamWriter) setBase(base snapshot) {
+func (w *streamWriter) setBase(base snapshotObject) {
 	w.base = base
 	w.update(func(s *uploadStatus) { s.snapshot = utc(base.created) })
 }

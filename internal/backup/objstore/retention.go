@@ -8,7 +8,7 @@ import (
 
 // prune deletes the objects of c that are needed neither for a time since cutoff
 // (Unix ns) nor for the latest state of a current stream.
-func (c catalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
+func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
 	if err := c.checkVersion(); err != nil {
 		return err
 	}
@@ -22,7 +22,7 @@ func (c catalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
 			continue
 		}
 
-		end := snapshot{position: position{Index: math.MaxUint64}}
+		end := snapshotObject{logPosition: logPosition{Index: math.MaxUint64}}
 		if err := s.deleteBefore(ctx, b, end); err != nil {
 			return err
 		}
@@ -35,21 +35,21 @@ func (c catalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
 
 // oldestNeeded maps each stream to retain to the snapshot from which on it is
 // needed, or to a zero snapshot if all of it is.
-func (c catalog) oldestNeeded(cutoff int64) map[*stream]snapshot {
-	needed := make(map[*stream]snapshot)
+func (c backupCatalog) oldestNeeded(cutoff int64) map[*backupStream]snapshotObject {
+	needed := make(map[*backupStream]snapshotObject)
 	for _, s := range c {
 		if s.superseded && s.lastWrite() < cutoff {
 			continue
 		}
-		var base snapshot
+		var base snapshotObject
 		bases := s.bases()
-		if i := slices.IndexFunc(bases, func(b snapshot) bool { return b.created <= cutoff }); i >= 0 {
+		if i := slices.IndexFunc(bases, func(b snapshotObject) bool { return b.created <= cutoff }); i >= 0 {
 			base = bases[i]
 		}
 
 		for a := range s.ancestry() {
 			if a.id != base.stream {
-				needed[a] = snapshot{}
+				needed[a] = snapshotObject{}
 				continue
 			}
 			if other, ok := needed[a]; !ok || base.compare(other) < 0 {
@@ -63,7 +63,7 @@ func (c catalog) oldestNeeded(cutoff int64) map[*stream]snapshot {
 
 // deleteBefore deletes the snapshots and chunks that precede base. Snapshots go
 // first, so that an interruption leaves none without its log.
-func (s *stream) deleteBefore(ctx context.Context, b Bucket, base snapshot) error {
+func (s *backupStream) deleteBefore(ctx context.Context, b Bucket, base snapshotObject) error {
 	if base.Index == 0 {
 		return nil
 	}

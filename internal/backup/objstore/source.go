@@ -15,13 +15,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Source implements [backup.Source] for a bucket. A history is a stream together
+// A RestoreSource implements [backup.RestoreSource] for a bucket. A history is a stream together
 // with its ancestors.
-type Source struct{ Bucket Bucket }
+type RestoreSource struct{ Bucket Bucket }
 
-func (src Source) String() string { return src.Bucket.String() }
+func (src RestoreSource) String() string { return src.Bucket.String() }
 
-func (src Source) catalog(ctx context.Context) (catalog, error) {
+func (src RestoreSource) catalog(ctx context.Context) (backupCatalog, error) {
 	c, err := loadCatalog(ctx, src.Bucket)
 	if err != nil {
 		return nil, err
@@ -29,15 +29,15 @@ func (src Source) catalog(ctx context.Context) (catalog, error) {
 	return c, c.checkVersion()
 }
 
-// Histories implements [backup.Source].
-func (src Source) Histories(ctx context.Context) ([]backup.History, error) {
+// Histories implements [backup.RestoreSource].
+func (src RestoreSource) Histories(ctx context.Context) ([]backup.RestoreTimeline, error) {
 	c, err := src.catalog(ctx)
 	return c.histories(), err
 }
 
-func (c catalog) histories() (list []backup.History) {
+func (c backupCatalog) histories() (list []backup.RestoreTimeline) {
 	for _, s := range c {
-		continues := func(child *stream) bool {
+		continues := func(child *backupStream) bool {
 			return child.parent == s && (child.Start == s.head || child.started > s.lastWrite())
 		}
 		if !s.superseded || !slices.ContainsFunc(c, continues) {
@@ -47,8 +47,8 @@ func (c catalog) histories() (list []backup.History) {
 	return list
 }
 
-func (s *stream) history() backup.History {
-	h := backup.History{ID: s.id, Current: s.restorable && !s.superseded}
+func (s *backupStream) history() backup.RestoreTimeline {
+	h := backup.RestoreTimeline{ID: s.id, Current: s.restorable && !s.superseded}
 	bases := s.bases()
 	for _, b := range slices.Backward(bases) {
 		h.Snapshots = append(h.Snapshots, backup.Snapshot{Name: b.key(), Time: utc(b.created), Index: b.Index, Bytes: b.size})
@@ -60,7 +60,7 @@ func (s *stream) history() backup.History {
 }
 
 // describe lists the restorable ranges for an error message.
-func (c catalog) describe() string {
+func (c backupCatalog) describe() string {
 	var ranges []string
 	for _, h := range c.histories() {
 		if !h.To.IsZero() {
@@ -70,8 +70,8 @@ func (c catalog) describe() string {
 	return strings.Join(ranges, ", ")
 }
 
-// Open implements [backup.Source].
-func (src Source) Open(ctx context.Context, history string, t time.Time) (*backup.RestorePlan, error) {
+// Open implements [backup.RestoreSource].
+func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) (*backup.RestorePlan, error) {
 	c, err := src.catalog(ctx)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (src Source) Open(ctx context.Context, history string, t time.Time) (*backu
 
 	lineage := c.ofLineage(chosen.lineage)
 	plan := &backup.RestorePlan{Issued: lineage.issuedIDs()}
-	candidates := catalog{chosen}
+	candidates := backupCatalog{chosen}
 	if history == "" { // t may precede a restore or a gap
 		candidates = lineage[:slices.Index(lineage, chosen)+1]
 		if plan.Warnings, err = lineage.unrestorableChanges(until); err != nil {
@@ -96,12 +96,12 @@ func (src Source) Open(ctx context.Context, history string, t time.Time) (*backu
 	}
 
 	for _, s := range slices.Backward(candidates) {
-		bases := slices.DeleteFunc(s.bases(), func(b snapshot) bool { return b.Wall > until })
+		bases := slices.DeleteFunc(s.bases(), func(b snapshotObject) bool { return b.Wall > until })
 		if len(bases) == 0 {
 			continue
 		}
 		plan.Entries = func(after store.Meta) iter.Seq2[store.Entry, error] {
-			return src.entries(ctx, s, position{after.Index, after.Wall}, until)
+			return src.entries(ctx, s, logPosition{after.Index, after.Wall}, until)
 		}
 		for _, older := range bases[1:] {
 			plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return older.open(ctx, src.Bucket) })
@@ -113,7 +113,7 @@ func (src Source) Open(ctx context.Context, history string, t time.Time) (*backu
 }
 
 // choose returns the stream with an ID or, if id is empty, the only current one.
-func (c catalog) choose(id string) (*stream, error) {
+func (c backupCatalog) choose(id string) (*backupStream, error) {
 	current := c.current()
 	switch s := c.find(id); {
 	case len(current) == 0:
@@ -130,7 +130,7 @@ func (c catalog) choose(id string) (*stream, error) {
 
 // unrestorableChanges describes the recent streams that lack a snapshot. It fails
 // if the cause may be a corrupt manifest.
-func (c catalog) unrestorableChanges(until int64) (warnings []string, err error) {
+func (c backupCatalog) unrestorableChanges(until int64) (warnings []string, err error) {
 	for _, s := range c {
 		if s.restorable || s.superseded || s.started > until {
 			continue
@@ -145,7 +145,7 @@ func (c catalog) unrestorableChanges(until int64) (warnings []string, err error)
 }
 
 // issuedIDs bounds the issued IDs, given that no cluster issues 2²⁰ a second.
-func (c catalog) issuedIDs() (ids backup.IssuedIDs) {
+func (c backupCatalog) issuedIDs() (ids backup.IDHighWaterMarks) {
 	for _, s := range c {
 		issued := uint64(time.Duration(s.lastWrite()-s.started)/time.Second+1) << 20
 		ids.Fence, ids.Session = max(ids.Fence, s.Fence+issued), max(ids.Session, s.Session+issued)
@@ -155,7 +155,7 @@ func (c catalog) issuedIDs() (ids backup.IssuedIDs) {
 
 // entries yields the log of s after a position, up to the first entry stamped
 // later than until.
-func (src Source) entries(ctx context.Context, s *stream, at position, until int64) iter.Seq2[store.Entry, error] {
+func (src RestoreSource) entries(ctx context.Context, s *backupStream, at logPosition, until int64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		fail := func(err error) {
 			if errors.Is(err, store.ErrCorrupt) {
@@ -168,7 +168,7 @@ func (src Source) entries(ctx context.Context, s *stream, at position, until int
 		}
 
 		chunks, listErr := src.chunksAfter(ctx, s, at.Index)
-		read := func(ctx context.Context, c chunk) ([]store.Entry, error) { return c.read(ctx, src.Bucket) }
+		read := func(ctx context.Context, c logChunk) ([]store.Entry, error) { return c.read(ctx, src.Bucket) }
 		for entries, err := range backup.Prefetch(ctx, chunks, maxDownloads, read) {
 			if err != nil {
 				fail(err)
@@ -191,7 +191,7 @@ func (src Source) entries(ctx context.Context, s *stream, at position, until int
 
 // chunksAfter returns the chunks that continue the log of s from an index, oldest
 // first. At a gap, it returns the preceding chunks and [store.ErrCorrupt].
-func (src Source) chunksAfter(ctx context.Context, s *stream, index uint64) (chunks []chunk, err error) {
+func (src RestoreSource) chunksAfter(ctx context.Context, s *backupStream, index uint64) (chunks []logChunk, err error) {
 	for a, last := range s.ancestry() {
 		if last <= index {
 			break
@@ -218,8 +218,8 @@ func (src Source) chunksAfter(ctx context.Context, s *stream, index uint64) (chu
 	return chunks[:n], err
 }
 
-// Verify implements [backup.Source].
-func (src Source) Verify(ctx context.Context, progress backup.Progress) (corrupt []error, err error) {
+// Verify implements [backup.RestoreSource].
+func (src RestoreSource) Verify(ctx context.Context, progress backup.ProgressFunc) (corrupt []error, err error) {
 	c, err := src.catalog(ctx)
 	if err != nil {
 		return nil, err
@@ -246,7 +246,7 @@ func (src Source) Verify(ctx context.Context, progress backup.Progress) (corrupt
 	return backup.RunChecks(ctx, checks, maxDownloads, progress)
 }
 
-func (src Source) verifySnapshot(ctx context.Context, s snapshot) error {
+func (src RestoreSource) verifySnapshot(ctx context.Context, s snapshotObject) error {
 	r, err := s.open(ctx, src.Bucket)
 	if err != nil {
 		return err

@@ -25,20 +25,20 @@ type streamWriter struct {
 
 	// Owned by the uploader's goroutine.
 	encoder *chunkEncoder
-	head    position // end of the uploaded log
+	head    logPosition // end of the uploaded log
 	pending *encodedChunk
 
-	base            snapshot      // the newest; zero if none; owned by the maintenance goroutine
-	firstAttempt    chan struct{} // closed once a snapshot exists or an attempt has failed
-	logBytes        atomic.Int64  // uploaded since base
-	lost            atomic.Bool   // objects that the stream needs were deleted
+	base            snapshotObject // the newest; zero if none; owned by the maintenance goroutine
+	firstAttempt    chan struct{}  // closed once a snapshot exists or an attempt has failed
+	logBytes        atomic.Int64   // uploaded since base
+	lost            atomic.Bool    // objects that the stream needs were deleted
 	stopMaintenance func()
 }
 
 // An encodedChunk is retried unchanged until it is stored. A failed request may
 // have succeeded, and chunks must not overlap.
 type encodedChunk struct {
-	chunk
+	logChunk
 	data []byte
 }
 
@@ -62,7 +62,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 		return nil, nil
 	}
 
-	data, err := json.Marshal(s.manifest)
+	data, err := json.Marshal(s.streamManifest)
 	if err == nil {
 		err = put(ctx, u.Bucket, s.id+manifestName, bytes.NewReader(data), int64(len(data)))
 	}
@@ -82,10 +82,10 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 }
 
 // newStream chooses the lineage, parent and ID of a stream for a state.
-func (u *Uploader) newStream(c catalog, meta *store.Meta) *stream {
-	s := &stream{
+func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *backupStream {
+	s := &backupStream{
 		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),
-		manifest: manifest{Version: formatVersion, Cluster: meta.Cluster, Start: position{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
+		streamManifest: streamManifest{Version: formatVersion, Cluster: meta.Cluster, Start: logPosition{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
 	}
 	for _, earlier := range c {
 		if id := earlier.Cluster; id != "" && (id == meta.Cluster || meta.Origin != nil && id == meta.Origin.Cluster) {
@@ -112,8 +112,8 @@ func (u *Uploader) newStream(c catalog, meta *store.Meta) *stream {
 
 // reportSupersededChanges logs the streams that own replaces although the node
 // lacks their changes, as when it starts from an outdated data directory.
-func (u *Uploader) reportSupersededChanges(c catalog, own *stream) {
-	first := slices.IndexFunc(c, func(s *stream) bool { return s.Cluster == own.Cluster })
+func (u *Uploader) reportSupersededChanges(c backupCatalog, own *backupStream) {
+	first := slices.IndexFunc(c, func(s *backupStream) bool { return s.Cluster == own.Cluster })
 	if first < 0 { // a restore discards changes deliberately
 		return
 	}
@@ -128,7 +128,7 @@ func (u *Uploader) reportSupersededChanges(c catalog, own *stream) {
 }
 
 // logContains reports whether the node's log passes through a position.
-func (u *Uploader) logContains(p position) bool {
+func (u *Uploader) logContains(p logPosition) bool {
 	for index := p.Index; index > 0; index-- {
 		entries, _ := u.node.Raft.Entries(index-1, 1)
 		if len(entries) == 0 {
@@ -173,7 +173,7 @@ func (w *streamWriter) encodeNext() error {
 		return err
 	}
 
-	c := chunk{stream: w.id, first: entries[0].Index, last: w.head}
+	c := logChunk{stream: w.id, first: entries[0].Index, last: w.head}
 	for _, e := range entries {
 		c.last.advance(e)
 	}

@@ -14,20 +14,20 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// A Policy specifies how often an [Uploader] writes and what it retains. All
+// An UploadPolicy specifies how often an [Uploader] writes and what it retains. All
 // fields must be positive.
-type Policy struct{ SyncInterval, SnapshotInterval, Retention time.Duration }
+type UploadPolicy struct{ SyncInterval, SnapshotInterval, Retention time.Duration }
 
-// An Uploader implements [backup.Offsite]. It writes a stream whenever its node
+// An Uploader implements [backup.OffsiteUploader]. It writes a stream whenever its node
 // is the leader.
 //
 // It only reads committed entries and holds no lock of the node during a request,
 // so the store cannot delay runs. If the log is compacted before it is uploaded,
 // a new stream starts with a snapshot.
 type Uploader struct {
-	Source
-	policy Policy
-	node   backup.OffsiteNode
+	RestoreSource
+	policy UploadPolicy
+	node   backup.UploadSourceNode
 
 	abort   context.CancelFunc // nil before Start
 	closing chan struct{}
@@ -45,29 +45,29 @@ type uploadStatus struct {
 	otherWriters     []string // health messages
 }
 
-// An activity is a kind of work that fails and recovers independently.
-type activity int
+// An operationKind is a kind of work that fails and recovers independently.
+type operationKind int
 
 const (
-	uploadingLog activity = iota
+	uploadingLog operationKind = iota
 	uploadingSnapshot
 	pruning
 	numActivities
 )
 
 // NewUploader creates an uploader without starting it.
-func NewUploader(b Bucket, p Policy) *Uploader {
-	return &Uploader{Source: Source{b}, policy: p}
+func NewUploader(b Bucket, p UploadPolicy) *Uploader {
+	return &Uploader{RestoreSource: RestoreSource{b}, policy: p}
 }
 
-// Start implements [backup.Offsite].
-func (u *Uploader) Start(ctx context.Context, n backup.OffsiteNode) {
+// Start implements [backup.OffsiteUploader].
+func (u *Uploader) Start(ctx context.Context, n backup.UploadSourceNode) {
 	u.node, u.closing = n, make(chan struct{})
 	ctx, u.abort = context.WithCancel(context.WithoutCancel(ctx))
 	u.running.Go(func() { u.run(ctx) })
 }
 
-// Close implements [backup.Offsite].
+// Close implements [backup.OffsiteUploader].
 func (u *Uploader) Close(ctx context.Context) {
 	defer u.Bucket.CloseIdleConnections()
 	if u.abort == nil {
@@ -142,7 +142,7 @@ func (u *Uploader) update(change func(*uploadStatus)) {
 }
 
 // report records the result of an activity, and logs when it fails or recovers.
-func (u *Uploader) report(ctx context.Context, a activity, err error) {
+func (u *Uploader) report(ctx context.Context, a operationKind, err error) {
 	if ctx.Err() != nil {
 		return
 	}
@@ -157,7 +157,7 @@ func (u *Uploader) report(ctx context.Context, a activity, err error) {
 }
 
 // reportOtherWriters records the current streams that would make a restore ambiguous.
-func (u *Uploader) reportOtherWriters(c catalog, own *stream) {
+func (u *Uploader) reportOtherWriters(c backupCatalog, own *backupStream) {
 	lineageStart := append(c.ofLineage(own.lineage), own)[0].started
 	var problems []string
 	for _, s := range c.current() {
@@ -180,8 +180,8 @@ func (u *Uploader) reportOtherWriters(c catalog, own *stream) {
 	})
 }
 
-// Status implements [backup.Offsite].
-func (u *Uploader) Status() (status backup.OffsiteStatus, problems []string) {
+// Status implements [backup.OffsiteUploader].
+func (u *Uploader) Status() (status backup.OffsiteUploadStatus, problems []string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 

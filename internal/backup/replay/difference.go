@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Difference is a replayed decision that differs from the recorded one.
-type Difference struct {
+// A DecisionMismatch is a replayed decision that differs from the recorded one.
+type DecisionMismatch struct {
 	Time      time.Time // of the decision
 	Schedule  string    // set for ticks and scheduled runs
 	Tick      time.Time // nominal time; zero for other runs
@@ -22,8 +22,8 @@ type Difference struct {
 const tolerance = int64(time.Second)
 
 // Differences compares the recorded and replayed outcomes, in time order.
-func (s *Trace) Differences(now *Outcomes) (all []Difference) {
-	for _, f := range []struct{ one, other *Outcomes }{{s.Recorded, now}, {now, s.Recorded}} {
+func (s *Trace) Differences(now *OutcomeCollector) (all []DecisionMismatch) {
+	for _, f := range []struct{ one, other *OutcomeCollector }{{s.Recorded, now}, {now, s.Recorded}} {
 		for at := range f.one.ticks {
 			if _, both := f.other.ticks[at]; !both || f.one == s.Recorded {
 				all = s.diffTick(all, at, now)
@@ -35,7 +35,7 @@ func (s *Trace) Differences(now *Outcomes) (all []Difference) {
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b Difference) int {
+	slices.SortFunc(all, func(a, b DecisionMismatch) int {
 		if c := a.Time.Compare(b.Time); c != 0 {
 			return c
 		}
@@ -49,7 +49,7 @@ func (s *Trace) Differences(now *Outcomes) (all []Difference) {
 func (s *Trace) nearEnd(elapsed int64) bool { return elapsed > s.end-tolerance }
 
 // diffTick appends a tick's difference, if any.
-func (s *Trace) diffTick(all []Difference, at tickKey, now *Outcomes) []Difference {
+func (s *Trace) diffTick(all []DecisionMismatch, at tickKey, now *OutcomeCollector) []DecisionMismatch {
 	a, was := s.Recorded.ticks[at]
 	b, is := now.ticks[at]
 	if was && is && a.Outcome == b.Outcome && a.To == b.To {
@@ -62,7 +62,7 @@ func (s *Trace) diffTick(all []Difference, at tickKey, now *Outcomes) []Differen
 	if was != is && s.nearEnd(decided-s.start.wall+s.start.elapsed) {
 		return all
 	}
-	d := Difference{Time: time.Unix(0, decided).UTC(), Schedule: at.schedule, Tick: time.Unix(0, at.nominal).UTC(), Then: outcome(a, was), Now: outcome(b, is)}
+	d := DecisionMismatch{Time: time.Unix(0, decided).UTC(), Schedule: at.schedule, Tick: time.Unix(0, at.nominal).UTC(), Then: outcome(a, was), Now: outcome(b, is)}
 	return append(all, d)
 }
 
@@ -78,13 +78,13 @@ func outcome(t store.Tick, was bool) string {
 
 // diffRun appends a run's difference, if any. A scheduled run that exists on one
 // side only is reported through its tick.
-func (s *Trace) diffRun(all []Difference, id store.RunID, now *Outcomes) []Difference {
+func (s *Trace) diffRun(all []DecisionMismatch, id store.RunID, now *OutcomeCollector) []DecisionMismatch {
 	a, b := s.Recorded.runs[id], now.runs[id]
 	r := b
 	if a != nil {
 		r = a
 	}
-	d := Difference{Time: s.start.of(r.last), Run: id, Task: r.run.Spec.Task}
+	d := DecisionMismatch{Time: s.start.of(r.last), Run: id, Task: r.run.Spec.Task}
 	if m := r.run.More; m != nil && m.Schedule != "" {
 		d.Schedule = m.Schedule
 		if m.Nominal != 0 {

@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Outcomes collects the results of ticks and runs.
-type Outcomes struct {
+// OutcomeCollector collects the results of ticks and runs.
+type OutcomeCollector struct {
 	ticks map[tickKey]store.Tick
 	runs  map[store.RunID]*runOutcome
 	order []store.RunID // by first appearance
@@ -26,12 +26,12 @@ type runOutcome struct {
 	last   int64   // latest change, ns elapsed
 }
 
-func newOutcomes() *Outcomes {
-	return &Outcomes{ticks: make(map[tickKey]store.Tick), runs: make(map[store.RunID]*runOutcome)}
+func newOutcomeCollector() *OutcomeCollector {
+	return &OutcomeCollector{ticks: make(map[tickKey]store.Tick), runs: make(map[store.RunID]*runOutcome)}
 }
 
 // Observe records an entry's events. st is the state after the entry.
-func (f *Outcomes) Observe(st *store.State, events []store.Event) {
+func (f *OutcomeCollector) Observe(st *store.State, events []store.Event) {
 	now := st.Meta()
 	for i := range events {
 		e := &events[i]
@@ -54,7 +54,7 @@ func (f *Outcomes) Observe(st *store.State, events []store.Event) {
 }
 
 // of stores r as the run's latest record and returns its outcome.
-func (f *Outcomes) of(r *store.Run) *runOutcome {
+func (f *OutcomeCollector) of(r *store.Run) *runOutcome {
 	x := f.runs[r.ID]
 	if x == nil {
 		x = new(runOutcome)

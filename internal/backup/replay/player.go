@@ -10,23 +10,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Target is an offline scheduler whose clocks advance only through Set.
-type Target struct {
+// A TargetScheduler is an offline scheduler whose clocks advance only through Set.
+type TargetScheduler struct {
 	Dispatcher *dispatch.Dispatcher
 	Set        func(wall int64)                                        // sets the wall clock in ns; the elapsed clock follows
 	Enter      func(commands ...store.Command) ([]store.Result, error) // synchronously applies the commands and the dispatcher's decisions
 	View       func(func(*store.State))
 }
 
-// A Player replays a [Trace] on a [Target]. It is not safe for concurrent use.
-type Player struct {
+// A TracePlayer replays a [Trace] on a [TargetScheduler]. It is not safe for concurrent use.
+type TracePlayer struct {
 	trace           *Trace
-	target          Target
+	target          TargetScheduler
 	tasks           []string // handled by the current program; added to every worker
 	initialSessions []store.Session
 
 	now        int64 // ns elapsed
-	Outcomes   *Outcomes
+	Outcomes   *OutcomeCollector
 	overridden map[string]bool // schedules and queues whose recorded declarations are superseded
 
 	sessions map[uint64]uint64           // recorded ID to replayed ID
@@ -45,10 +45,10 @@ type simulatedAttempt struct {
 	yielded bool  // the handler has released its slot
 }
 
-// NewPlayer creates a player from the initial state and the current program's tasks.
-func NewPlayer(s *Trace, initial *store.State, tasks []string) *Player {
-	p := &Player{
-		trace: s, tasks: tasks, now: s.start.elapsed, Outcomes: newOutcomes(), overridden: make(map[string]bool),
+// NewTracePlayer creates a player from the initial state and the current program's tasks.
+func NewTracePlayer(s *Trace, initial *store.State, tasks []string) *TracePlayer {
+	p := &TracePlayer{
+		trace: s, tasks: tasks, now: s.start.elapsed, Outcomes: newOutcomeCollector(), overridden: make(map[string]bool),
 		sessions: make(map[uint64]uint64), workers: make(map[uint64]*simulatedWorker), attempts: make(map[uint64]*simulatedAttempt), granted: make(map[store.RunID]int),
 		resized: make(map[*simulatedWorker]bool),
 	}
@@ -61,7 +61,7 @@ func NewPlayer(s *Trace, initial *store.State, tasks []string) *Player {
 }
 
 // Mint implements [dispatch.Config.Mint], reusing each tick's recorded run ID.
-func (p *Player) Mint(schedule string, nominal int64) store.RunID {
+func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 	id := p.trace.tickRuns[tickKey{schedule, nominal}]
 	if p.Outcomes.runs[id] != nil { // already in use
 		return store.RunID{}
@@ -70,7 +70,7 @@ func (p *Player) Mint(schedule string, nominal int64) store.RunID {
 }
 
 // Override makes b's declarations supersede the recorded ones.
-func (p *Player) Override(b *store.Batch) {
+func (p *TracePlayer) Override(b *store.Batch) {
 	for i := range b.Commands {
 		if name := declared(&b.Commands[i]); name != "" {
 			p.overridden[name] = true
@@ -95,7 +95,7 @@ func declared(c *store.Command) string {
 const minEntryGap = 20_000
 
 // Play replays the whole trace. check is called after each entry and can abort it.
-func (p *Player) Play(target Target, check func(*store.State) error) error {
+func (p *TracePlayer) Play(target TargetScheduler, check func(*store.State) error) error {
 	p.target = target
 	for _, ses := range p.initialSessions {
 		p.attach(ses.ID, ses.Tasks, ses.Slots)
@@ -144,14 +144,14 @@ func (p *Player) Play(target Target, check func(*store.State) error) error {
 	}
 }
 
-func (p *Player) set(elapsed int64) {
+func (p *TracePlayer) set(elapsed int64) {
 	p.now = min(elapsed, p.trace.end)
 	p.target.Set(p.trace.start.of(p.now).UnixNano())
 }
 
 // enter applies the calls and the due worker actions as one entry, and reports
 // whether it had any commands.
-func (p *Player) enter(calls []externalEvent) (applied bool, err error) {
+func (p *TracePlayer) enter(calls []externalEvent) (applied bool, err error) {
 	var commands []store.Command
 	opened := make(map[int]*externalEvent)
 	for i := range calls {
@@ -188,7 +188,7 @@ func (p *Player) enter(calls []externalEvent) (applied bool, err error) {
 
 // resize reports the workers' changed slot counts to the dispatcher, which cannot
 // be called from its own callbacks.
-func (p *Player) resize() {
+func (p *TracePlayer) resize() {
 	for w := range p.resized {
 		p.target.Dispatcher.SetSlots(w.session, w.slots)
 		p.target.Dispatcher.SetCapacity(w.session, w.slots, 0)
@@ -199,7 +199,7 @@ func (p *Player) resize() {
 // rewrite adjusts a recorded command's session and log index for the replay. It
 // returns false if the command declares something that the replaying program
 // declares itself.
-func (p *Player) rewrite(c store.Command) (_ store.Command, ok bool) {
+func (p *TracePlayer) rewrite(c store.Command) (_ store.Command, ok bool) {
 	if p.overridden[declared(&c)] {
 		return c, false
 	}
@@ -231,7 +231,7 @@ func (p *Player) rewrite(c store.Command) (_ store.Command, ok bool) {
 }
 
 // attach creates a simulated worker for a session that executes runs.
-func (p *Player) attach(session uint64, tasks []string, slots uint32) {
+func (p *TracePlayer) attach(session uint64, tasks []string, slots uint32) {
 	if len(tasks) == 0 || slots == 0 {
 		return
 	}
@@ -241,7 +241,7 @@ func (p *Player) attach(session uint64, tasks []string, slots uint32) {
 }
 
 // setConnected disconnects or reconnects a worker.
-func (p *Player) setConnected(c *externalEvent) {
+func (p *TracePlayer) setConnected(c *externalEvent) {
 	w := p.workers[cmp.Or(p.sessions[c.session], c.session)]
 	switch {
 	case w == nil: // the session has no worker
@@ -254,7 +254,7 @@ func (p *Player) setConnected(c *externalEvent) {
 
 // A simulatedWorker repeats the recorded actions of each attempt.
 type simulatedWorker struct {
-	player  *Player
+	player  *TracePlayer
 	session uint64
 	tasks   []string
 	slots   int // plus one for each yielded handler
@@ -266,7 +266,7 @@ func (w *simulatedWorker) attach() {
 }
 
 // Assign implements [dispatch.Worker].
-func (w *simulatedWorker) Assign(grants []dispatch.Grant) {
+func (w *simulatedWorker) Assign(grants []dispatch.LeaseGrant) {
 	p := w.player
 	for _, g := range grants {
 		if p.attempts[g.Run.Fence] != nil {
@@ -295,7 +295,7 @@ func (w *simulatedWorker) Preempt(*store.Run, uint64) {}
 
 // script returns the actions of a run's next attempt. An unrecorded attempt
 // succeeds after the task's median duration.
-func (p *Player) script(r *store.Run) []workerCommand {
+func (p *TracePlayer) script(r *store.Run) []workerCommand {
 	n := p.granted[r.ID]
 	p.granted[r.ID]++
 	if tries := p.trace.attempts[r.ID]; n < len(tries) {
@@ -307,7 +307,7 @@ func (p *Player) script(r *store.Run) []workerCommand {
 
 // act returns an action's command under the replayed lease, or false if the lease
 // has ended.
-func (p *Player) act(d *scheduledAction) (c store.Command, ok bool) {
+func (p *TracePlayer) act(d *scheduledAction) (c store.Command, ok bool) {
 	a := p.attempts[d.fence]
 	if a == nil {
 		return c, false

@@ -12,7 +12,7 @@ import (
 
 // A Trace holds the inputs and outcomes extracted from a range of the log.
 type Trace struct {
-	Recorded *Outcomes
+	Recorded *OutcomeCollector
 
 	start          wallTimeConverter
 	end            int64                              // ns elapsed
@@ -50,7 +50,7 @@ type workerCommand struct {
 func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time.Time, lostAfter time.Duration, check func(*store.State) error) (*Trace, error) {
 	m := state.Meta()
 	s := &Trace{
-		Recorded: newOutcomes(), start: wallTimeConverter{m.Wall, m.Elapsed}, attempts: make(map[store.RunID][]*recordedAttempt), medianDuration: make(map[string]int64),
+		Recorded: newOutcomeCollector(), start: wallTimeConverter{m.Wall, m.Elapsed}, attempts: make(map[store.RunID][]*recordedAttempt), medianDuration: make(map[string]int64),
 		tickRuns: make(map[tickKey]store.RunID),
 	}
 	s.end = m.Elapsed + to.UnixNano() - m.Wall

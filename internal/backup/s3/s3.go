@@ -24,7 +24,7 @@ import (
 
 // A Bucket is a key prefix in an S3 bucket.
 type Bucket struct {
-	location
+	bucketLocation
 	client       *minio.Client
 	ownTransport *http.Transport // nil if the caller supplied one
 }
@@ -45,7 +45,7 @@ func New(rawURL string, creds *credentials.Credentials, transport http.RoundTrip
 		creds = credentials.NewStaticV4(id, secret, os.Getenv("AWS_SESSION_TOKEN"))
 	}
 
-	b := &Bucket{location: loc}
+	b := &Bucket{bucketLocation: loc}
 	if transport == nil {
 		if b.ownTransport, err = minio.DefaultTransport(loc.secure); err != nil {
 			return nil, err
@@ -125,8 +125,8 @@ func (b *Bucket) CloseIdleConnections() {
 	}
 }
 
-// A location is a parsed s3:// URL.
-type location struct {
+// A bucketLocation is a parsed s3:// URL.
+type bucketLocation struct {
 	url            string
 	bucket, prefix string // prefix is empty or ends in a slash
 	host, region   string
@@ -146,7 +146,7 @@ func invalidURL(cause error) error {
 }
 
 // parseLocation parses a URL. Its errors omit the URL, which may hold a secret by mistake.
-func parseLocation(rawURL string) (loc location, err error) {
+func parseLocation(rawURL string) (loc bucketLocation, err error) {
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Scheme != "s3" || u.Fragment != "" {
 		return loc, errors.New("it is malformed")
@@ -169,7 +169,7 @@ func parseLocation(rawURL string) (loc location, err error) {
 		return loc, errors.New("it must not contain credentials")
 	}
 
-	loc = location{url: rawURL, bucket: u.Host, host: endpoint.Host, region: query.Get("region"), secure: endpoint.Scheme == "https"}
+	loc = bucketLocation{url: rawURL, bucket: u.Host, host: endpoint.Host, region: query.Get("region"), secure: endpoint.Scheme == "https"}
 	if prefix := strings.Trim(u.Path, "/"); prefix != "" {
 		if !fs.ValidPath(prefix) || prefix == "." {
 			return loc, errors.New(`prefix has an empty, "." or ".." element`)

@@ -22,8 +22,8 @@ type Schedule struct {
 	BlockingStep *store.Run // the step that makes it skip ticks, if any
 }
 
-// A MinuteLoad holds the tick counts for one minute.
-type MinuteLoad struct {
+// A PerMinuteLoad holds the tick counts for one minute.
+type PerMinuteLoad struct {
 	Time      time.Time // start of the minute
 	Ticks     int
 	Schedules int // with at least one tick
@@ -31,13 +31,13 @@ type MinuteLoad struct {
 
 // Ticks counts the upcoming ticks in [from, to) in one-minute buckets aligned to
 // from. It omits empty buckets, and fails only if ctx is done.
-func Ticks(ctx context.Context, all []Schedule, from, to time.Time) ([]MinuteLoad, error) {
+func Ticks(ctx context.Context, all []Schedule, from, to time.Time) ([]PerMinuteLoad, error) {
 	return countByMinute(ctx, all, (*Schedule).ticks, from, to)
 }
 
 // countByMinute buckets the wall times yielded for each unpaused schedule.
-func countByMinute(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]MinuteLoad, error) {
-	minutes := make([]MinuteLoad, (to.Sub(from)+time.Minute-1)/time.Minute)
+func countByMinute(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]PerMinuteLoad, error) {
+	minutes := make([]PerMinuteLoad, (to.Sub(from)+time.Minute-1)/time.Minute)
 	for i := range minutes {
 		minutes[i].Time = from.Add(time.Duration(i) * time.Minute)
 	}
@@ -66,7 +66,7 @@ func countByMinute(ctx context.Context, all []Schedule, of func(sc *Schedule, fr
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(minutes, func(m MinuteLoad) bool { return m.Ticks == 0 }), nil
+	return slices.DeleteFunc(minutes, func(m PerMinuteLoad) bool { return m.Ticks == 0 }), nil
 }
 
 // Upcoming returns up to n ticks, starting at from, in the trigger's zone.

@@ -27,22 +27,22 @@ const (
 	RuleForgotten cron.Rule = "undeclared"
 )
 
-// A Finding is a lint result for a schedule or for the whole set.
-type Finding struct {
+// A LintFinding is a lint result for a schedule or for the whole set.
+type LintFinding struct {
 	Schedule string // "" if it is not about one schedule
 	Where    string // as in [Schedule]
 	cron.Finding
 }
 
-// History is optional runtime data for [Lint].
-type History struct {
+// RuntimeStats is optional runtime data for [Lint].
+type RuntimeStats struct {
 	Durations  map[string]time.Duration // longest recent run, by schedule ID
 	Undeclared []string                 // IDs of schedules that are no longer declared
 }
 
 // Lint reports likely mistakes in the schedules, individually and as a set. It
 // fails only if ctx is done.
-func Lint(ctx context.Context, all []Schedule, now time.Time, history History) (found []Finding, err error) {
+func Lint(ctx context.Context, all []Schedule, now time.Time, history RuntimeStats) (found []LintFinding, err error) {
 	for i := range all {
 		sc := &all[i]
 		sc.lint(now, history.Durations[sc.ID], findingReporter{sc, &found})
@@ -74,7 +74,7 @@ func Lint(ctx context.Context, all []Schedule, now time.Time, history History) (
 
 // missingUpstreams finds AfterAll triggers that refer to nonexistent schedules.
 // This is only a warning, since they may be created later.
-func missingUpstreams(all []Schedule) (found []Finding) {
+func missingUpstreams(all []Schedule) (found []LintFinding) {
 	exists := make(map[string]bool, len(all))
 	for i := range all {
 		exists[all[i].ID] = true
@@ -90,18 +90,18 @@ func missingUpstreams(all []Schedule) (found []Finding) {
 }
 
 // Sort orders findings by descending severity.
-func Sort(found []Finding) {
-	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+func Sort(found []LintFinding) {
+	slices.SortStableFunc(found, func(a, b LintFinding) int { return cmp.Compare(b.Severity, a.Severity) })
 }
 
 // A findingReporter appends one schedule's findings to a list.
 type findingReporter struct {
 	sc    *Schedule
-	found *[]Finding
+	found *[]LintFinding
 }
 
 func (n findingReporter) add(f cron.Finding) {
-	*n.found = append(*n.found, Finding{n.sc.ID, n.sc.Where, f})
+	*n.found = append(*n.found, LintFinding{n.sc.ID, n.sc.Where, f})
 }
 
 func (n findingReporter) report(severity cron.Severity, rule cron.Rule, text string) {
@@ -211,7 +211,7 @@ func (sc *Schedule) lintOverlap(gap, took time.Duration, out findingReporter) {
 }
 
 // hotMinutes finds minutes in the next week with far more starts than average.
-func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, error) {
+func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]LintFinding, error) {
 	const week, minSchedules, times = 7 * 24 * 60, 10, 5
 	from := now.Truncate(time.Minute)
 	minutes, err := countByMinute(ctx, all, (*Schedule).starts, from, from.Add(week*time.Minute))
@@ -219,7 +219,7 @@ func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, 
 		return nil, err
 	}
 
-	sum, hottest := 0, MinuteLoad{}
+	sum, hottest := 0, PerMinuteLoad{}
 	for _, m := range minutes {
 		if sum += m.Schedules; m.Schedules > hottest.Schedules {
 			hottest = m
@@ -229,7 +229,7 @@ func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, 
 		return nil, nil
 	}
 
-	f := Finding{Finding: cron.Finding{Severity: cron.Note, Rule: RuleHotMinute}}
+	f := LintFinding{Finding: cron.Finding{Severity: cron.Note, Rule: RuleHotMinute}}
 	for _, m := range minutes {
 		if m.Schedules*2 > hottest.Schedules && len(f.Times) < 100 {
 			f.Times = append(f.Times, m.Time)
@@ -237,5 +237,5 @@ func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, 
 	}
 	f.Text = fmt.Sprintf(message.LintHotMinute,
 		hottest.Schedules, hottest.Time.UTC().Format("2006-01-02 15:04 MST"), len(f.Times))
-	return []Finding{f}, nil
+	return []LintFinding{f}, nil
 }

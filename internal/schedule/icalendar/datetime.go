@@ -41,7 +41,7 @@ func parseDateTime(p property, zone *timeZone) (dateTime, *Error) {
 }
 
 // parse parses a date or time in the zone of its TZID.
-func (s *zoneSet) parse(p property) (dateTime, *Error) {
+func (s *timeZoneResolver) parse(p property) (dateTime, *Error) {
 	t, err := parseDateTime(p, nil)
 	if err != nil || p.tzid == "" || t.allDay || t.zone != nil {
 		return t, err
@@ -108,15 +108,15 @@ func (t dateTime) text() string {
 	return t.Format(timeLayout)
 }
 
-// A period is one occurrence of an event. The end is exclusive.
-type period struct {
+// An eventOccurrence is one occurrence of an event. The end is exclusive.
+type eventOccurrence struct {
 	start, end dateTime
 	exact      bool // the length is elapsed time, even if start is a floating time
 }
 
-func (p period) length() time.Duration { return p.end.Sub(p.start.Time) }
+func (p eventOccurrence) length() time.Duration { return p.end.Sub(p.start.Time) }
 
 // movedTo returns a period of the same length at another start.
-func (p period) movedTo(start dateTime) period {
-	return period{start, start.with(start.Add(p.length())), true}
+func (p eventOccurrence) movedTo(start dateTime) eventOccurrence {
+	return eventOccurrence{start, start.with(start.Add(p.length())), true}
 }

@@ -19,21 +19,21 @@ const (
 // An encoder writes the stored form of a calendar. Every schedule stores its own
 // copy, so occurrences of the same length share one VEVENT: a holiday takes 9 bytes.
 type encoder struct {
-	starts map[periodShape][]string
+	starts map[occurrenceEncoding][]string
 	events []string // properties of the events that cannot be merged
 	zones  map[*component]bool
 	size   int // approximate bytes added
 }
 
-// A periodShape is the encoding of an occurrence apart from its start.
-type periodShape struct{ params, rest string }
+// An occurrenceEncoding is the encoding of an occurrence apart from its start.
+type occurrenceEncoding struct{ params, rest string }
 
 func newEncoder() *encoder {
-	return &encoder{starts: make(map[periodShape][]string), zones: make(map[*component]bool)}
+	return &encoder{starts: make(map[occurrenceEncoding][]string), zones: make(map[*component]bool)}
 }
 
 // addPeriod adds the part of an occurrence that lies in the supported years.
-func (w *encoder) addPeriod(p period, workday bool) {
+func (w *encoder) addPeriod(p eventOccurrence, workday bool) {
 	p.start, p.end = p.start.portable(), p.end.portable()
 	if epoch := time.Unix(0, 0).UTC(); p.start.Year() < epoch.Year() {
 		p.start = p.start.on(epoch, epoch)
@@ -46,7 +46,7 @@ func (w *encoder) addPeriod(p period, workday bool) {
 	}
 
 	end, mergeable := encodeEnd(p)
-	shape, start := periodShape{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
+	shape, start := occurrenceEncoding{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
 	if mergeable {
 		w.starts[shape] = append(w.starts[shape], start)
 		w.size += len(start)
@@ -56,7 +56,7 @@ func (w *encoder) addPeriod(p period, workday bool) {
 }
 
 // addRule adds a recurring event that starts with first.
-func (w *encoder) addRule(s *series, first period, r *rule) {
+func (w *encoder) addRule(s *eventSeries, first eventOccurrence, r *recurrenceRule) {
 	if z := first.start.zone; z != nil && z.definition != nil {
 		w.zones[z.definition] = true
 	}
@@ -103,7 +103,7 @@ func (w *encoder) bytes() []byte {
 
 // encodeEnd returns a DURATION line, which is independent of the start, or a DTEND
 // line if the length depends on the trigger's zone.
-func encodeEnd(p period) (line string, isDuration bool) {
+func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	switch {
 	case p.start.allDay:
 		return fmt.Sprintf("DURATION:P%dD\n", p.length()/oneDay), true

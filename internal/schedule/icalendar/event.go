@@ -20,14 +20,14 @@ type event struct {
 	appleWorkday  bool // marked as a make-up working day
 	likelyWorkday bool // marked or titled as one
 
-	matched, skipped map[string]bool // see [patternSet.search]
+	matched, skipped map[string]bool // see [propertyPatterns.search]
 }
 
 // readEvents returns the events of a file, without superseded revisions.
 func (m *importer) readEvents(calendars []*component) (events []*event, err *Error) {
 	// Some feeds reuse one UID for all events, so the UID alone is no identity.
-	type identity struct{ uid, id, start string }
-	index := make(map[identity]int)
+	type eventKey struct{ uid, id, start string }
+	index := make(map[eventKey]int)
 
 	for _, cal := range calendars {
 		canceled := strings.EqualFold(cal.get("METHOD").value, "CANCEL")
@@ -41,7 +41,7 @@ func (m *importer) readEvents(calendars []*component) (events []*event, err *Err
 			}
 			e.canceled = e.canceled || canceled
 
-			key := identity{e.uid, e.id.value, cmp.Or(e.id.value, c.get("DTSTART").value)}
+			key := eventKey{e.uid, e.id.value, cmp.Or(e.id.value, c.get("DTSTART").value)}
 			i, seen := index[key]
 			if !seen || e.uid == "" || e.sequence == events[i].sequence {
 				index[key], events = len(events), append(events, e)
@@ -76,10 +76,10 @@ func (e *event) parseCost() int {
 }
 
 // firstPeriod parses an event's DTSTART, and its DTEND or DURATION.
-func (m *importer) firstPeriod(e *event) (period, *Error) {
+func (m *importer) firstPeriod(e *event) (eventOccurrence, *Error) {
 	start, end := e.get("DTSTART"), e.get("DTEND")
 	if start.value == "" {
-		return period{}, &Error{Line: e.line, Msg: "the event has no DTSTART"}
+		return eventOccurrence{}, &Error{Line: e.line, Msg: "the event has no DTSTART"}
 	}
 	if end.value == "" {
 		end = e.get("DURATION")
@@ -88,7 +88,7 @@ func (m *importer) firstPeriod(e *event) (period, *Error) {
 }
 
 // parsePeriod parses a start and an end, which is a time, a duration or empty.
-func (m *importer) parsePeriod(start, end property) (p period, err *Error) {
+func (m *importer) parsePeriod(start, end property) (p eventOccurrence, err *Error) {
 	if p.start, err = m.zones.parse(start); err != nil {
 		return p, err
 	}
@@ -128,7 +128,7 @@ func (m *importer) parseOccurrence(p property, start dateTime) (dateTime, *Error
 }
 
 // parseAdded parses an RDATE item, which may have its own end.
-func (m *importer) parseAdded(p property, first period) (period, *Error) {
+func (m *importer) parseAdded(p property, first eventOccurrence) (eventOccurrence, *Error) {
 	start, end := p, p
 	if start.value, end.value, _ = strings.Cut(p.value, "/"); end.value != "" {
 		return m.parsePeriod(start, end)

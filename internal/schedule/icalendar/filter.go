@@ -7,15 +7,15 @@ import (
 	"unicode/utf8"
 )
 
-// A Filter selects events. A pattern is text to find in SUMMARY, or in the property
+// An EventFilter selects events. A pattern is text to find in SUMMARY, or in the property
 // that it names, as in "DESCRIPTION:Public holiday". Case is ignored.
-type Filter struct {
+type EventFilter struct {
 	Match []string // if set, an event must match one of these
 	Skip  []string // an event must match none of these
 }
 
 // IsZero reports whether f has no patterns.
-func (f Filter) IsZero() bool { return len(f.Match)+len(f.Skip) == 0 }
+func (f EventFilter) IsZero() bool { return len(f.Match)+len(f.Skip) == 0 }
 
 const maxPatterns = 100
 
@@ -30,11 +30,11 @@ var (
 // appleWorkday is the value of X-APPLE-SPECIAL-DAY for a make-up working day.
 const appleWorkday = "ALTERNATE-WORKDAY"
 
-// A patternSet maps property names to the lowercase strings to find in them.
-type patternSet map[string][]string
+// A propertyPatterns maps property names to the lowercase strings to find in them.
+type propertyPatterns map[string][]string
 
-func parsePatterns(patterns []string) (patternSet, *Error) {
-	set := make(patternSet)
+func parsePatterns(patterns []string) (propertyPatterns, *Error) {
+	set := make(propertyPatterns)
 	for _, text := range patterns {
 		name := "SUMMARY"
 		if m := propertyPrefix.FindStringSubmatch(text); m != nil {
@@ -49,7 +49,7 @@ func parsePatterns(patterns []string) (patternSet, *Error) {
 }
 
 // search returns, for each searched property that the event has, whether it matches.
-func (s patternSet) search(c *component) (map[string]bool, *Error) {
+func (s propertyPatterns) search(c *component) (map[string]bool, *Error) {
 	if len(s) == 0 {
 		return nil, nil
 	}
@@ -69,7 +69,7 @@ func (s patternSet) search(c *component) (map[string]bool, *Error) {
 
 // matches combines the search results of an event and its series. An override
 // inherits the properties that it omits.
-func (s patternSet) matches(own, series map[string]bool) bool {
+func (s propertyPatterns) matches(own, series map[string]bool) bool {
 	for name := range s {
 		if found, present := own[name]; found || !present && series[name] {
 			return true

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Imported is the stored form of an iCalendar file.
-type Imported struct {
+// ImportResult is the stored form of an iCalendar file.
+type ImportResult struct {
 	// Data is an iCalendar file with only the times of the selected events. It does
 	// not depend on their order or descriptions.
 	Data []byte
@@ -21,19 +21,19 @@ type Imported struct {
 
 // Import converts the events that pass the filter to their stored form, in time
 // linear in the size of the file. The error is an [*Error].
-func Import(file []byte, filter Filter) (Imported, error) {
+func Import(file []byte, filter EventFilter) (ImportResult, error) {
 	m := &importer{out: newEncoder(), wantsWorkdays: slices.ContainsFunc(filter.Match, workdayText.MatchString)}
 	if err := m.read(file, filter); err != nil {
-		return Imported{}, err
+		return ImportResult{}, err
 	}
 	data := m.out.bytes()
 	if len(data) > MaxStored {
-		return Imported{}, &Error{Msg: fmt.Sprintf("the times of the events exceed the limit of %d bytes: select fewer events", MaxStored)}
+		return ImportResult{}, &Error{Msg: fmt.Sprintf("the times of the events exceed the limit of %d bytes: select fewer events", MaxStored)}
 	}
 	if _, err := parseStored(data, time.UTC); err != nil {
-		return Imported{}, err
+		return ImportResult{}, err
 	}
-	return Imported{Data: data, DefinesZones: len(m.out.zones) > 0, Corrected: m.corrected}, nil
+	return ImportResult{Data: data, DefinesZones: len(m.out.zones) > 0, Corrected: m.corrected}, nil
 }
 
 // maxWork limits the properties, days and output bytes that an import processes.
@@ -42,19 +42,19 @@ const maxWork = 4 << 20
 
 // An importer holds the state of one call to [Import].
 type importer struct {
-	match, skip   patternSet
+	match, skip   propertyPatterns
 	wantsWorkdays bool // the filter selects make-up working days on purpose
-	zones         *zoneSet
+	zones         *timeZoneResolver
 	out           *encoder
 
-	cost        expansionCost
+	cost        recurrenceExpansionCost
 	work        int  // see maxWork
 	anySelected bool // an event passed the filter
 	instantLine int  // line of an event without a duration, if any
-	corrected   bool // see [Imported]
+	corrected   bool // see [ImportResult]
 }
 
-func (m *importer) read(file []byte, filter Filter) *Error {
+func (m *importer) read(file []byte, filter EventFilter) *Error {
 	var matchErr, skipErr *Error
 	m.match, matchErr = parsePatterns(filter.Match)
 	m.skip, skipErr = parsePatterns(filter.Skip)
@@ -62,7 +62,7 @@ func (m *importer) read(file []byte, filter Filter) *Error {
 	if err = cmp.Or(matchErr, skipErr, err); err != nil {
 		return err
 	}
-	m.zones = newZoneSet(calendars)
+	m.zones = newTimeZoneResolver(calendars)
 	events, err := m.readEvents(calendars)
 	if err != nil {
 		return err

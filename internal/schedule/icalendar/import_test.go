@@ -66,7 +66,7 @@ var importCases = map[string]struct{ file, want string }{
 	},
 }
 
-func mustImport(t *testing.T, text string, filter Filter) Imported {
+func mustImport(t *testing.T, text string, filter EventFilter) ImportResult {
 	t.Helper()
 	imported, err := Import([]byte(text), filter)
 	if err != nil {
@@ -91,7 +91,7 @@ func ranges(t *testing.T, stored []byte) string {
 func TestImport_ReadsExports(t *testing.T) {
 	for name, c := range importCases {
 		t.Run(name, func(t *testing.T) {
-			imported := mustImport(t, c.file, Filter{})
+			imported := mustImport(t, c.file, EventFilter{})
 			if got := ranges(t, imported.Data); got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
@@ -101,7 +101,7 @@ func TestImport_ReadsExports(t *testing.T) {
 			if want := name == "rule in a VTIMEZONE"; imported.DefinesZones != want {
 				t.Errorf("DefinesZones = %v, want %v", imported.DefinesZones, want)
 			}
-			if again := mustImport(t, string(imported.Data), Filter{}); !bytes.Equal(again.Data, imported.Data) {
+			if again := mustImport(t, string(imported.Data), EventFilter{}); !bytes.Equal(again.Data, imported.Data) {
 				t.Errorf("a second import changed\n%s\nto\n%s", imported.Data, again.Data)
 			}
 		})
@@ -110,7 +110,7 @@ func TestImport_ReadsExports(t *testing.T) {
 
 func TestImport_SelectsEvents(t *testing.T) {
 	text := file(weekly, "UID:w|RECURRENCE-ID:20310310|DTSTART:20310312", `DTSTART:20310601|SUMMARY:Fair|DESCRIPTION:Closed\, audit`, "SUMMARY:Draft")
-	for want, filter := range map[string]Filter{
+	for want, filter := range map[string]EventFilter{
 		"03-03+24 03-12+24 03-17+24":          {Match: []string{"AUDIT"}},
 		"06-01+24":                            {Match: []string{"description: closed, audit"}},
 		"03-03+24 03-12+24 03-17+24 06-01+24": {Skip: []string{"draft"}},
@@ -119,7 +119,7 @@ func TestImport_SelectsEvents(t *testing.T) {
 			t.Errorf("%+v: got %q, want %q", filter, got, want)
 		}
 	}
-	for _, filter := range []Filter{{Match: []string{"closed"}}, {Match: []string{"fair"}, Skip: []string{" "}}} {
+	for _, filter := range []EventFilter{{Match: []string{"closed"}}, {Match: []string{"fair"}, Skip: []string{" "}}} {
 		if _, err := Import([]byte(text), filter); err == nil {
 			t.Errorf("%+v: accepted", filter)
 		}
@@ -141,7 +141,7 @@ func TestImport_RejectsInvalidFiles(t *testing.T) {
 		"limit of 4194304 bytes":   strings.Repeat(" ", MaxFile+1),
 		"VTIMEZONE rules":          file(strings.Replace(outlookZone, "YEARLY;BYDAY=-1SU;BYMONTH=10", "DAILY", 1), "DTSTART"+inOutlookZone+"20310330T000000"),
 	} {
-		if _, err := Import([]byte(text), Filter{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Import([]byte(text), EventFilter{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -151,7 +151,7 @@ func TestImport_DropsLongTextInLinearSpace(t *testing.T) {
 	text := file(holiday + `|DESCRIPTION;ALTREP="` + strings.Repeat("a:", MaxStored) + `":x`)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	got := mustImport(t, text, Filter{})
+	got := mustImport(t, text, EventFilter{})
 	runtime.ReadMemStats(&after)
 	if n := int(after.TotalAlloc - before.TotalAlloc); n > 20*len(text) || len(got.Data) > 200 {
 		t.Errorf("a file of %d bytes allocated %d and stored %d", len(text), n, len(got.Data))
@@ -175,7 +175,7 @@ func TestImport_FlagsFilesThatLoadMisreads(t *testing.T) {
 		if _, err := parseStored([]byte(c.file), time.UTC); err != nil {
 			continue
 		}
-		if got := ranges(t, []byte(c.file)); got != c.want && !mustImport(t, c.file, Filter{}).Corrected {
+		if got := ranges(t, []byte(c.file)); got != c.want && !mustImport(t, c.file, EventFilter{}).Corrected {
 			t.Errorf("%s: Corrected is false, but Load reads %q instead of %q", name, got, c.want)
 		}
 	}
@@ -186,11 +186,11 @@ func FuzzImport(f *testing.F) {
 		f.Add([]byte(c.file), "")
 	}
 	f.Fuzz(func(t *testing.T, data []byte, skip string) {
-		first, err := Import(data, Filter{Skip: strings.Fields(skip)})
+		first, err := Import(data, EventFilter{Skip: strings.Fields(skip)})
 		if err != nil {
 			return
 		}
-		second := mustImport(t, string(first.Data), Filter{})
+		second := mustImport(t, string(first.Data), EventFilter{})
 		if got, want := ranges(t, second.Data), ranges(t, first.Data); got != want {
 			t.Errorf("a second import changed %q to %q", want, got)
 		}

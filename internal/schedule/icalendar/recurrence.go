@@ -7,10 +7,10 @@ import (
 	"github.com/teambition/rrule-go"
 )
 
-// A recurrence evaluates an RRULE by day. It seeks to a period arithmetically, so
+// A recurrenceEvaluator evaluates an RRULE by day. It seeks to a period arithmetically, so
 // cost is independent of the event's age. rrule-go instead iterates from the start,
 // up to the year 9999 if nothing matches.
-type recurrence struct {
+type recurrenceEvaluator struct {
 	rrule.ROption
 	first, last epochDay // inclusive bounds
 	steps       int      // days examined so far
@@ -36,8 +36,8 @@ func (d epochDay) weekday() int { return int((d%7 + 10) % 7) }
 // maxInterval exceeds the number of supported days.
 const maxInterval = 1 << 20
 
-func newRecurrence(o rrule.ROption, first epochDay) *recurrence {
-	r := &recurrence{ROption: o, first: first, last: dateOf(lastTime)}
+func newRecurrenceEvaluator(o rrule.ROption, first epochDay) *recurrenceEvaluator {
+	r := &recurrenceEvaluator{ROption: o, first: first, last: dateOf(lastTime)}
 	r.Interval = min(max(r.Interval, 1), maxInterval)
 	if len(r.Byweekno)+len(r.Byyearday)+len(r.Bymonthday)+len(r.Byweekday) > 0 {
 		return r
@@ -61,7 +61,7 @@ func newRecurrence(o rrule.ROption, first epochDay) *recurrence {
 }
 
 // period returns the half-open range of the nth active year, month, week or day.
-func (r *recurrence) period(n int) (from, to epochDay) {
+func (r *recurrenceEvaluator) period(n int) (from, to epochDay) {
 	n *= r.Interval
 	y, m, _ := r.first.utc().Date()
 	switch r.Freq {
@@ -78,7 +78,7 @@ func (r *recurrence) period(n int) (from, to epochDay) {
 }
 
 // periodIndex returns the last period that starts by d. It requires d >= r.first.
-func (r *recurrence) periodIndex(d epochDay) int {
+func (r *recurrenceEvaluator) periodIndex(d epochDay) int {
 	y, m, _ := r.first.utc().Date()
 	now := d.utc()
 	n := int(d - r.first)
@@ -97,7 +97,7 @@ func (r *recurrence) periodIndex(d epochDay) int {
 }
 
 // walk calls visit for each occurrence in [from, to], in order, until it returns false.
-func (r *recurrence) walk(from, to epochDay, visit func(epochDay) bool) {
+func (r *recurrenceEvaluator) walk(from, to epochDay, visit func(epochDay) bool) {
 	from, to = max(from, r.first), min(to, r.last)
 	if from > to {
 		return
@@ -125,7 +125,7 @@ func (r *recurrence) walk(from, to epochDay, visit func(epochDay) bool) {
 }
 
 // days appends the matching days in [from, to).
-func (r *recurrence) days(days []epochDay, from, to epochDay) []epochDay {
+func (r *recurrenceEvaluator) days(days []epochDay, from, to epochDay) []epochDay {
 	for d := from; d < to; d++ {
 		r.steps++
 		t := d.utc()
@@ -170,7 +170,7 @@ func matchesOrdinal(list []int, n, total int) bool {
 }
 
 // onWeekday reports whether d matches BYDAY.
-func (r *recurrence) onWeekday(d epochDay, t time.Time, month, year int) bool {
+func (r *recurrenceEvaluator) onWeekday(d epochDay, t time.Time, month, year int) bool {
 	n, total := t.Day(), month
 	if r.Freq == rrule.YEARLY && len(r.Bymonth) == 0 {
 		n, total = t.YearDay(), year
@@ -188,7 +188,7 @@ func (r *recurrence) onWeekday(d epochDay, t time.Time, month, year int) bool {
 
 // inWeek reports whether d matches BYWEEKNO. A week belongs to the year that
 // contains most of its days.
-func (r *recurrence) inWeek(d epochDay) bool {
+func (r *recurrenceEvaluator) inWeek(d epochDay) bool {
 	middle := (d - epochDay((d.weekday()-r.Wkst.Day()+7)%7) + 3).utc()
 	last := dateAt(middle.Year(), 12, 28) // always in the last week
 	last += 3 - epochDay((last.weekday()-r.Wkst.Day()+7)%7)

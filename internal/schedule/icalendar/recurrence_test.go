@@ -69,7 +69,7 @@ func TestRecurrence_MatchesRRuleLibrary(t *testing.T) {
 		for _, at := range rule.Between(from, to, true) {
 			want = append(want, at.Format(time.DateOnly))
 		}
-		newRecurrence(o, dateOf(begin)).walk(dateOf(from), dateOf(to), func(d epochDay) bool {
+		newRecurrenceEvaluator(o, dateOf(begin)).walk(dateOf(from), dateOf(to), func(d epochDay) bool {
 			got = append(got, d.utc().Format(time.DateOnly))
 			return true
 		})

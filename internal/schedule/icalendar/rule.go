@@ -11,20 +11,20 @@ import (
 // maxRuleLength bounds the lists in an RRULE, which are searched for every day.
 const maxRuleLength = 2048
 
-// A rule is a validated RRULE of a file that is being imported.
-type rule struct {
+// A recurrenceRule is a validated RRULE of a file that is being imported.
+type recurrenceRule struct {
 	parts []string // such as "FREQ=YEARLY"
 	start dateTime
-	days  *recurrence
+	days  *recurrenceEvaluator
 	until time.Time // zero if there is no UNTIL
 }
 
 // parseRule parses an RRULE and adds its cost to cost.
-func parseRule(p property, start dateTime, cost *expansionCost) (*rule, *Error) {
+func parseRule(p property, start dateTime, cost *recurrenceExpansionCost) (*recurrenceRule, *Error) {
 	if len(p.value) > maxRuleLength {
 		return nil, p.invalid(fmt.Sprintf("it exceeds the limit of %d bytes", maxRuleLength))
 	}
-	r := &rule{start: start}
+	r := &recurrenceRule{start: start}
 	clock := map[string]int{"BYHOUR": start.Hour(), "BYMINUTE": start.Minute(), "BYSECOND": start.Second()}
 	for part := range strings.SplitSeq(strings.ToUpper(strings.Join(strings.Fields(p.value), "")), ";") {
 		key, value, _ := strings.Cut(part, "=")
@@ -54,10 +54,10 @@ func parseRule(p property, start dateTime, cost *expansionCost) (*rule, *Error) 
 }
 
 // String returns the value of the RRULE.
-func (r *rule) String() string { return strings.Join(r.parts, ";") }
+func (r *recurrenceRule) String() string { return strings.Join(r.parts, ";") }
 
 // from yields the starts of the occurrences on or after the given day.
-func (r *rule) from(first epochDay) iter.Seq[dateTime] {
+func (r *recurrenceRule) from(first epochDay) iter.Seq[dateTime] {
 	return func(yield func(dateTime) bool) {
 		r.days.walk(first, r.days.last, func(d epochDay) bool {
 			t := r.start.on(d.utc(), r.start.Time)
@@ -68,7 +68,7 @@ func (r *rule) from(first epochDay) iter.Seq[dateTime] {
 
 // skipTo1970 moves the start to the first occurrence in the supported years, and
 // reports whether there is one.
-func (r *rule) skipTo1970() bool {
+func (r *recurrenceRule) skipTo1970() bool {
 	for t := range r.from(0) {
 		r.start = t
 		for i, part := range r.parts {

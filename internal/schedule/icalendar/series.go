@@ -7,27 +7,27 @@ import (
 	"strings"
 )
 
-// A series is an event together with its exceptions.
-type series struct {
+// An eventSeries is an event together with its exceptions.
+type eventSeries struct {
 	*event
 	included bool
-	first    period
-	removed  map[int64]dateTime // excluded and overridden starts, by Unix time
-	ruledOut map[int64]bool     // starts that an EXRULE excludes, by Unix time
-	shifts   []shift            // sorted by from
+	first    eventOccurrence
+	removed  map[int64]dateTime      // excluded and overridden starts, by Unix time
+	ruledOut map[int64]bool          // starts that an EXRULE excludes, by Unix time
+	shifts   []thisAndFutureOverride // sorted by from
 }
 
-// A shift is an override with RANGE=THISANDFUTURE. It moves or cancels the
+// A thisAndFutureOverride is an override with RANGE=THISANDFUTURE. It moves or cancels the
 // occurrence at from and all later ones.
-type shift struct {
+type thisAndFutureOverride struct {
 	from     dateTime
-	to       period
+	to       eventOccurrence
 	included bool
 }
 
 // addSeries writes all occurrences of an event, with its overrides applied.
 func (m *importer) addSeries(e *event, overrides []*event) (err *Error) {
-	s := &series{event: e, included: m.includes(e, e), removed: make(map[int64]dateTime)}
+	s := &eventSeries{event: e, included: m.includes(e, e), removed: make(map[int64]dateTime)}
 	if !s.included && !slices.ContainsFunc(overrides, func(o *event) bool { return m.includes(o, e) }) {
 		return m.charge(len(overrides))
 	}
@@ -65,7 +65,7 @@ func (m *importer) addSeries(e *event, overrides []*event) (err *Error) {
 }
 
 // readExceptions fills s.removed and s.shifts, and writes the moved occurrences.
-func (m *importer) readExceptions(s *series, overrides []*event) *Error {
+func (m *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 	for p := range s.items("EXDATE") {
 		t, err := m.parseOccurrence(p, s.first.start)
 		if err != nil {
@@ -82,7 +82,7 @@ func (m *importer) readExceptions(s *series, overrides []*event) *Error {
 		}
 		s.removed[from.Unix()] = from
 
-		change := shift{from: from, included: m.includes(o, s.event)}
+		change := thisAndFutureOverride{from: from, included: m.includes(o, s.event)}
 		if change.included {
 			if change.to, err = m.firstPeriod(o); err != nil {
 				return err
@@ -93,17 +93,17 @@ func (m *importer) readExceptions(s *series, overrides []*event) *Error {
 			s.shifts = append(s.shifts, change)
 		}
 	}
-	slices.SortStableFunc(s.shifts, func(a, b shift) int { return a.from.Compare(b.from.Time) })
+	slices.SortStableFunc(s.shifts, func(a, b thisAndFutureOverride) int { return a.from.Compare(b.from.Time) })
 	return nil
 }
 
 // readExclusionRules fills s.ruledOut. RFC 5545 deprecates EXRULE, but older files
 // still use it.
-func (m *importer) readExclusionRules(s *series) *Error {
+func (m *importer) readExclusionRules(s *eventSeries) *Error {
 	s.ruledOut = make(map[int64]bool)
 	for p := range s.all("EXRULE") {
 		m.corrected = true
-		r, err := parseRule(p, s.first.start, new(expansionCost))
+		r, err := parseRule(p, s.first.start, new(recurrenceExpansionCost))
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (m *importer) readExclusionRules(s *series) *Error {
 }
 
 // addRule writes the occurrences of one RRULE.
-func (m *importer) addRule(s *series, r *rule) {
+func (m *importer) addRule(s *eventSeries, r *recurrenceRule) {
 	if len(s.ruledOut) > 0 { // the stored form supports only EXDATE
 		for t := range r.from(0) {
 			if s.ruledOut[t.Unix()] {
@@ -141,7 +141,7 @@ func (m *importer) addRule(s *series, r *rule) {
 }
 
 // addOccurrence writes one occurrence, subject to the exceptions of its series.
-func (m *importer) addOccurrence(s *series, p period) {
+func (m *importer) addOccurrence(s *eventSeries, p eventOccurrence) {
 	if _, removed := s.removed[p.start.Unix()]; removed || s.ruledOut[p.start.Unix()] {
 		return
 	}

@@ -25,11 +25,11 @@ const (
 // A storedEvent is a VEVENT resolved in a time zone.
 type storedEvent struct {
 	from, to time.Time
-	days     int         // length of an all-day event, or 0
-	rule     *recurrence // nil if it does not recur
-	until    time.Time   // UNTIL, or zero
-	added    []time.Time // RDATE
-	excluded []int64     // EXDATE: Unix seconds, sorted
+	days     int                  // length of an all-day event, or 0
+	rule     *recurrenceEvaluator // nil if it does not recur
+	until    time.Time            // UNTIL, or zero
+	added    []time.Time          // RDATE
+	excluded []int64              // EXDATE: Unix seconds, sorted
 }
 
 // parseStored parses the events of a stored calendar. Its result must not change
@@ -46,7 +46,7 @@ func parseStored(data []byte, zone *time.Location) (events []storedEvent, icsErr
 		return nil, &Error{Msg: fmt.Sprintf("size of %d bytes exceeds the limit of %d", len(data), MaxStored)}
 	}
 
-	var all expansionCost
+	var all recurrenceExpansionCost
 	zones := storedZones(data)
 	dec := ical.NewDecoder(bytes.NewReader(data))
 	for {
@@ -78,14 +78,14 @@ func parseStored(data []byte, zone *time.Location) (events []storedEvent, icsErr
 	return events, nil
 }
 
-// expansionCost tracks the work needed to expand a file's events.
-type expansionCost struct {
+// recurrenceExpansionCost tracks the work needed to expand a file's events.
+type recurrenceExpansionCost struct {
 	occurrences int // occurrences per year
 	yearSteps   int // days examined per year
 	countSteps  int // days examined to resolve COUNT rules
 }
 
-func (c *expansionCost) check() *Error {
+func (c *recurrenceExpansionCost) check() *Error {
 	switch {
 	case c.occurrences > maxOccurrences:
 		return &Error{Msg: fmt.Sprintf("the file exceeds %d occurrences per year", maxOccurrences)}
@@ -98,7 +98,7 @@ func (c *expansionCost) check() *Error {
 }
 
 // newEvent parses an event and adds its cost to all.
-func newEvent(e ical.Event, zone *time.Location, all *expansionCost) (ev storedEvent, icsErr *Error) {
+func newEvent(e ical.Event, zone *time.Location, all *recurrenceExpansionCost) (ev storedEvent, icsErr *Error) {
 	var err error
 
 	start := e.Props.Get(ical.PropDateTimeStart)
@@ -142,7 +142,7 @@ func newEvent(e ical.Event, zone *time.Location, all *expansionCost) (ev storedE
 }
 
 // setRecurrence parses an RRULE and adds its cost to all.
-func (ev *storedEvent) setRecurrence(text string, all *expansionCost) *Error {
+func (ev *storedEvent) setRecurrence(text string, all *recurrenceExpansionCost) *Error {
 	if isSubDaily(text) {
 		return &Error{Msg: "recurrences more frequent than daily are not supported", Cause: errors.New(text)}
 	}
@@ -161,7 +161,7 @@ func (ev *storedEvent) setRecurrence(text string, all *expansionCost) *Error {
 		return &Error{Msg: "a recurring event cannot last longer than a year"}
 	}
 
-	r := newRecurrence(*o, dateOf(ev.from))
+	r := newRecurrenceEvaluator(*o, dateOf(ev.from))
 	ev.rule, ev.until = r, o.Until
 
 	// Estimate the yearly cost from the first year.

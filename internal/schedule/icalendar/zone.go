@@ -26,16 +26,16 @@ type timeZone struct {
 
 var utcZone = &timeZone{loc: time.UTC}
 
-// A zoneSet resolves the TZIDs of one file.
-type zoneSet struct {
+// A timeZoneResolver resolves the TZIDs of one file.
+type timeZoneResolver struct {
 	definitions map[string]*component
 	resolved    map[string]*timeZone
 
 	steps, transitions int // work done so far
 }
 
-func newZoneSet(calendars []*component) *zoneSet {
-	s := &zoneSet{definitions: make(map[string]*component), resolved: make(map[string]*timeZone)}
+func newTimeZoneResolver(calendars []*component) *timeZoneResolver {
+	s := &timeZoneResolver{definitions: make(map[string]*component), resolved: make(map[string]*timeZone)}
 	for _, cal := range calendars {
 		for _, c := range cal.children {
 			if c.name == "VTIMEZONE" {
@@ -47,17 +47,17 @@ func newZoneSet(calendars []*component) *zoneSet {
 }
 
 // storedZones returns the zones that a stored calendar defines.
-func storedZones(data []byte) *zoneSet {
+func storedZones(data []byte) *timeZoneResolver {
 	var calendars []*component
 	if bytes.HasPrefix(data, []byte(header+"BEGIN:VTIMEZONE")) {
 		calendars, _ = decode(data) // parseStored reports syntax errors
 	}
-	return newZoneSet(calendars)
+	return newTimeZoneResolver(calendars)
 }
 
 // takeDefined returns the VTIMEZONE in which a stored event starts, or else
 // fallback. It removes such a TZID from the event, since go-ical would reject it.
-func (s *zoneSet) takeDefined(e ical.Event, fallback *time.Location) *time.Location {
+func (s *timeZoneResolver) takeDefined(e ical.Event, fallback *time.Location) *time.Location {
 	start := e.Props.Get(ical.PropDateTimeStart)
 	if start == nil || len(s.definitions) == 0 {
 		return fallback
@@ -72,7 +72,7 @@ func (s *zoneSet) takeDefined(e ical.Event, fallback *time.Location) *time.Locat
 
 // resolve returns the zone of p's TZID. An IANA name takes precedence over the
 // file's definition, which is often abridged or outdated.
-func (s *zoneSet) resolve(p property) (*timeZone, *Error) {
+func (s *timeZoneResolver) resolve(p property) (*timeZone, *Error) {
 	if z := s.resolved[p.tzid]; z != nil {
 		return z, nil
 	}
@@ -110,15 +110,15 @@ func ianaZone(tzid string) *time.Location {
 	return nil
 }
 
-// A transition is a change of UTC offset. All fields are in seconds.
-type transition struct {
+// A zoneTransition is a change of UTC offset. All fields are in seconds.
+type zoneTransition struct {
 	at       int64
 	from, to int
 }
 
 // build converts a VTIMEZONE to a location.
-func (s *zoneSet) build(name string, c *component) (*time.Location, *Error) {
-	var all []transition
+func (s *timeZoneResolver) build(name string, c *component) (*time.Location, *Error) {
+	var all []zoneTransition
 	for _, observance := range c.children {
 		list, err := s.expand(observance)
 		if err != nil {
@@ -126,7 +126,7 @@ func (s *zoneSet) build(name string, c *component) (*time.Location, *Error) {
 		}
 		all = append(all, list...)
 	}
-	slices.SortStableFunc(all, func(a, b transition) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(all, func(a, b zoneTransition) int { return cmp.Compare(a.at, b.at) })
 	loc, err := time.LoadLocationFromTZData(name, encodeTZif(all))
 	if err != nil {
 		return nil, &Error{Line: c.line, Msg: "a VTIMEZONE must define between 1 and 255 offsets"}
@@ -135,7 +135,7 @@ func (s *zoneSet) build(name string, c *component) (*time.Location, *Error) {
 }
 
 // expand returns the transitions of a STANDARD or DAYLIGHT component.
-func (s *zoneSet) expand(c *component) (list []transition, err *Error) {
+func (s *timeZoneResolver) expand(c *component) (list []zoneTransition, err *Error) {
 	from, fromErr := parseOffset(c.get("TZOFFSETFROM"))
 	to, toErr := parseOffset(c.get("TZOFFSETTO"))
 	before := &timeZone{loc: time.FixedZone("", from)}
@@ -144,7 +144,7 @@ func (s *zoneSet) expand(c *component) (list []transition, err *Error) {
 		return nil, err
 	}
 	add := func(t dateTime) {
-		list = append(list, transition{t.Unix(), from, to})
+		list = append(list, zoneTransition{t.Unix(), from, to})
 		s.transitions++
 	}
 
@@ -157,7 +157,7 @@ func (s *zoneSet) expand(c *component) (list []transition, err *Error) {
 		add(t)
 	}
 	for p := range c.all("RRULE") {
-		r, err := parseRule(p, start, new(expansionCost))
+		r, err := parseRule(p, start, new(recurrenceExpansionCost))
 		if err != nil {
 			return nil, err
 		}
@@ -185,7 +185,7 @@ func parseOffset(p property) (int, *Error) {
 // encodeTZif encodes sorted transitions in the TZif format (RFC 8536), the only way
 // to create a [time.Location] with transitions. It returns nil if the list is empty
 // or has too many distinct offsets.
-func encodeTZif(all []transition) []byte {
+func encodeTZif(all []zoneTransition) []byte {
 	if len(all) == 0 {
 		return nil
 	}

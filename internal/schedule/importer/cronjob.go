@@ -111,7 +111,7 @@ func (c cronJobConverter) convertPod(pod *podSpec) error {
 	if err := cmp.Or(cpuErr, memoryErr); err != nil {
 		return err
 	}
-	*p = program{
+	*p = commandSpec{
 		image: container.Image, network: "bridge", dir: container.WorkingDir, cpu: cpu, memory: int64(math.Ceil(memory)),
 		graceSeconds: max(*cmp.Or(pod.GracePeriod, new(defaultGraceSeconds)), 1),
 		env:          make(map[string]string), secrets: make(map[string]string),
@@ -225,7 +225,7 @@ func (c cronJobConverter) reportDropped(manifest *cronJob) {
 	container := &pod.Containers[0]
 
 	dropped := make(map[string]bool)
-	for prefix, groups := range map[string][]otherFields{
+	for prefix, groups := range map[string][]unknownFields{
 		"":                  {manifest.Spec.Other, run.Other, pod.Other, container.Other},
 		"securityContext.":  {pod.SecurityContext.Other, container.SecurityContext.Other},
 		"resources.":        {container.Resources.Other},

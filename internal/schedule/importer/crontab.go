@@ -115,13 +115,13 @@ func (r *crontabReader) addEntry(source, line string) error {
 	job := &Job{
 		Cron: crontabExpression(when), Zone: r.zone, Jitter: r.jitter, Source: source,
 		Overlap: "allow", CatchUp: "none", Attempts: 1, Timeout: "none",
-		program: program{path: r.env["SHELL"], args: []string{"-c", command}, env: maps.Clone(r.env), user: user},
+		program: commandSpec{path: r.env["SHELL"], args: []string{"-c", command}, env: maps.Clone(r.env), user: user},
 	}
 	if err := r.addJob(job, commandName(command)); err != nil {
 		return err
 	}
 	if stdin != "" {
-		job.Input = map[string]quotedText{"stdin": quotedText(stdin)}
+		job.Input = map[string]quotedYAMLString{"stdin": quotedYAMLString(stdin)}
 		r.reportf(source, Note, `as in cron, the text after %% is standard input, which callers of the task can replace; write \%% if it belongs to the command`)
 	}
 	return nil

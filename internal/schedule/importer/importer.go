@@ -21,7 +21,7 @@ const (
 	Kubernetes    = "kubernetes"
 )
 
-// Effects of an [Issue] on its job.
+// Effects of a [ConversionIssue] on its job.
 const (
 	Note    = "note"    // the job was imported
 	Paused  = "paused"  // the job was imported paused, because it needs manual changes
@@ -34,13 +34,13 @@ type Importer struct {
 	User string // owner of user crontabs
 
 	Jobs   []*Job
-	Issues []Issue
+	Issues []ConversionIssue
 
 	ids map[string]bool
 }
 
-// An Issue is a part of the source that could not be converted exactly.
-type Issue struct {
+// A ConversionIssue is a part of the source that could not be converted exactly.
+type ConversionIssue struct {
 	Source string `json:"source"` // file:line
 	Effect string `json:"effect"`
 	Text   string `json:"text"`
@@ -48,28 +48,28 @@ type Issue struct {
 
 // A Job is an entry of the schedule file, with the command that it runs.
 type Job struct {
-	ID           string                `yaml:"id" json:"id"`
-	Cron         string                `yaml:"cron" json:"cron"`
-	Zone         string                `yaml:"zone,omitempty" json:"zone,omitempty"`
-	Jitter       string                `yaml:"jitter,omitempty" json:"-"`
-	Task         string                `yaml:"task" json:"-"`
-	Input        map[string]quotedText `yaml:"input,omitempty" json:"-"`
-	Paused       bool                  `yaml:"paused,omitempty" json:"paused,omitempty"`
-	Overlap      string                `yaml:"overlap" json:"-"`
-	CatchUp      string                `yaml:"catch_up,omitempty" json:"-"`
-	CatchUpAge   string                `yaml:"catch_up_age,omitempty" json:"-"`
-	Attempts     int64                 `yaml:"attempts" json:"-"`
-	Backoff      string                `yaml:"backoff,omitempty" json:"-"`
-	MaxBackoff   string                `yaml:"max_backoff,omitempty" json:"-"`
-	Timeout      string                `yaml:"timeout" json:"-"`
-	TotalTimeout string                `yaml:"total_timeout,omitempty" json:"-"`
-	Source       string                `yaml:"-" json:"source"` // file:line
+	ID           string                      `yaml:"id" json:"id"`
+	Cron         string                      `yaml:"cron" json:"cron"`
+	Zone         string                      `yaml:"zone,omitempty" json:"zone,omitempty"`
+	Jitter       string                      `yaml:"jitter,omitempty" json:"-"`
+	Task         string                      `yaml:"task" json:"-"`
+	Input        map[string]quotedYAMLString `yaml:"input,omitempty" json:"-"`
+	Paused       bool                        `yaml:"paused,omitempty" json:"paused,omitempty"`
+	Overlap      string                      `yaml:"overlap" json:"-"`
+	CatchUp      string                      `yaml:"catch_up,omitempty" json:"-"`
+	CatchUpAge   string                      `yaml:"catch_up_age,omitempty" json:"-"`
+	Attempts     int64                       `yaml:"attempts" json:"-"`
+	Backoff      string                      `yaml:"backoff,omitempty" json:"-"`
+	MaxBackoff   string                      `yaml:"max_backoff,omitempty" json:"-"`
+	Timeout      string                      `yaml:"timeout" json:"-"`
+	TotalTimeout string                      `yaml:"total_timeout,omitempty" json:"-"`
+	Source       string                      `yaml:"-" json:"source"` // file:line
 
-	program program
+	program commandSpec
 }
 
-// A program holds the fields of exec.Program and, if image is set, exec.Container.
-type program struct {
+// A commandSpec holds the fields of exec.Program and, if image is set, exec.Container.
+type commandSpec struct {
 	path, dir, user string
 	args            []string
 	env             map[string]string
@@ -105,7 +105,7 @@ func (im *Importer) Add(name, text, format string) (err error) {
 }
 
 func (im *Importer) reportf(source, effect, format string, args ...any) {
-	im.Issues = append(im.Issues, Issue{source, effect, fmt.Sprintf(format, args...)})
+	im.Issues = append(im.Issues, ConversionIssue{source, effect, fmt.Sprintf(format, args...)})
 }
 
 // addJob validates a job's trigger, and adds the job under a unique ID.

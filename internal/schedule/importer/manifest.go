@@ -10,9 +10,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// otherFields collects the fields that a manifest type does not name, so that they
+// unknownFields collects the fields that a manifest type does not name, so that they
 // can be reported.
-type otherFields map[string]any
+type unknownFields map[string]any
 
 // A cronJob is a Kubernetes CronJob, in batch/v1 or batch/v1beta1.
 type cronJob struct {
@@ -24,7 +24,7 @@ type cronJob struct {
 		ConcurrencyPolicy string                 `yaml:"concurrencyPolicy"`
 		StartingDeadline  uint32                 `yaml:"startingDeadlineSeconds"`
 		JobTemplate       struct{ Spec jobSpec } `yaml:"jobTemplate"`
-		Other             otherFields            `yaml:",inline"`
+		Other             unknownFields          `yaml:",inline"`
 	}
 }
 
@@ -32,9 +32,9 @@ type jobSpec struct {
 	Template                 struct{ Spec podSpec }
 	Completions, Parallelism *int
 	Suspend                  bool
-	BackoffLimit             *uint32     `yaml:"backoffLimit"`
-	ActiveDeadline           uint32      `yaml:"activeDeadlineSeconds"`
-	Other                    otherFields `yaml:",inline"`
+	BackoffLimit             *uint32       `yaml:"backoffLimit"`
+	ActiveDeadline           uint32        `yaml:"activeDeadlineSeconds"`
+	Other                    unknownFields `yaml:",inline"`
 }
 
 type podSpec struct {
@@ -48,7 +48,7 @@ type podSpec struct {
 	ActiveDeadline      uint32          `yaml:"activeDeadlineSeconds"`
 	GracePeriod         *uint32         `yaml:"terminationGracePeriodSeconds"`
 	SecurityContext     securityContext `yaml:"securityContext"`
-	Other               otherFields     `yaml:",inline"`
+	Other               unknownFields   `yaml:",inline"`
 }
 
 type containerSpec struct {
@@ -58,15 +58,15 @@ type containerSpec struct {
 	Resources     struct {
 		Limits struct {
 			CPU, Memory string
-			Other       otherFields `yaml:",inline"`
+			Other       unknownFields `yaml:",inline"`
 		}
-		Other otherFields `yaml:",inline"`
+		Other unknownFields `yaml:",inline"`
 	}
 	WorkingDir      string          `yaml:"workingDir"`
 	EnvFrom         []any           `yaml:"envFrom"`
 	VolumeMounts    []volumeMount   `yaml:"volumeMounts"`
 	SecurityContext securityContext `yaml:"securityContext"`
-	Other           otherFields     `yaml:",inline"`
+	Other           unknownFields   `yaml:",inline"`
 }
 
 type envVar struct {
@@ -82,18 +82,18 @@ type volume struct {
 
 type volumeMount struct {
 	Name      string
-	MountPath string      `yaml:"mountPath"`
-	SubPath   string      `yaml:"subPath"`
-	ReadOnly  bool        `yaml:"readOnly"`
-	Other     otherFields `yaml:",inline"`
+	MountPath string        `yaml:"mountPath"`
+	SubPath   string        `yaml:"subPath"`
+	ReadOnly  bool          `yaml:"readOnly"`
+	Other     unknownFields `yaml:",inline"`
 }
 
 type securityContext struct {
 	Privileged   bool
-	User         *uint32     `yaml:"runAsUser"`
-	Group        *uint32     `yaml:"runAsGroup"`
-	ReadOnlyRoot bool        `yaml:"readOnlyRootFilesystem"`
-	Other        otherFields `yaml:",inline"`
+	User         *uint32       `yaml:"runAsUser"`
+	Group        *uint32       `yaml:"runAsGroup"`
+	ReadOnlyRoot bool          `yaml:"readOnlyRootFilesystem"`
+	Other        unknownFields `yaml:",inline"`
 }
 
 var (

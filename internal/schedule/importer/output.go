@@ -24,12 +24,12 @@ func (im *Importer) ScheduleFile() ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// A quotedText is written as a double-quoted YAML scalar. The encoder's default
+// A quotedYAMLString is written as a double-quoted YAML scalar. The encoder's default
 // for several lines, a block scalar, cannot be read back if it starts with a tab.
-type quotedText string
+type quotedYAMLString string
 
 // MarshalYAML implements [yaml.Marshaler].
-func (q quotedText) MarshalYAML() (any, error) {
+func (q quotedYAMLString) MarshalYAML() (any, error) {
 	return &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Value: string(q)}, nil
 }
 

@@ -22,7 +22,7 @@ const (
 // concurrently are not mistaken for missed ticks.
 //
 // It returns [store.ErrInvalid] for an interval trigger or too many ticks.
-func (v *View) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {
+func (v *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {
 	switch {
 	case v.Rule == nil:
 		return nil, 0, v.RuleErr
@@ -70,7 +70,7 @@ func (v *View) Missing(sc *store.Schedule, from, to int64, pruned func() int64) 
 }
 
 // outcomes maps the nominal times in [from, to) to their recorded outcomes.
-func (v *View) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
+func (v *TickReader) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 	outcomes := make(map[int64]store.TickOutcome)
 	own, _ := v.Schedule.Ledgers()
 	for tick, err := range v.ledger(own, max(from, 1), max(to, 1)) {

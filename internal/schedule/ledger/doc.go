@@ -2,5 +2,5 @@
 // missing ones. It is pure: the caller supplies the rows and clock readings.
 //
 // A row ([store.Tick]) covers one tick or a span of ticks with the same outcome, so
-// a long outage takes a single row. A [View] expands spans using the trigger.
+// a long outage takes a single row. A [TickReader] expands spans using the trigger.
 package ledger

@@ -10,12 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A rowExpander expands ledger rows into individual ticks.
+// A tickRangeExpander expands ledger rows into individual ticks.
 //
 // Rows are ordered by their last tick, so a backfill row can precede the span that
 // it overrides. Backfill rows are buffered until that span is expanded.
-type rowExpander struct {
-	view     *View
+type tickRangeExpander struct {
+	view     *TickReader
 	from, to int64
 	yield    func(store.Tick, error) bool
 
@@ -25,7 +25,7 @@ type rowExpander struct {
 }
 
 // row consumes the next row. It returns false if iteration has stopped.
-func (r *rowExpander) row(row *store.Tick) bool {
+func (r *tickRangeExpander) row(row *store.Tick) bool {
 	if row.Backfill {
 		r.backfill = append(r.backfill, row)
 		return true
@@ -36,7 +36,7 @@ func (r *rowExpander) row(row *store.Tick) bool {
 }
 
 // flush yields the ticks of the buffered row, and backfilled ticks at or before to.
-func (r *rowExpander) flush(to int64) bool {
+func (r *tickRangeExpander) flush(to int64) bool {
 	row := r.held
 	r.held = nil
 	if row == nil {
@@ -56,7 +56,7 @@ func (r *rowExpander) flush(to int64) bool {
 }
 
 // backfilled yields the buffered backfill ticks at or before to.
-func (r *rowExpander) backfilled(to int64) bool {
+func (r *tickRangeExpander) backfilled(to int64) bool {
 	for len(r.backfill) > 0 && r.backfill[0].From <= to {
 		row := r.backfill[0]
 		r.backfill = r.backfill[1:]
@@ -69,7 +69,7 @@ func (r *rowExpander) backfilled(to int64) bool {
 
 // tick yields the outcome of the tick at the given time, or of its backfill if
 // there is one. A row that covers several ticks and cannot be split is yielded unchanged.
-func (r *rowExpander) tick(row *store.Tick, at int64) bool {
+func (r *tickRangeExpander) tick(row *store.Tick, at int64) bool {
 	t := r.tickAt(row, at)
 	if len(r.backfill) == 0 || r.backfill[0].From != at || t.To != at {
 		return r.yield(t, nil)
@@ -87,7 +87,7 @@ func (r *rowExpander) tick(row *store.Tick, at int64) bool {
 
 // tickAt returns a copy of row that starts at the given tick and, if the row can be
 // expanded, covers only that tick.
-func (r *rowExpander) tickAt(row *store.Tick, at int64) store.Tick {
+func (r *tickRangeExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	t := *row
 	if t.From = at; r.canExpand(row) {
 		t.To = at
@@ -115,7 +115,7 @@ func shortTime(t, other time.Time) string {
 
 // canExpand reports whether the row's individual ticks can be recomputed, which
 // requires that it was recorded under the current trigger.
-func (r *rowExpander) canExpand(row *store.Tick) bool {
+func (r *tickRangeExpander) canExpand(row *store.Tick) bool {
 	return r.view.Rule != nil && row.Version >= r.view.Schedule.Since
 }
 
@@ -124,7 +124,7 @@ var errInconsistentTrigger = errors.New("the trigger no longer produces its reco
 
 // ticks yields a row's ticks within the range, or only its first if the row cannot
 // be expanded.
-func (r *rowExpander) ticks(row *store.Tick) iter.Seq[int64] {
+func (r *tickRangeExpander) ticks(row *store.Tick) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		if row.From == row.To || !r.canExpand(row) {
 			yield(row.From)

@@ -12,7 +12,7 @@ import (
 
 // Explain returns the tick at a nominal time and describes its outcome. If none is
 // recorded, the tick is zero and the description explains why.
-func (v *View) Explain(at int64) (tick store.Tick, why string, err error) {
+func (v *TickReader) Explain(at int64) (tick store.Tick, why string, err error) {
 	for t, err := range v.Ticks(at, at+1) {
 		if err != nil {
 			return t, "", err
@@ -48,7 +48,7 @@ func describeOutcome(t *store.Tick) string {
 
 // explainAbsence explains why no outcome is recorded at a time. Order matters:
 // reasons that there is no tick precede reasons that a tick is delayed.
-func (v *View) explainAbsence(at int64) string {
+func (v *TickReader) explainAbsence(at int64) string {
 	sc, now := v.Schedule, v.Now()
 	interval := sc.Trigger.TickClock() == store.Elapsed
 	wait := queuedSpan(sc, at)
@@ -92,7 +92,7 @@ func (v *View) explainAbsence(at int64) string {
 }
 
 // queueDelay explains why the first queued tick has not started, or returns "".
-func (v *View) queueDelay() string {
+func (v *TickReader) queueDelay() string {
 	sc := v.Schedule
 	first := &sc.Waiting[0]
 	switch next := time.Duration(first.At - v.Elapsed + int64(time.Second) - 1).Truncate(time.Second); { // round up, so that any delay is reported
@@ -113,7 +113,7 @@ func (v *View) queueDelay() string {
 }
 
 // explainUpstream names the upstream schedules that have not succeeded yet.
-func (v *View) explainUpstream() string {
+func (v *TickReader) explainUpstream() string {
 	sc := v.Schedule
 	open := slices.DeleteFunc(slices.Clone(sc.Trigger.After), func(id string) bool { return slices.Contains(sc.Succeeded, id) })
 	upstream := fmt.Sprintf("%q", open[0])
@@ -123,13 +123,13 @@ func (v *View) explainUpstream() string {
 	return fmt.Sprintf(message.NoTickUntilUpstream, upstream)
 }
 
-func (v *View) dueIn(at int64) string {
+func (v *TickReader) dueIn(at int64) string {
 	return fmt.Sprintf(message.TickDueIn, time.Duration(at-v.Now()).Round(time.Second))
 }
 
 // upcoming returns an interval's first tick at or after a future time, or 0 if
 // there is none or it depends on when a run finishes.
-func (v *View) upcoming(at int64) int64 {
+func (v *TickReader) upcoming(at int64) int64 {
 	armed := v.Schedule.Next
 	switch {
 	case at <= armed || armed == 0:
@@ -141,7 +141,7 @@ func (v *View) upcoming(at int64) int64 {
 }
 
 // noIntervalTick explains why an interval has no tick at a future time.
-func (v *View) noIntervalTick(at int64) string {
+func (v *TickReader) noIntervalTick(at int64) string {
 	if next := v.upcoming(at); next != 0 {
 		return fmt.Sprintf(message.NoTickNextAt, v.formatTime(next))
 	}
@@ -152,7 +152,7 @@ func (v *View) noIntervalTick(at int64) string {
 }
 
 // noTick explains why a wall-clock trigger has no tick at a time.
-func (v *View) noTick(at int64) string {
+func (v *TickReader) noTick(at int64) string {
 	text := message.NoTick
 	if end := v.Rule.Excluded(at); end != 0 {
 		text = fmt.Sprintf(message.CalendarExcludes, v.formatTime(end))
@@ -172,7 +172,7 @@ func (v *View) noTick(at int64) string {
 
 // withClockChange appends a note to text if the zone's UTC offset changes
 // within 12 hours of at.
-func (v *View) withClockChange(text string, at int64) string {
+func (v *TickReader) withClockChange(text string, at int64) string {
 	const near = int64(12 * time.Hour)
 	offset := func(ns int64) int {
 		_, sec := time.Unix(0, ns).In(v.Zone).Zone()
@@ -193,6 +193,6 @@ func (v *View) withClockChange(text string, at int64) string {
 		v.Zone, time.Duration(max(after-before, before-after))*time.Second, v.formatTime(at-near+int64(first)*1e9))
 }
 
-func (v *View) formatTime(ns int64) string {
+func (v *TickReader) formatTime(ns int64) string {
 	return time.Unix(0, ns).In(v.Zone).Format("2006-01-02 15:04:05 MST")
 }

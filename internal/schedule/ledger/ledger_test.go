@@ -33,18 +33,18 @@ func backfilled(day int) store.Tick {
 }
 
 // open returns a view with the given rows on disk.
-func open(t *testing.T, disk ...store.Tick) *ledger.View {
+func open(t *testing.T, disk ...store.Tick) *ledger.TickReader {
 	t.Helper()
 	sc := &store.Schedule{
 		ID: "report", Number: 1, Version: 1, Since: 1, CreatedAt: nine(1) - hour, Next: nine(11),
 		Trigger: store.Trigger{Kind: store.TriggerCron, Expr: "0 9 * * *"},
 	}
-	rule, err := trigger.Compile(&sc.Trigger, trigger.Env{ID: sc.ID})
+	rule, err := trigger.Compile(&sc.Trigger, trigger.CompileEnv{ID: sc.ID})
 	if err != nil {
 		t.Fatal(err)
 	}
 	now := nine(10) + 3*hour
-	return &ledger.View{
+	return &ledger.TickReader{
 		Schedule: sc, Rule: rule, Zone: time.UTC, Wall: now, Elapsed: now, Unflushed: make(ledger.UnflushedRows),
 		TriggerFailure: func() string { return "" },
 		Stored: func(_ uint64, from, to int64) iter.Seq2[*store.Tick, error] {
@@ -65,8 +65,8 @@ func TestView_Ticks(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		disk []store.Tick
-		then func(v *ledger.View) // optional
-		want []string             // ticks from the 2nd to the 8th
+		then func(v *ledger.TickReader) // optional
+		want []string                   // ticks from the 2nd to the 8th
 	}{
 		{
 			name: "expands a span",
@@ -81,7 +81,7 @@ func TestView_Ticks(t *testing.T) {
 		{
 			name: "unflushed row replaces a stored row",
 			disk: []store.Tick{span(2, 2, store.TickMissed, ""), span(5, 5, store.TickRan, "")},
-			then: func(v *ledger.View) {
+			then: func(v *ledger.TickReader) {
 				newer, other := span(2, 2, store.TickRan, ""), span(3, 3, store.TickSkipped, "")
 				v.Unflushed.Add(&newer)
 				v.Unflushed.Add(&other)
@@ -91,18 +91,18 @@ func TestView_Ticks(t *testing.T) {
 		{
 			name: "span of an earlier trigger is not expanded",
 			disk: []store.Tick{span(2, 4, store.TickMissed, "")},
-			then: func(v *ledger.View) { v.Schedule.Since = 2 },
+			then: func(v *ledger.TickReader) { v.Schedule.Since = 2 },
 			want: []string{"2 to 4 missed"},
 		},
 		{
 			name: "backfill does not replace an unexpanded span",
 			disk: []store.Tick{backfilled(2), span(2, 4, store.TickMissed, "")},
-			then: func(v *ledger.View) { v.Schedule.Since = 2 },
+			then: func(v *ledger.TickReader) { v.Schedule.Since = 2 },
 			want: []string{"2 to 4 missed", "2 ran: backfilled"},
 		},
 		{
 			name: "includes an ongoing pause",
-			then: func(v *ledger.View) {
+			then: func(v *ledger.TickReader) {
 				v.Schedule.Paused, v.Schedule.Next = true, nine(6)
 				v.AddUndecided()
 			},

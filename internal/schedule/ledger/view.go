@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A View reads one schedule's ledger. It is not safe for concurrent use.
-type View struct {
+// A TickReader reads one schedule's ledger. It is not safe for concurrent use.
+type TickReader struct {
 	Schedule *store.Schedule          // or its tombstone, if deleted
 	Rule     *trigger.CompiledTrigger // nil if this node cannot evaluate the trigger
 	RuleErr  error                    // why Rule is nil
@@ -29,7 +29,7 @@ type View struct {
 }
 
 // Now returns the current time on the trigger's clock.
-func (v *View) Now() int64 {
+func (v *TickReader) Now() int64 {
 	if v.Schedule.Trigger.TickClock() == store.Wall {
 		return v.Wall
 	}
@@ -38,7 +38,7 @@ func (v *View) Now() int64 {
 
 // AddUndecided synthesizes a row for overdue ticks that have none yet, because the
 // schedule is paused or its trigger cannot be evaluated.
-func (v *View) AddUndecided() {
+func (v *TickReader) AddUndecided() {
 	sc := v.Schedule
 	if sc.Next == 0 || sc.Next > v.Now() {
 		return
@@ -67,7 +67,7 @@ func (v *View) AddUndecided() {
 //
 // A schedule that switched between cron and interval has a ledger for each clock.
 // They are merged, with the current clock's tick last on a tie.
-func (v *View) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
+func (v *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	own, other := v.Schedule.Ledgers()
 	if other == 0 {
 		return v.ledger(own, from, to)
@@ -99,9 +99,9 @@ func (v *View) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 }
 
 // ledger yields the ticks of the ledger with the given number.
-func (v *View) ledger(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
+func (v *TickReader) ledger(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
-		r := rowExpander{view: v, from: from, to: to, yield: yield}
+		r := tickRangeExpander{view: v, from: from, to: to, yield: yield}
 		for row, err := range v.Unflushed.merge(v.Stored(number, from, to), number, from, to) {
 			if err != nil {
 				yield(store.Tick{}, err)

@@ -48,7 +48,7 @@ func Window(expr string, length time.Duration) (store.Exclusion, error) {
 
 // checkExclusion returns x and any error from compiling it.
 func checkExclusion(x store.Exclusion) (store.Exclusion, error) {
-	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.Env{})
+	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.CompileEnv{})
 	return x, err
 }
 

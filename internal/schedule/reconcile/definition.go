@@ -13,21 +13,21 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Definition is the desired state of a schedule. It is validated by
-// [Definition.Check], completed by [Config.Finalize] and stored by a [Reconciler].
-type Definition struct {
+// A ScheduleDefinition is the desired state of a schedule. It is validated by
+// [ScheduleDefinition.Check], completed by [Config.Finalize] and stored by a [Reconciler].
+type ScheduleDefinition struct {
 	store.PutSchedule
 
-	At           schedfile.Pos // zero if not from a file
-	ZoneResolved bool          // from a stored schedule, so an empty zone is UTC regardless of WithZone
-	Invalid      bool          // its option has already reported a validation error
-	Timeout      time.Duration // for a custom trigger; 0 means [triggereval.Timeout]
-	ICSFiles     []ICSFile     // the files that the trigger was built from
-	steps        *Steps        // set if this definition specifies steps
+	At           schedfile.Pos       // zero if not from a file
+	ZoneResolved bool                // from a stored schedule, so an empty zone is UTC regardless of WithZone
+	Invalid      bool                // its option has already reported a validation error
+	Timeout      time.Duration       // for a custom trigger; 0 means [triggereval.Timeout]
+	ICSFiles     []ICSFile           // the files that the trigger was built from
+	steps        *WorkflowDefinition // set if this definition specifies steps
 }
 
 // Check performs the validation that does not depend on configuration or state.
-func (d *Definition) Check() error {
+func (d *ScheduleDefinition) Check() error {
 	sc := &d.Schedule
 	if err := runspec.CheckName("schedule ID", sc.ID); err != nil {
 		return err
@@ -115,9 +115,9 @@ type Config struct {
 	Zone       string // default for cron expressions; "" is UTC
 	MaxPayload int    // bytes
 
-	Schedules   []*Definition // declared in code
-	File        string        // schedule file or directory, if any
-	Sources     []Source
+	Schedules   []*ScheduleDefinition // declared in code
+	File        string                // schedule file or directory, if any
+	Sources     []ScheduleFileSource
 	StrictFiles bool // fail Start if the files or sources are rejected
 	Calendars   map[string][]store.Exclusion
 
@@ -145,7 +145,7 @@ func (c *Config) Author() string {
 }
 
 // Finalize applies the default time zone to d and checks its payload size.
-func (c *Config) Finalize(d *Definition) error {
+func (c *Config) Finalize(d *ScheduleDefinition) error {
 	sc := &d.Schedule
 	unwrapAWS(&sc.Trigger)
 	if !d.ZoneResolved {
@@ -162,7 +162,7 @@ func (c *Config) Finalize(d *Definition) error {
 }
 
 // FinalizeDeclared sets the owner of defs, finalizes them and returns all errors.
-func (c *Config) FinalizeDeclared(defs []*Definition) (errs []error) {
+func (c *Config) FinalizeDeclared(defs []*ScheduleDefinition) (errs []error) {
 	for _, d := range defs {
 		d.Schedule.App, d.Schedule.Gen = c.App, c.Generation
 		if d.Invalid {

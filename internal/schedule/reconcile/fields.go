@@ -17,7 +17,7 @@ import (
 
 // Change applies a JSON object of schedule file fields to old and returns the new
 // definition. If old is nil, the fields must define a complete schedule.
-func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Definition, error) {
+func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*ScheduleDefinition, error) {
 	parsed, err := schedfile.ParseFields("fields", fields)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)
@@ -122,7 +122,7 @@ type calendarExclusionFields struct {
 // are explicit, so [Config.Change] recreates the same schedule in any application.
 func Fields(sc *store.Schedule) json.RawMessage {
 	f := scheduleHeaderFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
-	run := runspec.Template{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
+	run := runspec.RunTemplate{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
 	policy := policyFields{
 		CatchUpAge: duration(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: duration(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,
 	}
@@ -137,7 +137,7 @@ func Fields(sc *store.Schedule) json.RawMessage {
 			f.Except = append(f.Except, exclusionFields(x)...)
 		}
 	}
-	var steps stepsInput
+	var steps workflowInput
 	if run.Task == StepsTask && json.Unmarshal(sc.Input, &steps) == nil {
 		run.Task, run.Input = "", nil
 	}

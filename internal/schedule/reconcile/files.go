@@ -12,12 +12,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A DeclarationSet holds the schedules that one owner declares in code or in files.
-type DeclarationSet struct {
+// A DeclaredSchedules holds the schedules that one owner declares in code or in files.
+type DeclaredSchedules struct {
 	Owner       string // "" for an unnamed application
 	Generation  uint64
 	Prune       bool
-	Definitions []*Definition
+	Definitions []*ScheduleDefinition
 	Warnings    []schedfile.Warning
 
 	icsPaths       []string // referenced iCalendar files
@@ -25,16 +25,16 @@ type DeclarationSet struct {
 }
 
 // InCode returns the schedules declared by options.
-func (c *Config) InCode() *DeclarationSet {
-	return &DeclarationSet{Owner: c.App, Generation: c.Generation, Prune: c.Prune, Definitions: c.Schedules}
+func (c *Config) InCode() *DeclaredSchedules {
+	return &DeclaredSchedules{Owner: c.App, Generation: c.Generation, Prune: c.Prune, Definitions: c.Schedules}
 }
 
 // ReadFiles parses the schedule files at path and the sources' latest contents,
 // without consulting the state. It joins all errors, each with its position.
-func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclarationSet, error) {
-	r := &declarationSetBuilder{
-		cfg: c, set: &DeclarationSet{Owner: c.App, Generation: c.Generation},
-		positions: make(map[string]schedfile.Pos), ics: make(map[string]icsResult),
+func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclaredSchedules, error) {
+	r := &declaredSchedulesBuilder{
+		cfg: c, set: &DeclaredSchedules{Owner: c.App, Generation: c.Generation},
+		positions: make(map[string]schedfile.Pos), ics: make(map[string]icsImportResult),
 	}
 	names, misnamed := scheduleFiles(path)
 	for _, name := range misnamed {
@@ -67,20 +67,20 @@ func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclarationS
 	return set, schedfile.Join(r.errs...)
 }
 
-// A declarationSetBuilder merges schedule files into one DeclarationSet.
-type declarationSetBuilder struct {
+// A declaredSchedulesBuilder merges schedule files into one DeclaredSchedules.
+type declaredSchedulesBuilder struct {
 	cfg       *Config
-	set       *DeclarationSet
+	set       *DeclaredSchedules
 	owner     schedfile.Pos            // where the owner is set
 	positions map[string]schedfile.Pos // by schedule ID
 	errs      []error
 
-	ics            map[string]icsResult // by filter and path, relative to the directory that all files share
+	ics            map[string]icsImportResult // by filter and path, relative to the directory that all files share
 	icsFingerprint strings.Builder
 }
 
 // add merges a file or records its error. ics resolves its iCalendar references.
-func (r *declarationSetBuilder) add(f *schedfile.File, err error, ics icsResolver) {
+func (r *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsResolver) {
 	if err != nil {
 		r.errs = append(r.errs, err)
 		return
@@ -119,15 +119,15 @@ func (r *declarationSetBuilder) add(f *schedfile.File, err error, ics icsResolve
 }
 
 // An icsResolver imports the iCalendar file of an exclusion.
-type icsResolver func(*schedfile.Except) (ICSFile, error)
+type icsResolver func(*schedfile.Exclusion) (ICSFile, error)
 
-type icsResult struct {
+type icsImportResult struct {
 	file ICSFile
 	err  error
 }
 
 // resolveICS imports each referenced file once per filter; schedules share the result.
-func (r *declarationSetBuilder) resolveICS(x *schedfile.Except) (ICSFile, error) {
+func (r *declaredSchedulesBuilder) resolveICS(x *schedfile.Exclusion) (ICSFile, error) {
 	if x.Inline() {
 		return inlineICS(x)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func readDir(t *testing.T, files map[string]string) (*reconcile.DeclarationSet, error) {
+func readDir(t *testing.T, files map[string]string) (*reconcile.DeclaredSchedules, error) {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {

@@ -13,13 +13,13 @@ import (
 
 // An ICSFile is an imported iCalendar file.
 type ICSFile struct {
-	icalendar.Imported
+	icalendar.ImportResult
 	verbatim []byte // what earlier releases stored; nil if they could not have
 }
 
 // ImportICS imports the events of an iCalendar file that pass the filter.
-func ImportICS(file []byte, filter icalendar.Filter) (f ICSFile, err error) {
-	if f.Imported, err = icalendar.Import(file, filter); err != nil {
+func ImportICS(file []byte, filter icalendar.EventFilter) (f ICSFile, err error) {
+	if f.ImportResult, err = icalendar.Import(file, filter); err != nil {
 		return f, fmt.Errorf("%w: %w", store.ErrInvalid, err)
 	}
 	if filter.IsZero() && len(file) <= icalendar.MaxStored {
@@ -48,12 +48,12 @@ func AttachICSSources(list []store.Exclusion, files []ICSFile) []store.Exclusion
 
 // readICS imports the file that x refers to. The path is confined to dir, so that
 // schedule authors cannot read arbitrary files.
-func readICS(dir string, x *schedfile.Except) (ICSFile, error) {
+func readICS(dir string, x *schedfile.Exclusion) (ICSFile, error) {
 	data, err := schedfile.ReadWithin(dir, x.ICS, icalendar.MaxFile)
 	if err != nil {
 		return ICSFile{}, err
 	}
-	f, err := ImportICS(data, icalendar.Filter{Match: x.Match, Skip: x.Skip})
+	f, err := ImportICS(data, icalendar.EventFilter{Match: x.Match, Skip: x.Skip})
 	if cause, ok := errors.AsType[*icalendar.Error](err); ok { // do not leak the file's contents
 		err = fmt.Errorf("%s: %w: %w", x.ICS, store.ErrInvalid, cause.Redacted())
 	}
@@ -62,11 +62,11 @@ func readICS(dir string, x *schedfile.Except) (ICSFile, error) {
 
 // inlineICS imports an exclusion's inline iCalendar data. It rejects paths, so that
 // API callers cannot read local files.
-func inlineICS(x *schedfile.Except) (ICSFile, error) {
+func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 	if !x.Inline() {
 		return ICSFile{}, fmt.Errorf("ics %.64q must be inline iCalendar data: %w", x.ICS, store.ErrInvalid)
 	}
-	return ImportICS([]byte(x.ICS), icalendar.Filter{Match: x.Match, Skip: x.Skip})
+	return ImportICS([]byte(x.ICS), icalendar.EventFilter{Match: x.Match, Skip: x.Skip})
 }
 
 // replacing returns the schedule to write over stored, which may be nil.
@@ -75,7 +75,7 @@ func inlineICS(x *schedfile.Except) (ICSFile, error) {
 // from the same files, they stay verbatim. Otherwise upgrading would count as a new
 // declaration, which overwrites manual edits. A file that was misread is replaced,
 // except in a canary, which cannot change the trigger.
-func (d *Definition) replacing(stored *store.Schedule) store.Schedule {
+func (d *ScheduleDefinition) replacing(stored *store.Schedule) store.Schedule {
 	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
 		return d.Schedule
 	}

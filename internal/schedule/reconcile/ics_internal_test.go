@@ -10,12 +10,12 @@ import (
 func TestReplacing_PreservesDeclarationsOfEarlierReleases(t *testing.T) {
 	for status, wantSame := range map[string]bool{"CONFIRMED": true, "CANCELLED": false} {
 		file := []byte("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART;VALUE=DATE:20310101\nSTATUS:" + status + "\nEND:VEVENT\nEND:VCALENDAR\n")
-		imported, err := ImportICS(file, icalendar.Filter{})
+		imported, err := ImportICS(file, icalendar.EventFilter{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		stored := store.Schedule{ID: "a", Spec: new(store.Spec), Trigger: store.Trigger{Except: []store.Exclusion{{ICS: file}}}}
-		d := Definition{PutSchedule: store.PutSchedule{Schedule: stored}, ICSFiles: []ICSFile{imported}}
+		d := ScheduleDefinition{PutSchedule: store.PutSchedule{Schedule: stored}, ICSFiles: []ICSFile{imported}}
 		d.Schedule.Trigger.Except = []store.Exclusion{imported.Exclusion()}
 		stored.Declared = store.Sum(&stored, nil)
 		stored.Trigger.Except = nil // a manual edit

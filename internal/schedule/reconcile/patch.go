@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A schedulePatch is a set of parsed fields to convert to a [Definition].
+// A schedulePatch is a set of parsed fields to convert to a [ScheduleDefinition].
 //
 // The fields override the existing schedule or, for a new one, its task's defaults.
 // A null or zero value resets a field to its default.
@@ -29,8 +29,8 @@ type schedulePatch struct {
 }
 
 // define converts a patch to a definition. Errors include their position.
-func (c *Config) define(e *schedulePatch) (*Definition, error) {
-	d := &Definition{At: e.At("id")}
+func (c *Config) define(e *schedulePatch) (*ScheduleDefinition, error) {
+	d := &ScheduleDefinition{At: e.At("id")}
 	d.Note = e.Note
 	d.Schedule = store.Schedule{ID: e.ID}
 	if e.old != nil {
@@ -46,11 +46,11 @@ func (c *Config) define(e *schedulePatch) (*Definition, error) {
 	if err != nil {
 		return nil, err
 	}
-	var base *runspec.Template
+	var base *runspec.RunTemplate
 	if e.old != nil {
-		base = &runspec.Template{Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta}
+		base = &runspec.RunTemplate{Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta}
 	}
-	run, err := resolveRun(&e.RunFields, task, c.task(task), base)
+	run, err := resolveRun(&e.RunOptionFields, task, c.task(task), base)
 	if err := cmp.Or(err, e.applyPolicies(sc)); err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (c *Config) define(e *schedulePatch) (*Definition, error) {
 }
 
 // resolveTask returns the schedule's task. Steps become the input of [StepsTask].
-func (c *Config) resolveTask(d *Definition, e *schedulePatch) (task string, err error) {
+func (c *Config) resolveTask(d *ScheduleDefinition, e *schedulePatch) (task string, err error) {
 	if len(e.Steps) > 0 {
 		if e.Task != "" || e.Input != nil {
 			return "", e.FieldError("steps", fmt.Errorf("steps cannot be combined with task or input: %w", store.ErrInvalid))
@@ -92,11 +92,11 @@ func (c *Config) resolveTask(d *Definition, e *schedulePatch) (task string, err 
 
 // resolveRun applies the parsed run options to old, or to the task's defaults if
 // old is nil.
-func resolveRun(f *schedfile.RunFields, task string, defaults *TaskDefaults, old *runspec.Template) (runspec.Template, error) {
+func resolveRun(f *schedfile.RunOptionFields, task string, defaults *TaskDefaults, old *runspec.RunTemplate) (runspec.RunTemplate, error) {
 	if err := runspec.CheckName("task name", task); err != nil {
-		return runspec.Template{}, f.FieldError("task", err)
+		return runspec.RunTemplate{}, f.FieldError("task", err)
 	}
-	t, field, err := f.Options.Apply(old, runspec.Template{Spec: &defaults.Spec, Meta: defaults.Meta})
+	t, field, err := f.Options.Apply(old, runspec.RunTemplate{Spec: &defaults.Spec, Meta: defaults.Meta})
 	if err != nil {
 		return t, f.FieldError(field, err)
 	}
@@ -273,7 +273,7 @@ func (e *schedulePatch) applyExclusions(t *store.Trigger) error {
 }
 
 // exclusions converts the entries of a field, or returns old if the patch omits it.
-func (e *schedulePatch) exclusions(field string, entries []schedfile.Except, old []store.Exclusion) (list []store.Exclusion, err error) {
+func (e *schedulePatch) exclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion) (list []store.Exclusion, err error) {
 	if !e.Has(field) {
 		return old, nil
 	}
@@ -287,7 +287,7 @@ func (e *schedulePatch) exclusions(field string, entries []schedfile.Except, old
 	return list, nil
 }
 
-func (e *schedulePatch) exclusion(x *schedfile.Except) (out store.Exclusion, err error) {
+func (e *schedulePatch) exclusion(x *schedfile.Exclusion) (out store.Exclusion, err error) {
 	forms := 0
 	form := func(given bool, read func() (store.Exclusion, error)) {
 		if given {
@@ -351,7 +351,7 @@ func (e *schedulePatch) canary() *store.Canary {
 }
 
 // NewCanary converts canary settings to their stored form. An out-of-range share
-// remains invalid, so that [Definition.Check] rejects it.
+// remains invalid, so that [ScheduleDefinition.Check] rejects it.
 func NewCanary(share float64, failures int, maxLatency time.Duration, runs int) *store.Canary {
 	return &store.Canary{
 		Share: uint32(max(min(share, 2), 0)*1000 + 0.5), Allowed: uint32(min(max(failures, 0), math.MaxInt32)),

@@ -26,16 +26,16 @@ const ruleScheduleFile = "schedule-file"
 // A Plan is a dry run: the schedules as they would be after applying declarations.
 type Plan struct {
 	Wall      int64
-	Schedules []forecast.Schedule // sorted by ID
-	Rejected  []forecast.Finding  // declarations that would be rejected, ignored or misread
-	History   forecast.History
+	Schedules []forecast.Schedule    // sorted by ID
+	Rejected  []forecast.LintFinding // declarations that would be rejected, ignored or misread
+	History   forecast.RuntimeStats
 }
 
 // Plan overlays the proposed declarations on the stored schedules. If the node has
 // not started, it uses only the declarations and takes now as the current time. The
 // error joins all problems with the files and sources.
 func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, now int64) (*Plan, error) {
-	var files *DeclarationSet // nil without files or sources
+	var files *DeclaredSchedules // nil without files or sources
 	if proposed.File != "" || len(proposed.Sources) > 0 {
 		sources := newCachedSources(proposed.Sources)
 		if err := refreshSources(ctx, sources); err != nil {
@@ -97,7 +97,7 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 
 func (p *Plan) addWarnings(warnings []schedfile.Warning) {
 	for _, w := range warnings {
-		f := forecast.Finding{Schedule: w.Schedule, Where: w.Pos.String()}
+		f := forecast.LintFinding{Schedule: w.Schedule, Where: w.Pos.String()}
 		f.Severity, f.Rule, f.Text = cron.Warning, ruleScheduleFile, w.Text
 		p.Rejected = append(p.Rejected, f)
 	}
@@ -120,7 +120,7 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 // they are linted; outdated and repeated declarations are not.
 func (p *Plan) accept(next *candidateSchedule) bool {
 	report := func(severity cron.Severity, text string) {
-		f := forecast.Finding{Schedule: next.sc.ID, Where: next.where()}
+		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.where()}
 		f.Severity, f.Rule, f.Text = severity, forecast.RuleRefused, text
 		p.Rejected = append(p.Rejected, f)
 	}
@@ -172,9 +172,9 @@ func (p *Plan) TriggerErrors() error {
 
 // A candidateSchedule is a definition that has been checked but not applied.
 type candidateSchedule struct {
-	def  *Definition
+	def  *ScheduleDefinition
 	sc   store.Schedule
-	env  trigger.Env
+	env  trigger.CompileEnv
 	old  *store.Schedule // the stored schedule, if any
 	errs []error         // validation errors, excluding those of the trigger
 }
@@ -212,7 +212,7 @@ func (p *candidateSchedule) schedule(wall, elapsed int64) forecast.Schedule {
 
 // candidates pairs each definition with its stored schedule, and records ownership
 // conflicts, duplicates and unknown tasks.
-func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Definition, started bool) []candidateSchedule {
+func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*ScheduleDefinition, started bool) []candidateSchedule {
 	list := make([]candidateSchedule, len(defs))
 	anyTask := !started && r.cfg.NoTasks // nothing to check task names against
 	inCode := make(map[string]bool)
@@ -221,7 +221,7 @@ func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Definiti
 	}
 
 	q := r.node.Triggers.Query(ctx)
-	read := func(st *store.State, list []candidateSchedule, defs []*Definition) {
+	read := func(st *store.State, list []candidateSchedule, defs []*ScheduleDefinition) {
 		for i, d := range defs {
 			p := &list[i]
 			p.def, p.old = d, st.Schedule(d.Schedule.ID)

@@ -13,15 +13,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An undeclaredSchedule is stored, but no longer declared by its owner.
-type undeclaredSchedule struct {
+// An orphanedSchedule is stored, but no longer declared by its owner.
+type orphanedSchedule struct {
 	sc    *store.Schedule
-	owner *DeclarationSet
+	owner *DeclaredSchedules
 }
 
 // findUndeclared returns the schedules that no current set declares, but that a
 // set's owner did in the same or an earlier generation. They are sorted by ID.
-func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclarationSet) (list []undeclaredSchedule) {
+func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclaredSchedules) (list []orphanedSchedule) {
 	declared := make(map[string]bool)
 	for _, set := range now {
 		for _, d := range set.Definitions {
@@ -34,18 +34,18 @@ func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclarationSet) (list
 			continue
 		}
 
-		var by *DeclarationSet
+		var by *DeclaredSchedules
 		for _, set := range now {
 			if sc.App == set.Owner && sc.Gen <= set.Generation && (by == nil || set.Prune) {
 				by = set
 			}
 		}
 		if by != nil {
-			list = append(list, undeclaredSchedule{sc, by})
+			list = append(list, orphanedSchedule{sc, by})
 		}
 	}
 
-	slices.SortFunc(list, func(a, b undeclaredSchedule) int { return cmp.Compare(a.sc.ID, b.sc.ID) })
+	slices.SortFunc(list, func(a, b orphanedSchedule) int { return cmp.Compare(a.sc.ID, b.sc.ID) })
 	return list
 }
 
@@ -53,7 +53,7 @@ const pruneRetryInterval = 10 * time.Second
 
 // prune deletes or logs schedules that are no longer declared. While nodes of an
 // older generation are running, deletion is deferred and retried in the background.
-func (r *Reconciler) prune(ctx context.Context, files *DeclarationSet) error {
+func (r *Reconciler) prune(ctx context.Context, files *DeclaredSchedules) error {
 	if r.cancelPrune != nil {
 		r.cancelPrune() // superseded by the new files
 	}
@@ -85,14 +85,14 @@ const maxUndeclaredWarnings = 20
 
 // pruneOnce deletes or logs undeclared schedules, and reports whether a deletion
 // was deferred and must be retried.
-func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclarationSet, sources []*cachedSource, warn bool) (deferred bool, err error) {
+func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, sources []*cachedSource, warn bool) (deferred bool, err error) {
 	old := false // a node of an older generation is running
 	for ses := range node.Walk(r.node, (*store.State).Sessions) {
 		old = old || !ses.Ended && ses.App == r.cfg.App && ses.Gen < r.cfg.Generation
 	}
 
 	list := findUndeclared(r.declaredSchedules(), r.cfg.InCode(), files)
-	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, func(f undeclaredSchedule) bool { return f.owner.Prune }) {
+	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, func(f orphanedSchedule) bool { return f.owner.Prune }) {
 		if list, err = r.confirmUndeclared(ctx, list, sources); err != nil {
 			return true, nil //nolint:nilerr // delete nothing on incomplete input; watchFiles reports the error
 		}
@@ -127,7 +127,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclarationSet, sourc
 
 // confirmUndeclared rereads the files and sources and returns the schedules in list
 // that are still undeclared. Another node may have read a newer version.
-func (r *Reconciler) confirmUndeclared(ctx context.Context, list []undeclaredSchedule, sources []*cachedSource) ([]undeclaredSchedule, error) {
+func (r *Reconciler) confirmUndeclared(ctx context.Context, list []orphanedSchedule, sources []*cachedSource) ([]orphanedSchedule, error) {
 	if err := refreshSources(ctx, sources); err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 //
 // Errors include [store.ErrInvalid], [store.ErrConflict] on a version mismatch, and
 // [triggereval.ErrUnavailable].
-func (r *Reconciler) Put(ctx context.Context, d *Definition) error {
+func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	if err := r.checkStepLevel(ctx, d); err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (r *Reconciler) Put(ctx context.Context, d *Definition) error {
 		return r.putCustom(ctx, &put, cmp.Or(d.Timeout, triggereval.Timeout))
 	}
 
-	var env trigger.Env
+	var env trigger.CompileEnv
 	var old *store.Schedule
 	var idle bool
 	r.node.Replica.View(func(st *store.State) {
@@ -64,7 +64,7 @@ func (r *Reconciler) Put(ctx context.Context, d *Definition) error {
 }
 
 // checkStepTasks rejects steps with unknown tasks, which State.Apply does not check.
-func (r *Reconciler) checkStepTasks(d *Definition) (err error) {
+func (r *Reconciler) checkStepTasks(d *ScheduleDefinition) (err error) {
 	if d.steps != nil {
 		r.node.Replica.View(func(st *store.State) { err = d.checkTasks(st.KnownTask) })
 	}
@@ -73,7 +73,7 @@ func (r *Reconciler) checkStepTasks(d *Definition) (err error) {
 
 // checkStepLevel rejects steps whose options need a higher format level. They are
 // part of the schedule's input, so proposing the schedule does not check them.
-func (r *Reconciler) checkStepLevel(ctx context.Context, d *Definition) error {
+func (r *Reconciler) checkStepLevel(ctx context.Context, d *ScheduleDefinition) error {
 	if d.steps == nil {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fiel
 
 // Draft returns the definition that [Reconciler.Change] would store, and the
 // current schedule, if any.
-func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *Definition, old *store.Schedule, err error) {
+func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *ScheduleDefinition, old *store.Schedule, err error) {
 	r.node.Replica.View(func(st *store.State) { old = st.Schedule(id) })
 	if old == nil && version != 0 {
 		return nil, nil, store.ErrNotFound
@@ -181,7 +181,7 @@ func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, au
 	if now.Canary != nil && store.SameDefinition(now, to) {
 		return r.EndCanary(ctx, id, false, author)
 	}
-	d := &Definition{PutSchedule: store.PutSchedule{
+	d := &ScheduleDefinition{PutSchedule: store.PutSchedule{
 		Schedule: *to, Author: author, Note: cmp.Or(note, fmt.Sprintf("back to version %d", version)), Only: now.Version,
 	}}
 	d.Schedule.App, d.Schedule.Gen = now.App, now.Gen

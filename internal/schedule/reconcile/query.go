@@ -82,14 +82,14 @@ func (r *Reconciler) Versions(id string) ([]*store.ScheduleVersion, error) {
 }
 
 // Ledger opens a view of a schedule's ledger, or returns [store.ErrNotFound].
-func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.View, error) {
-	b := &ledger.View{
+func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.TickReader, error) {
+	b := &ledger.TickReader{
 		Zone: time.UTC, Unflushed: make(ledger.UnflushedRows), TriggerFailure: func() string { return r.node.Peers.StallReason(ctx, id) },
 		Stored: func(number uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 			return withContext(ctx, r.node.Replica.Storage().Ticks(number, from, to, false))
 		},
 	}
-	var env trigger.Env
+	var env trigger.CompileEnv
 	read := func(st *store.State) {
 		if b.Schedule = findWithDeleted(st, id); b.Schedule != nil {
 			env = r.node.Triggers.Env(st.Calendar, b.Schedule, r.node.Triggers.Query(ctx))
@@ -142,7 +142,7 @@ func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.S
 }
 
 // Missing returns a backfill for the past ticks in [from, to) that did not run; see
-// [ledger.View.Missing]. The local state must include all acknowledged writes.
+// [ledger.TickReader.Missing]. The local state must include all acknowledged writes.
 func (r *Reconciler) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
 	var sc *store.Schedule
 	r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })

@@ -42,7 +42,7 @@ type Reconciler struct {
 	polledAt    time.Time                         // when the sources were last polled
 	icsPaths    []string                          // referenced iCalendar files
 	stamps      map[string]declarationFingerprint // last declared from files, by schedule ID
-	deferred    []*Definition                     // file declarations to retry
+	deferred    []*ScheduleDefinition             // file declarations to retry
 	cancelPrune context.CancelFunc                // cancels background pruning
 }
 
@@ -72,7 +72,7 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	}
 
 	if r.cfg.File == "" && len(r.sources) == 0 {
-		err = r.prune(ctx, new(DeclarationSet)) // the empty owner covers declarations from before the application was named
+		err = r.prune(ctx, new(DeclaredSchedules)) // the empty owner covers declarations from before the application was named
 	} else {
 		r.node.Telemetry().ObserveScheduleFiles(func() bool { return r.filesErr.Load() != nil })
 		r.pollSources(ctx)
@@ -137,7 +137,7 @@ func isRetryable(err error) bool {
 
 // declareAll applies defs. It returns those that failed with a retryable error, and
 // records their errors in status.
-func (r *Reconciler) declareAll(ctx context.Context, defs []*Definition, status *atomic.Pointer[error]) (deferred []*Definition, err error) {
+func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition, status *atomic.Pointer[error]) (deferred []*ScheduleDefinition, err error) {
 	timeout := triggereval.Timeout
 	var errs []error
 	for _, d := range defs {
@@ -164,7 +164,7 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*Definition, status 
 }
 
 // declare applies a declaration, unless it is unchanged since it was last declared.
-func (r *Reconciler) declare(ctx context.Context, d *Definition) error {
+func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	attempt := *d
 	var stored *store.Schedule
 	r.node.Replica.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
@@ -218,7 +218,7 @@ const (
 )
 
 // retryDeferred retries declarations from code until all succeed or ctx is done.
-func (r *Reconciler) retryDeferred(ctx context.Context, deferred []*Definition) {
+func (r *Reconciler) retryDeferred(ctx context.Context, deferred []*ScheduleDefinition) {
 	pause := time.NewTimer(minRetryDelay)
 	defer pause.Stop()
 	for next := minRetryDelay; ; next = min(2*next, maxRetryDelay) {

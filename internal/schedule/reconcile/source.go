@@ -12,31 +12,31 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 )
 
-// A Source is an application function that returns a schedule file's contents.
-type Source struct {
+// A ScheduleFileSource is an application function that returns a schedule file's contents.
+type ScheduleFileSource struct {
 	Name string
 	Read func(ctx context.Context) ([]byte, error)
 }
 
 const sourcePollInterval = 10 * time.Second
 
-// A cachedSource is a Source with its last successful result.
+// A cachedSource is a ScheduleFileSource with its last successful result.
 type cachedSource struct {
-	Source
+	ScheduleFileSource
 	data     []byte
-	changes  int               // changes to data; 0 until first loaded
-	inFlight chan sourceResult // result of the call in progress, if any
+	changes  int                   // changes to data; 0 until first loaded
+	inFlight chan sourceReadResult // result of the call in progress, if any
 }
 
-type sourceResult struct {
+type sourceReadResult struct {
 	data []byte
 	err  error
 }
 
-func newCachedSources(sources []Source) []*cachedSource {
+func newCachedSources(sources []ScheduleFileSource) []*cachedSource {
 	list := make([]*cachedSource, len(sources))
 	for i, s := range sources {
-		list[i] = &cachedSource{Source: s}
+		list[i] = &cachedSource{ScheduleFileSource: s}
 	}
 	return list
 }
@@ -53,14 +53,14 @@ func refreshSources(ctx context.Context, all []*cachedSource) error {
 		default:
 		}
 		if v.inFlight == nil { // never call a hung source again
-			v.inFlight = make(chan sourceResult, 1)
-			go func(to chan<- sourceResult) { to <- v.call(ctx) }(v.inFlight) // abandoned if it hangs
+			v.inFlight = make(chan sourceReadResult, 1)
+			go func(to chan<- sourceReadResult) { to <- v.call(ctx) }(v.inFlight) // abandoned if it hangs
 		}
 	}
 
 	var errs []error
 	for _, v := range all {
-		var got sourceResult
+		var got sourceReadResult
 		select {
 		case got = <-v.inFlight:
 			v.inFlight = nil
@@ -76,7 +76,7 @@ func refreshSources(ctx context.Context, all []*cachedSource) error {
 	return errors.Join(errs...)
 }
 
-func (v *cachedSource) call(ctx context.Context) (a sourceResult) {
+func (v *cachedSource) call(ctx context.Context) (a sourceReadResult) {
 	defer func() {
 		if p := recover(); p != nil {
 			a.err = fmt.Errorf("panic: %v", p)

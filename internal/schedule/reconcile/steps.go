@@ -15,14 +15,14 @@ import (
 // schedule does not affect runs in progress.
 const StepsTask = "schedule.steps"
 
-// Steps is the decoded input of [StepsTask].
-type Steps struct {
-	All    []Step // in dependency order, then file order
-	Result string // last non-cleanup step in the file; provides the run's result
+// WorkflowDefinition is the decoded input of [StepsTask].
+type WorkflowDefinition struct {
+	All    []WorkflowStep // in dependency order, then file order
+	Result string         // last non-cleanup step in the file; provides the run's result
 }
 
-// A Step is a workflow step. Its input is Input, or the result of step From.
-type Step struct {
+// A WorkflowStep is a workflow step. Its input is Input, or the result of step From.
+type WorkflowStep struct {
 	Name, From string
 	Needs      []string
 	When       store.StepWhen
@@ -37,7 +37,7 @@ type Step struct {
 }
 
 // ReadSteps decodes the input of [StepsTask].
-func ReadSteps(input []byte) (*Steps, error) {
+func ReadSteps(input []byte) (*WorkflowDefinition, error) {
 	entry, err := schedfile.ParseFields("steps", input)
 	if err != nil {
 		return nil, err
@@ -46,12 +46,12 @@ func ReadSteps(input []byte) (*Steps, error) {
 }
 
 // steps validates and orders a schedule's steps. Errors include their position.
-func (c *Config) steps(e *schedfile.Schedule) (*Steps, error) {
+func (c *Config) steps(e *schedfile.Schedule) (*WorkflowDefinition, error) {
 	if len(e.Steps) == 0 {
 		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("at least one step is required: %w", store.ErrInvalid)}
 	}
-	out := new(Steps)
-	known := make(map[string]*Step, len(e.Steps))
+	out := new(WorkflowDefinition)
+	known := make(map[string]*WorkflowStep, len(e.Steps))
 	order := dag.New() // preserves file order where possible
 	for _, written := range e.Steps {
 		s, err := c.step(written)
@@ -89,7 +89,7 @@ func (c *Config) steps(e *schedfile.Schedule) (*Steps, error) {
 }
 
 // connect records that s depends on the step named need.
-func connect(order *dag.Graph, known map[string]*Step, s *schedfile.Step, field, need string) error {
+func connect(order *dag.Graph, known map[string]*WorkflowStep, s *schedfile.WorkflowStep, field, need string) error {
 	other := known[need]
 	switch {
 	case other == nil:
@@ -104,11 +104,11 @@ func connect(order *dag.Graph, known map[string]*Step, s *schedfile.Step, field,
 }
 
 // step validates a step and resolves its run options.
-func (c *Config) step(written *schedfile.Step) (*Step, error) {
+func (c *Config) step(written *schedfile.WorkflowStep) (*WorkflowStep, error) {
 	if err := runspec.CheckName("step name", written.Name); err != nil {
 		return nil, written.FieldError("name", err)
 	}
-	s := &Step{Name: written.Name, From: written.From, Needs: written.Needs, Optional: written.Optional, task: written.At("task")}
+	s := &WorkflowStep{Name: written.Name, From: written.From, Needs: written.Needs, Optional: written.Optional, task: written.At("task")}
 	s.KeepDependents, s.RepeatWithNeeds = written.KeepDependents, written.RepeatWithNeeds
 	switch {
 	case written.Undo && written.Finally:
@@ -126,7 +126,7 @@ func (c *Config) step(written *schedfile.Step) (*Step, error) {
 	if s.From != "" {
 		known = &TaskDefaults{Spec: known.Spec, Meta: known.Meta, CheckInput: acceptAnyInput} // the input is unknown until run time
 	}
-	run, err := resolveRun(&written.RunFields, written.Task, known, nil)
+	run, err := resolveRun(&written.RunOptionFields, written.Task, known, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -147,18 +147,18 @@ type stepFields struct {
 	RepeatWithNeeds bool `json:"repeat_with_needs,omitempty"`
 }
 
-// stepsInput is the encoded input of [StepsTask].
-type stepsInput struct {
+// workflowInput is the encoded input of [StepsTask].
+type workflowInput struct {
 	Steps []json.RawMessage `json:"steps,omitempty"`
 }
 
 // encode returns the input of [StepsTask], with the steps in file order.
-func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
-	all := make(map[string]*Step, len(s.All))
+func (s *WorkflowDefinition) encode(written []*schedfile.WorkflowStep) ([]byte, error) {
+	all := make(map[string]*WorkflowStep, len(s.All))
 	for i := range s.All {
 		all[s.All[i].Name] = &s.All[i]
 	}
-	var input stepsInput
+	var input workflowInput
 	for _, w := range written {
 		step := all[w.Name]
 		f := stepFields{
@@ -166,7 +166,7 @@ func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
 			KeepDependents: step.KeepDependents, RepeatWithNeeds: step.RepeatWithNeeds,
 			Undo: step.When == store.StepUndo, Finally: step.When == store.StepFinally,
 		}
-		run := runspec.Template{Spec: step.Spec, Meta: step.Meta}
+		run := runspec.RunTemplate{Spec: step.Spec, Meta: step.Meta}
 		if string(step.Input) != "null" {
 			run.Input = step.Input
 		}
@@ -180,7 +180,7 @@ func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
 }
 
 // checkTasks returns an error for the first unknown task that d uses.
-func (d *Definition) checkTasks(known func(task string) bool) error {
+func (d *ScheduleDefinition) checkTasks(known func(task string) bool) error {
 	if task := d.Schedule.Spec.Task; task != StepsTask && !known(task) { // StepsTask is built in
 		return fmt.Errorf("%w %q", store.ErrUnknownTask, task)
 	}

@@ -124,7 +124,7 @@ func CheckFires(rule *trigger.CompiledTrigger, t *store.Trigger) error {
 }
 
 // CheckFires rejects a cron expression that never matches, ignoring other errors.
-func (d *Definition) CheckFires() error {
+func (d *ScheduleDefinition) CheckFires() error {
 	if d.Invalid {
 		return nil
 	}
@@ -157,8 +157,8 @@ func setDefaultZone(t *store.Trigger, id, zone string) {
 
 // stubEnv allows validation without a scheduler. Every calendar and custom trigger
 // exists in it, and is empty.
-func stubEnv(id string) trigger.Env {
-	return trigger.Env{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return emptySchedule{}, nil }}
+func stubEnv(id string) trigger.CompileEnv {
+	return trigger.CompileEnv{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return emptySchedule{}, nil }}
 }
 
 func anyCalendar(name string) *store.Calendar { return &store.Calendar{Name: name} }

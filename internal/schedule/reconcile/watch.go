@@ -126,8 +126,8 @@ type declarationFingerprint struct {
 // declareChanged applies the definitions that changed since this node last declared
 // them. Redeclaring the rest could revert a newer version from another node, and
 // would write a log entry per schedule and node on every edit.
-func (r *Reconciler) declareChanged(ctx context.Context, defs []*Definition) (err error) {
-	var changed []*Definition
+func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinition) (err error) {
+	var changed []*ScheduleDefinition
 	stamps := make(map[string]declarationFingerprint, len(defs))
 	for _, d := range defs {
 		id, current := d.Schedule.ID, declarationFingerprint{store.Sum(&d.Schedule, d.Canary), d.Schedule.Paused, d.Schedule.App, d.Schedule.Gen}
@@ -157,7 +157,7 @@ func (r *Reconciler) rejectFiles(err error) {
 
 // readFiles parses the files and validates them against the state up front, so that
 // invalid files change nothing. It joins all errors.
-func (r *Reconciler) readFiles(ctx context.Context) (*DeclarationSet, error) {
+func (r *Reconciler) readFiles(ctx context.Context) (*DeclaredSchedules, error) {
 	set, err := r.cfg.ReadFiles(r.cfg.File, r.sources...)
 	errs := []error{err}
 	timeout := triggereval.Timeout

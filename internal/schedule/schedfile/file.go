@@ -61,8 +61,8 @@ type File struct {
 
 // A Schedule is an entry in a schedule file. Omitted fields are zero.
 type Schedule struct {
-	RunFields
-	Steps []*Step // instead of a task
+	RunOptionFields
+	Steps []*WorkflowStep // instead of a task
 
 	Custom                  *CustomTrigger
 	ID, Cron, Dialect       string
@@ -71,12 +71,12 @@ type Schedule struct {
 	Times                   []time.Time
 	AfterAll                []string
 	Start, End              time.Time
-	Except, WorkingDays     []Except
+	Except, WorkingDays     []Exclusion
 	Overlap, CatchUp        string
 	CatchUpAge, CatchUpPace time.Duration
 	CatchUpCount, MaxRuns   int
 	Paused                  bool
-	Canary                  *Canary
+	Canary                  *CanaryConfig
 	Note                    string
 }
 
@@ -86,17 +86,17 @@ type CustomTrigger struct {
 	Params []byte // JSON, or nil
 }
 
-// Canary configures the gradual rollout of a change.
-type Canary struct {
+// CanaryConfig configures the gradual rollout of a change.
+type CanaryConfig struct {
 	Share      float64
 	Failures   int
 	MaxLatency time.Duration
 	Runs       int
 }
 
-// Except is an entry of the except or working_days field. It must set exactly one
+// Exclusion is an entry of the except or working_days field. It must set exactly one
 // of Days, Calendar, ICS, From and To, or Window and Length.
-type Except struct {
+type Exclusion struct {
 	Pos         Pos
 	Days        []string
 	Calendar    string
@@ -108,7 +108,7 @@ type Except struct {
 }
 
 // Inline reports whether ICS holds iCalendar data rather than a path.
-func (x *Except) Inline() bool { return strings.Contains(x.ICS, "BEGIN:VCALENDAR") }
+func (x *Exclusion) Inline() bool { return strings.Contains(x.ICS, "BEGIN:VCALENDAR") }
 
 // Parse parses a schedule file. The error joins [*Error] values.
 func Parse(name string, data []byte) (*File, error) {
@@ -180,7 +180,7 @@ func (p *parser) schedule(n *yaml.Node, required ...string) *Schedule {
 	count := func(to *int) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.count(n) } }
 	moment := func(to *time.Time) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.time(n) } }
 
-	p.runFields(n, &s.RunFields, map[string]func(*yaml.Node){
+	p.runFields(n, &s.RunOptionFields, map[string]func(*yaml.Node){
 		"id": text(&s.ID), "cron": text(&s.Cron), "dialect": text(&s.Dialect), "zone": text(&s.Zone), "dst": text(&s.DST), "hash_key": text(&s.HashKey),
 		"every": span(&s.Every), "after": span(&s.After), "jitter": span(&s.Jitter), "start": moment(&s.Start), "end": moment(&s.End),
 		"overlap": text(&s.Overlap), "catch_up": text(&s.CatchUp), "catch_up_age": span(&s.CatchUpAge),
@@ -222,8 +222,8 @@ func (p *parser) custom(n *yaml.Node) *CustomTrigger {
 	return c
 }
 
-func (p *parser) canary(n *yaml.Node) *Canary {
-	c := new(Canary)
+func (p *parser) canary(n *yaml.Node) *CanaryConfig {
+	c := new(CanaryConfig)
 	p.fields(n, nullable(map[string]func(*yaml.Node){
 		"share":       func(n *yaml.Node) { c.Share = p.share(n) },
 		"failures":    func(n *yaml.Node) { c.Failures = p.count(n) },
@@ -236,16 +236,16 @@ func (p *parser) canary(n *yaml.Node) *Canary {
 	return c
 }
 
-func (p *parser) exceptList(n *yaml.Node) []Except {
-	list := make([]Except, 0, len(n.Content))
+func (p *parser) exceptList(n *yaml.Node) []Exclusion {
+	list := make([]Exclusion, 0, len(n.Content))
 	for item := range p.items(n) {
 		list = append(list, p.except(item))
 	}
 	return list
 }
 
-func (p *parser) except(n *yaml.Node) Except {
-	x := Except{Pos: p.pos(n)}
+func (p *parser) except(n *yaml.Node) Exclusion {
+	x := Exclusion{Pos: p.pos(n)}
 	p.fields(n, nullable(map[string]func(*yaml.Node){
 		"ics":      func(n *yaml.Node) { x.ICS = p.text(n) },
 		"match":    func(n *yaml.Node) { x.Match = p.list(n) },

@@ -62,7 +62,7 @@ func TestParse_AcceptsEverySchemaField(t *testing.T) {
 	if sc.Custom == nil || sc.Custom.Name != "tides" || string(sc.Custom.Params) != `{"port":"Brest"}` {
 		t.Errorf("custom %+v", sc.Custom)
 	}
-	if want := (schedfile.Canary{Share: 0.1, Failures: 1, MaxLatency: 30 * time.Second, Runs: 20}); sc.Canary == nil || *sc.Canary != want {
+	if want := (schedfile.CanaryConfig{Share: 0.1, Failures: 1, MaxLatency: 30 * time.Second, Runs: 20}); sc.Canary == nil || *sc.Canary != want {
 		t.Errorf("canary %+v", sc.Canary)
 	}
 	if len(sc.Steps) != 1 || len(sc.Steps[0].Positions) != len(step) || !sc.Steps[0].Undo || sc.Steps[0].From != "export" {

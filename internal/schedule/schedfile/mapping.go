@@ -11,19 +11,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
-// A mappingEntry is an entry of a mapping. Its key is a scalar.
-type mappingEntry struct{ key, value *yaml.Node }
+// A yamlMappingEntry is an entry of a mapping. Its key is a scalar.
+type yamlMappingEntry struct{ key, value *yaml.Node }
 
 // pairs returns the entries of a mapping, with YAML merge keys (<<) expanded. The
 // mapping's own keys override merged ones, and earlier merges override later ones.
 // duplicate is called for each repeated key.
-func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []mappingEntry {
+func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []yamlMappingEntry {
 	if n = resolveAlias(n); n.Kind != yaml.MappingNode {
 		p.fail(n, errors.New("want a mapping"))
 		return nil
 	}
 
-	var all []mappingEntry
+	var all []yamlMappingEntry
 	var merged []*yaml.Node
 	seen := make(map[string]bool)
 	for i := 0; i+1 < len(n.Content) && len(p.errs) < maxErrors; i += 2 {
@@ -37,7 +37,7 @@ func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []mappingEn
 		case key.Kind != yaml.ScalarNode:
 			p.fail(key, errors.New("a key cannot be a list or mapping: quote text that contains brackets or braces"))
 		case key.Tag != "!!merge":
-			all = append(all, mappingEntry{key, value})
+			all = append(all, yamlMappingEntry{key, value})
 		case value.Kind == yaml.SequenceNode:
 			merged = value.Content
 		default:
@@ -115,6 +115,6 @@ const bareKeyHint = "put a space after each colon, and quote values that contain
 
 // isBareKey reports whether e is a key without a value in a flow mapping, which is
 // how YAML parses {to:ann} and the end of {subject: Hello, world}.
-func isBareKey(mapping *yaml.Node, e mappingEntry) bool {
+func isBareKey(mapping *yaml.Node, e yamlMappingEntry) bool {
 	return resolveAlias(mapping).Style&yaml.FlowStyle != 0 && isBlank(e.value)
 }

@@ -12,19 +12,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
-// RunFields holds the task, input and run options of a schedule or step.
-type RunFields struct {
+// RunOptionFields holds the task, input and run options of a schedule or step.
+type RunOptionFields struct {
 	Pos       Pos
 	Positions map[string]Pos // of each field's value
 
 	Task    string
 	Input   []byte // JSON
-	Options runspec.Values
+	Options runspec.OptionValues
 }
 
-// A Step is one step of a schedule's workflow.
-type Step struct {
-	RunFields
+// A WorkflowStep is one step of a schedule's workflow.
+type WorkflowStep struct {
+	RunOptionFields
 	Name                    string
 	From                    string   // step whose result is the input, if any
 	Needs                   []string // additional dependencies
@@ -34,13 +34,13 @@ type Step struct {
 }
 
 // Has reports whether a field is present, even as null.
-func (w *RunFields) Has(field string) bool {
+func (w *RunOptionFields) Has(field string) bool {
 	_, ok := w.Positions[field]
 	return ok
 }
 
 // At returns a field's position, or the entry's if the field is absent.
-func (w *RunFields) At(field string) Pos {
+func (w *RunOptionFields) At(field string) Pos {
 	if p, ok := w.Positions[field]; ok {
 		return p
 	}
@@ -48,7 +48,7 @@ func (w *RunFields) At(field string) Pos {
 }
 
 // FieldError wraps err with a field's name and position. It returns nil for nil.
-func (w *RunFields) FieldError(field string, err error) error {
+func (w *RunOptionFields) FieldError(field string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -57,14 +57,14 @@ func (w *RunFields) FieldError(field string, err error) error {
 
 // runFields parses a mapping's task, input and run options into w. others holds the
 // parsers for any additional keys.
-func (p *parser) runFields(n *yaml.Node, w *RunFields, others map[string]func(*yaml.Node)) {
-	w.Pos, w.Positions, w.Options = p.pos(n), make(map[string]Pos), make(runspec.Values)
+func (p *parser) runFields(n *yaml.Node, w *RunOptionFields, others map[string]func(*yaml.Node)) {
+	w.Pos, w.Positions, w.Options = p.pos(n), make(map[string]Pos), make(runspec.OptionValues)
 	known := map[string]func(*yaml.Node){
 		"task":  func(n *yaml.Node) { w.Task = p.text(n) },
 		"input": func(n *yaml.Node) { w.Input = p.json(n) },
 	}
 	for _, f := range runspec.Fields {
-		known[f.Name] = func(n *yaml.Node) { w.Options[f.Name] = f.Parse(nodeDecoder{p, n}) }
+		known[f.Name] = func(n *yaml.Node) { w.Options[f.Name] = f.Parse(yamlNodeDecoder{p, n}) }
 	}
 	maps.Copy(known, others)
 
@@ -108,9 +108,9 @@ func (p *parser) warnIfMisleading(field string, n *yaml.Node, option any) {
 	}
 }
 
-func (p *parser) step(n *yaml.Node) *Step {
-	s := new(Step)
-	p.runFields(n, &s.RunFields, map[string]func(*yaml.Node){
+func (p *parser) step(n *yaml.Node) *WorkflowStep {
+	s := new(WorkflowStep)
+	p.runFields(n, &s.RunOptionFields, map[string]func(*yaml.Node){
 		"name":     func(n *yaml.Node) { s.Name = p.text(n) },
 		"from":     func(n *yaml.Node) { s.From = p.text(n) },
 		"needs":    func(n *yaml.Node) { s.Needs = p.list(n) },
@@ -127,16 +127,16 @@ func (p *parser) step(n *yaml.Node) *Step {
 	return s
 }
 
-// A nodeDecoder implements [runspec.Decoder] for a YAML node.
-type nodeDecoder struct {
+// A yamlNodeDecoder implements [runspec.Decoder] for a YAML node.
+type yamlNodeDecoder struct {
 	p *parser
 	n *yaml.Node
 }
 
-func (d nodeDecoder) Is(keyword string) bool           { return resolveAlias(d.n).Value == keyword }
-func (d nodeDecoder) Text() string                     { return d.p.text(d.n) }
-func (d nodeDecoder) Bool() bool                       { return d.p.flag(d.n) }
-func (d nodeDecoder) Count() int                       { return d.p.count(d.n) }
-func (d nodeDecoder) Duration() time.Duration          { return d.p.duration(d.n) }
-func (d nodeDecoder) Number(low, high float64) float64 { return d.p.number(d.n, low, high) }
-func (d nodeDecoder) StringMap() map[string]string     { return d.p.stringMap(d.n) }
+func (d yamlNodeDecoder) Is(keyword string) bool           { return resolveAlias(d.n).Value == keyword }
+func (d yamlNodeDecoder) Text() string                     { return d.p.text(d.n) }
+func (d yamlNodeDecoder) Bool() bool                       { return d.p.flag(d.n) }
+func (d yamlNodeDecoder) Count() int                       { return d.p.count(d.n) }
+func (d yamlNodeDecoder) Duration() time.Duration          { return d.p.duration(d.n) }
+func (d yamlNodeDecoder) Number(low, high float64) float64 { return d.p.number(d.n, low, high) }
+func (d yamlNodeDecoder) StringMap() map[string]string     { return d.p.stringMap(d.n) }

@@ -11,16 +11,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A timeSet is a compiled [store.Exclusion].
-type timeSet interface {
+// An excludedTimeSet is a compiled [store.Exclusion].
+type excludedTimeSet interface {
 	// Until returns the end of the range that contains t, or the zero Time.
 	Until(t time.Time) time.Time
 	// Overlaps reports whether the set overlaps the local day [from, to).
 	Overlaps(from, to time.Time) bool
 }
 
-// A Cache shares parsed iCalendar files between triggers.
-type Cache = icalendar.Cache
+// A CalendarCache shares parsed iCalendar files between triggers.
+type CalendarCache = icalendar.Cache
 
 // ExcludedICS returns the iCalendar files whose events the trigger excludes.
 func (r *CompiledTrigger) ExcludedICS() (files []*icalendar.Calendar) {
@@ -44,7 +44,7 @@ func (r *CompiledTrigger) excluded(tick int64) (until int64) {
 }
 
 // addTimes compiles x and appends it to sets.
-func (r *CompiledTrigger) addTimes(sets *[]timeSet, x *store.Exclusion, env *Env) error {
+func (r *CompiledTrigger) addTimes(sets *[]excludedTimeSet, x *store.Exclusion, env *CompileEnv) error {
 	switch {
 	case x.Calendar != "":
 		var c *store.Calendar
@@ -56,7 +56,7 @@ func (r *CompiledTrigger) addTimes(sets *[]timeSet, x *store.Exclusion, env *Env
 		}
 		// Calendars cannot nest, so omit the lookup function.
 		for i := range c.Except {
-			if err := r.addTimes(sets, &c.Except[i], &Env{Cache: env.Cache}); err != nil {
+			if err := r.addTimes(sets, &c.Except[i], &CompileEnv{Cache: env.Cache}); err != nil {
 				return fmt.Errorf("calendar %q: %w", x.Calendar, err)
 			}
 		}

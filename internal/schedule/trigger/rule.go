@@ -15,8 +15,8 @@ import (
 // ErrUnknown means that this process lacks a trigger's calendar, function or kind.
 var ErrUnknown = errors.New("unknown")
 
-// Env supplies the dependencies for compiling a trigger.
-type Env struct {
+// CompileEnv supplies the dependencies for compiling a trigger.
+type CompileEnv struct {
 	// ID is the default hash key.
 	ID string
 	// Calendar, if set, returns a named calendar or nil.
@@ -25,7 +25,7 @@ type Env struct {
 	// returning the zero Time and implementing Err() error.
 	Custom func(name string, params []byte) (cron.Schedule, error)
 	// Cache is optional.
-	Cache *Cache
+	Cache *CalendarCache
 	// SkipICS treats iCalendar files as empty. It speeds up validation, since they
 	// were already validated on import.
 	SkipICS bool
@@ -42,15 +42,15 @@ type CompiledTrigger struct {
 	cron      *cron.Expr
 	custom    cron.Schedule
 	customErr func() error // custom's Err method, if any
-	except    []timeSet
+	except    []excludedTimeSet
 
-	workingDays []timeSet
+	workingDays []excludedTimeSet
 	anyWeekday  *cron.Expr // cron, for working days; nil if there are none
 }
 
 // Compile compiles t and retains a reference to it. Errors include [ErrUnknown] and
 // those of engine/cron.
-func Compile(t *store.Trigger, env Env) (*CompiledTrigger, error) {
+func Compile(t *store.Trigger, env CompileEnv) (*CompiledTrigger, error) {
 	r := &CompiledTrigger{data: t, loc: time.UTC}
 
 	var err error

@@ -14,7 +14,7 @@ import (
 var errNoWeekdays = errors.New("working days require a cron expression that restricts the day of the week, such as 0 9 * * MON-FRI")
 
 // addWorkingDays makes the trigger ignore its day-of-week field on the days of x.
-func (r *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *Env) (err error) {
+func (r *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileEnv) (err error) {
 	if r.cron == nil {
 		return errNoWeekdays
 	}
@@ -47,7 +47,7 @@ func (r *CompiledTrigger) nextCron(after time.Time) time.Time {
 			break
 		}
 		from, to := icalendar.DayBounds(extra)
-		if slices.ContainsFunc(r.workingDays, func(set timeSet) bool { return set.Overlaps(from, to) }) {
+		if slices.ContainsFunc(r.workingDays, func(set excludedTimeSet) bool { return set.Overlaps(from, to) }) {
 			return extra
 		}
 		if after = to.Add(-1); after.Before(extra) { // the clocks went back across midnight

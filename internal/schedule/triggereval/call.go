@@ -25,10 +25,10 @@ const resultTTL = time.Minute
 // dispatcher and one for previews; further calls wait.
 type inFlightCalls struct {
 	mu      sync.Mutex // guards running
-	running map[callKey]*triggerCall
+	running map[triggerCallKey]*triggerCall
 }
 
-type callKey struct {
+type triggerCallKey struct {
 	schedule string
 	preview  bool
 }
@@ -39,7 +39,7 @@ type triggerCall struct {
 	began   time.Time
 	waiting int           // callers awaiting the result; guarded by inFlightCalls.mu
 	done    chan struct{} // closed once the fields below are set
-	result  dispatch.QueryResult
+	result  dispatch.TriggerQueryResult
 	err     error
 }
 
@@ -55,7 +55,7 @@ func (c *triggerCall) finished() bool {
 // do runs f, or shares the result of a pending call for an equivalent query. It
 // returns [dispatch.ErrSlow] once timeout has passed, the call has run for
 // [Timeout], or done is closed. A panic in f becomes a [*worker.PanicError].
-func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
+func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (dispatch.TriggerQueryResult, error) {
 	for end := time.Now().Add(timeout); ; {
 		e, mine := c.enter(key, q, f)
 		finished := e.wait(done, time.Until(end))
@@ -69,7 +69,7 @@ func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key call
 		c.mu.Unlock()
 		switch {
 		case !finished:
-			return dispatch.QueryResult{}, dispatch.ErrSlow
+			return dispatch.TriggerQueryResult{}, dispatch.ErrSlow
 		case mine:
 			return e.result, e.err
 		}
@@ -78,7 +78,7 @@ func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key call
 
 // enter returns the in-flight trigger call for key, starting f if there is none.
 // mine reports whether that call answers the query q.
-func (c *inFlightCalls) enter(key callKey, q *dispatch.TriggerQuery, f func() (dispatch.QueryResult, error)) (e *triggerCall, mine bool) {
+func (c *inFlightCalls) enter(key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (e *triggerCall, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e = c.running[key]
@@ -106,7 +106,7 @@ func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
 	return c.finished()
 }
 
-func (c *inFlightCalls) run(key callKey, e *triggerCall, f func() (dispatch.QueryResult, error)) {
+func (c *inFlightCalls) run(key triggerCallKey, e *triggerCall, f func() (dispatch.TriggerQueryResult, error)) {
 	defer func() {
 		if v := recover(); v != nil {
 			e.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: debug.Stack()}}
@@ -122,7 +122,7 @@ func (c *inFlightCalls) run(key callKey, e *triggerCall, f func() (dispatch.Quer
 }
 
 // drop forgets the finished call e, unless a newer call has taken its key.
-func (c *inFlightCalls) drop(key callKey, e *triggerCall) {
+func (c *inFlightCalls) drop(key triggerCallKey, e *triggerCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.running[key] == e {
@@ -131,7 +131,7 @@ func (c *inFlightCalls) drop(key callKey, e *triggerCall) {
 }
 
 // busy reports whether a call for a different query is in flight.
-func (c *inFlightCalls) busy(key callKey, q *dispatch.TriggerQuery) bool {
+func (c *inFlightCalls) busy(key triggerCallKey, q *dispatch.TriggerQuery) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := c.running[key]

@@ -3,5 +3,5 @@
 // one schedule's trigger never blocks another's.
 //
 // An [Evaluator] routes the dispatcher's queries to a node that has the function. A
-// [Preview] evaluates local triggers for read-only operations.
+// [PreviewEvaluator] evaluates local triggers for read-only operations.
 package triggereval

@@ -15,16 +15,16 @@ import (
 
 // Config holds an [Evaluator]'s dependencies.
 type Config struct {
-	Trigger   func(name string) Func // returns nil if not registered locally
-	Calendars *trigger.Cache
+	Trigger   func(name string) TriggerFactory // returns nil if not registered locally
+	Calendars *trigger.CalendarCache
 	Peers     func() []string // the other nodes
 	// CallPeer sends a request to another node's [Evaluator.Handle].
 	CallPeer func(ctx context.Context, node string, req *Request) (*Response, error)
-	OnResult func(*dispatch.TriggerQuery, dispatch.QueryResult, error)
+	OnResult func(*dispatch.TriggerQuery, dispatch.TriggerQueryResult, error)
 }
 
-// A Func builds a custom trigger from its parameters.
-type Func = func(params json.RawMessage) (cron.Schedule, error)
+// A TriggerFactory builds a custom trigger from its parameters.
+type TriggerFactory = func(params json.RawMessage) (cron.Schedule, error)
 
 var (
 	// ErrUnavailable is a transient failure: the custom trigger timed out or
@@ -55,7 +55,7 @@ type Evaluator struct {
 
 // New returns an Evaluator. Only previews work before [Evaluator.Start].
 func New(cfg Config) *Evaluator {
-	return &Evaluator{cfg: cfg, calls: inFlightCalls{running: make(map[callKey]*triggerCall)}, hosts: make(map[string]string)}
+	return &Evaluator{cfg: cfg, calls: inFlightCalls{running: make(map[triggerCallKey]*triggerCall)}, hosts: make(map[string]string)}
 }
 
 // Start enables evaluation until [Evaluator.Close]. It ignores ctx's cancellation.
@@ -145,12 +145,12 @@ func (a *Evaluator) First(ctx context.Context, q *dispatch.TriggerQuery, timeout
 
 // evaluate runs q locally if the trigger is registered here, and otherwise on a
 // peer. If an earlier local call for the schedule is stuck, it tries both.
-func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.QueryResult, error) {
+func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
 	name := q.Schedule.Trigger.Name
-	local := func(ctx context.Context) (dispatch.QueryResult, error) { return a.evalLocal(ctx, q) }
+	local := func(ctx context.Context) (dispatch.TriggerQueryResult, error) { return a.evalLocal(ctx, q) }
 
 	if a.cfg.Trigger(name) != nil {
-		if !a.calls.busy(callKey{schedule: q.Schedule.ID}, q) {
+		if !a.calls.busy(triggerCallKey{schedule: q.Schedule.ID}, q) {
 			return local(ctx)
 		}
 		return firstSuccess(ctx, append(a.peerCalls(q, name), local))
@@ -186,7 +186,7 @@ func (a *Evaluator) setHost(name, node string) {
 // peerCalls returns one evalFunc per peer.
 func (a *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []evalFunc) {
 	for _, id := range a.cfg.Peers() {
-		list = append(list, func(ctx context.Context) (dispatch.QueryResult, error) {
+		list = append(list, func(ctx context.Context) (dispatch.TriggerQueryResult, error) {
 			result, err := a.evalRemote(ctx, q, id)
 			if err == nil {
 				a.setHost(name, id)
@@ -197,8 +197,8 @@ func (a *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []eva
 	return list
 }
 
-func (a *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerQuery, node string) (dispatch.QueryResult, error) {
-	var none dispatch.QueryResult
+func (a *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerQuery, node string) (dispatch.TriggerQueryResult, error) {
+	var none dispatch.TriggerQueryResult
 	req, err := encodeRequest(q)
 	if err != nil {
 		return none, err
@@ -213,9 +213,9 @@ func (a *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerQuery, no
 	return decodeResponse(resp, node)
 }
 
-func (a *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.QueryResult, error) {
-	return a.calls.do(ctx.Done(), Timeout, callKey{schedule: q.Schedule.ID}, q, func() (result dispatch.QueryResult, err error) {
-		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.Env{ID: q.Schedule.ID, Cache: a.cfg.Calendars, Custom: a.custom})
+func (a *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
+	return a.calls.do(ctx.Done(), Timeout, triggerCallKey{schedule: q.Schedule.ID}, q, func() (result dispatch.TriggerQueryResult, err error) {
+		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.CompileEnv{ID: q.Schedule.ID, Cache: a.cfg.Calendars, Custom: a.custom})
 		if err != nil {
 			return result, err
 		}
@@ -228,17 +228,17 @@ func (a *Evaluator) custom(name string, params []byte) (cron.Schedule, error) {
 }
 
 // An evalFunc evaluates a query on one node.
-type evalFunc func(ctx context.Context) (dispatch.QueryResult, error)
+type evalFunc func(ctx context.Context) (dispatch.TriggerQueryResult, error)
 
 // firstSuccess runs funcs concurrently and returns the first successful result, or
 // else the highest-ranked error.
-func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.QueryResult, error) {
+func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.TriggerQueryResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	type outcome struct {
-		result dispatch.QueryResult
+	type evalResult struct {
+		result dispatch.TriggerQueryResult
 		err    error
 	}
-	all := make(chan outcome, len(funcs)) // senders never block
+	all := make(chan evalResult, len(funcs)) // senders never block
 	var inFlight sync.WaitGroup
 	defer inFlight.Wait()
 	defer cancel()
@@ -246,7 +246,7 @@ func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.QueryResult, 
 	for _, eval := range funcs {
 		inFlight.Go(func() {
 			result, err := eval(ctx)
-			all <- outcome{result, err}
+			all <- evalResult{result, err}
 		})
 	}
 
@@ -260,7 +260,7 @@ func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.QueryResult, 
 			failed = r.err
 		}
 	}
-	return dispatch.QueryResult{}, failed
+	return dispatch.TriggerQueryResult{}, failed
 }
 
 // An errorPriority selects the most informative error when several nodes fail.

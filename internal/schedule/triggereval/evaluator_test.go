@@ -65,11 +65,11 @@ func (m *fakeTrigger) peak() int {
 // A resultRecorder holds the latest result for each schedule.
 type resultRecorder struct {
 	mu      sync.Mutex // guards the fields below
-	results map[string]dispatch.QueryResult
+	results map[string]dispatch.TriggerQueryResult
 	errs    map[string]error
 }
 
-func (g *resultRecorder) of(id string) (dispatch.QueryResult, error) {
+func (g *resultRecorder) of(id string) (dispatch.TriggerQueryResult, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.results[id], g.errs[id]
@@ -84,15 +84,15 @@ func (g *resultRecorder) len() int {
 // newEvaluator registers m as "fake" and routes other triggers to peer.
 func newEvaluator(t *testing.T, m *fakeTrigger, peer func(ctx context.Context, node string, req *triggereval.Request) (*triggereval.Response, error)) (*triggereval.Evaluator, *resultRecorder) {
 	t.Helper()
-	got := &resultRecorder{results: make(map[string]dispatch.QueryResult), errs: make(map[string]error)}
+	got := &resultRecorder{results: make(map[string]dispatch.TriggerQueryResult), errs: make(map[string]error)}
 	a := triggereval.New(triggereval.Config{
-		Trigger: func(name string) triggereval.Func {
+		Trigger: func(name string) triggereval.TriggerFactory {
 			if name != "fake" {
 				return nil
 			}
 			return func(json.RawMessage) (cron.Schedule, error) { return m, nil }
 		},
-		Calendars: new(trigger.Cache),
+		Calendars: new(trigger.CalendarCache),
 		Peers: func() []string {
 			if peer == nil {
 				return nil
@@ -100,7 +100,7 @@ func newEvaluator(t *testing.T, m *fakeTrigger, peer func(ctx context.Context, n
 			return []string{"peer"}
 		},
 		CallPeer: peer,
-		OnResult: func(q *dispatch.TriggerQuery, result dispatch.QueryResult, err error) {
+		OnResult: func(q *dispatch.TriggerQuery, result dispatch.TriggerQueryResult, err error) {
 			got.mu.Lock()
 			defer got.mu.Unlock()
 			got.results[q.Schedule.ID], got.errs[q.Schedule.ID] = result, err
@@ -329,7 +329,9 @@ func TestPreview(t *testing.T) {
 		})
 	})
 	t.Run("before Start", func(t *testing.T) {
-		a := triggereval.New(triggereval.Config{Trigger: func(string) triggereval.Func { return func(json.RawMessage) (cron.Schedule, error) { panic("no") } }})
+		a := triggereval.New(triggereval.Config{Trigger: func(string) triggereval.TriggerFactory {
+			return func(json.RawMessage) (cron.Schedule, error) { panic("no") }
+		}})
 		if _, err := a.Preview(t.Context()).Build("s", "any", nil); !errors.Is(err, triggereval.ErrUnavailable) {
 			t.Errorf("Build of a panicking trigger = %v, want ErrUnavailable", err)
 		}

@@ -11,19 +11,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 )
 
-// A Preview evaluates local custom triggers for one read-only operation, such as a
+// A PreviewEvaluator evaluates local custom triggers for one read-only operation, such as a
 // forecast. Its time limit halves whenever a call times out. It is not safe for
 // concurrent use.
-type Preview struct {
+type PreviewEvaluator struct {
 	evaluator *Evaluator
 	done      <-chan struct{} // the context's Done
 	ctxErr    func() error    // the context's Err
 	timeout   time.Duration
 }
 
-// Preview returns a Preview that is valid until ctx is done.
-func (a *Evaluator) Preview(ctx context.Context) *Preview {
-	return &Preview{a, ctx.Done(), ctx.Err, Timeout}
+// Preview returns an evaluator that is valid until ctx is done.
+func (a *Evaluator) Preview(ctx context.Context) *PreviewEvaluator {
+	return &PreviewEvaluator{a, ctx.Done(), ctx.Err, Timeout}
 }
 
 const minTimeout = 10 * time.Millisecond
@@ -34,9 +34,9 @@ func ReduceTimeout(timeout time.Duration) time.Duration { return max(timeout/2, 
 // Build returns a schedule's custom trigger, which reports later failures through
 // [trigger.CompiledTrigger.Err]. It returns [ErrUnavailable] if the trigger times out, panics
 // or is not registered locally, and otherwise the context's or function's error.
-func (q *Preview) Build(id, name string, params []byte) (cron.Schedule, error) {
+func (q *PreviewEvaluator) Build(id, name string, params []byte) (cron.Schedule, error) {
 	built := make(chan cron.Schedule, 1) // the function may return after the timeout
-	t := &guardedTrigger{preview: q, id: id, name: name}
+	t := &timeLimitedTrigger{preview: q, id: id, name: name}
 	t.call(func() error {
 		s, err := q.evaluator.build(name, params)
 		built <- s
@@ -49,16 +49,16 @@ func (q *Preview) Build(id, name string, params []byte) (cron.Schedule, error) {
 	return t, nil
 }
 
-// A guardedTrigger adds timeouts and panic recovery to a custom trigger.
-type guardedTrigger struct {
-	preview  *Preview
+// A timeLimitedTrigger adds timeouts and panic recovery to a custom trigger.
+type timeLimitedTrigger struct {
+	preview  *PreviewEvaluator
 	id, name string
 	inner    cron.Schedule
 	err      error // first failure
 }
 
 // Next implements [cron.Schedule].
-func (t *guardedTrigger) Next(after time.Time) time.Time {
+func (t *timeLimitedTrigger) Next(after time.Time) time.Time {
 	if t.err != nil {
 		return time.Time{}
 	}
@@ -74,11 +74,11 @@ func (t *guardedTrigger) Next(after time.Time) time.Time {
 }
 
 // Err returns the trigger's first failure, if any.
-func (t *guardedTrigger) Err() error { return t.err }
+func (t *timeLimitedTrigger) Err() error { return t.err }
 
-func (t *guardedTrigger) call(f func() error) {
+func (t *timeLimitedTrigger) call(f func() error) {
 	q := t.preview
-	_, err := q.evaluator.calls.do(q.done, q.timeout, callKey{t.id, true}, nil, func() (dispatch.QueryResult, error) { return dispatch.QueryResult{}, f() })
+	_, err := q.evaluator.calls.do(q.done, q.timeout, triggerCallKey{t.id, true}, nil, func() (dispatch.TriggerQueryResult, error) { return dispatch.TriggerQueryResult{}, f() })
 	switch {
 	case err == nil:
 	case q.ctxErr() != nil:

@@ -13,13 +13,13 @@ import (
 
 // A Request is the wire form of a [dispatch.TriggerQuery]. Unknown fields are ignored.
 type Request struct {
-	Kind     dispatch.QueryKind `json:"kind"`
-	Now      int64              `json:"now"`
-	Schedule []byte             `json:"schedule"` // encoded store.Schedule
-	Excluded bool               `json:"fell,omitempty"`
+	Kind     dispatch.TriggerQueryKind `json:"kind"`
+	Now      int64                     `json:"now"`
+	Schedule []byte                    `json:"schedule"` // encoded store.Schedule
+	Excluded bool                      `json:"fell,omitempty"`
 }
 
-// A Response is the wire form of a [dispatch.QueryResult] or an error.
+// A Response is the wire form of a [dispatch.TriggerQueryResult] or an error.
 type Response struct {
 	Unknown bool   `json:"unknown,omitempty"` // the node cannot evaluate this query
 	Slow    bool   `json:"slow,omitempty"`
@@ -74,8 +74,8 @@ func (a *Evaluator) Handle(req *Request) *Response {
 }
 
 // decodeResponse converts a peer's response, which is nil from an older release.
-func decodeResponse(r *Response, node string) (dispatch.QueryResult, error) {
-	var none dispatch.QueryResult
+func decodeResponse(r *Response, node string) (dispatch.TriggerQueryResult, error) {
+	var none dispatch.TriggerQueryResult
 	switch {
 	case r == nil || r.Unknown:
 		return none, fmt.Errorf("node %q: %w", node, ErrMissing)
@@ -86,7 +86,7 @@ func decodeResponse(r *Response, node string) (dispatch.QueryResult, error) {
 	case r.Err != "":
 		return none, fmt.Errorf("node %q: %s", node, r.Err)
 	}
-	result := dispatch.QueryResult{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
+	result := dispatch.TriggerQueryResult{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
 	if r.Tick != nil {
 		result.Tick = new(store.TickCommand)
 		if _, err := result.Tick.UnmarshalMsg(r.Tick); err != nil {

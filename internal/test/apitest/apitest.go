@@ -29,17 +29,17 @@ import (
 var Root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // WithClock overrides a node's clock.
-func WithClock(c clock.Clock) scheduler.Option { return Root.Override(bridge.Overrides{Clock: c}) }
+func WithClock(c clock.Clock) scheduler.Option { return Root.Override(bridge.TestOverrides{Clock: c}) }
 
 // WithMaxLevel holds a node, and any cluster it belongs to, at a format level.
 // Restarting the node without the option simulates its upgrade.
 func WithMaxLevel(level uint16) scheduler.Option {
-	return Root.Override(bridge.Overrides{MaxLevel: level})
+	return Root.Override(bridge.TestOverrides{MaxLevel: level})
 }
 
 // WithDisk overrides a node's Raft log and storage.
 func WithDisk(log func() (cluster.LogStore, error), storage func() (node.Storage, error)) scheduler.Option {
-	return Root.Override(bridge.Overrides{OpenLog: log, Storage: storage})
+	return Root.Override(bridge.TestOverrides{OpenLog: log, Storage: storage})
 }
 
 // Epoch is the initial time of a synctest bubble: midnight on a Saturday.
@@ -90,8 +90,8 @@ func Shutdown(t *testing.T, s *scheduler.Scheduler) {
 }
 
 // ClockAt returns an adjustable clock that currently reads now.
-func ClockAt(now time.Time) *clock.Skewed {
-	return clock.NewSkewed(clock.System, time.Until(now))
+func ClockAt(now time.Time) *clock.SkewedClock {
+	return clock.NewSkewedClock(clock.System, time.Until(now))
 }
 
 // Enqueue enqueues a run and fails the test on error.

@@ -64,7 +64,7 @@ func (c *historyChecker) checkAcks() {
 // attempts left.
 const crashBudget = 3
 
-// checkResults verifies that each run finished as its WorkKind dictates, with the
+// checkResults verifies that each run finished as its HandlerBehavior dictates, with the
 // result of the attempt that held the lease.
 func (c *historyChecker) checkResults() {
 	ended := make(map[scheduler.RunID][]uint64)
@@ -149,7 +149,7 @@ func (c *historyChecker) checkLedgers() {
 	}
 }
 
-func (c *historyChecker) checkLedger(l *Ledger) {
+func (c *historyChecker) checkLedger(l *TickHistory) {
 	if len(l.Ticks) == 0 {
 		c.failf("schedule %q has no ticks", l.Schedule)
 		return
@@ -192,7 +192,7 @@ func (c *historyChecker) checkLedger(l *Ledger) {
 	}
 }
 
-func (c *historyChecker) checkTickRun(l *Ledger, t *scheduler.Tick, made map[scheduler.RunID]bool) {
+func (c *historyChecker) checkTickRun(l *TickHistory, t *scheduler.Tick, made map[scheduler.RunID]bool) {
 	r, ok := c.h.Runs[t.Run]
 	switch {
 	case !ok:

@@ -62,7 +62,7 @@ func validHistory() *crashtest.History {
 		},
 		Seen: []scheduler.Run{a},
 		Runs: map[scheduler.RunID]scheduler.Run{runA: a, runB: b},
-		Ledgers: []crashtest.Ledger{{
+		Ledgers: []crashtest.TickHistory{{
 			Schedule: "each", Created: noon,
 			Next: func(t time.Time) time.Time { return t.Truncate(time.Second).Add(time.Second) },
 			Ticks: []scheduler.Tick{

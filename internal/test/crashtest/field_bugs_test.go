@@ -118,7 +118,7 @@ func scenarioRole(c *harness.ParentConn) error {
 		case "enqueue":
 			id := scheduler.NewRunID()
 			c.Report(id) // report first: the run may kill the process before the call returns
-			if _, err := l.s.Enqueue(ctx, job.With(crashtest.RunInput{Kind: crashtest.WorkKind(arg)}, scheduler.WithID(id))); err != nil {
+			if _, err := l.s.Enqueue(ctx, job.With(crashtest.RunInput{Kind: crashtest.HandlerBehavior(arg)}, scheduler.WithID(id))); err != nil {
 				return err
 			}
 		case "pause":
@@ -231,7 +231,7 @@ func TestFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, die string
-		kind      crashtest.WorkKind
+		kind      crashtest.HandlerBehavior
 		begun     int // total handler starts
 	}{
 		{"in_the_middle", "", crashtest.Held, 2},

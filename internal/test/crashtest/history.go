@@ -13,7 +13,7 @@ type History struct {
 	Events  []HandlerEvent  // in order of writing
 	Seen    []scheduler.Run // every observation of a finished run
 	Runs    map[scheduler.RunID]scheduler.Run
-	Ledgers []Ledger
+	Ledgers []TickHistory
 	Limits  map[string]int // by queue
 }
 
@@ -45,22 +45,22 @@ const (
 
 // RunInput is a run's input, which selects the handler's behavior.
 type RunInput struct {
-	N    int      `json:"n"`
-	Kind WorkKind `json:"kind"`
+	N    int             `json:"n"`
+	Kind HandlerBehavior `json:"kind"`
 }
 
-// WorkKind selects a handler's behavior.
-type WorkKind string
+// HandlerBehavior selects a handler's behavior.
+type HandlerBehavior string
 
 // Handler behaviors.
 const (
-	Plain  WorkKind = "plain"  // succeeds
-	Flaky  WorkKind = "flaky"  // fails twice, then succeeds
-	Doomed WorkKind = "doomed" // fails permanently
-	Slow   WorkKind = "slow"   // succeeds after a delay
-	Steps  WorkKind = "steps"  // saves checkpoints
-	Victim WorkKind = "victim" // may be canceled
-	Held   WorkKind = "held"   // succeeds when released
+	Plain  HandlerBehavior = "plain"  // succeeds
+	Flaky  HandlerBehavior = "flaky"  // fails twice, then succeeds
+	Doomed HandlerBehavior = "doomed" // fails permanently
+	Slow   HandlerBehavior = "slow"   // succeeds after a delay
+	Steps  HandlerBehavior = "steps"  // saves checkpoints
+	Victim HandlerBehavior = "victim" // may be canceled
+	Held   HandlerBehavior = "held"   // succeeds when released
 )
 
 // RunResult is a handler's output: its input number and its attempt's fencing token.
@@ -94,8 +94,8 @@ const (
 	Nothing EventKind = ""
 )
 
-// A Ledger holds a schedule's recorded ticks.
-type Ledger struct {
+// A TickHistory holds a schedule's recorded ticks.
+type TickHistory struct {
 	Schedule string
 	Created  time.Time // zero skips the check of the first tick
 	Ticks    []scheduler.Tick

@@ -288,7 +288,7 @@ func collect(ctx context.Context, t *testing.T, s *scheduler.Scheduler, h *crash
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := crashtest.Ledger{Schedule: sc.ID, Ticks: ticks(ctx, t, s, sc.ID)}
+		l := crashtest.TickHistory{Schedule: sc.ID, Ticks: ticks(ctx, t, s, sc.ID)}
 		if onWallClock[sc.ID] {
 			l.Created = sc.Created
 		}

@@ -123,7 +123,7 @@ func newLoad(a loadArgs, report func(any)) (l *load, err error) {
 	return l, err
 }
 
-func tickOf(k crashtest.WorkKind, n int) scheduler.Call {
+func tickOf(k crashtest.HandlerBehavior, n int) scheduler.Call {
 	return job.With(crashtest.RunInput{N: n, Kind: k})
 }
 
@@ -294,7 +294,7 @@ func (l *load) expect(ctx context.Context, err error, also ...error) {
 }
 
 func (l *load) single(ctx context.Context, rnd *rand.Rand, n int) {
-	kinds := []crashtest.WorkKind{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
+	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
 	w := crashtest.RunInput{N: n, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	if rnd.IntN(3) == 0 {

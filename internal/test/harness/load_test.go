@@ -84,7 +84,9 @@ func nodeRole(c *harness.ParentConn) (err error) {
 	}
 	cfg := n.Config()
 	cfg.Heartbeat, cfg.Election, cfg.Lease = n.extra.Heartbeat, n.extra.Heartbeat, n.extra.Heartbeat*4/5
-	does := func(k crashtest.WorkKind, n int) scheduler.Call { return job.With(crashtest.RunInput{N: n, Kind: k}) }
+	does := func(k crashtest.HandlerBehavior, n int) scheduler.Call {
+		return job.With(crashtest.RunInput{N: n, Kind: k})
+	}
 	n.s, err = scheduler.New(
 		scheduler.WithDataDir(n.Dir),
 		scheduler.WithRunCache(255), // evict every pending run
@@ -315,7 +317,7 @@ func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.RunInput, begun int
 }
 
 func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
-	kinds := []crashtest.WorkKind{crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
+	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
 	w := crashtest.RunInput{N: number, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	var opts []scheduler.RunOption

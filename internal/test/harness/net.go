@@ -11,24 +11,24 @@ import (
 	"sync"
 )
 
-// A Net routes traffic between nodes through one TCP proxy per ordered pair, so
+// A ProxyNetwork routes traffic between nodes through one TCP proxy per ordered pair, so
 // that tests can partition them. It is safe for concurrent use.
-type Net struct {
+type ProxyNetwork struct {
 	ids   []string
-	links map[nodePair]*proxy       // by dialer and target
-	gates map[nodePair]*trafficGate // by direction of traffic
+	links map[nodePair]*tcpProxy       // by dialer and target
+	gates map[nodePair]*trafficBlocker // by direction of traffic
 }
 
 type nodePair struct{ from, to string }
 
-// NewNet starts the proxies. The caller must close it.
-func NewNet(ids ...string) (*Net, error) {
-	n := &Net{ids: ids, links: make(map[nodePair]*proxy), gates: make(map[nodePair]*trafficGate)}
+// NewProxyNetwork starts the proxies. The caller must close it.
+func NewProxyNetwork(ids ...string) (*ProxyNetwork, error) {
+	n := &ProxyNetwork{ids: ids, links: make(map[nodePair]*tcpProxy), gates: make(map[nodePair]*trafficBlocker)}
 	for p := range n.pairs() {
 		n.gates[p] = newGate()
 	}
 	for p := range n.pairs() {
-		l, err := newProxy(n.gates[p], n.gates[nodePair{p.to, p.from}])
+		l, err := newTcpProxy(n.gates[p], n.gates[nodePair{p.to, p.from}])
 		if err != nil {
 			return nil, errors.Join(err, n.Close())
 		}
@@ -37,7 +37,7 @@ func NewNet(ids ...string) (*Net, error) {
 	return n, nil
 }
 
-func (n *Net) pairs() func(yield func(nodePair) bool) {
+func (n *ProxyNetwork) pairs() func(yield func(nodePair) bool) {
 	return func(yield func(nodePair) bool) {
 		for _, from := range n.ids {
 			for _, to := range n.ids {
@@ -50,10 +50,12 @@ func (n *Net) pairs() func(yield func(nodePair) bool) {
 }
 
 // Address returns the address of the proxy between the two nodes, in that direction.
-func (n *Net) Address(from, to string) string { return n.links[nodePair{from, to}].ln.Addr().String() }
+func (n *ProxyNetwork) Address(from, to string) string {
+	return n.links[nodePair{from, to}].ln.Addr().String()
+}
 
 // SetAddress points a node's proxies at a new listen address.
-func (n *Net) SetAddress(id, address string) {
+func (n *ProxyNetwork) SetAddress(id, address string) {
 	for p, l := range n.links {
 		if p.to == id {
 			l.setTarget(address)
@@ -61,11 +63,11 @@ func (n *Net) SetAddress(id, address string) {
 	}
 }
 
-// Cut delays all traffic in one direction until [Net.Heal]. No bytes are lost.
-func (n *Net) Cut(from, to string) { n.gates[nodePair{from, to}].shut() }
+// Cut delays all traffic in one direction until [ProxyNetwork.Heal]. No bytes are lost.
+func (n *ProxyNetwork) Cut(from, to string) { n.gates[nodePair{from, to}].shut() }
 
 // Isolate partitions a node in both directions.
-func (n *Net) Isolate(id string) {
+func (n *ProxyNetwork) Isolate(id string) {
 	for p, g := range n.gates {
 		if p.from == id || p.to == id {
 			g.shut()
@@ -74,7 +76,7 @@ func (n *Net) Isolate(id string) {
 }
 
 // Reset closes a node's connections without blocking new ones.
-func (n *Net) Reset(id string) {
+func (n *ProxyNetwork) Reset(id string) {
 	for p, l := range n.links {
 		if p.from == id || p.to == id {
 			l.reset()
@@ -83,14 +85,14 @@ func (n *Net) Reset(id string) {
 }
 
 // Heal ends all partitions.
-func (n *Net) Heal() {
+func (n *ProxyNetwork) Heal() {
 	for _, g := range n.gates {
 		g.open()
 	}
 }
 
 // Close stops the proxies and waits for their goroutines.
-func (n *Net) Close() error {
+func (n *ProxyNetwork) Close() error {
 	var faults []error
 	for _, l := range n.links {
 		faults = append(faults, l.close())
@@ -98,20 +100,20 @@ func (n *Net) Close() error {
 	return errors.Join(faults...)
 }
 
-// A trafficGate blocks one direction of traffic during a partition.
-type trafficGate struct {
+// A trafficBlocker blocks one direction of traffic during a partition.
+type trafficBlocker struct {
 	mu   sync.Mutex
 	way  chan struct{}
 	free bool // way is closed
 }
 
-func newGate() *trafficGate {
-	g := &trafficGate{way: make(chan struct{})}
+func newGate() *trafficBlocker {
+	g := &trafficBlocker{way: make(chan struct{})}
 	g.open()
 	return g
 }
 
-func (g *trafficGate) shut() {
+func (g *trafficBlocker) shut() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.free {
@@ -119,7 +121,7 @@ func (g *trafficGate) shut() {
 	}
 }
 
-func (g *trafficGate) open() {
+func (g *trafficBlocker) open() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.free {
@@ -129,16 +131,16 @@ func (g *trafficGate) open() {
 }
 
 // pass returns a channel that is closed when the gate is open.
-func (g *trafficGate) pass() <-chan struct{} {
+func (g *trafficBlocker) pass() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.way
 }
 
-// A proxy carries one node's connections to another.
-type proxy struct {
+// A tcpProxy carries one node's connections to another.
+type tcpProxy struct {
 	ln            net.Listener
-	forward, back *trafficGate // to and from the target
+	forward, back *trafficBlocker // to and from the target
 
 	work sync.WaitGroup
 
@@ -148,12 +150,12 @@ type proxy struct {
 	closed bool
 }
 
-func newProxy(there, back *trafficGate) (*proxy, error) {
+func newTcpProxy(there, back *trafficBlocker) (*tcpProxy, error) {
 	ln, err := net.Listen("tcp", FreeAddress()) //nolint:noctx // does not block
 	if err != nil {
 		return nil, fmt.Errorf("harness: start proxy listener: %w", err)
 	}
-	l := &proxy{ln: ln, forward: there, back: back, conns: make(map[*proxiedConn]bool)}
+	l := &tcpProxy{ln: ln, forward: there, back: back, conns: make(map[*proxiedConn]bool)}
 	l.work.Go(func() { // exits with the listener
 		for {
 			conn, err := ln.Accept()
@@ -166,14 +168,14 @@ func newProxy(there, back *trafficGate) (*proxy, error) {
 	return l, nil
 }
 
-func (l *proxy) setTarget(address string) {
+func (l *tcpProxy) setTarget(address string) {
 	l.mu.Lock()
 	l.target = address
 	l.mu.Unlock()
 	l.reset()
 }
 
-func (l *proxy) reset() {
+func (l *tcpProxy) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for r := range l.conns {
@@ -181,7 +183,7 @@ func (l *proxy) reset() {
 	}
 }
 
-func (l *proxy) close() error {
+func (l *tcpProxy) close() error {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
@@ -226,7 +228,7 @@ func (r *proxiedConn) end() {
 	}
 }
 
-func (l *proxy) serve(conn net.Conn) {
+func (l *tcpProxy) serve(conn net.Conn) {
 	r := &proxiedConn{over: make(chan struct{})}
 	r.add(conn)
 	defer r.end()
@@ -256,7 +258,7 @@ func (l *proxy) serve(conn net.Conn) {
 }
 
 // wait blocks until g lets traffic pass, or returns false if r is closed first.
-func (r *proxiedConn) wait(g *trafficGate) bool {
+func (r *proxiedConn) wait(g *trafficBlocker) bool {
 	select {
 	case <-g.pass():
 		return true
@@ -266,7 +268,7 @@ func (r *proxiedConn) wait(g *trafficGate) bool {
 }
 
 // copy forwards data until either side closes, pausing while g blocks traffic.
-func (r *proxiedConn) copy(to io.Writer, from io.Reader, g *trafficGate) {
+func (r *proxiedConn) copy(to io.Writer, from io.Reader, g *trafficBlocker) {
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buf)

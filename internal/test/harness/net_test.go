@@ -54,7 +54,7 @@ type echoClient struct {
 	in   *bufio.Reader
 }
 
-func dial(t *testing.T, n *harness.Net) *echoClient {
+func dial(t *testing.T, n *harness.ProxyNetwork) *echoClient {
 	t.Helper()
 	conn, err := net.Dial("tcp", n.Address("a", "b"))
 	if err != nil {
@@ -84,9 +84,9 @@ func (k *echoClient) receives(d time.Duration) bool {
 	return err == nil
 }
 
-func newNet(t *testing.T) *harness.Net {
+func newNet(t *testing.T) *harness.ProxyNetwork {
 	t.Helper()
-	n, err := harness.NewNet("a", "b")
+	n, err := harness.NewProxyNetwork("a", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,10 +100,10 @@ func newNet(t *testing.T) *harness.Net {
 }
 
 func TestNet_PartitionDelaysWithoutLoss(t *testing.T) {
-	for name, cut := range map[string]func(n *harness.Net){
-		"there":     func(n *harness.Net) { n.Cut("a", "b") },
-		"back":      func(n *harness.Net) { n.Cut("b", "a") },
-		"both ways": func(n *harness.Net) { n.Isolate("b") },
+	for name, cut := range map[string]func(n *harness.ProxyNetwork){
+		"there":     func(n *harness.ProxyNetwork) { n.Cut("a", "b") },
+		"back":      func(n *harness.ProxyNetwork) { n.Cut("b", "a") },
+		"both ways": func(n *harness.ProxyNetwork) { n.Isolate("b") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNet(t)

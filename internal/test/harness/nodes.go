@@ -27,11 +27,11 @@ func (a *NodeArgs) Config() cluster.Config {
 }
 
 // ProcessCluster manages the processes of one cluster, each with its own data
-// directory. Without a Net they connect directly on fixed ports.
+// directory. Without a ProxyNetwork they connect directly on fixed ports.
 type ProcessCluster struct {
-	*Net
+	*ProxyNetwork
 	ids       []string
-	fixed     map[string]string // addresses used without a Net
+	fixed     map[string]string // addresses used without a ProxyNetwork
 	dir, role string
 	extra     json.RawMessage
 	onReport  func(id string, generation int, line []byte)
@@ -57,16 +57,16 @@ func NewProcessCluster(dir, role string, extra any, onReport func(id string, gen
 	return n, nil
 }
 
-// InsertProxies routes traffic through a new Net, replacing any previous one. All
+// InsertProxies routes traffic through a new ProxyNetwork, replacing any previous one. All
 // addresses change, so no node may be running.
 func (n *ProcessCluster) InsertProxies() error {
-	if n.Net != nil {
-		if err := n.Net.Close(); err != nil {
+	if n.ProxyNetwork != nil {
+		if err := n.ProxyNetwork.Close(); err != nil {
 			return err
 		}
 	}
-	between, err := NewNet(n.ids...)
-	n.Net = between
+	between, err := NewProxyNetwork(n.ids...)
+	n.ProxyNetwork = between
 	return err
 }
 
@@ -77,7 +77,7 @@ func (n *ProcessCluster) Use(program string) {
 	n.program = program
 }
 
-// Start starts a node. Behind a proxy network ([Net]) it gets a new port.
+// Start starts a node. Behind a proxy network ([ProxyNetwork]) it gets a new port.
 func (n *ProcessCluster) Start(id string) (*Process, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -85,7 +85,7 @@ func (n *ProcessCluster) Start(id string) (*Process, error) {
 	generation := n.started
 
 	args := NodeArgs{ID: id, Dir: filepath.Join(n.dir, id), Generation: generation, Bind: n.fixed[id], Extra: n.extra}
-	if n.Net != nil {
+	if n.ProxyNetwork != nil {
 		args.Bind = FreeAddress()
 		n.SetAddress(id, args.Bind)
 	}
@@ -94,7 +94,7 @@ func (n *ProcessCluster) Start(id string) (*Process, error) {
 		address := n.fixed[peer]
 		if peer == id {
 			address = args.Bind
-		} else if n.Net != nil {
+		} else if n.ProxyNetwork != nil {
 			address = n.Address(id, peer)
 		}
 		args.Peers = append(args.Peers, cluster.Peer{ID: peer, Address: address})
@@ -115,15 +115,15 @@ func (n *ProcessCluster) Process(id string) *Process {
 	return n.alive[id]
 }
 
-// Close kills all nodes and closes the Net.
+// Close kills all nodes and closes the ProxyNetwork.
 func (n *ProcessCluster) Close() error {
 	for _, id := range n.ids {
 		if p := n.Process(id); p != nil {
 			p.Kill()
 		}
 	}
-	if n.Net == nil {
+	if n.ProxyNetwork == nil {
 		return nil
 	}
-	return n.Net.Close()
+	return n.ProxyNetwork.Close()
 }

@@ -17,12 +17,12 @@ import (
 // roleVar holds a child process's role.
 const roleVar = "ESCAPEMENT_HARNESS_ROLE"
 
-// A RoleFunc is the main function of a child process.
-type RoleFunc func(c *ParentConn) error
+// A ChildMainFunc is the main function of a child process.
+type ChildMainFunc func(c *ParentConn) error
 
 // Main runs the role passed to [Spawn] and exits. In a process that Spawn did not
 // start, it just returns. Call it first in main or TestMain.
-func Main(roles map[string]RoleFunc) {
+func Main(roles map[string]ChildMainFunc) {
 	name := os.Getenv(roleVar)
 	if name == "" {
 		return

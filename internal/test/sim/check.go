@@ -8,15 +8,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Checker verifies one invariant. Check must be a pure function.
-type Checker struct {
+// An InvariantChecker verifies one invariant. Check must be a pure function.
+type InvariantChecker struct {
 	Name  string
 	Check func(s *Trace) Violations
 }
 
 // Checkers returns all invariant checkers.
-func Checkers() []Checker {
-	return []Checker{
+func Checkers() []InvariantChecker {
+	return []InvariantChecker{
 		{"acknowledged calls", checkAcknowledged},
 		{"results", checkResults},
 		{"leases", checkLeases},
@@ -163,7 +163,7 @@ const clockFormat = "15:04:05.000000"
 // crashBudget is the number of lost leases that fails a run.
 const crashBudget = 3
 
-// checkResults verifies that every run finished as its WorkKind dictates or for a
+// checkResults verifies that every run finished as its HandlerBehavior dictates or for a
 // recorded reason. No run may expire, since simulations last less than an hour.
 func checkResults(s *Trace) (b Violations) {
 	canceled := make(map[store.RunID]bool)
@@ -197,15 +197,15 @@ func checkResults(s *Trace) (b Violations) {
 // and that each success came from a handler. Handlerless steps and workflows that
 // finish through their steps are exempt.
 func checkHandlers(s *Trace) (b Violations) {
-	type attempt struct {
+	type attemptKey struct {
 		run   store.RunID
 		fence uint64
 	}
-	began := make(map[attempt]string)
-	ended := make(map[attempt]bool)
+	began := make(map[attemptKey]string)
+	ended := make(map[attemptKey]bool)
 	for i := range s.HandlerEvents {
 		f := &s.HandlerEvents[i]
-		at := attempt{f.Run, f.Fence}
+		at := attemptKey{f.Run, f.Fence}
 		if f.Kind != Began {
 			ended[at] = ended[at] || f.Kind == Ended && f.Error == ""
 			continue
@@ -232,7 +232,7 @@ func checkHandlers(s *Trace) (b Violations) {
 				continue
 			}
 			byLog := e.Fence == 0 && (e.Run.Steps() != nil || e.Run.Step != nil && e.Run.Step.Kind != store.StepTask)
-			if !byLog && !ended[attempt{e.Run.ID, e.Fence}] {
+			if !byLog && !ended[attemptKey{e.Run.ID, e.Fence}] {
 				b.add("run %v succeeded under fence %d, but no handler returned success", e.Run.ID, e.Fence)
 			}
 

@@ -46,7 +46,7 @@ func checkMaxActive(s *Trace) (b Violations) {
 // admissionModel derives the order of keys and the active runs from events alone.
 // It assumes that a queue is configured before it has runs.
 type admissionModel struct {
-	queues  limitModel
+	queues  limitSettingsModel
 	queued  map[store.RunID]*store.Run // unfinished runs that the settings apply to
 	active  map[store.RunID]*store.Run // as of their first lease
 	byKey   map[store.KeyID][]store.RunID
@@ -56,7 +56,7 @@ type admissionModel struct {
 // followAdmissions calls leased after each lease of a run that is not exempt.
 func followAdmissions(s *Trace, leased func(m *admissionModel, index uint64, r *store.Run)) {
 	m := &admissionModel{
-		queues: make(limitModel), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),
+		queues: make(limitSettingsModel), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),
 		byKey: make(map[store.KeyID][]store.RunID), exempts: make(map[store.RunID]bool),
 	}
 	for i := range s.Applied {

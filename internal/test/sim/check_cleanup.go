@@ -10,18 +10,18 @@ import (
 // starts only after the canceled handlers of its run and the run's descendants
 // have reported, were lost, or have had [store.StopTimeout].
 func checkHandlersStopped(s *Trace) (b Violations) {
-	type revocation struct {
+	type leaseRevocation struct {
 		run      store.RunID
 		fence    uint64
 		giveUpAt int64
 	}
 	upgradedAt, stoppedAt := handlerStops(s)
-	revoked := make(map[store.RunID][]revocation) // by the run and by each ancestor
+	revoked := make(map[store.RunID][]leaseRevocation) // by the run and by each ancestor
 
-	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
+	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
 		if e.Fence != 0 && a.Index > upgradedAt && (e.Outcome == store.OutcomeCanceled || e.Outcome == store.OutcomeTimedOut) {
 			for r := e.Run; r != nil; r = m.parent(r) {
-				revoked[r.ID] = append(revoked[r.ID], revocation{e.Run.ID, e.Fence, a.Elapsed + int64(store.StopTimeout)})
+				revoked[r.ID] = append(revoked[r.ID], leaseRevocation{e.Run.ID, e.Fence, a.Elapsed + int64(store.StopTimeout)})
 			}
 		}
 		switch step := e.Run.Step; {

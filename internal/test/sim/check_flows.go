@@ -14,7 +14,7 @@ import (
 // after a retry only if it was cleaned up.
 func checkSteps(s *Trace) (b Violations) {
 	cleanedUp := make(map[store.RunID]bool) // Finally steps and their dependencies
-	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
+	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
 		step := e.Run.Step
 		res := e.Kind == store.EventFinished && e.Run.State == store.Succeeded && step != nil && step.Kind == store.StepSignal
 		if step == nil || e.Kind != store.EventLeased && e.Kind != store.EventEnqueued && !res {
@@ -50,14 +50,14 @@ func checkSteps(s *Trace) (b Violations) {
 }
 
 // rerunOnRetry reports whether a retry repeats a successful step.
-func (m *stepModel) rerunOnRetry(r *store.Run, cleanedUp map[store.RunID]bool) bool {
+func (m *workflowStepModel) rerunOnRetry(r *store.Run, cleanedUp map[store.RunID]bool) bool {
 	return cleanedUp[r.ID] || slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return cleanedUp[need] })
 }
 
 // checkStepLifetimes verifies that no step outlives its run and that, except for
 // Undo steps, only a failed dependency skips a step.
 func checkStepLifetimes(s *Trace) (b Violations) {
-	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
+	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
 		if e.Kind != store.EventFinished {
 			return
 		}
@@ -80,7 +80,7 @@ func checkStepLifetimes(s *Trace) (b Violations) {
 // checkWorkflowOutcomes verifies that a workflow succeeds exactly when its steps
 // do, ignoring optional and skipped ones.
 func checkWorkflowOutcomes(s *Trace) (b Violations) {
-	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
+	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
 		w, is := flowOf(e.Run)
 		if !is || e.Kind != store.EventFinished {
 			return
@@ -115,7 +115,7 @@ func checkWorkflowOutcomes(s *Trace) (b Violations) {
 // steps always. Both run after all other steps, one at a time in reverse order.
 func checkCompensation(s *Trace) (b Violations) {
 	ran := make(map[store.RunID]bool)
-	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
+	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
 		if step := e.Run.Step; e.Kind == store.EventLeased && step != nil && step.When != store.StepNow {
 			ran[e.Run.ID] = true
 			for name, other := range m.named[step.Parent] {
@@ -147,19 +147,19 @@ func checkCompensation(s *Trace) (b Violations) {
 func checkSignals(s *Trace) (b Violations) {
 	sent, read := make(map[store.RunID][]string), make(map[store.RunID][]string)
 	paused := make(map[store.RunID]bool)
-	type call struct{ session, number uint64 }
-	known := make(map[call]bool)
+	type commandKey struct{ session, number uint64 }
+	known := make(map[commandKey]bool)
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Batch.Commands {
 			c := &a.Batch.Commands[j]
-			again := c.Session != 0 && known[call{c.Session, c.Seq}] // a retried call appears twice
-			if known[call{c.Session, c.Seq}] = true; c.Kind == store.KindSignal && a.Results[j].Code == store.OK && !again {
+			again := c.Session != 0 && known[commandKey{c.Session, c.Seq}] // a retried call appears twice
+			if known[commandKey{c.Session, c.Seq}] = true; c.Kind == store.KindSignal && a.Results[j].Code == store.OK && !again {
 				sent[c.Signal.Run] = append(sent[c.Signal.Run], string(c.Signal.Signal.Value))
 			}
 		}
 	}
-	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
+	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
 		if e.Kind == store.EventFinished {
 			delete(paused, e.Run.ID) // finishing clears the pause
 		}
@@ -197,16 +197,16 @@ func checkSignals(s *Trace) (b Violations) {
 	return b
 }
 
-// stepModel holds the latest record of each step, by parent and name.
-type stepModel struct {
+// workflowStepModel holds the latest record of each step, by parent and name.
+type workflowStepModel struct {
 	named   map[store.RunID]map[string]*store.Run
 	last    map[store.RunID]*store.Run
 	cancels map[store.RunID]bool
 }
 
 // walkSteps calls fn for each run event, with the model as it was before the event.
-func (s *Trace) walkSteps(fn func(m *stepModel, a *AppliedEntry, e *store.Event)) {
-	m := &stepModel{
+func (s *Trace) walkSteps(fn func(m *workflowStepModel, a *AppliedEntry, e *store.Event)) {
+	m := &workflowStepModel{
 		named: make(map[store.RunID]map[string]*store.Run), last: make(map[store.RunID]*store.Run), cancels: make(map[store.RunID]bool),
 	}
 	for i := range s.Applied {
@@ -234,7 +234,7 @@ func (s *Trace) walkSteps(fn func(m *stepModel, a *AppliedEntry, e *store.Event)
 	}
 }
 
-func (m *stepModel) parent(r *store.Run) *store.Run {
+func (m *workflowStepModel) parent(r *store.Run) *store.Run {
 	if r.Step == nil {
 		return nil
 	}
@@ -243,7 +243,7 @@ func (m *stepModel) parent(r *store.Run) *store.Run {
 
 // needs returns a step's dependencies, with nil for missing ones. It uses the
 // workflow's plan because the log omits dependencies that had already succeeded.
-func (m *stepModel) needs(r *store.Run) (all []*store.Run) {
+func (m *workflowStepModel) needs(r *store.Run) (all []*store.Run) {
 	w, is := flowOf(m.parent(r))
 	if !is {
 		return nil

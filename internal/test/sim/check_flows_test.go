@@ -17,7 +17,7 @@ func workflowHistory(t *testing.T) *sim.History {
 	w := simpleWorkflow()
 	a.flow(1, w, "")
 	stages := w.StepPlans()
-	last := slices.IndexFunc(stages, func(s sim.StepPlan) bool { return s.When != store.StepNow }) - 1
+	last := slices.IndexFunc(stages, func(s sim.WorkflowStepSpec) bool { return s.When != store.StepNow }) - 1
 	a.flow(101, w, stages[last].Name)
 	a.pausedEnd(201)
 	a.h.Stable, a.h.End = a.now, a.now
@@ -33,7 +33,7 @@ func (a *historyBuilder) pausedEnd(n byte) {
 	a.commit(store.Command{Kind: store.KindPauseRun, Run: &store.RunCommand{ID: id}})
 	a.report(id, fence, store.OutcomePermanent)
 	a.commit(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id, Row: a.st.Run(id), AsOf: a.index}})
-	a.call(sim.Call{Op: sim.OpRetry, Runs: []store.RunID{id}, Outcome: sim.Done})
+	a.call(sim.ClientCall{Op: sim.OpRetry, Runs: []store.RunID{id}, Outcome: sim.Done})
 	a.report(id, a.lease(id), store.OutcomePermanent)
 }
 
@@ -43,7 +43,7 @@ func simpleWorkflow() sim.RunInput {
 	for n := 1; ; n++ {
 		w := sim.RunInput{Kind: sim.Graph, N: n}
 		undoes, tidies, needed := false, false, false
-		if !slices.ContainsFunc(w.StepPlans(), func(s sim.StepPlan) bool {
+		if !slices.ContainsFunc(w.StepPlans(), func(s sim.WorkflowStepSpec) bool {
 			undoes = undoes || s.When == store.StepUndo && len(s.Needs) > 0 && s.Needs[0] == 0
 			tidies = tidies || s.When == store.StepFinally
 			needed = needed || s.When == store.StepNow && slices.Contains(s.Needs, 0)
@@ -81,7 +81,7 @@ func (a *historyBuilder) flow(n byte, w sim.RunInput, failing string) {
 				Kind: store.KindSignal, Session: 1, Seq: 1, Signal: &store.SendSignal{Run: run, Signal: store.Signal{Name: "news", Value: []byte("7")}},
 			})
 		}
-		a.call(sim.Call{Op: sim.OpSignal, Runs: []store.RunID{run}, N: 7, Outcome: sim.Done})
+		a.call(sim.ClientCall{Op: sim.OpSignal, Runs: []store.RunID{run}, N: 7, Outcome: sim.Done})
 	}
 	a.h.HandlerEvents = append(a.h.HandlerEvents, sim.HandlerEvent{Kind: sim.Ended, Node: "n1", Run: run, Attempt: 1, Fence: fence, At: a.now})
 	done := complete(run, fence, store.OutcomeSucceeded)

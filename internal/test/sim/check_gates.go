@@ -6,21 +6,21 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A GateReport records which limit, according to Explain, blocked a due run after
+// A BlockedRunReport records which limit, according to Explain, blocked a due run after
 // faults ended.
-type GateReport struct {
+type BlockedRunReport struct {
 	Run   store.RunID
 	Gate  string
 	Index uint64 // leader's applied index before the query
 	At    time.Time
 }
 
-// checkGates verifies each GateReport against an independent model, allowing for
+// checkGates verifies each BlockedRunReport against an independent model, allowing for
 // decisions that the leader had not committed yet.
 func checkGates(s *Trace) (b Violations) {
-	w := &gateModel{set: make(limitModel), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
+	w := &limitUsageModel{set: make(limitSettingsModel), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
 	claims := s.GateReports
-	var open []GateReport
+	var open []BlockedRunReport
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for len(claims) > 0 && claims[0].Index < a.Index { // made at or before the current state
@@ -50,9 +50,9 @@ func checkGates(s *Trace) (b Violations) {
 	return b
 }
 
-// gateModel tracks the usage of queues, tenants and keys.
-type gateModel struct {
-	set   limitModel
+// limitUsageModel tracks the usage of queues, tenants and keys.
+type limitUsageModel struct {
+	set   limitSettingsModel
 	busy  map[string]int // running or resuming runs
 	has   map[store.RunID]bool
 	began map[string]int64 // last start, elapsed ns
@@ -68,7 +68,7 @@ func limitScopes(r *store.Run) []string {
 	return in
 }
 
-func (w *gateModel) follow(e *store.Event, now int64) {
+func (w *limitUsageModel) follow(e *store.Event, now int64) {
 	w.set.follow(e)
 	if e.Run == nil {
 		return
@@ -97,7 +97,7 @@ func (w *gateModel) follow(e *store.Event, now int64) {
 }
 
 // blocks reports whether the model agrees that the limit named in c could block its run.
-func (w *gateModel) blocks(s *Trace, c *GateReport) bool {
+func (w *limitUsageModel) blocks(s *Trace, c *BlockedRunReport) bool {
 	r := s.last[c.Run]
 	if r == nil || r.Spec.Task == store.Locks {
 		return true

@@ -164,12 +164,12 @@ func retriedByTick(e *store.Event, t *store.TickCommand) bool {
 // checkUniques verifies that a unique key has one holder while its run is live or
 // its UniqueFor period lasts.
 func checkUniques(s *Trace) (b Violations) {
-	type hold struct {
+	type uniqueKeyHolder struct {
 		by    store.RunID
 		until int64
 	}
 
-	holds := make(map[string]hold)
+	holds := make(map[string]uniqueKeyHolder)
 	live := make(map[store.RunID]bool)
 	for i := range s.Applied {
 		a := &s.Applied[i]
@@ -186,7 +186,7 @@ func checkUniques(s *Trace) (b Violations) {
 				if held && h.by != id && (live[h.by] || h.until > a.Elapsed) {
 					b.add("entry %d enqueues run %v with key %q, which run %v holds", a.Index, id, key, h.by)
 				}
-				holds[key] = hold{id, e.Run.More.UniqueUntil}
+				holds[key] = uniqueKeyHolder{id, e.Run.More.UniqueUntil}
 			}
 			live[id] = e.Kind != store.EventFinished
 		}

@@ -38,9 +38,9 @@ func statusOf(s store.RunState) runStatus {
 	}
 }
 
-// modelInput is an operation in the linearizability model: a client call on one
+// linearizabilityInput is an operation in the linearizability model: a client call on one
 // run, or the run's completion.
-type modelInput struct {
+type linearizabilityInput struct {
 	op  CallKind
 	end runStatus // opEnd
 }
@@ -48,7 +48,7 @@ type modelInput struct {
 // opEnd is a completion by a worker or the leader.
 const opEnd CallKind = "end"
 
-type modelOutput struct {
+type linearizabilityOutput struct {
 	outcome CallOutcome
 	found   runStatus // OpGet
 }
@@ -68,9 +68,9 @@ func checkLinearizable(s *Trace) (b Violations) {
 			end = c.End.UnixNano()
 		}
 		for _, id := range c.Runs {
-			op := porcupine.Operation{ClientId: i, Input: modelInput{op: c.Op}, Call: c.Begin.UnixNano(), Output: modelOutput{outcome: c.Outcome}, Return: end}
+			op := porcupine.Operation{ClientId: i, Input: linearizabilityInput{op: c.Op}, Call: c.Begin.UnixNano(), Output: linearizabilityOutput{outcome: c.Outcome}, Return: end}
 			if c.Op == OpGet && c.Outcome == Done {
-				op.Output = modelOutput{Done, statusOf(c.State)}
+				op.Output = linearizabilityOutput{Done, statusOf(c.State)}
 			}
 			histories[id] = append(histories[id], op)
 		}
@@ -87,7 +87,7 @@ func checkLinearizable(s *Trace) (b Violations) {
 
 func enqueuedByClient(ops []porcupine.Operation) bool {
 	for _, op := range ops {
-		if op.Input.(modelInput).op == OpEnqueue {
+		if op.Input.(linearizabilityInput).op == OpEnqueue {
 			return true
 		}
 	}
@@ -105,7 +105,7 @@ func (s *Trace) addEnds(histories map[store.RunID][]porcupine.Operation) {
 				continue
 			}
 			histories[e.Run.ID] = append(histories[e.Run.ID], porcupine.Operation{
-				ClientId: -1 - i, Input: modelInput{opEnd, statusOf(e.Run.State)}, Output: modelOutput{outcome: Done},
+				ClientId: -1 - i, Input: linearizabilityInput{opEnd, statusOf(e.Run.State)}, Output: linearizabilityOutput{outcome: Done},
 				Call: a.At.UnixNano(), Return: math.MaxInt64,
 			})
 		}
@@ -116,16 +116,16 @@ func (s *Trace) addEnds(histories map[store.RunID][]porcupine.Operation) {
 var runModel = (&porcupine.NondeterministicModel{
 	Init: func() []any { return []any{absent} },
 	Step: func(state, input, output any) []any {
-		return step(state.(runStatus), input.(modelInput), output.(modelOutput))
+		return step(state.(runStatus), input.(linearizabilityInput), output.(linearizabilityOutput))
 	},
 	Equal: func(a, b any) bool { return a == b },
 }).ToModel()
 
 // step returns the possible states after an operation.
-func step(is runStatus, in modelInput, out modelOutput) []any {
+func step(is runStatus, in linearizabilityInput, out linearizabilityOutput) []any {
 	if out.outcome == Unknown { // may or may not have taken effect
 		after := []any{is}
-		for _, to := range step(is, in, modelOutput{outcome: Done}) {
+		for _, to := range step(is, in, linearizabilityOutput{outcome: Done}) {
 			if to != is {
 				after = append(after, to)
 			}
@@ -178,7 +178,7 @@ func step(is runStatus, in modelInput, out modelOutput) []any {
 func describeOps(ops []porcupine.Operation) string {
 	var text strings.Builder
 	for _, op := range ops {
-		in, out := op.Input.(modelInput), op.Output.(modelOutput)
+		in, out := op.Input.(linearizabilityInput), op.Output.(linearizabilityOutput)
 		until := "never"
 		if op.Return != math.MaxInt64 {
 			until = time.Unix(0, op.Return).UTC().Format(clockFormat)

@@ -16,8 +16,8 @@ func checkOverlap(s *Trace) (b Violations) {
 }
 
 // overlaps replays the trace, adds overlap policy violations to b and returns the model.
-func (s *Trace) overlaps(b *Violations) *overlapModel {
-	m := &overlapModel{
+func (s *Trace) overlaps(b *Violations) *overlapPolicyModel {
+	m := &overlapPolicyModel{
 		schedules: make(map[string]*scheduleModel), idle: make(map[store.RunID]bool), last: make(map[store.RunID]*store.Run),
 		gone:      make(map[string]uint64),
 		displaced: make(map[store.RunID]bool), out: b,
@@ -42,7 +42,7 @@ type scheduleModel struct {
 	entry    uint64
 }
 
-type overlapModel struct {
+type overlapPolicyModel struct {
 	schedules map[string]*scheduleModel
 	idle      map[store.RunID]bool // finished or queued runs
 	last      map[store.RunID]*store.Run
@@ -54,7 +54,7 @@ type overlapModel struct {
 	displaced map[store.RunID]bool
 }
 
-func (m *overlapModel) event(a *AppliedEntry, e *store.Event) {
+func (m *overlapPolicyModel) event(a *AppliedEntry, e *store.Event) {
 	switch e.Kind {
 	case store.EventScheduleSet:
 		o := m.schedules[e.Schedule.ID]
@@ -79,7 +79,7 @@ func (m *overlapModel) event(a *AppliedEntry, e *store.Event) {
 }
 
 // tick verifies that the overlap policy justifies skipping or merging a due tick.
-func (m *overlapModel) tick(a *AppliedEntry, e *store.Event, o *scheduleModel) {
+func (m *overlapPolicyModel) tick(a *AppliedEntry, e *store.Event, o *scheduleModel) {
 	executes := false
 	for id := range o.live {
 		executes = executes || m.last[id].Phase(a.Batch.Wall, a.Elapsed) == store.Running
@@ -128,7 +128,7 @@ func (o *scheduleModel) set(a *AppliedEntry, sc *store.Schedule, b *Violations) 
 }
 
 // run updates the model for an event of a run that a schedule created.
-func (m *overlapModel) run(a *AppliedEntry, e *store.Event) {
+func (m *overlapPolicyModel) run(a *AppliedEntry, e *store.Event) {
 	id := e.Run.More.Schedule
 	o := m.schedules[id]
 	switch e.Kind {
@@ -159,7 +159,7 @@ func (m *overlapModel) run(a *AppliedEntry, e *store.Event) {
 }
 
 // start marks a run as live and reports any overlap that its schedule forbids.
-func (m *overlapModel) start(a *AppliedEntry, e *store.Event, o *scheduleModel) {
+func (m *overlapPolicyModel) start(a *AppliedEntry, e *store.Event, o *scheduleModel) {
 	for other := range o.live {
 		if o.policy != store.OverlapAllow && !o.gone {
 			m.out.add("entry %d starts run %v of schedule %q, while run %v is live", a.Index, e.Run.ID, e.Run.More.Schedule, other)
@@ -198,18 +198,18 @@ func checkPauses(s *Trace) (b Violations) {
 // checkCalendars verifies that excluded ticks do not run, unless they were decided
 // before the calendar was set.
 func checkCalendars(s *Trace) (b Violations) {
-	type stretch struct {
+	type exclusionPeriod struct {
 		spans []store.Exclusion
 		since int64 // ns wall
 	}
 
-	calendars := make(map[string]stretch)
+	calendars := make(map[string]exclusionPeriod)
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Events {
 			e := &a.Events[j]
 			if e.Kind == store.EventCalendarSet {
-				calendars[e.Calendar.Name] = stretch{e.Calendar.Except, a.Batch.Wall}
+				calendars[e.Calendar.Name] = exclusionPeriod{e.Calendar.Except, a.Batch.Wall}
 			}
 			if e.Kind != store.EventTick || e.Tick.Outcome != store.TickRan {
 				continue

@@ -11,15 +11,15 @@ import (
 // checkPrefetchLimit verifies that the running handlers of queue "wide" stay within
 // its concurrency limit, even though workers may prefetch more leases than that.
 func checkPrefetchLimit(s *Trace) (b Violations) {
-	type change struct {
+	type limitChange struct {
 		at    time.Time
 		limit uint32
 	}
-	var limits []change
+	var limits []limitChange
 	for i := range s.Applied {
 		for _, e := range s.Applied[i].Events {
 			if e.Kind == store.EventQueueSet && e.Queue.Name == wide {
-				limits = append(limits, change{s.Applied[i].At, e.Queue.Limit})
+				limits = append(limits, limitChange{s.Applied[i].At, e.Queue.Limit})
 			}
 		}
 	}
@@ -37,11 +37,11 @@ func checkPrefetchLimit(s *Trace) (b Violations) {
 	}
 
 	// Ignore attempts of killed or suspended processes, whose leases have ended.
-	type turn struct {
+	type concurrencyDelta struct {
 		at time.Time
 		by int
 	}
-	var turns []turn
+	var turns []concurrencyDelta
 	began := make(map[uint64]time.Time)
 	for _, f := range s.HandlerEvents {
 		switch since, known := began[f.Fence]; {
@@ -49,11 +49,11 @@ func checkPrefetchLimit(s *Trace) (b Violations) {
 			began[f.Fence] = f.At
 		case f.Kind == Ended && known && f.At.Sub(since) < time.Second:
 			if _, r := s.leaseOf(f.Fence); r != nil && r.Spec.Queue == wide {
-				turns = append(turns, turn{since, +1}, turn{f.At, -1})
+				turns = append(turns, concurrencyDelta{since, +1}, concurrencyDelta{f.At, -1})
 			}
 		}
 	}
-	slices.SortFunc(turns, func(a, b turn) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.by, b.by)) })
+	slices.SortFunc(turns, func(a, b concurrencyDelta) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.by, b.by)) })
 
 	busy := 0
 	for _, t := range turns {

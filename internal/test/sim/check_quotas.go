@@ -9,7 +9,7 @@ import (
 
 // checkQuotas verifies MaxWaiting for new runs. Rescheduled runs and steps are exempt.
 func checkQuotas(s *Trace) (b Violations) {
-	set := make(limitModel)
+	set := make(limitSettingsModel)
 	waiting := make(map[string]int)
 	waits := make(map[store.RunID]bool)
 	count := func(r *store.Run, n int) {
@@ -46,7 +46,7 @@ func checkQuotas(s *Trace) (b Violations) {
 // checkCalls verifies each tenant's schedule quota and enqueue rate. Every run in a
 // batch counts.
 func checkCalls(s *Trace) (b Violations) {
-	set, owner, owned := make(limitModel), make(map[string]string), make(map[string]int)
+	set, owner, owned := make(limitSettingsModel), make(map[string]string), make(map[string]int)
 	next := make(map[string]int64) // earliest next call by tenant, elapsed ns
 	for i := range s.Applied {
 		a := &s.Applied[i]
@@ -124,8 +124,8 @@ func checkCounts(s *Trace) Violations { return s.miscounts }
 // recount compares the state's counters with a scan of the live runs and records
 // mismatches in s.miscounts.
 func (s *Trace) recount(index uint64, live iter.Seq[*store.Run]) {
-	type sums struct{ waiting, leased, yielded int }
-	want := make(map[string]sums)
+	type runCounts struct{ waiting, leased, yielded int }
+	want := make(map[string]runCounts)
 	keys := make(map[store.KeyID]int)
 	for key := range s.keys {
 		keys[key] = 0
@@ -151,7 +151,7 @@ func (s *Trace) recount(index uint64, live iter.Seq[*store.Run]) {
 	}
 
 	for _, q := range append(s.State.Queues(), s.State.Tenants()...) {
-		if got := (sums{q.Waiting, q.Leased, q.Yielded}); got != want[q.Name] {
+		if got := (runCounts{q.Waiting, q.Leased, q.Yielded}); got != want[q.Name] {
 			s.miscounts.add("after entry %d queue %q counts %+v, but a scan finds %+v", index, q.Name, got, want[q.Name])
 		}
 	}

@@ -42,7 +42,7 @@ func checkCatchUp(s *Trace) (b Violations) {
 	return b
 }
 
-func (b *Violations) checkCatchUpTick(a *AppliedEntry, sc *store.Schedule, t *store.TickCommand, p TickPlan) {
+func (b *Violations) checkCatchUpTick(a *AppliedEntry, sc *store.Schedule, t *store.TickCommand, p ExpectedTicks) {
 	switch sc.CatchUp {
 	case store.CatchUpNone:
 		if late := time.Duration(a.Batch.Wall - t.Nominal); p.Wall && t.Nominal != 0 && late > maxTickLateness {
@@ -161,13 +161,13 @@ func (s *Trace) deletedAfter(schedule string, after time.Time) bool {
 // checkVersions verifies that an acknowledged rollback restored the requested
 // definition at some point during the call.
 func checkVersions(s *Trace) (b Violations) {
-	type was struct {
+	type scheduleVersion struct {
 		from, until time.Time
 		definition  []byte
 		version     uint64
 	}
 
-	past := make(map[string][]was)
+	past := make(map[string][]scheduleVersion)
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Events {
@@ -183,7 +183,7 @@ func checkVersions(s *Trace) (b Violations) {
 				list[n-1].until = s.committedBy(i)
 			}
 			if e.Kind == store.EventScheduleSet {
-				list = append(list, was{from: a.At, definition: definition(e.Schedule), version: e.Schedule.Version})
+				list = append(list, scheduleVersion{from: a.At, definition: definition(e.Schedule), version: e.Schedule.Version})
 			}
 			past[e.Schedule.ID] = list
 		}
@@ -195,8 +195,8 @@ func checkVersions(s *Trace) (b Violations) {
 			continue
 		}
 		list := past[c.Target]
-		wanted := slices.IndexFunc(list, func(w was) bool { return w.version == uint64(c.N) })
-		is := func(w was) bool {
+		wanted := slices.IndexFunc(list, func(w scheduleVersion) bool { return w.version == uint64(c.N) })
+		is := func(w scheduleVersion) bool {
 			return !w.from.After(c.End) && (w.until.IsZero() || !w.until.Before(c.Begin)) && wanted >= 0 &&
 				bytes.Equal(w.definition, list[wanted].definition)
 		}
@@ -255,18 +255,18 @@ const cancelTimeout = time.Second
 
 // checkCancels verifies that cancellation and replacement reach the handler.
 func checkCancels(s *Trace) (b Violations) {
-	type attempt struct {
+	type attemptKey struct {
 		run   store.RunID
 		fence uint64
 	}
 
-	began, ended := make(map[attempt]time.Time), make(map[attempt]time.Time)
+	began, ended := make(map[attemptKey]time.Time), make(map[attemptKey]time.Time)
 	for i := range s.HandlerEvents {
 		f := &s.HandlerEvents[i]
 		if f.Kind == Began {
-			began[attempt{f.Run, f.Fence}] = f.At
+			began[attemptKey{f.Run, f.Fence}] = f.At
 		} else {
-			ended[attempt{f.Run, f.Fence}] = f.At
+			ended[attemptKey{f.Run, f.Fence}] = f.At
 		}
 	}
 
@@ -281,7 +281,7 @@ func checkCancels(s *Trace) (b Violations) {
 				continue
 			}
 			w, err := decodeWork(e.Run.Input)
-			at := attempt{e.Run.ID, e.Fence}
+			at := attemptKey{e.Run.ID, e.Fence}
 			start, has := began[at]
 			if err != nil || w.Kind == IgnoresCancel || !has || start.After(a.At) {
 				continue

@@ -16,7 +16,7 @@ func changeSchedule(s *sim.Trace, kind store.EventKind, n int, do func(sc *store
 }
 
 func scheduleMutations() []mutation {
-	call := func(s *sim.Trace, c sim.Call) {
+	call := func(s *sim.Trace, c sim.ClientCall) {
 		c.Begin, c.End, c.Outcome, c.Target = s.Stable, s.End, sim.Done, "s"
 		s.Calls = append(s.Calls, c)
 	}
@@ -49,7 +49,7 @@ func scheduleMutations() []mutation {
 			s.Applied[i].Batch.Commands[0].Tick.Waits = []store.Span{{From: e.Tick.From, To: e.Tick.From}}
 		}},
 		{"catch-up", "catch-up ticks, limit 1", func(s *sim.Trace) {
-			s.Plans["s"] = sim.TickPlan{Every: 1e9, Wall: true}
+			s.Plans["s"] = sim.ExpectedTicks{Every: 1e9, Wall: true}
 			changeSchedule(s, store.EventScheduleSet, 3, func(sc *store.Schedule) { sc.CatchUp, sc.MaxCount = store.CatchUpAll, 1 })
 			i, e := event(s, store.EventTick, 3)
 			s.Applied[i].Batch.Commands[0].Tick.Waits = []store.Span{{From: e.Tick.From - 1e9, To: e.Tick.From}}
@@ -63,9 +63,9 @@ func scheduleMutations() []mutation {
 			always := &store.Calendar{Name: "c", Except: []store.Exclusion{{Spans: []store.Span{{From: 0, To: e.Tick.From + 1}}}}}
 			s.Applied[0].Events = slices.Concat(s.Applied[0].Events, []store.Event{{Kind: store.EventCalendarSet, Calendar: always}})
 		}},
-		{"manual starts", "is lost", func(s *sim.Trace) { call(s, sim.Call{Op: sim.OpTrigger, Runs: []store.RunID{runID(99)}}) }},
-		{"manual starts", "ran or queued only", func(s *sim.Trace) { call(s, sim.Call{Op: sim.OpBackfill, N: 1}) }},
-		{"versions", "was not rolled back to version 2", func(s *sim.Trace) { call(s, sim.Call{Op: sim.OpRollback, N: 2}) }},
+		{"manual starts", "is lost", func(s *sim.Trace) { call(s, sim.ClientCall{Op: sim.OpTrigger, Runs: []store.RunID{runID(99)}}) }},
+		{"manual starts", "ran or queued only", func(s *sim.Trace) { call(s, sim.ClientCall{Op: sim.OpBackfill, N: 1}) }},
+		{"versions", "was not rolled back to version 2", func(s *sim.Trace) { call(s, sim.ClientCall{Op: sim.OpRollback, N: 2}) }},
 		{"timeouts", "has timeout 0s, want 1h0m0s", func(s *sim.Trace) {
 			changeRun(s, store.EventLeased, 9, func(r *store.Run) {
 				more := *r.More

@@ -9,18 +9,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// limitModel holds queue and tenant settings by stored name. It resolves inherited
+// limitSettingsModel holds queue and tenant settings by stored name. It resolves inherited
 // settings independently of the code under test.
-type limitModel map[string]store.Queue
+type limitSettingsModel map[string]store.Queue
 
-func (b limitModel) follow(e *store.Event) {
+func (b limitSettingsModel) follow(e *store.Event) {
 	if e.Kind == store.EventQueueSet || e.Kind == store.EventTenantSet {
 		b[e.Queue.Name] = *e.Queue
 	}
 }
 
 // of returns the effective settings of a queue or tenant.
-func (b limitModel) of(name string) store.Queue {
+func (b limitSettingsModel) of(name string) store.Queue {
 	q := b[name]
 	if name == "" || name[0] != 0 || name == store.TenantQueue(store.Locks) {
 		return q
@@ -67,7 +67,7 @@ type tenantContention struct {
 // checkShares verifies that backlogged tenants get slot time in proportion to their
 // weights.
 func checkShares(s *Trace) (b Violations) {
-	set, tenants, contending := make(limitModel), make(map[string]*tenantUsage), make(map[[2]string]*tenantContention)
+	set, tenants, contending := make(limitSettingsModel), make(map[string]*tenantUsage), make(map[[2]string]*tenantContention)
 	var now int64
 	all := 0.0 // slot seconds
 	for i := range s.Applied {
@@ -136,17 +136,17 @@ func checkShares(s *Trace) (b Violations) {
 }
 
 // concerns reports whether a change to tenant's settings can affect the tenant named other.
-func (b limitModel) concerns(tenant, other string) bool {
+func (b limitSettingsModel) concerns(tenant, other string) bool {
 	return tenant == other || tenant == store.AnyTenant || tenant == b[store.TenantQueue(other)].Like
 }
 
 // mayRun reports whether a tenant's runs are limited only by worker capacity.
-func (b limitModel) mayRun(tenant string, u *tenantUsage) bool {
+func (b limitSettingsModel) mayRun(tenant string, u *tenantUsage) bool {
 	q := b.of(store.TenantQueue(tenant))
 	return len(u.ready) > 0 && q.Limit == 0 && q.Rate.N == 0 && !q.Paused
 }
 
-func (u *tenantUsage) follow(r *store.Run, now int64, set limitModel) {
+func (u *tenantUsage) follow(r *store.Run, now int64, set limitSettingsModel) {
 	delete(u.ready, r.ID)
 	if r.State != store.Running || r.Place != store.PlaceHeld {
 		delete(u.running, r.ID)

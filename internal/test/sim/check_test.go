@@ -30,7 +30,7 @@ func newHistoryBuilder(t *testing.T) *historyBuilder {
 		t: t, st: store.NewState(), now: epoch,
 		h: &sim.History{
 			Nodes: []string{"n1"}, Clocks: map[string][]sim.ClockSetting{"n1": {{From: epoch}}},
-			Stores: make(map[string]sim.StoredHistory), Plans: map[string]sim.TickPlan{
+			Stores: make(map[string]sim.StoredHistory), Plans: map[string]sim.ExpectedTicks{
 				"s": {Every: time.Second, Wall: true, Steady: true, Window: 100 * time.Millisecond},
 			},
 		},
@@ -53,13 +53,13 @@ func (a *historyBuilder) commit(cmds ...store.Command) {
 		a.t.Fatal(err)
 	}
 	a.index++
-	a.h.Log = append(a.h.Log, sim.Entry{Index: a.index, Term: 1, Data: data, Leader: "n1", At: a.now})
+	a.h.Log = append(a.h.Log, sim.CommittedEntry{Index: a.index, Term: 1, Data: data, Leader: "n1", At: a.now})
 	decoded, err := store.DecodeBatch(data)
 	if err != nil {
 		a.t.Fatal(err)
 	}
 	a.st.Apply(a.index, 1, decoded)
-	a.h.Samples = append(a.h.Samples, sim.DigestSample{Node: "n1", Index: a.index, Digest: a.st.Digest()})
+	a.h.Samples = append(a.h.Samples, sim.StateDigestSample{Node: "n1", Index: a.index, Digest: a.st.Digest()})
 }
 
 func (a *historyBuilder) pass(d time.Duration) { a.now = a.now.Add(d) }
@@ -76,11 +76,11 @@ func (a *historyBuilder) enqueue(n byte, key string, work sim.RunInput) {
 	a.commit(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 		Specs: [][]byte{a.spec.Encode()}, Runs: []store.NewRun{{ID: id, Input: input(work), Unique: key}},
 	}})
-	a.call(sim.Call{Op: sim.OpEnqueue, Runs: []store.RunID{id}, Work: work, Outcome: sim.Done})
+	a.call(sim.ClientCall{Op: sim.OpEnqueue, Runs: []store.RunID{id}, Work: work, Outcome: sim.Done})
 }
 
 // call records a call that takes a millisecond.
-func (a *historyBuilder) call(c sim.Call) {
+func (a *historyBuilder) call(c sim.ClientCall) {
 	c.Node, c.Begin, c.End = "n1", a.now, a.now.Add(time.Millisecond)
 	a.h.Calls = append(a.h.Calls, c)
 	a.pass(2 * time.Millisecond)
@@ -130,7 +130,7 @@ func validHistory(t *testing.T) *sim.History {
 	plain := sim.RunInput{Kind: sim.Plain, N: 1}
 	a.enqueue(1, "", plain)
 	a.report(a.id(1), a.lease(a.id(1)), store.OutcomeSucceeded)
-	a.call(sim.Call{Op: sim.OpGet, Runs: []store.RunID{a.id(1)}, Outcome: sim.Done, State: store.Succeeded, Linearizable: true})
+	a.call(sim.ClientCall{Op: sim.OpGet, Runs: []store.RunID{a.id(1)}, Outcome: sim.Done, State: store.Succeeded, Linearizable: true})
 	a.enqueue(2, "key", plain)
 	a.enqueue(3, "", sim.RunInput{Kind: sim.Flaky, N: 3})
 	a.report(a.id(3), a.lease(a.id(3)), store.OutcomeFailed)
@@ -142,8 +142,8 @@ func validHistory(t *testing.T) *sim.History {
 	a.commit(complete(a.id(3), stale, store.OutcomeSucceeded)) // stale fence, no effect
 	a.report(a.id(3), again, store.OutcomeSucceeded)
 	a.commit(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: a.id(2)}})
-	a.call(sim.Call{Op: sim.OpCancel, Runs: []store.RunID{a.id(2)}, Outcome: sim.Done})
-	a.call(sim.Call{Op: sim.OpCancel, Runs: []store.RunID{a.id(2)}, Outcome: sim.Conflict, Linearizable: true})
+	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{a.id(2)}, Outcome: sim.Done})
+	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{a.id(2)}, Outcome: sim.Conflict, Linearizable: true})
 	a.enqueue(4, "key", plain) // the key is free again
 	a.report(a.id(4), a.lease(a.id(4)), store.OutcomeSucceeded)
 	a.commit(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{
@@ -333,7 +333,7 @@ func mutations() []mutation {
 			s.HandlerEvents = append(s.HandlerEvents, sim.HandlerEvent{Kind: sim.Ended, Fence: e.Fence, Error: scheduler.ErrPreempted.Error()})
 		}},
 		{"gates", "the gate was open", func(s *sim.Trace) {
-			s.GateReports = []sim.GateReport{{Run: runID(1), Gate: "tenant_limit", At: epoch}}
+			s.GateReports = []sim.BlockedRunReport{{Run: runID(1), Gate: "tenant_limit", At: epoch}}
 		}},
 		{"breakers", "breaker is tripped", func(s *sim.Trace) {
 			_, e := event(s, store.EventQueueSet, 0)
@@ -407,10 +407,10 @@ func mutations() []mutation {
 		{"handlers", "no handler returned success", func(s *sim.Trace) { s.HandlerEvents[1].Error = "no" }},
 		{"digests", "differs from a replay", func(s *sim.Trace) { s.Samples[5].Digest++ }},
 		{"historical views", "includes later entry", func(s *sim.Trace) {
-			s.Samples = append(s.Samples, sim.DigestSample{Index: s.Applied[5].Index, AsOf: epoch.Add(-time.Hour)})
+			s.Samples = append(s.Samples, sim.StateDigestSample{Index: s.Applied[5].Index, AsOf: epoch.Add(-time.Hour)})
 		}},
 		{"historical views", "omits earlier entry", func(s *sim.Trace) {
-			s.Samples = append(s.Samples, sim.DigestSample{Index: s.Applied[5].Index, AsOf: epoch.Add(time.Hour)})
+			s.Samples = append(s.Samples, sim.StateDigestSample{Index: s.Applied[5].Index, AsOf: epoch.Add(time.Hour)})
 		}},
 		{"health", "after its disk hung", func(s *sim.Trace) {
 			s.Health = append(s.Health, sim.HealthSample{Node: "n1", At: epoch, Stuck: 10 * time.Second, OK: true, Role: "leader"})
@@ -496,7 +496,7 @@ func TestCheckers_DetectViolations(t *testing.T) {
 
 func TestMatch_FindsMaximumMatching(t *testing.T) {
 	at := func(s int) time.Time { return epoch.Add(time.Duration(s) * time.Second) }
-	targets := []sim.TickWindow{{1, at(0), at(10)}, {2, at(2), at(4)}, {3, at(3), at(3)}}
+	targets := []sim.ExpectedStartWindow{{1, at(0), at(10)}, {2, at(2), at(4)}, {3, at(3), at(3)}}
 	starts := []sim.RunStart{{runID(1), at(3)}, {runID(2), at(2)}, {runID(3), at(9)}, {runID(4), at(20)}}
 	missed, extra := sim.Match(targets, starts)
 	if len(missed) != 0 || len(extra) != 1 || extra[0].Run != runID(4) {

@@ -8,40 +8,40 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ledgerKey identifies a schedule's ticks on one clock. Changing the trigger can
+// tickHistoryKey identifies a schedule's ticks on one clock. Changing the trigger can
 // move a schedule between wall and elapsed time, which are not comparable.
-type ledgerKey struct {
+type tickHistoryKey struct {
 	id    string
 	clock store.Clock
 }
 
-// ledgerRow is a tick outcome and the time it was written.
-type ledgerRow struct {
+// tickRecord is a tick outcome and the time it was written.
+type tickRecord struct {
 	store.Tick
 	at time.Time
 }
 
-// ledger holds one schedule's tick outcomes, rebuilt from the log.
-type ledger struct {
-	ledgerKey
-	decided     []ledgerRow         // final outcomes in log order
-	single      map[int64]int       // indexes into decided of single ticks, by time
-	spans       []int               // indexes into decided of spans
-	provisional []ledgerRow         // merged or missed; may still run if the clock steps back
-	filled      map[int64]ledgerRow // backfills, in addition to any original outcome
-	armed       int64               // the first tick that was armed
+// tickHistory holds one schedule's tick outcomes, rebuilt from the log.
+type tickHistory struct {
+	tickHistoryKey
+	decided     []tickRecord         // final outcomes in log order
+	single      map[int64]int        // indexes into decided of single ticks, by time
+	spans       []int                // indexes into decided of spans
+	provisional []tickRecord         // merged or missed; may still run if the clock steps back
+	filled      map[int64]tickRecord // backfills, in addition to any original outcome
+	armed       int64                // the first tick that was armed
 	schedule    *store.Schedule
 }
 
 // ledgers builds the ledgers of all schedules, including deleted ones, and reports
 // ticks decided twice.
-func (s *Trace) ledgers(b *Violations) map[ledgerKey]*ledger {
-	all := make(map[ledgerKey]*ledger)
-	of := func(sc *store.Schedule) *ledger {
-		key := ledgerKey{sc.ID, sc.Trigger.TickClock()}
+func (s *Trace) ledgers(b *Violations) map[tickHistoryKey]*tickHistory {
+	all := make(map[tickHistoryKey]*tickHistory)
+	of := func(sc *store.Schedule) *tickHistory {
+		key := tickHistoryKey{sc.ID, sc.Trigger.TickClock()}
 		l := all[key]
 		if l == nil {
-			l = &ledger{ledgerKey: key, single: make(map[int64]int), filled: make(map[int64]ledgerRow), armed: sc.Next}
+			l = &tickHistory{tickHistoryKey: key, single: make(map[int64]int), filled: make(map[int64]tickRecord), armed: sc.Next}
 			all[key] = l
 		}
 		return l
@@ -72,7 +72,7 @@ func (s *Trace) ledgers(b *Violations) map[ledgerKey]*ledger {
 
 // add records a tick's outcome and reports a duplicate to b. A tick that did not
 // run may also be backfilled once.
-func (l *ledger) add(a *AppliedEntry, t store.Tick, b *Violations) {
+func (l *tickHistory) add(a *AppliedEntry, t store.Tick, b *Violations) {
 	if t.Backfill {
 		if t.Outcome != store.TickRan {
 			return // the schedule was deleted first
@@ -81,7 +81,7 @@ func (l *ledger) add(a *AppliedEntry, t store.Tick, b *Violations) {
 		if _, twice := l.filled[t.From]; twice || known && l.decided[i].Outcome == store.TickRan {
 			b.add("entry %d: schedule %q: backfilled tick %s already ran", a.Index, l.id, formatSpan(t))
 		}
-		l.filled[t.From] = ledgerRow{t, a.At}
+		l.filled[t.From] = tickRecord{t, a.At}
 		return
 	}
 
@@ -89,14 +89,14 @@ func (l *ledger) add(a *AppliedEntry, t store.Tick, b *Violations) {
 		b.add("entry %d: schedule %q: tick %s has outcome %v, but already had outcome %v", a.Index, l.id, formatSpan(t), t.Outcome, d.Outcome)
 	}
 	if t.LetGo() {
-		l.provisional = append(l.provisional, ledgerRow{t, a.At})
+		l.provisional = append(l.provisional, tickRecord{t, a.At})
 		return
 	}
 
 	if _, before := l.filled[t.From]; before && t.Outcome == store.TickRan {
 		b.add("entry %d: schedule %q: tick %s runs after being backfilled", a.Index, l.id, formatSpan(t))
 	}
-	l.decided = append(l.decided, ledgerRow{t, a.At})
+	l.decided = append(l.decided, tickRecord{t, a.At})
 	if t.From == t.To {
 		l.single[t.From] = len(l.decided) - 1
 	} else {
@@ -105,7 +105,7 @@ func (l *ledger) add(a *AppliedEntry, t store.Tick, b *Violations) {
 }
 
 // decidedBefore returns an earlier final outcome whose time span overlaps t, or nil.
-func (l *ledger) decidedBefore(t store.Tick) *ledgerRow {
+func (l *tickHistory) decidedBefore(t store.Tick) *tickRecord {
 	for _, i := range l.spans {
 		if d := &l.decided[i]; d.From <= t.To && t.From <= d.To {
 			return d
@@ -161,18 +161,18 @@ const maxScheduleLag = 2 * time.Second
 
 // checkRuns matches ticks to runs one to one and verifies that no run is due before
 // its tick.
-func (s *Trace) checkRuns(ledgers map[ledgerKey]*ledger, b *Violations) {
-	type tick struct {
+func (s *Trace) checkRuns(ledgers map[tickHistoryKey]*tickHistory, b *Violations) {
+	type tickKey struct {
 		schedule string
 		nominal  int64
 		clock    store.Clock
 	}
 
-	ticks := make(map[store.RunID]tick)
+	ticks := make(map[store.RunID]tickKey)
 	for key, l := range ledgers {
 		for _, t := range l.rows() {
 			if t.Outcome == store.TickRan {
-				ticks[t.Run] = tick{key.id, t.From, key.clock}
+				ticks[t.Run] = tickKey{key.id, t.From, key.clock}
 			}
 		}
 	}
@@ -214,22 +214,22 @@ func waited(a *AppliedEntry, r *store.Run) bool {
 }
 
 // gaps verifies that every tick expected by p has an outcome and that no other time does.
-func (l *ledger) gaps(p TickPlan, b *Violations) {
+func (l *tickHistory) gaps(p ExpectedTicks, b *Violations) {
 	rows := l.rows()
 	if sc := l.schedule; sc != nil {
 		for _, w := range sc.Waiting { // still queued
 			if !w.Kind.OfRun() {
-				rows = append(rows, ledgerRow{Tick: store.Tick{From: w.From, To: w.To, Backfill: w.Kind == store.WaitBackfill}})
+				rows = append(rows, tickRecord{Tick: store.Tick{From: w.From, To: w.To, Backfill: w.Kind == store.WaitBackfill}})
 			}
 		}
 	}
 
 	// Backfills from before the schedule existed need not be contiguous.
-	rows = slices.DeleteFunc(rows, func(r ledgerRow) bool { return (r.Backfill || l.id == backfilled) && r.To < l.armed })
+	rows = slices.DeleteFunc(rows, func(r tickRecord) bool { return (r.Backfill || l.id == backfilled) && r.To < l.armed })
 	if len(rows) == 0 {
 		return
 	}
-	slices.SortFunc(rows, func(x, y ledgerRow) int { return int(min(max(x.From-y.From, -1), 1)) })
+	slices.SortFunc(rows, func(x, y tickRecord) int { return int(min(max(x.From-y.From, -1), 1)) })
 	every := int64(p.Every)
 	base := l.armed
 	if p.Wall {
@@ -251,15 +251,15 @@ func (l *ledger) gaps(p TickPlan, b *Violations) {
 	}
 }
 
-func (l *ledger) rows() []ledgerRow {
+func (l *tickHistory) rows() []tickRecord {
 	return slices.Concat(l.decided, l.provisional, slices.Collect(maps.Values(l.filled)))
 }
 
 func mod(a, b int64) int64 { return ((a % b) + b) % b }
 
-// A TickWindow is the interval in which a tick's run must start. The method comes
+// An ExpectedStartWindow is the interval in which a tick's run must start. The method comes
 // from the tests of the Chronos scheduler.
-type TickWindow struct {
+type ExpectedStartWindow struct {
 	Nominal      int64
 	From, Before time.Time
 }
@@ -272,9 +272,9 @@ type RunStart struct {
 
 // Match assigns each window a distinct start, earliest deadline first, which finds
 // a complete matching if one exists. It returns the unmatched windows and starts.
-func Match(targets []TickWindow, starts []RunStart) (missed []TickWindow, extra []RunStart) {
+func Match(targets []ExpectedStartWindow, starts []RunStart) (missed []ExpectedStartWindow, extra []RunStart) {
 	targets = slices.Clone(targets)
-	slices.SortFunc(targets, func(a, b TickWindow) int { return a.Before.Compare(b.Before) })
+	slices.SortFunc(targets, func(a, b ExpectedStartWindow) int { return a.Before.Compare(b.Before) })
 	extra = slices.Clone(starts)
 	slices.SortFunc(extra, func(a, b RunStart) int { return a.At.Compare(b.At) })
 	for _, t := range targets {
@@ -307,7 +307,7 @@ func checkWindows(s *Trace) (b Violations) {
 		if p.Wall {
 			clock = store.Wall
 		}
-		l := all[ledgerKey{id, clock}]
+		l := all[tickHistoryKey{id, clock}]
 		if l == nil || !p.Steady {
 			continue
 		}
@@ -337,7 +337,7 @@ func (s *Trace) dueBeforeStable(id store.RunID) bool {
 
 // tickWindows returns the intervals, in unskewed time, in which a schedule's runs
 // must start.
-func (s *Trace) tickWindows(l *ledger, p TickPlan, b *Violations) (targets []TickWindow) {
+func (s *Trace) tickWindows(l *tickHistory, p ExpectedTicks, b *Violations) (targets []ExpectedStartWindow) {
 	base, ahead := s.tickPhase(l, p)
 	early := make(map[int64]bool) // ticks decided before the stable phase
 	for _, t := range l.decided {
@@ -345,7 +345,7 @@ func (s *Trace) tickWindows(l *ledger, p TickPlan, b *Violations) (targets []Tic
 			early[t.From] = true
 			if t.Outcome == store.TickRan {
 				due := time.Unix(0, t.From).Add(-ahead) // may fall inside the stable phase
-				targets = append(targets, TickWindow{t.From, t.at, later(s.Stable, due).Add(p.Window)})
+				targets = append(targets, ExpectedStartWindow{t.From, t.at, later(s.Stable, due).Add(p.Window)})
 			}
 		} else if t.Outcome != store.TickRan {
 			b.add("schedule %q: tick %s in the stable phase is %v: %s", l.id, formatSpan(t.Tick), t.Outcome, t.Reason)
@@ -361,7 +361,7 @@ func (s *Trace) tickWindows(l *ledger, p TickPlan, b *Violations) (targets []Tic
 
 // tickPhase returns a reference tick (0 for wall clock schedules) and the offset of
 // the schedule's clock from true time in the stable phase.
-func (s *Trace) tickPhase(l *ledger, p TickPlan) (base int64, ahead time.Duration) {
+func (s *Trace) tickPhase(l *tickHistory, p ExpectedTicks) (base int64, ahead time.Duration) {
 	if p.Wall {
 		return 0, 0
 	}
@@ -386,7 +386,7 @@ const releaseAhead = time.Second
 
 // stableWindows returns the intervals in which runs must start after faults end. It
 // derives them from p rather than the log, and omits the ticks in early.
-func (s *Trace) stableWindows(p TickPlan, base int64, ahead time.Duration, early map[int64]bool) (targets []TickWindow) {
+func (s *Trace) stableWindows(p ExpectedTicks, base int64, ahead time.Duration, early map[int64]bool) (targets []ExpectedStartWindow) {
 	every := int64(p.Every)
 	stable := s.Stable.Add(ahead).UnixNano()
 	for nominal := stable - mod(stable-base, every) + every; ; nominal += every {
@@ -395,7 +395,7 @@ func (s *Trace) stableWindows(p TickPlan, base int64, ahead time.Duration, early
 			return targets
 		}
 		if due.After(s.Stable.Add(releaseAhead)) && !early[nominal] {
-			targets = append(targets, TickWindow{nominal, due, due.Add(p.Window)})
+			targets = append(targets, ExpectedStartWindow{nominal, due, due.Add(p.Window)})
 		}
 	}
 }

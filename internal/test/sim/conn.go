@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// halfConn is one direction of a connection, guarded by the network's lock.
-type halfConn struct {
+// oneWayPipe is one direction of a connection, guarded by the network's lock.
+type oneWayPipe struct {
 	net     *Network
-	link    link
+	link    networkLink
 	queue   []packet
 	bytes   int           // in queue
 	last    time.Time     // when the newest packet arrives
@@ -32,26 +32,26 @@ const window = 1 << 20
 // retransmit is the maximum extra delay after a partition heals.
 const retransmit = 200 * time.Millisecond
 
-func newHalfConn(n *Network, l link) *halfConn {
-	return &halfConn{net: n, link: l}
+func newOneWayPipe(n *Network, l networkLink) *oneWayPipe {
+	return &oneWayPipe{net: n, link: l}
 }
 
 // waitLocked returns a channel that is closed on the next change.
-func (f *halfConn) waitLocked() <-chan struct{} {
+func (f *oneWayPipe) waitLocked() <-chan struct{} {
 	if f.changed == nil {
 		f.changed = make(chan struct{})
 	}
 	return f.changed
 }
 
-func (f *halfConn) fireLocked() {
+func (f *oneWayPipe) fireLocked() {
 	if f.changed != nil {
 		close(f.changed)
 		f.changed = nil
 	}
 }
 
-func (f *halfConn) pushLocked(c packet) {
+func (f *oneWayPipe) pushLocked(c packet) {
 	if !f.net.pathLocked(f.link).Cut {
 		f.timeLocked(&c, 0)
 	}
@@ -61,7 +61,7 @@ func (f *halfConn) pushLocked(c packet) {
 }
 
 // timeLocked assigns a packet's arrival time, preserving order.
-func (f *halfConn) timeLocked(c *packet, more time.Duration) {
+func (f *oneWayPipe) timeLocked(c *packet, more time.Duration) {
 	at := time.Now().Add(f.net.delayLocked(f.link) + more)
 	if at.Before(f.last) {
 		at = f.last
@@ -70,7 +70,7 @@ func (f *halfConn) timeLocked(c *packet, more time.Duration) {
 }
 
 // rerouteLocked holds in-flight packets if cut is set, and releases them otherwise.
-func (f *halfConn) rerouteLocked(cut bool) {
+func (f *oneWayPipe) rerouteLocked(cut bool) {
 	now := time.Now()
 	more := time.Duration(f.net.rng.Int64N(int64(retransmit)))
 	for i := range f.queue {
@@ -92,7 +92,7 @@ func (f *halfConn) rerouteLocked(cut bool) {
 type conn struct {
 	host          *Host
 	local, remote net.Addr
-	in, out       *halfConn
+	in, out       *oneWayPipe
 	peer          *conn
 
 	// Guarded by the network's lock.

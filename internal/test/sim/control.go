@@ -9,7 +9,7 @@ import (
 )
 
 // control makes one random administrative call on a schedule, calendar or queue.
-func (c *client) control(ctx context.Context) {
+func (c *workloadClient) control(ctx context.Context) {
 	s := c.proc.s
 	kind := c.rng.IntN(12)
 	if c.proc.sim.o.NoSchedules {
@@ -18,25 +18,25 @@ func (c *client) control(ctx context.Context) {
 	switch kind {
 	case 0:
 		id := c.oneOf(pausable, catchingUp, backfilled, queued)
-		c.do(Call{Op: OpPause, Target: id}, func() error { return s.PauseSchedule(ctx, id) })
+		c.do(ClientCall{Op: OpPause, Target: id}, func() error { return s.PauseSchedule(ctx, id) })
 	case 1, 2:
 		id := c.oneOf(pausable, catchingUp, backfilled, queued)
-		c.do(Call{Op: OpResume, Target: id}, func() error { return s.ResumeSchedule(ctx, id) })
+		c.do(ClientCall{Op: OpResume, Target: id}, func() error { return s.ResumeSchedule(ctx, id) })
 	case 3, 4:
 		c.edit(ctx, c.oneOf(editedCron, editedInterval, editedOverlap))
 	case 5:
 		if c.rng.IntN(2) == 0 {
 			id := c.oneOf(editedCron, editedInterval, editedOverlap)
-			c.do(Call{Op: OpDelete, Target: id}, func() error { return s.DeleteSchedule(ctx, id) })
+			c.do(ClientCall{Op: OpDelete, Target: id}, func() error { return s.DeleteSchedule(ctx, id) })
 			return
 		}
-		c.do(Call{Op: OpQueue, Target: narrow}, func() error { return s.PauseQueue(ctx, narrow) })
+		c.do(ClientCall{Op: OpQueue, Target: narrow}, func() error { return s.PauseQueue(ctx, narrow) })
 	case 6:
 		if c.rng.IntN(2) == 0 {
 			c.changeLimits(ctx)
 			return
 		}
-		c.do(Call{Op: OpQueue, Target: narrow}, func() error { return s.ResumeQueue(ctx, narrow) })
+		c.do(ClientCall{Op: OpQueue, Target: narrow}, func() error { return s.ResumeQueue(ctx, narrow) })
 	case 7:
 		c.rollback(ctx)
 	case 8:
@@ -49,19 +49,19 @@ func (c *client) control(ctx context.Context) {
 }
 
 // changeLimits changes concurrency limits under load, leaving rate limits alone.
-func (c *client) changeLimits(ctx context.Context) {
+func (c *workloadClient) changeLimits(ctx context.Context) {
 	s, limit := c.proc.s, 1+c.rng.IntN(narrowLimit)
 	if c.rng.IntN(2) == 0 {
-		c.do(Call{Op: OpQueue, Target: acme}, func() error { return s.SetTenant(ctx, acme, acmeSettings(limit)) })
+		c.do(ClientCall{Op: OpQueue, Target: acme}, func() error { return s.SetTenant(ctx, acme, acmeSettings(limit)) })
 		return
 	}
-	c.do(Call{Op: OpQueue, Target: narrow}, func() error { return s.SetQueue(ctx, narrow, narrowSettings(limit, 1+c.rng.IntN(2))) })
+	c.do(ClientCall{Op: OpQueue, Target: narrow}, func() error { return s.SetQueue(ctx, narrow, narrowSettings(limit, 1+c.rng.IntN(2))) })
 }
 
-func (c *client) oneOf(ids ...string) string { return ids[c.rng.IntN(len(ids))] }
+func (c *workloadClient) oneOf(ids ...string) string { return ids[c.rng.IntN(len(ids))] }
 
 // edit creates or updates a schedule.
-func (c *client) edit(ctx context.Context, id string) {
+func (c *workloadClient) edit(ctx context.Context, id string) {
 	c.n++
 	work := RunInput{Kind: Plain, N: c.n}
 	var trigger scheduler.Trigger
@@ -78,19 +78,21 @@ func (c *client) edit(ctx context.Context, id string) {
 			scheduler.OverlapSkip, scheduler.OverlapAllow, scheduler.OverlapReplace, scheduler.OverlapQueue(1 + c.rng.IntN(3)),
 		}[c.rng.IntN(4)]))
 	}
-	c.do(Call{Op: OpSchedule, Target: id}, func() error { return c.proc.s.Schedule(ctx, id, trigger, job.With(work), opts...) })
+	c.do(ClientCall{Op: OpSchedule, Target: id}, func() error { return c.proc.s.Schedule(ctx, id, trigger, job.With(work), opts...) })
 }
 
-func (c *client) kind(kinds ...WorkKind) WorkKind { return kinds[c.rng.IntN(len(kinds))] }
+func (c *workloadClient) kind(kinds ...HandlerBehavior) HandlerBehavior {
+	return kinds[c.rng.IntN(len(kinds))]
+}
 
-func (c *client) rollback(ctx context.Context) {
+func (c *workloadClient) rollback(ctx context.Context) {
 	id, version := c.oneOf(editedCron, editedInterval, editedOverlap), 1+c.rng.IntN(4)
-	c.do(Call{Op: OpRollback, Target: id, N: version}, func() error { return c.proc.s.RollbackSchedule(ctx, id, version) })
+	c.do(ClientCall{Op: OpRollback, Target: id, N: version}, func() error { return c.proc.s.RollbackSchedule(ctx, id, version) })
 }
 
-func (c *client) backfill(ctx context.Context) {
+func (c *workloadClient) backfill(ctx context.Context) {
 	to := time.Now().Round(0).Add(-time.Second)
-	call := Call{Op: OpBackfill, Target: c.oneOf(backfilled, editedCron), From: to.Add(-time.Duration(5+c.rng.IntN(30)) * time.Second), To: to}
+	call := ClientCall{Op: OpBackfill, Target: c.oneOf(backfilled, editedCron), From: to.Add(-time.Duration(5+c.rng.IntN(30)) * time.Second), To: to}
 	pace := time.Duration(c.rng.IntN(3)) * 50 * time.Millisecond
 	n := 0
 	res := c.do(call, func() (err error) {
@@ -98,7 +100,7 @@ func (c *client) backfill(ctx context.Context) {
 		return err
 	})
 	if res.number >= 0 && res.err == nil {
-		c.proc.sim.rec.end(res.number, func(k *Call) { k.N = n })
+		c.proc.sim.rec.end(res.number, func(k *ClientCall) { k.N = n })
 	}
 	if call.Target == editedCron { // while the backfill is queued
 		c.edit(ctx, editedCron)
@@ -106,13 +108,13 @@ func (c *client) backfill(ctx context.Context) {
 }
 
 // setBlackout schedules a blackout in the near future and applies it to a schedule.
-func (c *client) setBlackout(ctx context.Context) {
+func (c *workloadClient) setBlackout(ctx context.Context) {
 	s := c.proc.s
 	from := time.Now().Round(0).Add(time.Duration(c.rng.IntN(8)) * time.Second)
 	calendar := scheduler.Blackout(from, from.Add(time.Duration(1+c.rng.IntN(5))*time.Second))
-	res := c.do(Call{Op: OpCalendar, Target: holidays}, func() error { return s.SetCalendar(ctx, holidays, calendar) })
+	res := c.do(ClientCall{Op: OpCalendar, Target: holidays}, func() error { return s.SetCalendar(ctx, holidays, calendar) })
 	if res.err == nil {
-		c.do(Call{Op: OpSchedule, Target: blackedOut}, func() error {
+		c.do(ClientCall{Op: OpSchedule, Target: blackedOut}, func() error {
 			return s.Schedule(ctx, blackedOut, scheduler.Cron("* * * * * *", scheduler.Except(scheduler.NamedCalendar(holidays))),
 				job.With(RunInput{Kind: Plain, N: 10}), scheduler.Overlap(scheduler.OverlapAllow))
 		})
@@ -120,16 +122,16 @@ func (c *client) setBlackout(ctx context.Context) {
 }
 
 // trigger runs a schedule manually.
-func (c *client) trigger(ctx context.Context) {
+func (c *workloadClient) trigger(ctx context.Context) {
 	id := c.oneOf(skipping, queued, replaced, pausable, backfilled, editedInterval, editedOverlap)
 	var run scheduler.RunID
-	res := c.do(Call{Op: OpTrigger, Target: id}, func() (err error) {
+	res := c.do(ClientCall{Op: OpTrigger, Target: id}, func() (err error) {
 		run, err = c.proc.s.RunNow(ctx, id)
 		return err
 	})
 	if res.number < 0 || run == (scheduler.RunID{}) {
 		return
 	}
-	c.proc.sim.rec.end(res.number, func(k *Call) { k.Runs = stored(run) })
+	c.proc.sim.rec.end(res.number, func(k *ClientCall) { k.Runs = stored(run) })
 	c.proc.sim.remember(&c.proc.sim.runs, run)
 }

@@ -15,7 +15,7 @@ import (
 const OpDebounce CallKind = "debounce"
 
 // debounceLoad sends bursts of calls until ctx is done. All processes share the keys.
-func (c *client) debounceLoad(ctx context.Context) {
+func (c *workloadClient) debounceLoad(ctx context.Context) {
 	for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(32*c.proc.sim.o.Pace)))) {
 		key := c.oneOf("a", "b")
 		for n := c.rng.IntN(5); n > 0 && clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(400*time.Millisecond)))); n-- {
@@ -24,23 +24,23 @@ func (c *client) debounceLoad(ctx context.Context) {
 	}
 }
 
-func (c *client) debounce(ctx context.Context, key string) {
+func (c *workloadClient) debounce(ctx context.Context, key string) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	c.n++
-	work := RunInput{Kind: []WorkKind{Plain, Slow, Slow, Flaky}[c.rng.IntN(4)], N: c.n, For: time.Duration(c.rng.Int64N(int64(time.Second)))}
+	work := RunInput{Kind: []HandlerBehavior{Plain, Slow, Slow, Flaky}[c.rng.IntN(4)], N: c.n, For: time.Duration(c.rng.Int64N(int64(time.Second)))}
 	call := job.With(work, scheduler.Debounce(key, time.Duration(c.rng.IntN(3))*150*time.Millisecond),
 		scheduler.DebounceMaxDelay(500*time.Millisecond), scheduler.Priority(scheduler.PriorityClass(c.rng.IntN(3))))
 
 	var id scheduler.RunID
-	res := c.do(Call{Op: OpDebounce, Work: work}, func() (err error) {
+	res := c.do(ClientCall{Op: OpDebounce, Work: work}, func() (err error) {
 		if id, err = c.proc.s.Enqueue(ctx, call); errors.Is(err, scheduler.ErrFormatLevel) {
 			return scheduler.ErrNoLeader // a new cluster has not raised its level yet
 		}
 		return err
 	})
 	if res.number >= 0 && res.err == nil {
-		c.proc.sim.rec.end(res.number, func(k *Call) { k.Runs = stored(id) })
+		c.proc.sim.rec.end(res.number, func(k *ClientCall) { k.Runs = stored(id) })
 	}
 }
 

@@ -23,7 +23,7 @@ type Disk struct {
 	mu         sync.Mutex
 	rng        *rand.Rand
 	generation int // incremented by Crash to invalidate mounts
-	durable    logImage
+	durable    durableLogState
 	pending    []writeOp // unsynced writes, in order
 	archive    map[uint64]raft.Log
 	wrote      map[entryID]time.Time // start of each entry's first write
@@ -43,8 +43,8 @@ type Disk struct {
 	ended  chan struct{} // closed by the next crash
 }
 
-// logImage is the durable content of a log.
-type logImage struct {
+// durableLogState is the durable content of a log.
+type durableLogState struct {
 	first   uint64 // index of logs[0]
 	logs    []raft.Log
 	values  map[string][]byte
@@ -68,7 +68,7 @@ type entryID struct{ index, term uint64 }
 func NewDisk(seed uint64, sync, jitter time.Duration) *Disk {
 	return &Disk{
 		rng:     rand.New(rand.NewPCG(seed, 0x6469736b)),
-		durable: logImage{values: make(map[string][]byte), numbers: make(map[string]uint64)},
+		durable: durableLogState{values: make(map[string][]byte), numbers: make(map[string]uint64)},
 		archive: make(map[uint64]raft.Log), wrote: make(map[entryID]time.Time), state: memstore.New(memstore.Options{}),
 		sync: max(sync, time.Microsecond), jitter: jitter, ended: make(chan struct{}),
 	}
@@ -151,7 +151,7 @@ func (d *Disk) Wipe() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.archive, func(i uint64, _ raft.Log) bool { return i > d.committed })
-	d.durable = logImage{values: make(map[string][]byte), numbers: make(map[string]uint64)}
+	d.durable = durableLogState{values: make(map[string][]byte), numbers: make(map[string]uint64)}
 	d.pending, d.state = nil, memstore.New(memstore.Options{})
 }
 
@@ -359,7 +359,7 @@ func (l *diskLog) StoreLogs(logs []*raft.Log) error {
 		return nil
 	}
 	appended()
-	return l.read(func(*logImage) {}) // fails if the process is dead
+	return l.read(func(*durableLogState) {}) // fails if the process is dead
 }
 
 // StoreLog implements [raft.LogStore].
@@ -378,7 +378,7 @@ func (l *diskLog) SetUint64(key []byte, n uint64) error {
 	return l.write(writeOp{key: string(key), number: n})
 }
 
-func (l *diskLog) read(fn func(m *logImage)) error {
+func (l *diskLog) read(fn func(m *durableLogState)) error {
 	l.disk.mu.Lock()
 	defer l.disk.mu.Unlock()
 	if l.disk.generation != l.generation {
@@ -390,7 +390,7 @@ func (l *diskLog) read(fn func(m *logImage)) error {
 
 // FirstIndex implements [raft.LogStore].
 func (l *diskLog) FirstIndex() (first uint64, err error) {
-	err = l.read(func(m *logImage) {
+	err = l.read(func(m *durableLogState) {
 		if len(m.logs) > 0 {
 			first = m.first
 		}
@@ -400,14 +400,14 @@ func (l *diskLog) FirstIndex() (first uint64, err error) {
 
 // LastIndex implements [raft.LogStore].
 func (l *diskLog) LastIndex() (last uint64, err error) {
-	err = l.read(func(m *logImage) { last = m.last() })
+	err = l.read(func(m *durableLogState) { last = m.last() })
 	return last, err
 }
 
 // GetLog implements [raft.LogStore].
 func (l *diskLog) GetLog(index uint64, log *raft.Log) error {
 	found := false
-	err := l.read(func(m *logImage) {
+	err := l.read(func(m *durableLogState) {
 		if found = len(m.logs) > 0 && index >= m.first && index <= m.last(); found {
 			*log = m.logs[index-m.first]
 		}
@@ -420,13 +420,13 @@ func (l *diskLog) GetLog(index uint64, log *raft.Log) error {
 
 // Get implements [raft.StableStore].
 func (l *diskLog) Get(key []byte) (value []byte, err error) {
-	err = l.read(func(m *logImage) { value = m.values[string(key)] })
+	err = l.read(func(m *durableLogState) { value = m.values[string(key)] })
 	return value, err
 }
 
 // GetUint64 implements [raft.StableStore].
 func (l *diskLog) GetUint64(key []byte) (n uint64, err error) {
-	err = l.read(func(m *logImage) { n = m.numbers[string(key)] })
+	err = l.read(func(m *durableLogState) { n = m.numbers[string(key)] })
 	return n, err
 }
 
@@ -443,7 +443,7 @@ func (l *diskLog) Bytes() (size int64) {
 // Close implements [cluster.LogStore].
 func (l *diskLog) Close() error { return nil }
 
-func (m *logImage) last() uint64 {
+func (m *durableLogState) last() uint64 {
 	if len(m.logs) == 0 {
 		return 0
 	}
@@ -451,7 +451,7 @@ func (m *logImage) last() uint64 {
 }
 
 // append overwrites the log from the first entry's index on.
-func (m *logImage) append(logs []raft.Log) {
+func (m *durableLogState) append(logs []raft.Log) {
 	for _, l := range logs {
 		switch last := m.last(); {
 		case len(m.logs) == 0 || l.Index < m.first:
@@ -464,7 +464,7 @@ func (m *logImage) append(logs []raft.Log) {
 }
 
 // remove deletes a prefix or suffix.
-func (m *logImage) remove(lo, hi uint64) {
+func (m *durableLogState) remove(lo, hi uint64) {
 	last := m.last()
 	if lo = max(lo, m.first); len(m.logs) == 0 || lo > last || hi < lo {
 		return

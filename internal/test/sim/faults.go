@@ -123,12 +123,12 @@ func (o Options) faultSchedule() (all []faultEvent) {
 // injectFaults runs the fault phase. Faults may overlap, but those that would break
 // a multi-node quorum are skipped.
 func (w *simulation) injectFaults(ctx context.Context) {
-	type undo struct {
+	type faultRepair struct {
 		at time.Time
 		do func()
 	}
 
-	var recoveries []undo
+	var recoveries []faultRepair
 	began := time.Now()
 	healUntil := func(end time.Time) {
 		for len(recoveries) > 0 && !recoveries[0].at.After(end) {
@@ -158,7 +158,7 @@ func (w *simulation) injectFaults(ctx context.Context) {
 		if impaired {
 			n.impairments++
 		}
-		recoveries = append(recoveries, undo{time.Now().Add(b.lasts), func() {
+		recoveries = append(recoveries, faultRepair{time.Now().Add(b.lasts), func() {
 			w.rec.logf(n.id, "--- %s ends", b.fault)
 			do()
 			if impaired { // its other faults may continue

@@ -60,7 +60,7 @@ func (w *simulation) finish(ctx context.Context, stable, end time.Time) {
 }
 
 // drain pauses all schedules and waits for every run to finish.
-func (w *simulation) drain(ctx context.Context, l *process) {
+func (w *simulation) drain(ctx context.Context, l *nodeProcess) {
 	within, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	w.pauseAll(within, l)
@@ -102,7 +102,7 @@ func (w *simulation) drain(ctx context.Context, l *process) {
 	}
 }
 
-func (w *simulation) pauseAll(ctx context.Context, l *process) {
+func (w *simulation) pauseAll(ctx context.Context, l *nodeProcess) {
 	for sc, err := range l.s.Schedules(ctx) {
 		if err == nil && !sc.Paused {
 			err = l.s.PauseSchedule(ctx, sc.ID)
@@ -114,11 +114,11 @@ func (w *simulation) pauseAll(ctx context.Context, l *process) {
 }
 
 // resumeAll resumes all paused workflows.
-func (w *simulation) resumeAll(ctx context.Context, l *process) {
-	c := &client{proc: l}
+func (w *simulation) resumeAll(ctx context.Context, l *nodeProcess) {
+	c := &workloadClient{proc: l}
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: liveStates}) {
 		if err == nil && r.Paused {
-			c.do(Call{Op: OpResumeRun, Runs: stored(r.ID)}, func() error { return l.s.ResumeRun(ctx, r.ID) })
+			c.do(ClientCall{Op: OpResumeRun, Runs: stored(r.ID)}, func() error { return l.s.ResumeRun(ctx, r.ID) })
 		}
 	}
 }
@@ -126,11 +126,11 @@ func (w *simulation) resumeAll(ctx context.Context, l *process) {
 var liveStates = []scheduler.RunState{scheduler.Scheduled, scheduler.Ready, scheduler.Assigned, scheduler.Running, scheduler.Blocked}
 
 // cancelFarFuture cancels wall clock runs that were enqueued while a clock was far ahead.
-func (w *simulation) cancelFarFuture(ctx context.Context, l *process) {
-	c := &client{proc: l}
+func (w *simulation) cancelFarFuture(ctx context.Context, l *nodeProcess) {
+	c := &workloadClient{proc: l}
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Assigned}}) {
 		if err == nil && time.Until(r.Due) > drainTimeout/2 {
-			c.do(Call{Op: OpCancel, Runs: stored(r.ID)}, func() error { return l.s.Cancel(ctx, r.ID) })
+			c.do(ClientCall{Op: OpCancel, Runs: stored(r.ID)}, func() error { return l.s.Cancel(ctx, r.ID) })
 		}
 	}
 }
@@ -186,7 +186,7 @@ func (w *simulation) collect(index uint64, stable, end time.Time) *History {
 }
 
 // entry returns a log entry after checking that all copies match.
-func (w *simulation) entry(index uint64, archives map[string]map[uint64]raft.Log) (e Entry, found bool) {
+func (w *simulation) entry(index uint64, archives map[string]map[uint64]raft.Log) (e CommittedEntry, found bool) {
 	var first raft.Log
 	for _, n := range w.nodes {
 		s, ok := archives[n.id][index]

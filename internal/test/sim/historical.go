@@ -36,7 +36,7 @@ func (w *simulation) openHistoricalViews(ctx context.Context) {
 				w.rec.failf(n.id, "archive starts at %v, but At(%v) failed: %v", since, at, err)
 				continue
 			}
-			v := DigestSample{Node: "historical view of " + n.id, AsOf: at}
+			v := StateDigestSample{Node: "historical view of " + n.id, AsOf: at}
 			w.o.ClusterNode(then).View(func(st *store.State) { v.Index, v.Digest = st.Meta().Index, st.Digest() })
 			w.rec.sample(v)
 			w.views++

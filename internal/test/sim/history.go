@@ -10,24 +10,24 @@ import (
 // time: the simulation's own clock, without any node's skew.
 type History struct {
 	Nodes         []string
-	Log           []Entry        // committed entries, without gaps
-	Calls         []Call         // ordered by start
-	HandlerEvents []HandlerEvent // chronological
-	Samples       []DigestSample
+	Log           []CommittedEntry // committed entries, without gaps
+	Calls         []ClientCall     // ordered by start
+	HandlerEvents []HandlerEvent   // chronological
+	Samples       []StateDigestSample
 	Health        []HealthSample
-	GateReports   []GateReport
+	GateReports   []BlockedRunReport
 	Clocks        map[string][]ClockSetting // by node
 	Keep          int64                     // Options.Keep
 	Stores        map[string]StoredHistory  // final disk contents by node
-	Plans         map[string]TickPlan       // schedules whose triggers never change, by ID
+	Plans         map[string]ExpectedTicks  // schedules whose triggers never change, by ID
 
 	// Stable is when recovery from the last fault ended, and End is when the
 	// workload stopped.
 	Stable, End time.Time
 }
 
-// An Entry is a committed Raft log entry.
-type Entry struct {
+// A CommittedEntry is a committed Raft log entry.
+type CommittedEntry struct {
 	Index, Term uint64
 	Data        []byte    // encoded batch, or nil
 	Config      bool      // a membership change
@@ -35,8 +35,8 @@ type Entry struct {
 	At          time.Time // start of that write
 }
 
-// A Call is an API call made by a client inside a node's process.
-type Call struct {
+// A ClientCall is an API call made by a client inside a node's process.
+type ClientCall struct {
 	Node         string
 	Op           CallKind
 	Runs         []store.RunID // chosen by the client or taken from the response
@@ -54,7 +54,7 @@ type Call struct {
 	Linearizable bool           // its reads must not be stale
 }
 
-// CallKind identifies the API operation of a Call.
+// CallKind identifies the API operation of a ClientCall.
 type CallKind string
 
 // Operations.
@@ -81,7 +81,7 @@ const (
 	OpSignal     CallKind = "signal"
 )
 
-// CallOutcome classifies the result of a Call.
+// CallOutcome classifies the result of a ClientCall.
 type CallOutcome uint8
 
 // Call outcomes.
@@ -95,30 +95,30 @@ const (
 
 // RunInput is a run's input, which selects the handler's behavior.
 type RunInput struct {
-	Kind WorkKind      `json:"kind"`
-	N    int           `json:"n"`
-	For  time.Duration `json:"for,omitempty"`
+	Kind HandlerBehavior `json:"kind"`
+	N    int             `json:"n"`
+	For  time.Duration   `json:"for,omitempty"`
 }
 
-// WorkKind selects a handler behavior.
-type WorkKind string
+// HandlerBehavior selects a handler behavior.
+type HandlerBehavior string
 
 // Handler behaviors.
 const (
-	Plain        WorkKind = "plain"  // succeeds immediately
-	Slow         WorkKind = "slow"   // succeeds after RunInput.For
-	Flaky        WorkKind = "flaky"  // fails twice, then succeeds
-	AlwaysFails  WorkKind = "doomed" // fails permanently
-	Snooze       WorkKind = "snooze" // snoozes once, then succeeds
-	Checkpointed WorkKind = "steps"  // saves a checkpoint and can resume from it
+	Plain        HandlerBehavior = "plain"  // succeeds immediately
+	Slow         HandlerBehavior = "slow"   // succeeds after RunInput.For
+	Flaky        HandlerBehavior = "flaky"  // fails twice, then succeeds
+	AlwaysFails  HandlerBehavior = "doomed" // fails permanently
+	Snooze       HandlerBehavior = "snooze" // snoozes once, then succeeds
+	Checkpointed HandlerBehavior = "steps"  // saves a checkpoint and can resume from it
 
-	Long WorkKind = "long" // like Slow, but preemptible
+	Long HandlerBehavior = "long" // like Slow, but preemptible
 
-	Parent        WorkKind = "parent"   // enqueues a child in its own queue and waits for it
-	IgnoresCancel WorkKind = "stubborn" // like Slow, but ignores its context
+	Parent        HandlerBehavior = "parent"   // enqueues a child in its own queue and waits for it
+	IgnoresCancel HandlerBehavior = "stubborn" // like Slow, but ignores its context
 
-	Flow  WorkKind = "flow"  // waits for the steps of RunInput.StepPlans
-	Graph WorkKind = "graph" // declares the same steps and returns
+	Flow  HandlerBehavior = "flow"  // waits for the steps of RunInput.StepPlans
+	Graph HandlerBehavior = "graph" // declares the same steps and returns
 )
 
 // A HandlerEvent records an action of a handler or lock holder.
@@ -146,8 +146,8 @@ const (
 	Unlocked HandlerEventKind = "unlocked"
 )
 
-// A DigestSample is the digest of a node's state at an index.
-type DigestSample struct {
+// A StateDigestSample is the digest of a node's state at an index.
+type StateDigestSample struct {
 	Node   string
 	Index  uint64
 	Digest uint64
@@ -173,8 +173,8 @@ type StoredHistory struct {
 	Ticks   []store.Tick
 }
 
-// A TickPlan describes when the checkers expect a schedule with a fixed trigger to fire.
-type TickPlan struct {
+// An ExpectedTicks describes when the checkers expect a schedule with a fixed trigger to fire.
+type ExpectedTicks struct {
 	Every  time.Duration // period
 	Wall   bool          // aligned to the wall clock rather than elapsed time
 	Steady bool          // never paused, with short runs that do not conflict

@@ -24,14 +24,14 @@ var job = scheduler.NewTask[RunInput, RunOutput]("job", scheduler.Retry(schedule
 	Initial: 100 * time.Millisecond, Max: 5 * time.Second,
 }))
 
-func (l *process) handle(ctx context.Context, w RunInput) (RunOutput, error) {
+func (l *nodeProcess) handle(ctx context.Context, w RunInput) (RunOutput, error) {
 	x := scheduler.Current(ctx)
 	return RunOutput{w.N, x.Fence()}, l.attempt(ctx, func() error { return l.work(ctx, x, w) })
 }
 
 // attempt records a handler's start and exit. A workflow handler may exit without
 // returning.
-func (l *process) attempt(ctx context.Context, do func() error) (err error) {
+func (l *nodeProcess) attempt(ctx context.Context, do func() error) (err error) {
 	x := scheduler.Current(ctx)
 	f := HandlerEvent{Kind: Began, Node: l.node.id, Run: store.RunID(x.ID()), Attempt: x.Attempt(), Fence: x.Fence()}
 	l.record(f)
@@ -46,13 +46,13 @@ func (l *process) attempt(ctx context.Context, do func() error) (err error) {
 }
 
 // record stores an event unless the process is dead.
-func (l *process) record(f HandlerEvent) {
+func (l *nodeProcess) record(f HandlerEvent) {
 	if f.At = time.Now(); !l.dead.Load() {
 		l.sim.rec.handlerEvent(f)
 	}
 }
 
-func (l *process) work(ctx context.Context, x *scheduler.Execution, w RunInput) error {
+func (l *nodeProcess) work(ctx context.Context, x *scheduler.Execution, w RunInput) error {
 	switch w.Kind {
 	case Parent:
 		return l.wait(ctx, x, RunInput{Kind: Slow, N: w.N, For: w.For})
@@ -88,7 +88,7 @@ func (l *process) work(ctx context.Context, x *scheduler.Execution, w RunInput) 
 }
 
 // wait enqueues a child run with x's queue and key and waits for it to finish.
-func (l *process) wait(ctx context.Context, x *scheduler.Execution, w RunInput) error {
+func (l *nodeProcess) wait(ctx context.Context, x *scheduler.Execution, w RunInput) error {
 	child, err := job.Enqueue(ctx, l.s, w, inNarrow(x.Run().Key)...)
 	if err != nil {
 		return err
@@ -110,17 +110,17 @@ func pause(ctx context.Context, d time.Duration) error {
 const clients = 4
 
 // load starts the process's clients, which run until ctx is done.
-func (l *process) load(ctx context.Context) {
+func (l *nodeProcess) load(ctx context.Context) {
 	if l.sim.o.Idle {
 		return
 	}
 
 	if !l.sim.o.Overload && l.sim.o.Keep == 0 {
-		c := &client{proc: l, rng: rand.New(rand.NewPCG(^l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(l.node.id[1])))}
+		c := &workloadClient{proc: l, rng: rand.New(rand.NewPCG(^l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(l.node.id[1])))}
 		l.clients.Go(func() { c.debounceLoad(ctx) })
 	}
 	for i := range clients + 3 {
-		c := &client{proc: l, rng: rand.New(rand.NewPCG(l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(i)<<16|uint64(l.node.id[1])))}
+		c := &workloadClient{proc: l, rng: rand.New(rand.NewPCG(l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(i)<<16|uint64(l.node.id[1])))}
 		l.clients.Go(func() {
 			if l.sim.o.Overload {
 				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(2*l.sim.o.Pace)))) {
@@ -155,7 +155,7 @@ func (l *process) load(ctx context.Context) {
 }
 
 // lock acquires the shared lock and holds it briefly.
-func (c *client) lock(ctx context.Context) {
+func (c *workloadClient) lock(ctx context.Context) {
 	within, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	lock, err := c.proc.s.Lock(within, "sim")
@@ -171,11 +171,11 @@ func (c *client) lock(ctx context.Context) {
 }
 
 // flood enqueues more short runs than a node has slots, some of them Critical.
-func (c *client) flood(ctx context.Context) {
+func (c *workloadClient) flood(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	c.n++
-	call := Call{Op: OpEnqueue, Work: RunInput{Kind: Slow, N: c.n, For: 2 * time.Millisecond}}
+	call := ClientCall{Op: OpEnqueue, Work: RunInput{Kind: Slow, N: c.n, For: 2 * time.Millisecond}}
 	calls := make([]scheduler.Call, 2*slots)
 	for i := range calls {
 		id := c.newRunID()
@@ -189,15 +189,15 @@ func (c *client) flood(ctx context.Context) {
 	c.submit(ctx, call, calls)
 }
 
-// client generates load by making random API calls, one at a time.
-type client struct {
-	proc *process
+// workloadClient generates load by making random API calls, one at a time.
+type workloadClient struct {
+	proc *nodeProcess
 	rng  *rand.Rand
 	n    int
-	last *Call // the last enqueue, if it may have succeeded
+	last *ClientCall // the last enqueue, if it may have succeeded
 }
 
-func (c *client) call(ctx context.Context) {
+func (c *workloadClient) call(ctx context.Context) {
 	timeout := 20 * time.Second
 	if c.rng.IntN(10) == 0 {
 		timeout = time.Duration(c.rng.Int64N(int64(20 * time.Millisecond))) // often leaves the outcome unknown
@@ -239,14 +239,14 @@ func (c *client) call(ctx context.Context) {
 const contextGrace = time.Second
 
 // checkDeadline records a violation if a call returned well after its deadline.
-func (c *client) checkDeadline(deadline time.Time) {
+func (c *workloadClient) checkDeadline(deadline time.Time) {
 	if late := time.Since(deadline); late > contextGrace && !c.proc.dead.Load() {
 		c.proc.sim.rec.failf(c.proc.node.id, "call returned %v after its deadline", late)
 	}
 }
 
-func (c *client) work() RunInput {
-	kinds := []WorkKind{Plain, Plain, Plain, Slow, Slow, IgnoresCancel, Flaky, AlwaysFails, Snooze, Checkpointed}
+func (c *workloadClient) work() RunInput {
+	kinds := []HandlerBehavior{Plain, Plain, Plain, Slow, Slow, IgnoresCancel, Flaky, AlwaysFails, Snooze, Checkpointed}
 	c.n++
 	w := RunInput{Kind: kinds[c.rng.IntN(len(kinds))], N: c.n}
 	if w.Kind == Slow || w.Kind == IgnoresCancel || w.Kind == Snooze || w.Kind == Checkpointed {
@@ -258,8 +258,8 @@ func (c *client) work() RunInput {
 	return w
 }
 
-func (c *client) enqueue(ctx context.Context, n int, opts ...scheduler.RunOption) {
-	call := Call{Op: OpEnqueue, Work: c.work()}
+func (c *workloadClient) enqueue(ctx context.Context, n int, opts ...scheduler.RunOption) {
+	call := ClientCall{Op: OpEnqueue, Work: c.work()}
 	if c.proc.sim.o.Admission && len(opts) == 0 {
 		opts = inAdmissionQueue(c.rng.Int())
 	}
@@ -281,14 +281,14 @@ func (c *client) enqueue(ctx context.Context, n int, opts ...scheduler.RunOption
 }
 
 // parent enqueues, in the low-concurrency queue, a run that waits for a child run.
-func (c *client) parent(ctx context.Context) {
-	call := Call{Op: OpEnqueue, Work: c.work()}
+func (c *workloadClient) parent(ctx context.Context) {
+	call := ClientCall{Op: OpEnqueue, Work: c.work()}
 	call.Work.Kind, call.Work.For = Parent, time.Duration(c.rng.Int64N(int64(200*time.Millisecond)))
 	c.submit(ctx, call, []scheduler.Call{job.With(call.Work, inNarrow(c.key())...)})
 }
 
 // key returns a random key, empty one time in four.
-func (c *client) key() string { return c.oneOf("", "a", "b", "c") }
+func (c *workloadClient) key() string { return c.oneOf("", "a", "b", "c") }
 
 func inNarrow(key string) []scheduler.RunOption {
 	opts := []scheduler.RunOption{scheduler.InQueue(narrow)}
@@ -302,9 +302,9 @@ func inNarrow(key string) []scheduler.RunOption {
 }
 
 // unique atomically enqueues one or two runs with unique keys.
-func (c *client) unique(ctx context.Context) {
+func (c *workloadClient) unique(ctx context.Context) {
 	const keys = 4
-	call := Call{Op: OpEnqueue, Work: c.work()}
+	call := ClientCall{Op: OpEnqueue, Work: c.work()}
 	first, n := c.rng.IntN(keys), 1
 	if c.rng.IntN(3) == 0 {
 		n = 2
@@ -323,7 +323,7 @@ func (c *client) unique(ctx context.Context) {
 }
 
 // submit enqueues calls and records the outcome.
-func (c *client) submit(ctx context.Context, call Call, calls []scheduler.Call) {
+func (c *workloadClient) submit(ctx context.Context, call ClientCall, calls []scheduler.Call) {
 	var ids []scheduler.RunID
 	res := c.do(call, func() (err error) {
 		if len(calls) == 1 {
@@ -336,17 +336,17 @@ func (c *client) submit(ctx context.Context, call Call, calls []scheduler.Call) 
 		return err
 	})
 	if res.number >= 0 && res.err == nil {
-		c.proc.sim.rec.end(res.number, func(k *Call) { k.Runs = stored(ids...) })
+		c.proc.sim.rec.end(res.number, func(k *ClientCall) { k.Runs = stored(ids...) })
 	}
 	if res.err == nil || errors.Is(res.err, scheduler.ErrOutcomeUnknown) {
 		c.proc.sim.remember(&c.proc.sim.runs, ids...)
-		c.last = &Call{Op: OpRepeat, Runs: stored(ids...), Work: call.Work, Linearizable: true}
+		c.last = &ClientCall{Op: OpRepeat, Runs: stored(ids...), Work: call.Work, Linearizable: true}
 	}
 }
 
 // repeat sometimes retries the last enqueue on a random node, immediately or
 // seconds later, as a client would after a lost response.
-func (c *client) repeat(ctx context.Context) {
+func (c *workloadClient) repeat(ctx context.Context) {
 	last := c.last
 	if c.last = nil; last == nil || c.rng.IntN(3) > 0 || !clock.Sleep(ctx, time.Duration(c.rng.Int64N(1<<c.rng.IntN(33)))) {
 		return
@@ -361,7 +361,7 @@ func (c *client) repeat(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	other := &client{proc: by}
+	other := &workloadClient{proc: by}
 	other.do(*last, func() error {
 		_, err := by.s.EnqueueMany(ctx, calls)
 		return err
@@ -369,7 +369,7 @@ func (c *client) repeat(ctx context.Context) {
 }
 
 // newRunID generates an ID from the client's seeded source.
-func (c *client) newRunID() scheduler.RunID {
+func (c *workloadClient) newRunID() scheduler.RunID {
 	var entropy [10]byte
 	binary.BigEndian.PutUint64(entropy[:], c.rng.Uint64())
 	binary.BigEndian.PutUint16(entropy[8:], uint16(c.rng.Uint32()))
@@ -385,32 +385,32 @@ func stored(ids ...scheduler.RunID) []store.RunID {
 	return list
 }
 
-func (c *client) get(ctx context.Context) {
+func (c *workloadClient) get(ctx context.Context) {
 	id, ok := c.proc.sim.pick(&c.proc.sim.runs, c.rng)
 	if !ok {
 		return
 	}
 	var r scheduler.Run
 	ctx, atomic := c.maybeLinearizable(ctx)
-	res := c.do(Call{Op: OpGet, Runs: stored(id), Linearizable: atomic}, func() (err error) {
+	res := c.do(ClientCall{Op: OpGet, Runs: stored(id), Linearizable: atomic}, func() (err error) {
 		r, err = c.proc.s.Get(ctx, id)
 		return err
 	})
 	if res.number >= 0 && res.err == nil {
-		c.proc.sim.rec.end(res.number, func(k *Call) { k.State = store.RunState(r.State) })
+		c.proc.sim.rec.end(res.number, func(k *ClientCall) { k.State = store.RunState(r.State) })
 	}
 }
 
-func (c *client) onRun(ctx context.Context, op CallKind, do func(context.Context, scheduler.RunID) error) {
+func (c *workloadClient) onRun(ctx context.Context, op CallKind, do func(context.Context, scheduler.RunID) error) {
 	if id, ok := c.proc.sim.pick(&c.proc.sim.runs, c.rng); ok {
 		ctx, atomic := c.maybeLinearizable(ctx)
-		c.do(Call{Op: op, Runs: stored(id), Linearizable: atomic}, func() error { return do(ctx, id) })
+		c.do(ClientCall{Op: op, Runs: stored(id), Linearizable: atomic}, func() error { return do(ctx, id) })
 	}
 }
 
 // maybeLinearizable requests linearizable reads half the time and reports whether
 // reads with the returned context are linearizable. On a single node they always are.
-func (c *client) maybeLinearizable(ctx context.Context) (context.Context, bool) {
+func (c *workloadClient) maybeLinearizable(ctx context.Context) (context.Context, bool) {
 	if len(c.proc.sim.nodes) == 1 {
 		return ctx, true
 	}
@@ -427,7 +427,7 @@ type callResult struct {
 }
 
 // do makes a call and records its outcome, unless the process dies first.
-func (c *client) do(call Call, do func() error) callResult {
+func (c *workloadClient) do(call ClientCall, do func() error) callResult {
 	l := c.proc
 	call.Node = l.node.id
 	if l.dead.Load() {
@@ -442,7 +442,7 @@ func (c *client) do(call Call, do func() error) callResult {
 	if !expected && !(l.leaving.Load() && errors.Is(err, scheduler.ErrParked)) {
 		l.sim.rec.failf(l.node.id, "%s %s %v: %v", call.Op, call.Target, call.Runs, err)
 	}
-	l.sim.rec.end(number, func(k *Call) {
+	l.sim.rec.end(number, func(k *ClientCall) {
 		if k.Outcome = outcome; err != nil {
 			k.Err = err.Error()
 		}

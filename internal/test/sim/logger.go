@@ -30,7 +30,7 @@ func (p *logSink) hang(hangs bool) {
 //
 // Only the telemetry queue may block on the logger. Any other caller is reported
 // instead of blocked, since it might hold a mutex and freeze virtual time.
-func (l *process) awaitLogSink() {
+func (l *nodeProcess) awaitLogSink() {
 	if caller := blockingCaller(); caller != "" {
 		l.sim.rec.failf(l.node.id, "%s calls the logger synchronously", caller)
 		return
@@ -65,22 +65,22 @@ func blockingCaller() string {
 	return ""
 }
 
-func (l *process) logger() *slog.Logger { return slog.New(&timelineHandler{proc: l}) }
+func (l *nodeProcess) logger() *slog.Logger { return slog.New(&timelineLogHandler{proc: l}) }
 
-// timelineHandler is a slog.Handler that writes to the simulation's timeline.
-type timelineHandler struct {
-	proc  *process
+// timelineLogHandler is a slog.Handler that writes to the simulation's timeline.
+type timelineLogHandler struct {
+	proc  *nodeProcess
 	attrs string
 }
 
 // Enabled implements [slog.Handler].
-func (h *timelineHandler) Enabled(_ context.Context, level slog.Level) bool {
+func (h *timelineLogHandler) Enabled(_ context.Context, level slog.Level) bool {
 	h.proc.awaitLogSink()
 	return level >= slog.LevelInfo && !h.proc.dead.Load()
 }
 
 // Handle implements [slog.Handler].
-func (h *timelineHandler) Handle(_ context.Context, r slog.Record) error {
+func (h *timelineLogHandler) Handle(_ context.Context, r slog.Record) error {
 	h.proc.awaitLogSink()
 	if strings.HasPrefix(r.Message, "run failed") {
 		return nil // expected and frequent
@@ -95,7 +95,7 @@ func (h *timelineHandler) Handle(_ context.Context, r slog.Record) error {
 }
 
 // WithAttrs implements [slog.Handler].
-func (h *timelineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+func (h *timelineLogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	n := *h
 	for _, a := range attrs {
 		if a.Key != "node_id" { // already in the line prefix
@@ -106,4 +106,4 @@ func (h *timelineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 }
 
 // WithGroup implements [slog.Handler].
-func (h *timelineHandler) WithGroup(string) slog.Handler { return h }
+func (h *timelineLogHandler) WithGroup(string) slog.Handler { return h }

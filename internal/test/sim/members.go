@@ -43,7 +43,7 @@ func (w *simulation) injectMembershipFault(ctx context.Context, n *node, b fault
 // remove removes n from the cluster by calling RemoveNode on another node. Errors
 // are only logged.
 func (w *simulation) remove(ctx context.Context, by, n *node) {
-	var l *process
+	var l *nodeProcess
 	if by != nil {
 		l = by.current()
 	}

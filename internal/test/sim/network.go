@@ -20,7 +20,7 @@ type Network struct {
 	mu          sync.Mutex // also guards all connections
 	rng         *rand.Rand
 	defaultPath LinkConfig
-	links       map[link]LinkConfig
+	links       map[networkLink]LinkConfig
 	names       map[string]string
 	listeners   map[string]*listener
 	conns       map[*conn]struct{}
@@ -29,8 +29,8 @@ type Network struct {
 	changed     chan struct{}   // closed on the next topology change
 }
 
-// link is the one-way network route from one node to another.
-type link struct{ from, to string }
+// networkLink is the one-way network route from one node to another.
+type networkLink struct{ from, to string }
 
 // A LinkConfig sets the latency and faults of traffic from one node to another.
 type LinkConfig struct {
@@ -49,7 +49,7 @@ type LinkConfig struct {
 func NewNetwork(seed uint64, fallback LinkConfig) *Network {
 	return &Network{
 		rng: rand.New(rand.NewPCG(seed, 0x6e6574)), defaultPath: fallback,
-		links: make(map[link]LinkConfig), names: make(map[string]string), listeners: make(map[string]*listener),
+		links: make(map[networkLink]LinkConfig), names: make(map[string]string), listeners: make(map[string]*listener),
 		conns: make(map[*conn]struct{}), silent: make(map[string]bool), changed: make(chan struct{}),
 	}
 }
@@ -58,7 +58,7 @@ func NewNetwork(seed uint64, fallback LinkConfig) *Network {
 func (n *Network) SetPath(from, to string, p LinkConfig) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	l := link{from, to}
+	l := networkLink{from, to}
 	n.links[l] = p
 	for c := range n.conns {
 		if c.out.link == l {
@@ -72,10 +72,10 @@ func (n *Network) SetPath(from, to string, p LinkConfig) {
 func (n *Network) Path(from, to string) LinkConfig {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.pathLocked(link{from, to})
+	return n.pathLocked(networkLink{from, to})
 }
 
-func (n *Network) pathLocked(l link) LinkConfig {
+func (n *Network) pathLocked(l networkLink) LinkConfig {
 	if p, ok := n.links[l]; ok {
 		return p
 	}
@@ -105,7 +105,7 @@ func (n *Network) Reset(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for c := range n.conns {
-		if c.out.link == (link{a, b}) || c.out.link == (link{b, a}) {
+		if c.out.link == (networkLink{a, b}) || c.out.link == (networkLink{b, a}) {
 			c.breakLocked()
 		}
 	}
@@ -131,7 +131,7 @@ func (n *Network) fireLocked() {
 }
 
 // delayLocked returns a random delay for a link.
-func (n *Network) delayLocked(l link) time.Duration {
+func (n *Network) delayLocked(l networkLink) time.Duration {
 	p := n.pathLocked(l)
 	d := p.Latency
 	if p.Jitter > 0 {
@@ -258,7 +258,7 @@ func (h *Host) connect(addr string) (wait <-chan struct{}, delay time.Duration, 
 		}
 		return nil, n.defaultPath.Latency, nil
 	}
-	there, back := link{h.node, l.host.node}, link{l.host.node, h.node}
+	there, back := networkLink{h.node, l.host.node}, networkLink{l.host.node, h.node}
 	if n.pathLocked(there).Cut || n.pathLocked(back).Cut {
 		return n.changed, 0, nil
 	}
@@ -286,13 +286,13 @@ func (h *Host) establish(addr string) (net.Conn, error) {
 		return nil, fmt.Errorf("sim: dial %s: %w", addr, syscall.ECONNREFUSED)
 	}
 
-	there, back := link{h.node, l.host.node}, link{l.host.node, h.node}
+	there, back := networkLink{h.node, l.host.node}, networkLink{l.host.node, h.node}
 	if n.pathLocked(there).Cut || n.pathLocked(back).Cut {
 		return nil, nil
 	}
 	near := &conn{host: h, local: simAddr(h.node + ":dialed"), remote: simAddr(l.at)}
 	far := &conn{host: l.host, local: simAddr(l.at), remote: near.local}
-	near.out, far.out = newHalfConn(n, there), newHalfConn(n, back)
+	near.out, far.out = newOneWayPipe(n, there), newOneWayPipe(n, back)
 	near.in, far.in = far.out, near.out
 	near.peer, far.peer = far, near
 	select {

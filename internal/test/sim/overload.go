@@ -38,7 +38,7 @@ func overloadOptions() []scheduler.Option {
 }
 
 // overloadCall makes one random call for a tenant.
-func (c *client) overloadCall(ctx context.Context) {
+func (c *workloadClient) overloadCall(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	switch c.rng.IntN(16) {
@@ -60,9 +60,9 @@ func (c *client) overloadCall(ctx context.Context) {
 }
 
 // burst enqueues n runs that each take up to longest.
-func (c *client) burst(ctx context.Context, n int, kind WorkKind, longest time.Duration, opts ...scheduler.RunOption) {
+func (c *workloadClient) burst(ctx context.Context, n int, kind HandlerBehavior, longest time.Duration, opts ...scheduler.RunOption) {
 	c.n++
-	call := Call{Op: OpEnqueue, Work: RunInput{Kind: kind, N: c.n, For: longest/2 + time.Duration(c.rng.Int64N(int64(longest/2)))}}
+	call := ClientCall{Op: OpEnqueue, Work: RunInput{Kind: kind, N: c.n, For: longest/2 + time.Duration(c.rng.Int64N(int64(longest/2)))}}
 	calls := make([]scheduler.Call, n)
 	for i := range calls {
 		calls[i] = job.With(call.Work, opts...)
@@ -71,9 +71,9 @@ func (c *client) burst(ctx context.Context, n int, kind WorkKind, longest time.D
 }
 
 // changeTenant randomly pauses, resumes or reconfigures tenant "bronze".
-func (c *client) changeTenant(ctx context.Context) {
+func (c *workloadClient) changeTenant(ctx context.Context) {
 	s := c.proc.s
-	c.do(Call{Op: OpQueue, Target: bronze}, func() error {
+	c.do(ClientCall{Op: OpQueue, Target: bronze}, func() error {
 		switch c.rng.IntN(4) {
 		case 0:
 			return s.PauseTenant(ctx, bronze)
@@ -86,13 +86,13 @@ func (c *client) changeTenant(ctx context.Context) {
 }
 
 // changeTenantSchedule creates or deletes one of four schedules under a quota of two.
-func (c *client) changeTenantSchedule(ctx context.Context) {
+func (c *workloadClient) changeTenantSchedule(ctx context.Context) {
 	s, id := c.proc.s, fmt.Sprint("plan", c.rng.IntN(4))
 	if c.rng.IntN(3) == 0 {
-		c.do(Call{Op: OpDelete, Target: id}, func() error { return s.DeleteSchedule(ctx, id) })
+		c.do(ClientCall{Op: OpDelete, Target: id}, func() error { return s.DeleteSchedule(ctx, id) })
 		return
 	}
-	c.do(Call{Op: OpSchedule, Target: id}, func() error {
+	c.do(ClientCall{Op: OpSchedule, Target: id}, func() error {
 		return s.Schedule(ctx, id, scheduler.Every(5*time.Second), job.With(RunInput{Kind: Plain, N: 12}, scheduler.ForTenant(bronze)), scheduler.Overlap(scheduler.OverlapAllow))
 	})
 }

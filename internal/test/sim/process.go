@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// process is a node between one start and its shutdown or crash.
-type process struct {
+// nodeProcess is a node between one start and its shutdown or crash.
+type nodeProcess struct {
 	sim  *simulation
 	node *node
 	host *Host
@@ -32,7 +32,7 @@ type process struct {
 }
 
 // current returns the node's running process, or nil.
-func (n *node) current() *process {
+func (n *node) current() *nodeProcess {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.live != nil && n.live.up.Load() && !n.live.dead.Load() {
@@ -41,7 +41,7 @@ func (n *node) current() *process {
 	return nil
 }
 
-func (n *node) setLive(l *process) {
+func (n *node) setLive(l *nodeProcess) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.live = l
@@ -49,7 +49,7 @@ func (n *node) setLive(l *process) {
 
 // start launches a process without waiting for Start, which blocks without a quorum.
 func (w *simulation) start(ctx context.Context, n *node) {
-	l := &process{sim: w, node: n, ended: make(chan struct{})}
+	l := &nodeProcess{sim: w, node: n, ended: make(chan struct{})}
 	l.ctx, l.kill = context.WithCancel(ctx)
 	number := n.starts
 	n.starts++
@@ -81,7 +81,7 @@ func (w *simulation) start(ctx context.Context, n *node) {
 					default:
 					}
 				}
-				w.rec.sample(DigestSample{Node: n.id, Index: index, Digest: digest, Stored: true})
+				w.rec.sample(StateDigestSample{Node: n.id, Index: index, Digest: digest, Stored: true})
 			})
 		},
 	})
@@ -97,7 +97,7 @@ func (w *simulation) start(ctx context.Context, n *node) {
 }
 
 // begin starts the scheduler and its clients. Disk errors are expected; see retryStart.
-func (l *process) begin() {
+func (l *nodeProcess) begin() {
 	defer close(l.ended)
 	err := l.s.Start(l.ctx)
 	switch {
@@ -118,7 +118,7 @@ func (l *process) begin() {
 }
 
 // sample records the state digest and leadership.
-func (l *process) sample() {
+func (l *nodeProcess) sample() {
 	node := l.sim.o.ClusterNode(l.s)
 	if node == nil || l.dead.Load() {
 		return
@@ -139,15 +139,17 @@ func (l *process) sample() {
 		l.sim.mu.Unlock()
 	}
 
-	var v DigestSample
-	node.View(func(s *store.State) { v = DigestSample{Node: l.node.id, Index: s.Meta().Index, Digest: s.Digest()} })
+	var v StateDigestSample
+	node.View(func(s *store.State) {
+		v = StateDigestSample{Node: l.node.id, Index: s.Meta().Index, Digest: s.Digest()}
+	})
 	if !l.dead.Load() {
 		l.sim.rec.sample(v)
 	}
 }
 
 // sampleHealth records the node's health if its disk is stalled.
-func (l *process) sampleHealth() {
+func (l *nodeProcess) sampleHealth() {
 	stuck := l.node.disk.stuck()
 	if stuck < time.Second {
 		return
@@ -173,7 +175,7 @@ func (w *simulation) crash(n *node, machine bool) {
 }
 
 // unwind stops a dead process's goroutines.
-func (w *simulation) unwind(l *process) {
+func (w *simulation) unwind(l *nodeProcess) {
 	l.kill()
 	w.zombies.Go(func() {
 		<-l.ended
@@ -185,7 +187,7 @@ func (w *simulation) unwind(l *process) {
 }
 
 // stopClients cancels a process's clients and checks that they return promptly.
-func (w *simulation) stopClients(l *process) {
+func (w *simulation) stopClients(l *nodeProcess) {
 	if l.client != nil {
 		l.client()
 	}

@@ -7,33 +7,33 @@ import (
 	"time"
 )
 
-// recorder collects the events of a running simulation.
-type recorder struct {
+// historyRecorder collects the events of a running simulation.
+type historyRecorder struct {
 	mu            sync.Mutex
 	began         time.Time
 	lines         []string
-	calls         []Call
+	calls         []ClientCall
 	handlerEvents []HandlerEvent
-	samples       []DigestSample
+	samples       []StateDigestSample
 	health        []HealthSample
-	gateReports   []GateReport
+	gateReports   []BlockedRunReport
 	violations    []string
 
 	installs int // snapshots installed
 }
 
-func (r *recorder) logf(node, format string, args ...any) {
+func (r *historyRecorder) logf(node, format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.logLocked(node, fmt.Sprintf(format, args...))
 }
 
-func (r *recorder) logLocked(node, text string) {
+func (r *historyRecorder) logLocked(node, text string) {
 	r.lines = append(r.lines, fmt.Sprintf("%12.6f %-4s %s", time.Since(r.began).Seconds(), node, text))
 }
 
 // failf records a violation.
-func (r *recorder) failf(node, format string, args ...any) {
+func (r *historyRecorder) failf(node, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -42,7 +42,7 @@ func (r *recorder) failf(node, format string, args ...any) {
 }
 
 // begin records the start of a call and returns its index.
-func (r *recorder) begin(c Call) int {
+func (r *historyRecorder) begin(c ClientCall) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c.Begin = time.Now()
@@ -51,7 +51,7 @@ func (r *recorder) begin(c Call) int {
 }
 
 // end records the outcome of a call.
-func (r *recorder) end(number int, settle func(c *Call)) {
+func (r *historyRecorder) end(number int, settle func(c *ClientCall)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c := &r.calls[number]
@@ -63,32 +63,32 @@ func (r *recorder) end(number int, settle func(c *Call)) {
 	r.logLocked(c.Node, fmt.Sprintf("%s %s %v: %s", c.Op, c.Target, c.Runs, c.Err))
 }
 
-func (r *recorder) handlerEvent(f HandlerEvent) {
+func (r *historyRecorder) handlerEvent(f HandlerEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.handlerEvents = append(r.handlerEvents, f)
 }
 
-func (r *recorder) installed(node string, index uint64) {
+func (r *historyRecorder) installed(node string, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.installs++
 	r.logLocked(node, fmt.Sprintf("--- snapshot installed at index %d", index))
 }
 
-func (r *recorder) sample(s DigestSample) {
+func (r *historyRecorder) sample(s StateDigestSample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.samples = append(r.samples, s)
 }
 
-func (r *recorder) healthSample(w HealthSample) {
+func (r *historyRecorder) healthSample(w HealthSample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.health = append(r.health, w)
 }
 
-func (r *recorder) gateReport(c GateReport) {
+func (r *historyRecorder) gateReport(c BlockedRunReport) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.gateReports = append(r.gateReports, c)
@@ -97,7 +97,7 @@ func (r *recorder) gateReport(c GateReport) {
 // timelineLines is how many lines a failure prints.
 const timelineLines = 400
 
-func (r *recorder) timeline() string {
+func (r *historyRecorder) timeline() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	lines := r.lines

@@ -10,7 +10,7 @@ import (
 
 // An AppliedEntry is a log entry with its results and events.
 type AppliedEntry struct {
-	Entry
+	CommittedEntry
 	Batch   *store.Batch
 	Elapsed int64 // the state's elapsed clock, ns
 	Results []store.Result
@@ -66,7 +66,7 @@ func Replay(h *History) (*Trace, error) {
 	return s, nil
 }
 
-func (s *Trace) apply(e *Entry) error {
+func (s *Trace) apply(e *CommittedEntry) error {
 	b, err := store.DecodeBatch(e.Data)
 	if err != nil {
 		return fmt.Errorf("sim: decode log entry %d: %w", e.Index, err)

@@ -54,9 +54,9 @@ const (
 )
 
 // plans returns the expected ticks of each schedule with a fixed trigger, by ID.
-func plans() map[string]TickPlan {
+func plans() map[string]ExpectedTicks {
 	const window = 100 * time.Millisecond
-	return map[string]TickPlan{
+	return map[string]ExpectedTicks{
 		"steady":   {Every: time.Second, Steady: true, Window: window},
 		"wall":     {Every: 2 * time.Second, Wall: true, Steady: true, Window: window},
 		"none":     {Every: 3 * time.Second, Wall: true, Steady: true, Window: window},
@@ -82,7 +82,7 @@ func acmeSettings(limit int) scheduler.Tenant {
 }
 
 // options returns the handlers, queues and schedules of a process.
-func (l *process) options() []scheduler.Option {
+func (l *nodeProcess) options() []scheduler.Option {
 	steady := func(n int) scheduler.Call {
 		return job.With(RunInput{Kind: Plain, N: n}, scheduler.InQueue(steadyQueue))
 	}

@@ -255,7 +255,7 @@ func (r *Report) checkCoverage(o Options) (b Violations) {
 type simulation struct {
 	o        Options
 	rng      *rand.Rand
-	rec      recorder
+	rec      historyRecorder
 	net      *Network
 	nodes    []*node
 	zombies  sync.WaitGroup // goroutines of starting and killed processes
@@ -281,9 +281,9 @@ type node struct {
 	clock       *Clock
 	log         logSink
 	starts      int
-	mu          sync.Mutex // guards live for other goroutines
-	live        *process   // nil while down
-	impairments int        // active faults that exclude it from the quorum
+	mu          sync.Mutex   // guards live for other goroutines
+	live        *nodeProcess // nil while down
+	impairments int          // active faults that exclude it from the quorum
 
 	rejoining bool // wiped and not yet a voter again
 	joins     bool // rejoins through ProcessConfig.Join

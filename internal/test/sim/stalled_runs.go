@@ -39,7 +39,7 @@ func (w *simulation) watchStalledRuns(ctx context.Context, stable time.Duration)
 
 // unblockedRuns returns the attempt counts of due runs with no closed gate. Given
 // an earlier result, it returns only the runs that are unchanged.
-func (l *process) unblockedRuns(ctx context.Context, of map[scheduler.RunID]int) map[scheduler.RunID]int {
+func (l *nodeProcess) unblockedRuns(ctx context.Context, of map[scheduler.RunID]int) map[scheduler.RunID]int {
 	free := make(map[scheduler.RunID]int)
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Ready}}) {
 		if err != nil {
@@ -48,7 +48,7 @@ func (l *process) unblockedRuns(ctx context.Context, of map[scheduler.RunID]int)
 		if had, named := of[r.ID]; of != nil && (!named || had != r.Attempt) {
 			continue
 		}
-		claim := GateReport{Run: store.RunID(r.ID), Index: l.sim.o.ClusterNode(l.s).Status().Applied, At: time.Now()}
+		claim := BlockedRunReport{Run: store.RunID(r.ID), Index: l.sim.o.ClusterNode(l.s).Status().Applied, At: time.Now()}
 		e, err := l.s.Explain(ctx, r.ID)
 		if err != nil || len(e.Gates) < 2 { // started, or blocked at the run level
 			continue

@@ -20,8 +20,8 @@ var (
 
 const signalName = "news"
 
-// A StepPlan describes one step of a generated workflow.
-type StepPlan struct {
+// A WorkflowStepSpec describes one step of a generated workflow.
+type WorkflowStepSpec struct {
 	Name     string
 	Needs    []int // indexes of earlier steps
 	From     bool  // takes its dependency's result as input
@@ -32,13 +32,13 @@ type StepPlan struct {
 
 // StepPlans derives a workflow's steps from w.N, so replays declare the same steps
 // and checkers need not trust the log.
-func (w RunInput) StepPlans() (all []StepPlan) {
+func (w RunInput) StepPlans() (all []WorkflowStepSpec) {
 	rng := rand.New(rand.NewPCG(uint64(w.N), 0x666c6f77))
-	kinds := []WorkKind{Plain, Plain, Plain, Slow, Slow, Flaky, Snooze, Checkpointed, IgnoresCancel, AlwaysFails}
+	kinds := []HandlerBehavior{Plain, Plain, Plain, Slow, Slow, Flaky, Snooze, Checkpointed, IgnoresCancel, AlwaysFails}
 	shape := rng.IntN(3)
 	n := 2 + rng.IntN(5)
 	for i := range n {
-		s := StepPlan{Name: fmt.Sprint("s", i), Optional: rng.IntN(6) == 0, Work: RunInput{Kind: kinds[rng.IntN(len(kinds))], N: i}}
+		s := WorkflowStepSpec{Name: fmt.Sprint("s", i), Optional: rng.IntN(6) == 0, Work: RunInput{Kind: kinds[rng.IntN(len(kinds))], N: i}}
 		s.Work.For = time.Duration(rng.Int64N(int64(time.Second)))
 		for need := range i {
 			chain, fan := need == i-1, need == 0 && i < n-1 || need > 0 && i == n-1
@@ -56,7 +56,7 @@ func (w RunInput) StepPlans() (all []StepPlan) {
 
 	for i := range n {
 		if rng.IntN(3) == 0 {
-			undo := StepPlan{Name: fmt.Sprint("undo ", i), Needs: []int{i}, When: store.StepUndo, Work: RunInput{Kind: Plain, N: i}}
+			undo := WorkflowStepSpec{Name: fmt.Sprint("undo ", i), Needs: []int{i}, When: store.StepUndo, Work: RunInput{Kind: Plain, N: i}}
 			if rng.IntN(4) == 0 { // unconditional
 				undo.Needs = nil
 			}
@@ -64,7 +64,7 @@ func (w RunInput) StepPlans() (all []StepPlan) {
 		}
 	}
 	if rng.IntN(2) == 0 {
-		tidy := StepPlan{Name: "tidy", When: store.StepFinally, Work: RunInput{Kind: Flaky}}
+		tidy := WorkflowStepSpec{Name: "tidy", When: store.StepFinally, Work: RunInput{Kind: Flaky}}
 		if rng.IntN(2) == 0 {
 			tidy.Needs = []int{rng.IntN(n)}
 		}
@@ -86,7 +86,7 @@ func (w RunInput) call(opts ...scheduler.RunOption) scheduler.Call {
 
 // declareSteps declares a workflow's steps and returns futures for all but Undo and
 // Finally steps.
-func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOutput], stages []StepPlan) {
+func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOutput], stages []WorkflowStepSpec) {
 	stages = w.StepPlans()
 	all := make([]scheduler.Future[RunOutput], len(stages))
 	for i, s := range stages {
@@ -126,7 +126,7 @@ func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOu
 }
 
 // graph is the handler of Graph workflows.
-func (l *process) graph(ctx context.Context, w RunInput) (last scheduler.Future[RunOutput], err error) {
+func (l *nodeProcess) graph(ctx context.Context, w RunInput) (last scheduler.Future[RunOutput], err error) {
 	err = l.attempt(ctx, func() error {
 		now, _ := declareSteps(ctx, w)
 		last = now[len(now)-1]
@@ -135,12 +135,12 @@ func (l *process) graph(ctx context.Context, w RunInput) (last scheduler.Future[
 	return last, err
 }
 
-func (l *process) relay(ctx context.Context, in RunOutput) (RunOutput, error) {
+func (l *nodeProcess) relay(ctx context.Context, in RunOutput) (RunOutput, error) {
 	return in, l.attempt(ctx, func() error { return nil })
 }
 
 // flow is the handler of Flow workflows. Half of them also wait for signals and sleep.
-func (l *process) flow(ctx context.Context, w RunInput) error {
+func (l *nodeProcess) flow(ctx context.Context, w RunInput) error {
 	now, stages := declareSteps(ctx, w)
 	if w.N%2 == 0 {
 		if _, err := scheduler.Step(ctx, "once", func(context.Context) (int, error) { return w.N, nil }); err != nil {
@@ -170,7 +170,7 @@ func (l *process) flow(ctx context.Context, w RunInput) error {
 }
 
 // workflowCall makes one random workflow call.
-func (c *client) workflowCall(ctx context.Context) {
+func (c *workloadClient) workflowCall(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	s := c.proc.s
@@ -180,22 +180,22 @@ func (c *client) workflowCall(ctx context.Context) {
 	case !known || k < 45:
 		c.startWorkflow(ctx)
 	case k < 60:
-		c.do(Call{Op: OpCancelFlow, Runs: stored(id)}, func() error { return s.Cancel(ctx, id) })
+		c.do(ClientCall{Op: OpCancelFlow, Runs: stored(id)}, func() error { return s.Cancel(ctx, id) })
 	case k < 70:
-		c.do(Call{Op: OpRetryFlow, Runs: stored(id)}, func() error { return s.RetryNow(ctx, id) })
+		c.do(ClientCall{Op: OpRetryFlow, Runs: stored(id)}, func() error { return s.RetryNow(ctx, id) })
 	case k < 80:
-		c.do(Call{Op: OpPauseRun, Runs: stored(id)}, func() error { return s.PauseRun(ctx, id) })
+		c.do(ClientCall{Op: OpPauseRun, Runs: stored(id)}, func() error { return s.PauseRun(ctx, id) })
 	case k < 88:
-		c.do(Call{Op: OpResumeRun, Runs: stored(id)}, func() error { return s.ResumeRun(ctx, id) })
+		c.do(ClientCall{Op: OpResumeRun, Runs: stored(id)}, func() error { return s.ResumeRun(ctx, id) })
 	default: // a burst, so that some are buffered
 		for range 1 + c.rng.IntN(4) {
 			c.n++
-			c.do(Call{Op: OpSignal, Runs: stored(id), N: c.n}, func() error { return testSignal.Send(ctx, s, id, c.n) })
+			c.do(ClientCall{Op: OpSignal, Runs: stored(id), N: c.n}, func() error { return testSignal.Send(ctx, s, id, c.n) })
 		}
 	}
 }
 
-func (c *client) startWorkflow(ctx context.Context) {
+func (c *workloadClient) startWorkflow(ctx context.Context) {
 	w := RunInput{Kind: c.kind(Flow, Graph), N: c.rng.IntN(1 << 20)}
 	id := c.newRunID()
 	opts := []scheduler.RunOption{scheduler.WithID(id)}
@@ -205,7 +205,7 @@ func (c *client) startWorkflow(ctx context.Context) {
 	if c.rng.IntN(8) == 0 {
 		opts = append(opts, scheduler.TotalTimeout(time.Duration(1+c.rng.IntN(5))*time.Second))
 	}
-	res := c.do(Call{Op: OpEnqueue, Runs: stored(id), Work: w}, func() error {
+	res := c.do(ClientCall{Op: OpEnqueue, Runs: stored(id), Work: w}, func() error {
 		_, err := c.proc.s.Enqueue(ctx, w.call(opts...))
 		return err
 	})

@@ -22,7 +22,7 @@ type skewedCluster struct {
 	net    *sim.Network
 	ids    []string
 	nodes  map[string]*scheduler.Scheduler
-	clocks map[string]*clock.Skewed
+	clocks map[string]*clock.SkewedClock
 }
 
 // startSkewedCluster starts nodes a, b and c. Their clocks start 30 seconds before
@@ -31,7 +31,7 @@ func startSkewedCluster(t *testing.T, opts ...scheduler.Option) *skewedCluster {
 	t.Helper()
 	c := &skewedCluster{
 		net: sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond}), ids: []string{"a", "b", "c"},
-		nodes: make(map[string]*scheduler.Scheduler), clocks: make(map[string]*clock.Skewed),
+		nodes: make(map[string]*scheduler.Scheduler), clocks: make(map[string]*clock.SkewedClock),
 	}
 	var peers []cluster.Peer
 	for _, id := range c.ids {
@@ -39,7 +39,7 @@ func startSkewedCluster(t *testing.T, opts ...scheduler.Option) *skewedCluster {
 	}
 	var all sync.WaitGroup
 	for i, id := range c.ids {
-		c.clocks[id] = clock.NewSkewed(clock.System, time.Hour-30*time.Second)
+		c.clocks[id] = clock.NewSkewedClock(clock.System, time.Hour-30*time.Second)
 		mount := sim.NewDisk(uint64(i), time.Millisecond, time.Millisecond).Mount()
 		own := append([]scheduler.Option{
 			apitest.WithClock(c.clocks[id]),

@@ -26,7 +26,7 @@ func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 		scheduler.WithNodeID(l.ID),
 		scheduler.WithLogger(l.Logger),
 		apitest.TinyRunCache,
-		apitest.Root.Override(bridge.Overrides{
+		apitest.Root.Override(bridge.TestOverrides{
 			Clock: l.Clock, OpenLog: l.OpenLog, Storage: func() (node.Storage, error) { return l.OpenStorage(), nil }, TrailingBytes: l.Trailing,
 		}),
 	}, l.Options...)
@@ -51,7 +51,7 @@ func simulate(t *testing.T, o sim.Options) sim.Report {
 		if err != nil {
 			return err
 		}
-		plan, err := backup.Dir(backups).Open(t.Context(), "", at)
+		plan, err := backup.DirSource(backups).Open(t.Context(), "", at)
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ import (
 // comments describe the correct behavior.
 
 // recordTicks registers an Echo handler that records each run's nominal time.
-func recordTicks(journal *apitest.LineRecorder, c *clock.Skewed) scheduler.Option {
+func recordTicks(journal *apitest.LineRecorder, c *clock.SkewedClock) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 		tick := scheduler.Current(ctx).ScheduledAt().UTC()
 		if c.Now().Before(tick) {
@@ -33,7 +33,7 @@ func recordTicks(journal *apitest.LineRecorder, c *clock.Skewed) scheduler.Optio
 }
 
 // advanceClock steps c forward to the given time, a few seconds apart.
-func advanceClock(c *clock.Skewed, to time.Time, step time.Duration) {
+func advanceClock(c *clock.SkewedClock, to time.Time, step time.Duration) {
 	for c.Now().Before(to) {
 		const between = 3 * time.Second
 		time.Sleep(between)
@@ -50,9 +50,9 @@ func TestFieldBug01_SpringForward(t *testing.T) {
 	}
 	from := time.Date(2024, 3, 9, 12, 0, 0, 0, zone)
 	to := from.Add(47 * time.Hour) // noon of the 11th, after a day of 23 hours
-	for name, pass := range map[string]func(c *clock.Skewed){
-		"second by second": func(c *clock.Skewed) { time.Sleep(to.Sub(c.Now())) },
-		"in jumps":         func(c *clock.Skewed) { advanceClock(c, to, 10*time.Minute) },
+	for name, pass := range map[string]func(c *clock.SkewedClock){
+		"second by second": func(c *clock.SkewedClock) { time.Sleep(to.Sub(c.Now())) },
+		"in jumps":         func(c *clock.SkewedClock) { advanceClock(c, to, 10*time.Minute) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
