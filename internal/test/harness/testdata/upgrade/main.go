@@ -161,6 +161,9 @@ func serve(cfg config, client scheduler.Client) {
 		if err == nil {
 			_, err = task(r.FormValue("task")).Enqueue(r.Context(), client, id.String(), scheduler.WithID(id))
 		}
+		if errors.Is(err, scheduler.ErrConflict) {
+			return nil, nil // a retry of a request whose response was lost
+		}
 		return nil, err
 	})
 	handle("/signal", func(r *http.Request) (any, error) {
