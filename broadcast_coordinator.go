@@ -14,8 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// maxReconnectWaits is how many times a broadcast waits a second for disconnected
-// workers to reconnect or be declared lost. After that, they get shards too.
+// maxReconnectWaits is how many one-second delays a broadcast allows for
+// disconnected workers to reconnect or be declared lost. After that, it includes
+// them anyway.
 const maxReconnectWaits = 30
 
 // withBroadcast wraps a task's handler so that the task's broadcasts execute
@@ -31,7 +32,6 @@ func withBroadcast(h worker.Handler) worker.Handler {
 	}
 }
 
-// A broadcastCoordinator holds the state of one attempt of a broadcast run.
 type broadcastCoordinator struct {
 	flow     *workflowAdapter
 	input    []byte
@@ -60,7 +60,8 @@ func coordinateBroadcast(ctx context.Context, input json.RawMessage) ([]ShardRes
 	return c.join(ctx, shards)
 }
 
-// selectWorkers sets c.workers and c.sessions.
+// selectWorkers chooses the workers that get a shard, and records the choice as a
+// step so that replays use the same ones.
 func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 	targets, err := c.flow.log.BroadcastTargets(ctx)
 	if err != nil {
@@ -84,8 +85,8 @@ func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 	return err
 }
 
-// runShards returns the final records of the shards, by index. It suspends the
-// attempt until then, which frees the resources that the local shard may need.
+// runShards starts one shard per worker and returns their finished runs, by index.
+// The attempt is suspended meanwhile, since this worker's shard may need its resources.
 func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.Run, err error) {
 	labels := runspec.ReplaceLabel(c.flow.attempt.Run().Spec.Labels, runspec.BroadcastLabel)
 	ids := make([]store.RunID, len(c.workers))
@@ -116,9 +117,9 @@ func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.R
 	return c.flow.SuspendUntilFinished(ctx, ids)
 }
 
-// declareShard declares a step with the run's input and options, and the given
-// label requirements. It bypasses [declareStep], which would treat futures in the
-// input as dependencies although they belong to another workflow.
+// declareShard declares one shard as a step with the broadcast's input and options,
+// restricted to workers with the given labels. It bypasses [declareStep], which
+// would mistake futures in the input, which belong to another workflow, for dependencies.
 func (c *broadcastCoordinator) declareShard(ctx context.Context, name string, index int, labels []store.Pair) (store.RunID, error) {
 	run := c.flow.attempt.Run()
 	set := &runSettings{spec: *run.Spec.Copy(), meta: []store.Pair{{Key: shardMetaKey, Value: fmt.Sprintf("%d/%d", index, len(c.workers))}}}

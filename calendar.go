@@ -33,7 +33,7 @@ func (c Calendar) MarshalJSON() ([]byte, error) {
 	return reconcile.MarshalExclusions(c.withSources())
 }
 
-// withSources returns the exclusions, including the text of their iCalendar files.
+// withSources returns c's excluded periods with their original iCalendar text attached.
 func (c Calendar) withSources() []store.Exclusion {
 	return reconcile.AttachICSSources(c.except, c.icsFiles)
 }

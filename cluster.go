@@ -28,7 +28,6 @@ func WithCluster(c cluster.Config) Option {
 	})
 }
 
-// checkCluster validates the cluster configuration against the other options.
 func (c *schedulerConfig) checkCluster() {
 	if c.Cluster == nil {
 		return

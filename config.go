@@ -47,7 +47,6 @@ type schedulerConfig struct {
 	router Router
 }
 
-// Defaults for [New].
 const (
 	defaultMaxPayload   = 256 << 10
 	defaultDrainTimeout = 5 * time.Second
@@ -177,7 +176,6 @@ func workerOf(opts []Option) (node.Config, error) {
 	return c.nodeConfig(nil), errors.Join(errs...)
 }
 
-// clone returns a copy to which further options can be applied.
 func (c *schedulerConfig) clone() *schedulerConfig {
 	d := *c
 	d.Handlers, d.bases, d.decodes = maps.Clone(c.Handlers), maps.Clone(c.bases), maps.Clone(c.decodes)

@@ -97,8 +97,8 @@ type LogKind = func(dir string) (cluster.LogStore, error)
 // Deprecated: Omit [WithLog].
 var LogSegments = cluster.LogSegments
 
-// isDefaultLog reports whether open is LogSegments, which unlike other logs may
-// be selected without a data directory.
+// isDefaultLog reports whether open is LogSegments, the only log store that may be
+// selected without a data directory.
 func isDefaultLog(open LogKind) bool {
 	return reflect.ValueOf(open).Pointer() == reflect.ValueOf(LogSegments).Pointer()
 }

@@ -87,7 +87,8 @@ func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueRes
 	return results, nil
 }
 
-// submit commits calls. runs holds their IDs, and is nil if they certainly had no effect.
+// submit enqueues calls in one log entry and returns the runs with their IDs. After
+// an error, runs is nil unless the entry may have been committed.
 func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates bool) (runs []store.NewRun, res store.Result, err error) {
 	if err := s.checkAndSync(ctx); err != nil {
 		return nil, res, opError(err, "enqueue")
@@ -128,15 +129,15 @@ func inheritTenant(ctx context.Context, calls []Call) []Call {
 	return calls
 }
 
-// newEnqueue validates calls and builds their command. Calls with equal options
-// share a spec. own indicates that a handler is calling its own scheduler, where
-// the current run's ID is already taken.
+// newEnqueue validates calls and builds their enqueue command, which stores equal
+// options only once. Set own if a handler is calling its own scheduler: a call that
+// reuses the ID of the handler's run is then rejected.
 func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error) {
 	calls = inheritTenant(ctx, calls)
 	caller := worker.Current(ctx)
 	e := &store.Enqueue{Runs: make([]store.NewRun, len(calls))}
 	var last *runSettings
-	var spec uint32 // of last
+	var spec uint32 // index of last's spec
 	index := make(map[string]uint32)
 	for i := range calls {
 		if err := calls[i].check(maxPayload); err != nil {

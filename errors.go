@@ -256,7 +256,6 @@ func shortenRunErrors(err error) error {
 	return rewordedError{err, text}
 }
 
-// A rewordedError replaces the message of the error it wraps.
 type rewordedError struct {
 	error
 	text string

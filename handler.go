@@ -109,7 +109,6 @@ func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(c
 	return out, err
 }
 
-// inputDecodeError describes a mismatch between an input and the task's input type.
 func inputDecodeError[In any](err error) error {
 	in := reflect.TypeFor[In]()
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
@@ -137,7 +136,6 @@ func (l *unknownFieldWarner) shouldCheck() bool {
 	return !l.warned.Load() && (n <= all || n%all == 0)
 }
 
-// Log attribute keys.
 const (
 	keyFields = "fields"
 	keyType   = "type"

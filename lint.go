@@ -158,9 +158,9 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Pl
 	return p, started, err
 }
 
-// with returns the schedule declarations for a dry run of the given options. The
-// scheduler's own declarations are included only before Start; afterward they are
-// stored. Overriding one file or source includes all the others, since they form one set.
+// with returns the schedule declarations for a dry run of the options in declared.
+// Before Start, it adds c's own declarations, which are not stored yet. If declared
+// has a schedule file or source, it adds c's other ones, since they are applied together.
 func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil

@@ -10,7 +10,7 @@ import (
 
 // An Option configures a [Scheduler].
 type Option interface {
-	applyScheduler(any) // takes a *config; see [components] for why it is untyped
+	applyScheduler(any) // takes a *schedulerConfig; see [schedulerComponents] for why it is untyped
 }
 
 type optionFunc func(*schedulerConfig)

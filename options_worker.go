@@ -27,8 +27,8 @@ func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) er
 	return WithHandler(task, func(ctx context.Context, in In) (None, error) { return None{}, f(ctx, in) })
 }
 
-// handlerOption returns an option that registers a handler. It keeps *config out of
-// generic functions, which are compiled in the caller's package; see [components].
+// handlerOption returns an option that registers a handler. It keeps *schedulerConfig out of
+// generic functions, which would slow importers' builds; see [schedulerComponents].
 func handlerOption(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) Option {
 	return optionFunc(func(c *schedulerConfig) { c.addHandler(name, base, h, decodes) })
 }

@@ -316,7 +316,6 @@ func WithQueue(name string, q Queue) Option {
 	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Queues, "queue", name, rec, err) })
 }
 
-// addQueue records a queue or tenant declaration, or its validation error.
 func (c *schedulerConfig) addQueue(all map[string]store.Queue, what, name string, rec store.Queue, err error) {
 	if _, twice := all[name]; twice {
 		err = cmp.Or(err, ErrDuplicate)
@@ -347,7 +346,7 @@ type Tenant struct {
 	// Retries and steps of started workflows are exempt.
 	MaxWaiting   int  // pending runs across all queues; further ticks are [TickBlocked]
 	MaxSchedules int  // schedules; a canary version is checked when it starts
-	Calls        Rate // runs enqueued and schedules set; a large batch delays the next call
+	Calls        Rate // rate limit on enqueued runs and schedule changes; a large batch delays the next call
 }
 
 func (t Tenant) record(name string) (store.Queue, error) {

@@ -36,7 +36,6 @@ func (s *Scheduler) Reschedule(ctx context.Context, id RunID, opts ...RunOption)
 	return componentsOf(s).node.Runs.Reschedule(ctx, c)
 }
 
-// newReschedule validates opts and builds their command.
 func newReschedule(id RunID, opts []RunOption) (*store.Reschedule, error) {
 	unset := runSettings{delay: -1, spec: store.Spec{Priority: math.MaxUint8}} // no valid option sets these
 	set := unset

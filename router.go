@@ -17,8 +17,8 @@ type Router func(ctx context.Context, task string, candidates []RouteCandidate) 
 type RouteCandidate struct {
 	Worker Worker // its maps and slices are read-only
 
-	// The task's attempts that the worker has reported since the previous round of
-	// calls to the [Router].
+	// The remaining fields cover the task's attempts that the worker has reported
+	// since the [Router] was last called.
 	Succeeded, Failed int
 	MeanDuration      time.Duration // of the successful attempts; 0 if there are none
 }
@@ -49,8 +49,8 @@ func WithRouter(r Router) Option {
 	})
 }
 
-// forNode adapts r to the node's types. Call it once per round: the result caches
-// its conversions, since many tasks share the same workers.
+// forNode converts r to a [node.WorkerScoreFunc]. The result caches worker details across
+// tasks, so create a new one each time the leader rescores the workers.
 func (r Router) forNode(s *Scheduler) node.WorkerScoreFunc {
 	views := make(map[*node.WorkerInfo]Worker)
 	return func(ctx context.Context, task string, workers []node.CandidateWorker) ([]float64, error) {

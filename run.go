@@ -347,8 +347,8 @@ func metaOf(pairs []store.Pair) map[string]string {
 	return meta
 }
 
-// instantOn converts a reading of either clock to a time.Time. Elapsed-clock
-// readings are shifted by the current offset between the clocks.
+// instantOn converts at, a reading in ns of the wall or monotonic clock c, to a
+// time.Time. wall and elapsed are the current readings of the two clocks.
 func instantOn(c store.Clock, at, wall, elapsed int64) time.Time {
 	if c == store.Elapsed {
 		at += min(wall-elapsed, math.MaxInt64-at) // saturate for unbounded delays
@@ -401,7 +401,6 @@ func WithCodec(c Codec) Option {
 	})
 }
 
-// codecAdapter adapts a Codec to stored run records.
 type codecAdapter struct{ Codec }
 
 func (c codecAdapter) Encode(ctx context.Context, r *store.Run, plain []byte) ([]byte, error) {

@@ -71,7 +71,7 @@ func (s *runSettings) apply(opts []RunOption) {
 	s.check(runspec.ResolveAtMostOnce(&s.spec, s.attempts))
 }
 
-// due returns the due time in the form of [store.NewRun].
+// due returns when the run is due, in ns: a wall-clock time, or else a delay.
 func (s *runSettings) due() (store.Clock, int64) {
 	if s.at.IsZero() {
 		return store.Elapsed, int64(s.delay)
@@ -112,8 +112,9 @@ func (name tenantOption) applyRun(s *runSettings) {
 func (name tenantOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, name) }
 func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.run, name) }
 
-// withShared applies opts without copying the settings. It returns false unless they
-// are valid and set only a concurrency key, tenant or debounce key.
+// withShared is a fast path that applies opts without copying c's settings. It
+// returns false unless opts are valid and set only a concurrency key, tenant or
+// debounce key.
 func (c Call) withShared(opts []RunOption) (Call, bool) {
 	for _, o := range opts {
 		switch o := o.(type) {

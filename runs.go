@@ -53,12 +53,12 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // waiting for their next attempt.
 //
 // A failed, canceled or expired run resumes from its last checkpoint with a new
-// retry budget. A workflow repeats the failures that its handler's error wraps,
-// those that it never observed, and steps that were interrupted. If the error wraps
-// none, it repeats those observed since the handler last declared a step. Other
-// failures and all results stand, except for [Finally] steps and what they cleaned
-// up. A failed child workflow resumes in the same way. A run whose steps were
-// undone cannot resume: use [Scheduler.RunAgain].
+// retry budget. A workflow repeats its interrupted steps, the failed steps that its
+// handler never observed, and those whose errors the handler's error wraps. If that
+// error wraps none, it repeats the failed steps observed since the handler last
+// declared a step. All other steps keep their outcomes, except [Finally] steps and
+// the steps they cleaned up. A failed child workflow resumes in the same way. A run
+// whose steps were undone cannot resume: use [Scheduler.RunAgain].
 //
 // A failed [Undo] or [Finally] step can be retried by its own ID, and keeps its
 // idempotency key. For a run with [Run].FailedCleanup, RetryNow retries those steps
@@ -154,8 +154,8 @@ func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 	})
 }
 
-// changeMany applies change to matching runs. Skipped runs do not count toward the
-// limit, since otherwise they could use all of it.
+// changeMany calls change for the runs that match f, except those for which skip
+// returns true. Skipped runs do not count toward f.Limit, or they could use it up.
 func changeMany(
 	ctx context.Context, s *Scheduler, f RunFilter, verb string, change func(context.Context, RunID) error, skip func(*Run) bool,
 ) (int, error) {
@@ -250,7 +250,6 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 	return run, nil
 }
 
-// view converts a stored run to a Run using the current clocks.
 func (s *Scheduler) view(r *store.Run) Run {
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	run := view(r, wall, elapsed)
@@ -259,8 +258,8 @@ func (s *Scheduler) view(r *store.Run) Run {
 	return run
 }
 
-// workers returns a memoized lookup of a run's worker name. Runs leased before
-// format level 2 store only the session ID.
+// workers returns a function that finds the name of a run's worker. Runs leased
+// before format level 2 store only a session ID, which it resolves and caches.
 func (s *Scheduler) workers() func(*store.Run) string {
 	names := make(map[uint64]string)
 	return func(r *store.Run) string {

@@ -30,7 +30,6 @@ type scheduleOption func(*scheduleBuilder)
 
 func (f scheduleOption) applySchedule(d *scheduleBuilder) { f(d) }
 
-// scheduleBuilder accumulates schedule options.
 type scheduleBuilder struct {
 	def  reconcile.ScheduleDefinition
 	when []TriggerOption // override the trigger's options
@@ -91,7 +90,7 @@ type CatchUpPolicy uint8
 // The catch-up policies.
 const (
 	CatchUpLatest CatchUpPolicy = iota // default: run the latest tick and merge the others into it
-	CatchUpNone                        // run none, except a latest tick at most 10 s late and not due to a pause
+	CatchUpNone                        // run none, except the latest if it is at most 10 s late and was not paused
 	CatchUpAll                         // run all sequentially, oldest first
 )
 
@@ -184,7 +183,6 @@ func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)
 	})
 }
 
-// newDefinition builds and validates a schedule definition.
 func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*reconcile.ScheduleDefinition, error) {
 	d := &scheduleBuilder{}
 	d.def.Schedule.ID = id
@@ -218,7 +216,6 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 	return &d.def, d.def.Check()
 }
 
-// declarations returns the declarations for the schedule reconciler.
 func (c *schedulerConfig) declarations() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
@@ -235,7 +232,6 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 	}
 }
 
-// addSchedule records a declared schedule and its validation error, if any.
 func (c *schedulerConfig) addSchedule(d *reconcile.ScheduleDefinition, err error) {
 	id := d.Schedule.ID
 	if slices.ContainsFunc(c.schedules, func(other *reconcile.ScheduleDefinition) bool { return other.Schedule.ID == id }) {
@@ -465,8 +461,9 @@ func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	return stopTicks(ctx, s, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}})
 }
 
-// stopTicks proposes a command that stops a schedule, then waits until any tick
-// released ahead of time is due.
+// stopTicks commits a command that pauses or deletes a schedule. Ticks are
+// dispatched slightly early, so it then waits until any such tick is due, and none
+// fires later.
 func stopTicks(ctx context.Context, s *Scheduler, c store.Command) error {
 	res, err := componentsOf(s).node.Replica.Propose(ctx, c)
 	if err != nil {

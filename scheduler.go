@@ -21,7 +21,7 @@ import (
 // Create one with [New] and start it with [Scheduler.Run] or [Scheduler.Start]. It
 // is safe for concurrent use.
 type Scheduler struct {
-	components any // *components
+	components any // *schedulerComponents
 }
 
 // schedulerComponents holds a Scheduler's components. It is stored as an any because otherwise
@@ -33,7 +33,8 @@ type schedulerComponents struct {
 	reconciler *reconcile.Reconciler
 }
 
-// componentsOf returns s's components. A method would expose their types to importers.
+// componentsOf returns s's components. It is a function because a method would make
+// importers compile their types; see [schedulerComponents].
 func componentsOf(s *Scheduler) *schedulerComponents { return s.components.(*schedulerComponents) }
 
 // New creates a scheduler without starting it. It reports all invalid options in one error.
@@ -306,8 +307,8 @@ func (s *Scheduler) check() error {
 	return componentsOf(s).node.Check()
 }
 
-// checkReadable is like check, but also succeeds while Start waits for a leader.
-// A write then fails when it is proposed.
+// checkReadable returns an error if the scheduler is nil or cannot serve queries.
+// Unlike check, it succeeds while Start waits for a leader; writes then fail later.
 func (s *Scheduler) checkReadable() error {
 	if s == nil {
 		return errNoClient

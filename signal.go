@@ -20,12 +20,14 @@ import (
 
 // A Signal is a type of message sent to a run from outside, such as an approval.
 //
-// Each signal reaches exactly one wait. Until then it is buffered and listed in
-// [Run].UnreadSignals. A value that does not decode as T is rejected with
-// [ErrInvalid] or set aside in that list, and the wait continues. It starts no step
-// that depends on the wait: if only the handler can decode a value, it is replayed
-// to do so. Only the JSON structure is checked if the wait was declared inside an
-// inline [Step], or if the handler has returned; see [ValidateAfterReturn].
+// Each signal is delivered to exactly one wait (a call of [Signal.Receive]). Until
+// then it is buffered and listed in [Run].UnreadSignals.
+//
+// A value that does not decode as T is rejected with [ErrInvalid] or listed there
+// as undecodable. The wait continues, and steps that depend on it do not start. If
+// only the handler can decode a value, the handler is replayed to check it. Only
+// the JSON structure is checked if the wait was declared inside an inline [Step],
+// or if the handler has returned; see [ValidateAfterReturn].
 type Signal[T any] struct {
 	name  string
 	shape string
@@ -46,7 +48,7 @@ type Approval struct {
 	Note     string `json:"note,omitempty"`
 }
 
-// Name returns the signal's name, which is also the task of its waits.
+// Name returns the signal's name. Steps that wait for it use it as their task name.
 func (g Signal[T]) Name() string { return g.name }
 
 // Receive declares a step of the given name that waits for the oldest unread
@@ -87,7 +89,7 @@ func ValidateAfterReturn() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.validateAfterReturn = true })
 }
 
-// decoder returns the validation for a wait whose handler uses the given codec.
+// decoder returns a validator that checks whether a signal's value decodes as T.
 func (g Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
 	d := workflow.SignalDecoder{Guard: store.GuardShape, Decode: func(value []byte) error {
 		_, err := decodeResult[T](value)
@@ -101,10 +103,10 @@ func (g Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
 	return d
 }
 
-// Next is [Signal.Receive] with a name derived from the call's position: the
-// signal's name, then "name 2", "name 3" and so on. Prefer Receive unless the
-// calls form a simple loop: adding, removing or reordering them, also by taking
-// another branch after a retry, shifts the recorded signals to other waits.
+// Next is like [Signal.Receive], but names the steps in call order: the signal's
+// name, then "name 2", "name 3" and so on. Prefer Receive unless the calls form a
+// simple loop. If calls are added, removed or reordered, or a retry takes another
+// branch, signals already received are replayed to the wrong calls.
 func (g Signal[T]) Next(ctx context.Context, opts ...StepOption) Future[T] {
 	f, err := flowOf(ctx)
 	if err != nil {

@@ -118,7 +118,7 @@ func (t Task[In, Out]) Future(c Client, id RunID) Future[Out] {
 type Call struct {
 	settings *runSettings
 	key      string          // overrides the key in settings if not empty
-	debounce *store.Debounce // likewise, if not nil
+	debounce *store.Debounce // overrides the debounce settings if not nil
 	input    []byte
 	err      error
 }
@@ -188,7 +188,6 @@ func checkJSON(what string, t reflect.Type) error {
 	return fmt.Errorf("%s of type %v has no exported fields to encode as JSON: %w", what, t, ErrInvalid)
 }
 
-// hasMarshaler reports whether t or *t has a custom JSON or text marshaler.
 func hasMarshaler(t reflect.Type) bool {
 	p := reflect.PointerTo(t)
 	return p.Implements(reflect.TypeFor[json.Marshaler]()) || p.Implements(reflect.TypeFor[encoding.TextMarshaler]())
@@ -221,10 +220,12 @@ type Future[Out any] struct {
 // ID returns the run's ID.
 func (f Future[Out]) ID() RunID { return f.id }
 
-// resolved reports whether f came from [Value], and any error from creating its run.
+// resolved reports whether f was created by [Value] and so needs no run. The error
+// is the one from creating f's run, if that failed.
 func (f Future[Out]) resolved() (bool, error) { return f.given != nil, f.err }
 
-// awaitKnown waits for a run that is known to exist, even if this node lags.
+// awaitKnown waits for a run that is known to exist. If this node has not
+// replicated the run yet, it retries with a linearizable read.
 func awaitKnown(ctx context.Context, client Client, id RunID) (Run, error) {
 	run, err := client.Await(ctx, id)
 	if errors.Is(err, ErrNotFound) {
@@ -255,7 +256,6 @@ func (f Future[Out]) Cancel(ctx context.Context) error {
 	return f.client.Cancel(ctx, f.id)
 }
 
-// futureJSON is the JSON encoding of a Future.
 type futureJSON struct {
 	Run   *RunID          `json:"$run,omitempty"`
 	Value json.RawMessage `json:"$value,omitempty"`

@@ -23,7 +23,7 @@ type TickOutcome uint8
 const (
 	TickRan     TickOutcome = iota + 1 // created the run Tick.Run
 	TickSkipped                        // an earlier run, Tick.Run, was unfinished
-	TickMerged                         // covered by a later tick's run or, if set, by the earlier Tick.Run
+	TickMerged                         // merged into a later tick's run, or into the earlier run Tick.Run if that is set
 	TickMissed                         // too late to run; see Tick.Reason
 	TickPaused                         // fell in a pause and was not caught up
 	TickBlocked                        // could not be processed; see Tick.Reason
@@ -58,7 +58,6 @@ type Tick struct {
 	Backfilled bool `json:"backfilled,omitzero"`
 }
 
-// tickJSON encodes a Tick with Late as a duration string.
 type tickJSON struct {
 	*tickWithoutMarshaler
 	Late string `json:"late,omitempty"`
@@ -82,7 +81,6 @@ func (t *Tick) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// viewTick converts a ledger row to a Tick in the given zone.
 func viewTick(row *store.Tick, zone *time.Location) Tick {
 	t := Tick{
 		Nominal: instant(row.From).In(zone), Outcome: TickOutcome(row.Outcome), Reason: row.Reason, Run: RunID(row.Run), Version: int(row.Version),
@@ -232,7 +230,6 @@ type Count struct {
 	EverFailed     int `json:"ever_failed,omitzero"`
 }
 
-// maxForecast bounds the window of a forecast.
 const maxForecast = 35 * 24 * time.Hour
 
 // Forecast counts the ticks of unpaused schedules per minute in [from, to), a

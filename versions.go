@@ -116,7 +116,6 @@ func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[S
 	}
 }
 
-// changes lists the fields that differ between two schedule definitions.
 func changes(a, b *store.Schedule) (list []Change) {
 	from, to := fields(a), fields(b)
 	for _, name := range slices.Sorted(maps.Keys(to)) {

@@ -27,11 +27,10 @@ func (f stepOptionFunc) applyStep(s *stepSettings) { f(s) }
 
 func (f runOption) applyStep(s *stepSettings) { s.run = append(s.run, f) }
 
-// stepSettings collects the options of a step.
 type stepSettings struct {
 	run  []RunOption
 	step store.Step
-	err  error // first invalid option or need
+	err  error // first invalid option or dependency
 
 	repeat              workflow.StepRerunPolicy
 	validateAfterReturn bool
@@ -68,42 +67,42 @@ func Needs(steps ...interface{ ID() RunID }) StepOption {
 // Optional lets a [WithWorkflow] run succeed even if this step does not.
 func Optional() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Optional = true }) }
 
-// Undo makes a step a compensation. It runs only after its run has failed or
-// was canceled, and only if all its needs have succeeded. Compensations run one
-// at a time, in reverse order of declaration.
+// Undo makes a step a compensation. It runs only if its workflow fails or is
+// canceled, and only if all its dependencies ([Needs]) have succeeded.
+// Compensations run one at a time, in reverse order of declaration.
 //
-// They start once the handlers of the run and of its steps have returned or
-// lost their worker, or ten minutes after a handler was told to stop. A step
-// that has started and that a compensation needs is not canceled with its run:
-// it finishes its attempt, so that the outcome is known. A compensation without
-// needs gives all executing steps ten minutes to finish before they are canceled.
+// They start once the handlers of the workflow and of its steps have returned or
+// lost their worker, or ten minutes after a handler was canceled. A dependency that
+// has started is not canceled with the workflow: it finishes its attempt, so that
+// the outcome is known. If a compensation has no dependencies, all executing steps
+// get ten minutes to finish before they are canceled.
 //
 // If a compensation fails, the others still run. See [FailedCleanup].
 func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepUndo }) }
 
-// Finally makes a step run at the end of its run, whatever the outcome, in
-// sequence with the [Undo] steps. The steps that it needs count as cleaned up
-// afterward, so [Scheduler.RetryNow] repeats them. It also repeats their
-// dependents, with the original idempotency keys, and logs a warning for those that
-// had succeeded. [KeepDependents] and [RepeatWithNeeds] change that.
+// Finally makes a step run at the end of its workflow, whatever the outcome, in
+// sequence with the [Undo] steps. It is assumed to clean up after its dependencies
+// ([Needs]), so [Scheduler.RetryNow] repeats those. RetryNow also repeats the steps
+// that depend on them, with the original idempotency keys, and logs a warning for
+// any that had succeeded. [KeepDependents] and [RepeatWithNeeds] change that.
 //
-// It waits for handlers to stop as Undo does, and is skipped if a need has not
-// succeeded. When the run fails or is canceled, a need that has started gets ten
-// minutes to finish before it is canceled too.
+// The step waits for handlers to stop as with Undo, and is skipped if a dependency
+// has not succeeded. When the workflow fails or is canceled, a dependency that has
+// started gets ten minutes to finish before it is canceled too.
 func Finally() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepFinally })
 }
 
 // Step declares a run of the task as a step of the calling handler's run, and
-// returns immediately. Futures within the input are the step's needs: it starts
-// once all have succeeded, and reads their results with Wait.
+// returns immediately. Futures within the input are the step's dependencies: it
+// starts once all have succeeded, and reads their results with Wait.
 //
 // The step is created before the handler's next scheduler call that blocks or
 // refers to it, or when the handler returns successfully.
 //
-// The name identifies the step within its run. A replayed handler gets the
-// existing step, which does not run twice. The scheduler records some outcomes
-// in steps of its own, whose names start with "$".
+// The name identifies the step within its run. A replayed handler gets the existing
+// step, which does not run twice. The scheduler records some outcomes in steps of
+// its own, whose names start with "$".
 func (t Task[In, Out]) Step(ctx context.Context, name string, in In, opts ...StepOption) Future[Out] {
 	o := newStepSettings(opts)
 	return declareStep[Out](ctx, "step", name, t.With(in, o.run...), o)
@@ -192,10 +191,10 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 // functions that take futures.
 func Value[T any](v T) Future[T] { return Future[T]{given: &v} }
 
-// WithWorkflow registers a handler that only declares steps, and returns the one
-// whose result becomes the run's. The scheduler then starts each step when its
-// needs have succeeded, without calling the handler again. The run succeeds if
-// all steps do, except for [Optional] ones.
+// WithWorkflow registers a handler that only declares steps. f returns the step
+// that provides the run's result. The scheduler then starts each step when its
+// dependencies have succeeded, without calling f again. The run succeeds if all
+// steps do, except for [Optional] ones.
 func WithWorkflow[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Future[Out], error)) Option {
 	if f == nil {
 		return errorOption(fmt.Errorf("workflow of task %q is nil: %w", task.name, ErrInvalid))
@@ -260,15 +259,15 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 	return declared[steps.Result], nil
 }
 
-// Version lets a handler change its code while runs are in flight. The first
-// time a run reaches the call, it records and returns latest, or 0 if it had
-// already declared steps beyond this point before the call was added. Replays
-// and retries return the recorded version. Steps that the handler no longer
-// reaches, such as an error branch before a retry, may count as beyond this point.
+// Version lets a workflow's code change while runs are in flight: the handler
+// branches on the result. It is latest for a run that reaches this point for the
+// first time, and 0 for one that got past it before the call was added. The result
+// is recorded for replays and retries. A run may count as past this point if it has
+// steps that the handler no longer reaches, such as an error branch before a retry.
 //
-// Start with latest = 1 and increment it with each change at the same place.
-// Call Version on the handler's own goroutine. A run that recorded a version
-// above latest, as after a rollback, waits for a release that supports it.
+// Start with latest = 1 and increment it with each change at the same place. Call
+// Version on the handler's own goroutine. A run that recorded a version above
+// latest, as after a rollback, waits for a release that supports it.
 //
 // Errors: [ErrInvalid].
 func Version(ctx context.Context, change string, latest int) (version int, err error) {

@@ -21,9 +21,9 @@ func UndoWithParent() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.UndoWithParent = true })
 }
 
-// KeepDependents marks a step, such as acquiring a lock, whose cleanup by a
-// [Finally] step leaves the work of its dependents intact. [Scheduler.RetryNow] then
-// repeats the step itself, but keeps the results of its direct and indirect
+// KeepDependents marks a step, such as acquiring a lock, that a [Finally] step can
+// clean up without invalidating the steps that depend on it. [Scheduler.RetryNow]
+// then repeats the marked step, but keeps the results of its direct and indirect
 // dependents. The remaining work waits until the step has succeeded again.
 //
 // Unlike most options, it also applies to steps that already exist.
@@ -31,11 +31,12 @@ func KeepDependents() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.repeat.KeepDependents = true })
 }
 
-// RepeatWithNeeds marks a step whose effect is lost when a [Finally] step cleans
-// up one of its direct or indirect needs, such as an installation on a temporary
-// machine. [Scheduler.RetryNow] then starts it over with a new idempotency key,
-// even if it had succeeded or the need has [KeepDependents]. Never use it for a step
-// such as a payment. In a child workflow that starts over, it gives the step a new key.
+// RepeatWithNeeds marks a step whose effect is lost when a [Finally] step cleans up
+// one of its direct or indirect dependencies, such as installing software on a
+// temporary machine. [Scheduler.RetryNow] then repeats it with a new idempotency
+// key, even if it had succeeded or the dependency has [KeepDependents]. The step
+// also gets a new key in a child workflow that starts over. Never use it for a step
+// such as a payment.
 //
 // Unlike most options, it also applies to steps that already exist.
 func RepeatWithNeeds() StepOption {
@@ -60,8 +61,8 @@ func failedCleanupOf(steps *store.Steps) (failed []FailedCleanup) {
 	return failed
 }
 
-// unresolved returns the recorded cleanup failures that have not succeeded since.
-// It reads each step, because a retry does not update the finished parent.
+// unresolved returns a run's failed cleanup steps that have not succeeded since. It
+// reads each step, because retrying one does not update its finished parent.
 func (s *Scheduler) unresolved(steps *store.Steps) (failed []FailedCleanup) {
 	if steps == nil {
 		return nil
@@ -75,8 +76,8 @@ func (s *Scheduler) unresolved(steps *store.Steps) (failed []FailedCleanup) {
 	return failed
 }
 
-// retriedAlone reports whether [Scheduler.RetryMany] must retry a step directly: it
-// is a failed cleanup step that no ancestor matching f would retry.
+// retriedAlone reports whether [Scheduler.RetryMany] must retry step directly: it
+// is a failed cleanup step, and its top-level workflow is not being retried under f.
 func (s *Scheduler) retriedAlone(step *Run, f *RunFilter) bool {
 	if !step.Undo && !step.Finally || !slices.Contains([]RunState{Failed, Expired}, step.State) {
 		return false

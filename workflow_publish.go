@@ -8,14 +8,14 @@ import (
 	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
-// Publish stores v, as JSON, as the state of the calling handler's run. It
-// replaces the previous value and appears in [Run].Published, the HTTP API and
-// the console. Unlike [Execution.Progress], it stays visible while the handler
-// is suspended, and after the run has finished or is retried.
+// Publish stores v, as JSON, as the state of the calling handler's run. It replaces
+// the previous value and appears in [Run].Published, the HTTP API and the console.
+// Unlike [Execution.Progress], it stays visible while the handler is suspended, and
+// after the run has finished or is retried.
 //
-// A new value costs one log entry and is durable when Publish returns. A replay
-// does not turn the state back to the values that it publishes on the way. The
-// value is encoded by [WithCodec] and limited by [WithMaxPayload].
+// A new value costs one log entry and is durable when Publish returns. When a
+// handler is replayed, its earlier calls do not overwrite a newer value. The value
+// is encoded by [WithCodec] and limited by [WithMaxPayload].
 //
 // Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
 // [ErrPayloadTooLarge], [ErrFormatLevel].

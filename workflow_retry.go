@@ -7,19 +7,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// RetrySteps is [Scheduler.RetryNow] for a finished workflow, but also repeats
-// the given unsuccessful steps although the handler has acted on their failures.
-// They may belong to child workflows. Include any steps that were skipped
+// RetrySteps retries a finished workflow like [Scheduler.RetryNow], and also
+// repeats the given unsuccessful steps even if the handler has handled their
+// failures. They may belong to child workflows. Include any steps that were skipped
 // because of them.
 //
-// Use it when a handler reported a failure in another step and then returned an
-// error that does not wrap it. The scheduler cannot tell that from a fallback,
-// so the caller must: repeating a declined card payment after the wallet has
-// paid charges twice.
+// Use it when a handler reacted to a failure with another step, such as an alert,
+// and then returned an unrelated error. Make sure that step was not a fallback:
+// repeating a declined card payment after another method has paid charges twice.
 //
-// Errors: [ErrInvalid] without steps, with more than 10,000, or for one that is
-// a cleanup step or belongs to another run; [ErrConflict] if a step or its parent
-// has succeeded, or the run is unfinished or has a failed compensation;
+// Errors: [ErrInvalid] without steps, with more than 10,000, or for one that is a
+// cleanup step or belongs to another run; [ErrConflict] if a step or its parent has
+// succeeded, or the run is unfinished or has a failed compensation;
 // [ErrFormatLevel]; those of RetryNow.
 func (s *Scheduler) RetrySteps(ctx context.Context, run RunID, steps ...RunID) (err error) {
 	defer annotate(&err, "retry steps of run %v", run)

@@ -55,7 +55,6 @@ func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 	return decodeRunResult[Out](ctx, f.id, value)
 }
 
-// waitForStep waits for a step of the calling handler.
 func waitForStep[Out any](ctx context.Context, f *workflowAdapter, id RunID) (out Out, err error) {
 	r, err := f.Wait(ctx, store.RunID(id))
 	if r == nil {
@@ -87,7 +86,7 @@ func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([
 		return run.outcome(ctx, client)
 	}
 
-	// The siblings that a step needs have succeeded and are retained with it.
+	// A step's dependencies have succeeded and are retained as long as the step.
 	if x := worker.Current(ctx); fromInput && x.Run().Step != nil && workflow.SameTree(x.ID(), store.RunID(id)) {
 		return await()
 	}
@@ -158,9 +157,10 @@ func WaitAll[T any](ctx context.Context, futures []Future[T]) ([]T, error) {
 	return out, nil
 }
 
-// succeededSiblings looks up the futures in a step's input in bulk, because a
-// join may have thousands and each lookup takes the state's lock. The result is
-// nil, or has nil elements, where the slow path is needed.
+// succeededSiblings returns the runs of those futures that are successful steps of
+// the calling step's workflow, and nil for the others. It reads them under one
+// lock, since there may be thousands. If it returns a nil slice, wait for each
+// future instead.
 func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Scheduler, []*store.Run) {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Step == nil {

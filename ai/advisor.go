@@ -25,7 +25,6 @@ var (
 	ErrStale  = errors.New("the schedule has changed") // since the proposal was created
 )
 
-// Log keys.
 const (
 	keyBy         = "by"
 	keyError      = "error"
@@ -173,12 +172,12 @@ func (a *Advisor) Forecast(ctx context.Context, from, to time.Time) ([]Load, err
 	return a.analyzer.forecast(ctx, from, to)
 }
 
-// Propose dry-runs a change and stores it for review.
+// Propose validates a change, predicts its effect and stores it for review.
 //
 // For an existing schedule, only execution options and the cron minute may change,
 // and an explicitly set number may at most be doubled or halved. A new schedule
-// starts paused. A change is rejected if last week it would have skipped more ticks
-// or terminated successful runs.
+// starts paused. The change is simulated on last week's ticks, and rejected if it
+// skips more of them or terminates runs that succeeded.
 //
 // Propose returns [scheduler.ErrInvalid], [scheduler.ErrNotFound],
 // [scheduler.ErrConflict] if the schedule is not at the draft's version, or
@@ -212,10 +211,10 @@ func (a *Advisor) Approve(ctx context.Context, id, digest, by string) (Proposal,
 	return a.reviewer.approve(ctx, id, digest, by, false)
 }
 
-// Try approves a change to run options, such as a timeout, as a canary. Every
-// second tick uses it until 20 such runs finish. If too many fail, the scheduler
-// discards it, even if no advisor is running. Otherwise it is promoted and
-// monitored as after [Advisor.Approve].
+// Try approves a change to run options, such as a timeout, as a canary: half of the
+// schedule's runs use the new options until 20 of those finish. If too many fail,
+// the scheduler discards the change, even if no advisor is running. Otherwise the
+// change applies to all runs and is monitored as after [Advisor.Approve].
 //
 // Try returns the errors of Approve, and [scheduler.ErrInvalid] if
 // [Proposal.MayTry] is false.
@@ -223,8 +222,8 @@ func (a *Advisor) Try(ctx context.Context, id, digest, by string) (Proposal, err
 	return a.reviewer.approve(ctx, id, digest, by, true)
 }
 
-// Reject closes an open proposal. Rules do not repeat it for 30 days. It returns
-// the same errors as [Advisor.Approve].
+// Reject closes an open proposal. The advisor does not suggest the same change
+// again for 30 days. Reject returns the same errors as [Advisor.Approve].
 func (a *Advisor) Reject(ctx context.Context, id, by, why string) (Proposal, error) {
 	return a.reviewer.reject(ctx, id, by, why)
 }

@@ -42,7 +42,6 @@ type ruleInput struct {
 	days      []dayRollup // oldest first, ending with today
 }
 
-// An analysisRule detects one kind of problem.
 type analysisRule struct {
 	name string
 	find func(a *analyzer, ctx context.Context, s *ruleInput) ([]Finding, error)

@@ -81,8 +81,8 @@ func (ca *changeApplier) revert(ctx context.Context, r records.Record[Proposal],
 	return ca.proposals.close(ctx, r, Reverted, by, why)
 }
 
-// changeSchedule updates a schedule that is at the given version and returns the
-// new version. note serves as an idempotency key.
+// changeSchedule applies the fields in set to p's schedule, which must be at
+// version at, and returns the new version. The change note serves as an idempotency key.
 func (ca *changeApplier) changeSchedule(ctx context.Context, p *Proposal, at int, set json.RawMessage, note, by string) (version int, err error) {
 	if version, err := ca.versionWithNote(ctx, p.Schedule, at, note); version > 0 || err != nil {
 		return version, err
@@ -122,8 +122,8 @@ func (ca *changeApplier) versionWithNote(ctx context.Context, id string, after i
 	return version, nil
 }
 
-// setLimit changes the concurrency limit of p's queue. It returns [ErrStale] if the
-// current limit matches neither from nor to.
+// setLimit changes the concurrency limit of p's queue from one value to another. It
+// returns [ErrStale] if the queue currently has neither value.
 func (ca *changeApplier) setLimit(ctx context.Context, p *Proposal, from, to json.RawMessage, note, by string) error {
 	q, err := findQueue(scheduler.Linearizable(ctx), ca.sched, p.Queue) // preserve other settings, even if just changed elsewhere
 	if err != nil {
@@ -186,6 +186,6 @@ func (ca *changeApplier) execute(ctx context.Context, p *Proposal) (done int, er
 	return done, err
 }
 
-// revertNote identifies the schedule version that reverts p. It is stored and
-// matched by text, so it must not change.
+// revertNote returns the change note for the schedule version that reverts p. The
+// note is stored and matched by text, so it must not change.
 func (p *Proposal) revertNote() string { return "proposal " + p.ID + " taken back" }

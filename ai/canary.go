@@ -18,8 +18,8 @@ const (
 	canaryShare = 0.5 // fraction of ticks
 )
 
-// withCanary returns the change with canary settings added. The scheduler promotes
-// or discards the canary itself.
+// withCanary returns the proposed schedule fields plus a "canary" field, which
+// makes the scheduler try them on some runs and then promote or discard them.
 func (p *Proposal) withCanary() json.RawMessage {
 	set := make(definitionFields)
 	if err := json.Unmarshal(p.Set, &set); err != nil {
@@ -41,7 +41,8 @@ func allowedFailures(before stat.Share) (n int) {
 	return n
 }
 
-// checkCanary records the outcome of a finished canary. Monitoring starts at promotion.
+// checkCanary updates a proposal once its canary has finished. It starts monitoring
+// the change if the canary was promoted, and otherwise marks it as reverted.
 func (m *changeMonitor) checkCanary(ctx context.Context, r records.Record[Proposal], sc *scheduler.Schedule, now time.Time) error {
 	p := &r.Value
 	if sc.Trial == p.Watch.Version {

@@ -23,8 +23,8 @@ const (
 	answerNow       = "Answer now, using the tool results so far. No more tool calls are available."
 	readyToAnswer   = "I am ready to answer."
 
-	// reasoningTokens is the reply limit for a model that exhausts the default one
-	// before it produces any output.
+	// reasoningTokens is the higher token limit for replies from a model that spent
+	// the default limit on reasoning without producing any output.
 	reasoningTokens = 25_000
 )
 
@@ -282,7 +282,6 @@ func (t *conversation) answer(reply Reply) Step {
 	return last
 }
 
-// subjectOf returns the subject of a tool call, if it has one.
 func subjectOf(c Call) (about Subject) {
 	var in struct{ ID, Task, Schedule, Queue string }
 	_ = json.Unmarshal(c.Input, &in) // the tool validates its input

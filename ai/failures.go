@@ -117,8 +117,6 @@ type traitExtractor struct {
 	schedules map[string]scheduler.Schedule // loaded on demand
 }
 
-// newTraitExtractor returns an extractor with the details of the currently
-// connected workers.
 func newTraitExtractor(ctx context.Context, sched *scheduler.Scheduler) (traitExtractor, error) {
 	s := traitExtractor{sched, make(map[string]scheduler.Worker), make(map[string]scheduler.Schedule)}
 	workers, err := sched.Workers(ctx)

@@ -63,7 +63,7 @@ func (a *analyzer) predictLoad(ctx context.Context, s *ruleInput, from, to time.
 	past, last := adHocRuns(s)
 	ahead := int(from.Sub(last) / time.Hour)
 	free := stat.Expect(past, ahead+len(loads))
-	baseline := s.days[max(len(s.days)-2, 0)].Mean // yesterday's
+	baseline := s.days[max(len(s.days)-2, 0)].Mean // yesterday's mean durations
 	for i := range loads {
 		l := &loads[i]
 		var e stat.Expectation

@@ -28,8 +28,8 @@ const (
 // hourRollup maps each task to its run durations in the 6 and 24 hours before a given hour.
 type hourRollup map[string]durationWindows
 
-// durationWindows is the run count and median in µs for the last 6 hours, then for
-// the last 24. An array keeps the record compact.
+// durationWindows holds the run count and median duration (µs) of the last 6
+// hours, followed by those of the last 24. An array keeps the stored record compact.
 type durationWindows [4]int64
 
 func (sh *statsHistory) computeHour(ctx context.Context, end time.Time) (hourRollup, error) {
@@ -134,7 +134,8 @@ func mean(h scheduler.Histogram) (seconds float64) {
 // maxRollupBytes leaves headroom below the 64 KiB record limit.
 const maxRollupBytes = 48 << 10
 
-// busiest returns the tasks with the most runs, up to an encoded size of maxRollupBytes.
+// busiest returns as many entries of tasks as fit in maxRollupBytes when encoded,
+// preferring the tasks with the most runs.
 func busiest[V any, N cmp.Ordered](tasks map[string]V, runs func(V) N) map[string]V {
 	const others = 105 // maximum bytes per entry, excluding the name
 	size := 0

@@ -18,7 +18,6 @@ import (
 
 const maxBody = 256 << 10
 
-// httpAPI implements the routes of [Advisor.Handler].
 type httpAPI struct {
 	cfg       *Config
 	redact    *redactor

@@ -43,7 +43,6 @@ type changeMonitor struct {
 	applier   *changeApplier
 }
 
-// checkAll evaluates every monitored change.
 func (m *changeMonitor) checkAll(ctx context.Context, now time.Time) (err error) {
 	for r, opErr := range m.proposals.records.All(ctx) {
 		if opErr != nil {
@@ -99,9 +98,9 @@ func (m *changeMonitor) check(ctx context.Context, r records.Record[Proposal], n
 	return m.compare(ctx, r, now)
 }
 
-// compare reverts a change that caused a regression, or keeps it when monitoring
-// ends. To limit false positives from repeated testing, it tests only when the
-// sample has doubled and once at the end.
+// compare checks a change's failure rates against the baseline. It reverts the
+// change if they are worse, and marks it as kept when monitoring ends. To limit
+// false positives, it tests only when the run count has doubled and once at the end.
 func (m *changeMonitor) compare(ctx context.Context, r records.Record[Proposal], now time.Time) error {
 	p := &r.Value
 	is, err := m.health(ctx, p, p.Watch.Since, now)
@@ -127,8 +126,8 @@ func (m *changeMonitor) compare(ctx context.Context, r records.Record[Proposal],
 	return err
 }
 
-// worseThan describes a regression, or returns "" if there is none or the control
-// group regressed too.
+// worseThan describes how h is significantly worse than before. It returns "" if h
+// is not, or if unrelated runs also fail more often, which suggests another cause.
 func (h Health) worseThan(before Health) string {
 	if stat.Worse(before.Others, h.Others) {
 		return ""

@@ -58,15 +58,15 @@ func (pl *planner) propose(ctx context.Context, d Draft) (p Proposal, err error)
 	return pl.proposals.create(ctx, p)
 }
 
-// tunableFields are the fields a proposal may change. They exclude the task, input,
-// tenant and days.
+// tunableFields are the schedule fields that a proposal may change. It may not
+// change the task, input, tenant or the days on which the schedule runs.
 var tunableFields = []string{
 	"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "overlap", "catch_up", "catch_up_age", "catch_up_count",
 	"catch_up_pace", "cron",
 }
 
-// numericFields may at most be doubled or halved once set explicitly, which limits
-// the damage of a bad change.
+// numericFields are the schedule fields whose explicit values a proposal may at
+// most double or halve, which limits the damage of a bad change.
 var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "catch_up_age", "catch_up_count", "catch_up_pace"}
 
 // canaryFields are the schedule fields that a canary may change. They do not affect
@@ -219,7 +219,8 @@ func sameExceptMinute(from, to string) bool {
 	return slices.Equal(a, b)
 }
 
-// subtractFindings returns the messages in found whose rule does not occur in others.
+// subtractFindings returns the messages of the lint findings in found, omitting
+// those from a rule that also has a finding in others.
 func subtractFindings(found, others []scheduler.Finding) (texts []string) {
 	for _, f := range found {
 		if !slices.ContainsFunc(others, func(o scheduler.Finding) bool { return o.Rule == f.Rule }) {

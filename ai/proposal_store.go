@@ -23,7 +23,6 @@ type proposalStore struct {
 	records *records.Space[Proposal]
 }
 
-// create stores a proposal under a new random ID.
 func (ps *proposalStore) create(ctx context.Context, p Proposal) (Proposal, error) {
 	const letters = "23456789abcdefghjkmnpqrstuvwxyz"
 	for {
@@ -72,8 +71,8 @@ func (ps *proposalStore) list(ctx context.Context, states ...State) iter.Seq2[Pr
 	}
 }
 
-// getOpen returns a proposal for review. It fails if the proposal is closed or
-// expired, or if the reviewer name by is empty.
+// getOpen returns a proposal that awaits review. It fails if the proposal is closed
+// or expired, or if by, the reviewer's name, is empty.
 func (ps *proposalStore) getOpen(ctx context.Context, id, by string) (r records.Record[Proposal], err error) {
 	if r, err = ps.records.Get(ctx, id); err != nil {
 		return r, err
@@ -100,7 +99,6 @@ func (ps *proposalStore) write(ctx context.Context, r records.Record[Proposal], 
 	return r, nil
 }
 
-// close moves a proposal to a final state.
 func (ps *proposalStore) close(ctx context.Context, r records.Record[Proposal], to State, by, what string) (Proposal, error) {
 	r.Value.State = to
 	r, err := ps.write(ctx, r, by, what)

@@ -28,7 +28,6 @@ type Report struct {
 	Failures *Failures `json:"failures,omitempty"` // from the last week
 }
 
-// reportBuilder summarizes one run, task, schedule or queue.
 type reportBuilder struct {
 	sched    *scheduler.Scheduler
 	budget   *cpubudget.Budget

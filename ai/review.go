@@ -43,8 +43,8 @@ func (rv *reviewer) approve(ctx context.Context, id, digest, by string, try bool
 	return rv.apply(ctx, r, by, try)
 }
 
-// checkNoOtherChange returns [scheduler.ErrConflict] if another change to the same
-// target is being monitored, because a regression could not be attributed.
+// checkNoOtherChange returns [scheduler.ErrConflict] if another change to p's
+// schedule or queue is being monitored, since a regression could then be due to either.
 func (rv *reviewer) checkNoOtherChange(ctx context.Context, p *Proposal) error {
 	if p.Action != nil {
 		return nil

@@ -93,7 +93,6 @@ func (m *rollupStore[T]) persist(ctx context.Context, at time.Time) error {
 	return nil
 }
 
-// prune deletes expired aggregates.
 func (m *rollupStore[T]) prune(ctx context.Context, now time.Time) error {
 	oldest := periodKey(now.Add(-m.retention))
 	m.mu.Lock()

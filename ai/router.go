@@ -80,7 +80,8 @@ type workerSpeed struct {
 	elsewhere int // attempts on other workers since then
 }
 
-// update adds a round in which all workers together finished total attempts.
+// update adds the worker's recent attempts from c. total counts those of all
+// workers. A long-unused worker's statistics are reset, so that it is measured again.
 func (s *workerSpeed) update(c *scheduler.RouteCandidate, total int) {
 	n := float64(c.Succeeded + c.Failed)
 	if n == 0 {

@@ -121,8 +121,8 @@ func slowWorkers(took map[string]map[string][]time.Duration) (found []Finding) {
 	return found
 }
 
-// spreadHotMinute proposes moving schedules out of an overloaded minute, longest
-// runs first, until the rest fit.
+// spreadHotMinute proposes new cron minutes for schedules that fire in the
+// overloaded minute hot, longest runs first, until the workers can handle the rest.
 func (a *analyzer) spreadHotMinute(ctx context.Context, s *ruleInput, hot time.Time) (found []Finding, err error) {
 	const limit = 10 // each needs a review
 	slots, err := totalSlots(ctx, a.sched)

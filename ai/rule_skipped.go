@@ -63,8 +63,8 @@ func (a *analyzer) hasSkipped(id string) bool {
 	return a.skipping[id]
 }
 
-// mayOverlap reports whether sc has an active run, or its task recently failed or
-// ran longer than the tick interval. It avoids reading every ledger.
+// mayOverlap is a cheap test of whether sc's runs may overlap: it has an unfinished
+// run, or its task recently failed or took longer than the interval between ticks.
 func (s *ruleInput) mayOverlap(sc *scheduler.Schedule) bool {
 	next, err := sc.Trigger.Next(s.now, 2)
 	if err != nil || len(next) < 2 {
@@ -143,7 +143,8 @@ func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *sched
 	return w, nil
 }
 
-// occupancy returns how long a run blocked later ticks, including retries.
+// occupancy returns how long r took from its first start to its end (or now),
+// including retries, and whether it succeeded.
 func occupancy(r *scheduler.Run, now time.Time) stat.Start {
 	started, ended := r.Started, r.Finished
 	if len(r.Attempts) > 0 && !r.Attempts[0].Started.IsZero() {

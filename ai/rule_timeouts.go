@@ -53,8 +53,8 @@ func (a *attemptStats) add(r *scheduler.Run) {
 	}
 }
 
-// checkTimeout reports a timeout that cuts off nearly finished runs or lets hung
-// runs linger. It ignores a timeout that never fired.
+// checkTimeout returns a finding if sc's timeout is too short for normal runs or
+// far longer than they need. It ignores a timeout that never fired.
 func (s *ruleInput) checkTimeout(sc *scheduler.Schedule, week attemptStats) *Finding {
 	const few, often, tooLong = 5, 1000, 20
 	is := policyOf(sc.Definition()).Timeout

@@ -41,7 +41,8 @@ func (a *analyzer) checkLint(ctx context.Context, s *ruleInput) (found []Finding
 	return found, nil
 }
 
-// draftCatchUpPace spaces catch-up ticks so that they use a fifth of all slots.
+// draftCatchUpPace drafts a change that paces a schedule's catch-up runs after an
+// outage, so that they use a fifth of the workers' total concurrency.
 func (a *analyzer) draftCatchUpPace(ctx context.Context, s *ruleInput, id string) (*Draft, error) {
 	i := slices.IndexFunc(s.schedules, func(sc scheduler.Schedule) bool { return sc.ID == id })
 	slots, err := totalSlots(ctx, a.sched)
@@ -56,7 +57,6 @@ func (a *analyzer) draftCatchUpPace(ctx context.Context, s *ruleInput, id string
 	}, nil
 }
 
-// totalSlots returns the combined concurrency of all workers.
 func totalSlots(ctx context.Context, sched *scheduler.Scheduler) (n int, err error) {
 	workers, err := sched.Workers(ctx)
 	for _, w := range workers {
@@ -158,8 +158,8 @@ func (a *analyzer) checkDurations(ctx context.Context, s *ruleInput) (found []Fi
 	return append(found, rare...), err
 }
 
-// addOnset appends the hour in which a task's median crossed threshold, and the
-// schedule changes and worker starts around that time.
+// addOnset appends to facts the hour in which a task's median duration crossed
+// threshold, and the schedule changes and worker starts around that time.
 func (a *analyzer) addOnset(ctx context.Context, s *ruleInput, task string, threshold float64, facts []Fact) ([]Fact, error) {
 	day := scheduler.RunFilter{Tasks: []string{task}, States: succeeded, From: s.now.Add(-24 * time.Hour).Truncate(time.Hour)}
 	hours, err := a.sched.Count(ctx, day, "hour")

@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// suggester creates proposals from the fixes that rules suggest.
 type suggester struct {
 	cfg       *Config
 	proposals *proposalStore
@@ -88,8 +87,8 @@ func (sg *suggester) approveByPolicy(ctx context.Context, p Proposal, past []Pro
 
 const policyApprover = "policy" // approver name for [Config.Approve]
 
-// suppresses reports whether draft d would duplicate proposal p: p is pending for
-// the same schedule or queue, or made a similar change and was reviewed recently.
+// suppresses reports whether p makes draft d redundant: both concern the same
+// schedule or queue, and p is open, being monitored, or similar and recently closed.
 func (p *Proposal) suppresses(d *Draft, now time.Time) bool {
 	if p.Schedule != d.Schedule || p.Queue != d.Queue {
 		return false

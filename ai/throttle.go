@@ -9,15 +9,15 @@ import (
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
-// newCPUBudget limits all analysis together to 0.5% of a core. Above 1%, it would
-// affect the p99 latency of runs. After four idle seconds, 20 ms of work completes
-// in about 250 ms.
+// newCPUBudget limits all analysis together to 0.5% of a core, since more than 1%
+// affects the p99 latency of runs. Idle time allows a burst: after four idle
+// seconds, 20 ms of work completes in about 250 ms.
 func newCPUBudget() *cpubudget.Budget {
 	return &cpubudget.Budget{PauseRatio: 200, MaxCredit: 4 * time.Second}
 }
 
-// throttle returns a context that is charged to budget and allows reads that are a
-// second or two stale.
+// throttle returns a context that keeps queries within the CPU budget and lets them
+// read data that is a second or two stale.
 func throttle(ctx context.Context, budget *cpubudget.Budget) context.Context {
 	if cpubudget.IsMetered(ctx) {
 		return ctx

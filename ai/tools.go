@@ -48,7 +48,6 @@ func toolsFor(c Caller) []Tool {
 	return slices.DeleteFunc(slices.Clone(allTools), func(t Tool) bool { return t.Right > c.Right || t.allTenants && c.Tenant != "" })
 }
 
-// toolset implements the tools that models and MCP agents call.
 type toolset struct {
 	sched     *scheduler.Scheduler
 	cfg       *Config

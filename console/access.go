@@ -31,15 +31,14 @@ func (c *Config) authorize(r *http.Request, action Action, on Target) error {
 	return nil
 }
 
-// contains reports whether the tenant and queue are both in scope.
 func (s Scope) contains(tenant, queue string) bool {
 	return (len(s.Tenants) == 0 || slices.Contains(s.Tenants, tenant)) && (len(s.Queues) == 0 || slices.Contains(s.Queues, queue))
 }
 
 func (s Scope) unrestricted() bool { return len(s.Tenants)+len(s.Queues) == 0 }
 
-// intersectScope restricts filter values to a scope, where an empty list means
-// "any". It reports whether anything can still match.
+// intersectScope returns the requested names that scope allows, where an empty list
+// means "any". It returns false if scope allows none of them.
 func intersectScope(asked, scope []string) ([]string, bool) {
 	switch {
 	case len(scope) == 0:
@@ -68,8 +67,8 @@ func runTarget(r *scheduler.Run) Target {
 	return Target{Run: r.ID, Task: r.Task, Queue: r.Queue, Tenant: r.Tenant, Schedule: r.Schedule}
 }
 
-// runAuthorizer returns a function that authorizes an action per run. Runs whose
-// targets differ only by ID share one decision.
+// runAuthorizer returns a function that reports whether r may perform action on a
+// run. It caches decisions by [Target], ignoring the run ID.
 func (c *Config) runAuthorizer(r *http.Request, action Action) func(*scheduler.Run) bool {
 	known := make(map[Target]bool)
 	return func(run *scheduler.Run) bool {

@@ -24,7 +24,6 @@ type advisorProxy struct {
 	next      http.Handler
 }
 
-// ServeHTTP authorizes a request and forwards it to the advisor.
 func (p *advisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	route := apiRoute{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[noContent]()}
 	switch {
@@ -80,8 +79,8 @@ func rejectAsOf(q *apiRequest) error {
 	return err
 }
 
-// authorizeProposal requires the permissions that applying or reverting a proposal
-// manually would need.
+// authorizeProposal checks that the user could make the proposal's change directly,
+// so that approving or reverting it grants no extra permissions.
 func (p *advisorProxy) authorizeProposal(q *apiRequest) error {
 	r := q.http.Clone(q.ctx())
 	r.Method, r.Body, r.ContentLength = http.MethodGet, http.NoBody, 0
@@ -185,8 +184,8 @@ func withoutInputs(response []byte) []byte {
 	return data
 }
 
-// hideInputs redacts "input" fields, and both sides of a change to "input" or
-// "steps", which embeds inputs as a string.
+// hideInputs redacts task inputs in decoded JSON: every "input" field, and the old
+// and new values in a diff of a schedule's "input" or "steps".
 func hideInputs(v any) {
 	switch v := v.(type) {
 	case []any:

@@ -46,8 +46,8 @@ func evaluateAlerts(s *alertInput) []Need {
 	return all
 }
 
-// covers reports whether alert n makes alert o redundant: o is a health warning
-// about the same task or schedule, or reports failed ticks of the task failing in n.
+// covers reports whether alert n makes alert o redundant. That is the case if o is
+// a health warning about n's task or schedule, or if both report failures of one task.
 func (n *Need) covers(o *Need) bool {
 	switch o.Kind {
 	case "health":

@@ -12,7 +12,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// auditHandler serves the audit log and replay recordings.
 type auditHandler struct {
 	sched *scheduler.Scheduler
 }

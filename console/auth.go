@@ -94,9 +94,9 @@ func checkLocal(r *http.Request) error {
 	return nil
 }
 
-// isInboundLink reports whether a browser is following a link from another site,
-// which cannot read the response. The Referer then names that site rather than
-// the console's public address, so it is no evidence of a proxy.
+// isInboundLink reports whether a browser is following a link from another site.
+// Such a request has a foreign Referer, but that does not indicate a proxy, and the
+// other site cannot read the response.
 func isInboundLink(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site") // "none" if the user initiated the request
 	return r.Method == http.MethodGet && r.Header.Get("Sec-Fetch-Mode") == "navigate" && (site == "cross-site" || site == "none")

@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// backupHandler serves backup downloads.
 type backupHandler struct {
 	sched    *scheduler.Scheduler
 	shutdown *shutdownWatcher
@@ -65,7 +64,6 @@ type writeTracker struct {
 	used bool
 }
 
-// Write implements [io.Writer].
 func (t *writeTracker) Write(data []byte) (int, error) {
 	t.used = true
 	return t.w.Write(data)

@@ -19,7 +19,7 @@ type bulkHandler struct {
 	keys   *idempotencyTable
 }
 
-// target returns the authorization target, made of the filter's single-valued fields.
+// target returns the resource to authorize, from the filter fields that have one value.
 func (in *bulkActionInput) target(*handlerSet, *apiRequest) (Target, error) {
 	return in.runsFilter.asTarget(), nil
 }
@@ -80,8 +80,8 @@ var bulkActions = map[string]struct {
 const skipFollowsParent = "step"
 
 // skipReason returns why a bulk action skips a matching run, or "". As in
-// [scheduler.Scheduler.CancelMany], a step whose parent also matches is canceled
-// through the parent, so that it is compensated.
+// [scheduler.Scheduler.CancelMany], a workflow step is skipped if its parent also
+// matches: canceling the parent cancels the step and runs its compensation.
 func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *runMatcher, asked []string) string {
 	why := bulkActions[action].left(r, asked)
 	selected := func(run *store.Run) bool {

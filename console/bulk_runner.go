@@ -129,7 +129,6 @@ func (b *bulkOperationRunner) applyAll(o *bulkOperation, f runMatcher) error {
 	return b.applyBatch(o, next)
 }
 
-// batchSize returns how many runs to retry or cancel in the next batch.
 func (o *bulkOperation) batchSize() int {
 	switch {
 	case o.state.Done == 0 && o.first > 0:
@@ -190,8 +189,8 @@ func contextCause(ctx context.Context, err error) error {
 
 var errFirstBatch = errors.New(message.BulkSampleFailed)
 
-// awaitSuccess waits for the initial batch to succeed. It gives up at the first
-// failed attempt rather than waiting for retries.
+// awaitSuccess waits for the first batch of a bulk retry to succeed. It returns an
+// error as soon as an attempt fails, without waiting for further retries.
 func (b *bulkOperationRunner) awaitSuccess(o *bulkOperation, ids []scheduler.RunID) error {
 	for _, id := range ids {
 		for {

@@ -121,7 +121,6 @@ func (c *untypedCache) refresh(ctx context.Context, budget *cacheRefreshBudget, 
 	return nil
 }
 
-// Log keys.
 const (
 	keyPanic = "panic"
 	keyStack = "stack"
@@ -167,7 +166,8 @@ func (q *apiRequest) awaitRefresh(busy <-chan struct{}) bool {
 	return false
 }
 
-// allowPartial suppresses errSlow and marks the response as partial.
+// allowPartial marks the response as partial and returns nil if err is errSlow (a
+// cache is still loading). Other errors are returned unchanged.
 func (q *apiRequest) allowPartial(err error) error {
 	if errors.Is(err, errSlow) {
 		q.partial = true
@@ -176,7 +176,6 @@ func (q *apiRequest) allowPartial(err error) error {
 	return err
 }
 
-// A cacheMap holds one cache per key.
 type cacheMap[K comparable, T any] struct {
 	mu  sync.Mutex // guards all
 	all map[K]*cachedValue[T]
@@ -209,8 +208,9 @@ type cacheRefreshBudget struct {
 // maxRefreshes limits concurrent refreshes, which may be disk-intensive.
 const maxRefreshes = 4
 
-// newSpawner returns a function that runs refreshes until the scheduler shuts down.
-// A refresh must not read another cache, or it could deadlock on the limit.
+// newSpawner returns a function that starts a cache refresh in the background, or
+// returns false after shutdown. At most maxRefreshes run at once, so a refresh that
+// read another cache could deadlock.
 func newSpawner(s *scheduler.Scheduler) func(func(context.Context)) bool {
 	permits := make(chan struct{}, maxRefreshes)
 	return func(refresh func(context.Context)) bool {

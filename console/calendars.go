@@ -7,7 +7,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// calendarHandler manages named exclusion calendars.
 type calendarHandler struct {
 	sched *scheduler.Scheduler
 }

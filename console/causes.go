@@ -63,8 +63,8 @@ func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher,
 	return list, nil
 }
 
-// refineCause fills in c's newest run. If c first occurred recently, it also
-// replaces the hour in c.First with the exact time.
+// refineCause adds details to a failure cause that was built from hourly counts:
+// its newest run and, if the cause is recent, the exact time it first occurred.
 func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filters ...scheduler.RunFilter) error {
 	look := func(hour time.Time, limit int) error {
 		for _, f := range filters {
@@ -112,8 +112,8 @@ func scanCauses(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, l
 	return mostFrequent(all, limit), nil
 }
 
-// failureFilters returns one copy of f for failed runs and one for scheduled runs,
-// omitting a state that f excludes.
+// failureFilters splits f into a filter for failed runs and one for scheduled runs,
+// which include those awaiting a retry. It omits a state that f excludes.
 func failureFilters(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 	for _, state := range []scheduler.RunState{scheduler.Failed, scheduler.Scheduled} {
 		if len(f.States) > 0 && !slices.Contains(f.States, state) {

@@ -8,7 +8,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// clusterHandler serves cluster membership.
 type clusterHandler struct {
 	sched *scheduler.Scheduler
 }

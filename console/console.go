@@ -51,7 +51,6 @@ type router struct {
 	live      *handlerSet
 }
 
-// ServeHTTP authenticates a request and routes it.
 func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	mount, rest := splitMount(r, rt.config.Path)
 	setSecurityHeaders(w.Header())

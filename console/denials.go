@@ -144,7 +144,6 @@ func deniedTarget(on Target) string {
 	return fmt.Sprintf("%.255s", cmp.Or(on.Schedule, on.Queue, on.Node, on.Task, on.Tenant))
 }
 
-// Log keys.
 const (
 	keyUser   = "user"
 	keyFrom   = "from"

@@ -65,20 +65,20 @@ func (h *enqueueHandler) enqueue(q *apiRequest, in enqueueInput) (Run, error) {
 	return run, resultErr
 }
 
-// wasMerged reports whether the original of a repeated request was merged into
-// another run, given the error from looking up its own.
+// wasMerged reports whether a retried request was debounced into another run the
+// first time, in which case looking up its own run ID fails with ErrNotFound.
 func (s *enqueueRequest) wasMerged(lookupErr error) bool {
 	return s.Debounce != "" && errors.Is(lookupErr, scheduler.ErrNotFound)
 }
 
-// matches reports whether r has the submission's task and input. Later requests
-// may have replaced the input of a debounced run.
+// matches reports whether r has the request's task and input. It ignores the input
+// of a debounced run if later requests may have replaced it.
 func (s *enqueueRequest) matches(r *scheduler.Run) bool {
 	return r.Task == s.asTarget().Task && (r.DebouncedCalls > 1 && r.DebounceKey == s.Debounce || sameJSON(r.Input, firstJSON(s.Input, s.Payload)))
 }
 
-// result builds the response to an enqueue request. If the idempotency key was used
-// before, it returns the earlier run, provided that same reports a match.
+// result builds the response to an enqueue that returned id and err. If the
+// idempotency key was already used, it returns the earlier run if same(run) is true.
 func (h *enqueueHandler) result(q *apiRequest, key, id scheduler.RunID, same func(*scheduler.Run) bool, err error) (Run, error) {
 	switch {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):
@@ -175,8 +175,9 @@ func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, 
 	return out, nil
 }
 
-// batchKey resolves a batch's idempotency key. For compatibility it accepts an
-// expired UUIDv7, which it treats as an opaque key unless it has already created runs.
+// batchKey converts a batch's idempotency key to the ID from which its run IDs are
+// derived. For compatibility, a UUIDv7 older than keyLifetime is accepted: it is
+// treated like a non-UUID key unless it has already created runs.
 func (h *enqueueHandler) batchKey(q *apiRequest) (scheduler.RunID, error) {
 	key, err := scheduler.ParseRunID(q.idempotencyKey())
 	if err != nil || !keyExpired(key) {

@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// enqueueEach enqueues a batch without its duplicates. key is the batch's resolved
-// idempotency key.
+// enqueueEach enqueues a batch, skipping calls whose ID or unique key is in use.
+// key is the result of batchKey.
 func (h *enqueueHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
 	results, err := h.sched.EnqueueEach(q.ctx(), calls)
 	if err != nil {
@@ -22,7 +22,7 @@ func (h *enqueueHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch [
 			run, err = reloadRun(q, h.sched, res.ID, nil)
 		case res.ID == batchRunID(key, i): // the request is a repeat
 			if run, err = h.repeated(q, res.ID, batch[i].matches); batch[i].wasMerged(err) {
-				results[i] = scheduler.EnqueueResult{Outcome: scheduler.EnqueueMerged} // into a run that has finished
+				results[i] = scheduler.EnqueueResult{Outcome: scheduler.EnqueueMerged} // merged into a run that has finished
 				continue
 			}
 			results[i].Outcome = scheduler.EnqueueCreated

@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// eventHandler serves change notifications and the event journal.
 type eventHandler struct {
 	sched    *scheduler.Scheduler
 	shutdown *shutdownWatcher

@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// logHandler serves run logs.
 type logHandler struct {
 	sched    *scheduler.Scheduler
 	shutdown *shutdownWatcher

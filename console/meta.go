@@ -19,7 +19,7 @@ type metadataHandler struct {
 	features []string
 }
 
-// globalFeatures require an unrestricted scope.
+// globalFeatures are hidden from users restricted to certain tenants or queues.
 var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "settings"}
 
 func (h *metadataHandler) get(q *apiRequest, _ noContent) (Meta, error) {

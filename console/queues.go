@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// queueHandler serves queue backlogs, limits and worker demand.
 type queueHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
@@ -121,8 +120,8 @@ func (h *queueHandler) get(q *apiRequest, in queuePathParams) (Queue, error) {
 	return Queue{}, scheduler.ErrNotFound
 }
 
-// oldestReadyRuns holds the oldest ready run of each queue and of each task that no
-// worker can run.
+// oldestReadyRuns holds the longest-waiting ready run of each queue, and of each
+// task that no worker can execute.
 type oldestReadyRuns struct {
 	oldest        map[string]scheduler.Run  // by queue
 	gates         map[string]map[string]int // by queue; see [Queue.Gates]

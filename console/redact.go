@@ -75,7 +75,7 @@ func (rd *redactor) maskJSON(task string, data json.RawMessage) json.RawMessage 
 	return out.Bytes()
 }
 
-// maskValue consumes one value and calls found with the byte range of each secret.
+// maskValue reads one JSON value and calls found with the byte range of each secret.
 func maskValue(dec *json.Decoder, hide func(field string) bool, found func(start, end int64)) error {
 	token, err := dec.Token()
 	if err != nil {
@@ -209,7 +209,6 @@ func (rd *redactor) steps(authorize func(Action, Target) error, on Target, list 
 	return data
 }
 
-// definition returns a schedule's redacted definition.
 func (rd *redactor) definition(q *apiRequest, s *scheduler.Schedule) (fields Fields, err error) {
 	if err = json.Unmarshal(rd.maskJSON(s.Task, s.Definition()), &fields); err != nil {
 		return nil, fmt.Errorf("decode schedule definition: %w", err)

@@ -18,7 +18,7 @@ type rescheduleRequest struct {
 	Queue    string    `json:"queue,omitempty"`    // queue to move the run to
 }
 
-// asEnqueue returns the enqueue request with the same options, which validates them.
+// asEnqueue converts r to an enqueue request, to reuse its parsing and validation.
 func (r *rescheduleRequest) asEnqueue() *enqueueRequest {
 	return &enqueueRequest{At: r.At, In: r.In, Priority: r.Priority, Queue: r.Queue}
 }

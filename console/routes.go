@@ -14,7 +14,7 @@ type apiRoute struct {
 	summary string
 
 	in, out reflect.Type
-	handle  func(q *apiRequest, in any) (any, error) // in points to an admitted input
+	handle  func(q *apiRequest, in any) (any, error) // in points to a validated, authorized input
 }
 
 // on declares a route, taking its input and output types from the handler.

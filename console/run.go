@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// runHandler lists runs, and reads and controls individual ones.
 type runHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
@@ -49,7 +48,8 @@ func (h *runHandler) explain(q *apiRequest, in runPathParams) (Explanation, erro
 	return Explanation{Reason: e.Reason, Gates: e.Gates, Ahead: e.Ahead, Run: q.runDetail(e.Run), Question: e.Question}, nil
 }
 
-// scopedGateReasons replaces the gate reasons that would reveal other tenants' runs.
+// scopedGateReasons holds generic reasons why a run is blocked, by gate name.
+// Restricted users get these, since the detailed ones could reveal other tenants' runs.
 var scopedGateReasons = map[string]string{
 	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
 	"worker": message.RedactedWorkersBusy, "queue_active": message.RedactedMaxActive,
@@ -118,9 +118,10 @@ func (h *runHandler) signal(q *apiRequest, in signalInput) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, err)
 }
 
-// withApprover sets "by" to user in a signal that decodes as a
-// [scheduler.Approval], to prevent impersonation. Field names are case-insensitive.
-// A value with only "by" is included, because it decodes as a rejection.
+// withApprover overwrites the "by" field of an approval signal with user, to
+// prevent impersonation. An approval is a value that decodes as
+// [scheduler.Approval] and has an "approved" or "by" field, in any letter case;
+// "by" alone means a rejection.
 func withApprover(value json.RawMessage, user string) json.RawMessage {
 	var fields map[string]json.RawMessage // raw, to preserve large numbers
 	if user == "" || json.Unmarshal(value, &fields) != nil || json.Unmarshal(value, new(scheduler.Approval)) != nil {
@@ -172,7 +173,7 @@ func (q *apiRequest) runDetail(r scheduler.Run) Run {
 		_, v.Published = q.payloads(&r)
 	}
 	v.UnreadSignals = slices.Clone(r.UnreadSignals)
-	for i, signal := range r.UnreadSignals { // likewise
+	for i, signal := range r.UnreadSignals { // redacted like a result
 		r.Input, r.Result = nil, signal.Value
 		_, v.UnreadSignals[i].Value = q.payloads(&r)
 	}

@@ -68,7 +68,6 @@ func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by
 	return all, nil
 }
 
-// plus returns c with its counters increased.
 func (c Count) plus(runs, failedAttempts, everFailed int) Count {
 	c.N += runs
 	c.FailedAttempts += failedAttempts

@@ -35,7 +35,7 @@ func (f Fields) resolveAlias(alias, name string) error {
 	return nil
 }
 
-// targetAfter returns the target that a schedule will have once f is applied.
+// targetAfter returns the authorization target of schedule prev once f is applied.
 func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
 	on := Target{Schedule: prev.ID, Task: prev.Task, Queue: prev.Queue, Tenant: prev.Tenant}
 	for name, to := range map[string]*string{"task": &on.Task, "queue": &on.Queue, "tenant": &on.Tenant} {

@@ -39,8 +39,8 @@ func (q *apiRequest) authorizeWithSteps(action Action, on Target, steps []Fields
 	return nil
 }
 
-// stepPath converts a one-based column in a single-line definition to a path such
-// as "[1].timeout".
+// stepPath returns the path of the step field, such as "[1].timeout", at a
+// one-based column of a schedule's single-line JSON definition.
 func stepPath(definition []byte, column int) string {
 	var skipped json.RawMessage
 	dec := json.NewDecoder(bytes.NewReader(definition))

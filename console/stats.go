@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// statsHandler serves run counts, failure causes and task statistics.
 type statsHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time

@@ -31,7 +31,7 @@ func (sc *statsCache) count(q *apiRequest, filter *runsFilter, f runMatcher, by 
 }
 
 // lastHour counts the last hour's runs by minute, state and queue. This needs a
-// scan, so completed minutes are cached for a minute and only the tail is refreshed often.
+// scan, so only the newest minutes are refreshed often; the rest are cached for a minute.
 func (sc *statsCache) lastHour(q *apiRequest, f runMatcher) ([]Count, error) {
 	count := func(ctx context.Context, from, to time.Time) ([]Count, error) {
 		part := f

@@ -43,7 +43,6 @@ type deadlineWriter struct {
 	control *http.ResponseController
 }
 
-// Write implements [io.Writer].
 func (p deadlineWriter) Write(data []byte) (int, error) {
 	p.setDeadline(time.Now().Add(writeTimeout))
 	defer p.setDeadline(time.Time{})

@@ -7,7 +7,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// tenantHandler serves tenant usage and limits.
 type tenantHandler struct {
 	sched *scheduler.Scheduler
 }

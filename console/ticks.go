@@ -9,7 +9,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// tickHandler serves recorded ticks and predicts future ones.
 type tickHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
@@ -197,8 +196,9 @@ func (d *Day) add(t *Tick, late time.Duration) {
 	}
 }
 
-// tickNear returns the time of the first tick within a millisecond after at (a
-// second, if at has no fraction), or else at. Users rarely give nanoseconds.
+// tickNear finds the exact time of the tick that a user means by at: the first
+// within the next millisecond, or second if at has no fraction. If there is none,
+// it returns at.
 func (h *tickHandler) tickNear(q *apiRequest, id string, at time.Time) (time.Time, error) {
 	within := time.Millisecond
 	if at.Nanosecond() == 0 {
@@ -247,7 +247,6 @@ func (h *tickHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, e
 	return out, nil
 }
 
-// scheduleStats holds a schedule's recent ticks and median run duration.
 type scheduleStats struct {
 	last []Mark
 	took string

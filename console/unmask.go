@@ -54,8 +54,9 @@ func unmask(sent, stored json.RawMessage) (json.RawMessage, error) {
 	return out.Bytes(), err
 }
 
-// unmaskValue consumes one value and calls found with the byte range and stored
-// value of each placeholder. It reports whether everything else equals stored.
+// unmaskValue reads one JSON value from dec. For each redaction placeholder in it,
+// it calls found with the byte range and the corresponding secret in stored. It
+// reports whether the value is otherwise equal to stored.
 func unmaskValue(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
 	start := dec.InputOffset()
 	token, err := dec.Token()

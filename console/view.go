@@ -88,8 +88,8 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSe
 	return v
 }
 
-// An authorizableInput names the resource that [Config.Authorize] decides on. If the
-// resource cannot be loaded, target returns the known fields along with the error.
+// An authorizableInput is a route input that identifies the resource to authorize.
+// If the resource cannot be loaded, target returns the known fields along with the error.
 type authorizableInput interface {
 	target(*handlerSet, *apiRequest) (Target, error)
 }

@@ -45,7 +45,8 @@ func (p *historicalViewCache) open(ctx context.Context, t time.Time) (*handlerSe
 	}
 }
 
-// entry finds or creates the entry for t. If first is true, the caller must call fill.
+// entry finds or creates the cache entry for time t. If it is new, first is true
+// and the caller must load it with fill.
 func (p *historicalViewCache) entry(t time.Time) (x *historicalViewEntry, first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

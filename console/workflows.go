@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// workflowHandler serves workflows and their step graphs.
 type workflowHandler struct {
 	sched *scheduler.Scheduler
 	index workflowIndex

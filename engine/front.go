@@ -5,11 +5,13 @@ const (
 	frontChunk = 1 << frontBits
 	frontMask  = frontChunk - 1
 
-	// The root's index aligns each group of four children within a chunk and cache line.
+	// frontTop is the index of the heap's root, chosen so that each node's four
+	// children are aligned within a chunk and cache line.
 	frontTop = 3
 )
 
-// A heapItem duplicates a timer's data in the front heap, to avoid cache misses.
+// A heapItem is a timer in the front heap. It copies the timer's data to avoid
+// cache misses.
 type heapItem[P any] struct {
 	due     int64
 	seq     uint64
@@ -21,9 +23,9 @@ func (a *heapItem[P]) before(b *heapItem[P]) bool {
 	return a.due < b.due || a.due == b.due && a.seq < b.seq
 }
 
-// nearTimerHeap is a 4-ary heap, stored in chunks so that growing it never copies.
-// Canceled timers leave stale items, because tracking positions would cost a cache
-// miss per swap.
+// nearTimerHeap, the front heap, orders the timers that are due soonest. It is a
+// 4-ary heap, stored in chunks so that growing it never copies. Canceled timers
+// leave stale items, because tracking positions would cost a cache miss per swap.
 type nearTimerHeap[P any] struct {
 	chunks []*[frontChunk]heapItem[P]
 	end    int // the items are at [frontTop, end)

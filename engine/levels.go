@@ -18,7 +18,7 @@ const (
 	ratio0     = 200 // ticks per level-1 slot
 	ratioBits  = 6   // log2 of the slot width ratio of adjacent levels, from level 1 up
 
-	// The heads of level 0 begin at index 0, the heads of level 1 at headsUp.
+	// headsUp is the index of level 1's first list head. Level 0's start at 0.
 	headsUp   = 640
 	headCount = headsUp + (levelCount-1)*slotsUp
 
@@ -29,9 +29,9 @@ const (
 
 var _ [chunkSize - headCount]struct{} // the heads fit in the first chunk
 
-// timingWheelLevels partitions time: level l holds [edge[l], edge[l+1]), and the front
-// heap everything before edge[0]. When an edge advances past a slot, the slot's
-// timers cascade to lower levels.
+// timingWheelLevels tracks the time range of each wheel level. Level l holds the
+// timers due in [edge[l], edge[l+1]), and the front heap those due before edge[0].
+// When an edge advances past a slot, the slot's timers move to lower levels.
 type timingWheelLevels struct {
 	edge     [levelCount]uint64 // in ticks
 	draining [levelCount]bool   // the slot just below edge may still hold timers
@@ -150,9 +150,9 @@ func (v *timingWheelLevels) setSafe() {
 	}
 }
 
-// advance moves timers to finer levels of the wheel as time reaches tick, working
-// the given number of slots ahead. It moves at most steps timers (unlimited if
-// negative) and reports whether it finished. Lower levels go first, to free their slots.
+// advance moves timers to finer wheel levels if their slot is fewer than ahead
+// slots past tick. It moves at most steps timers (unlimited if negative) and
+// reports whether it finished. Lower levels go first, to free their slots.
 func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	defer w.setSafe()
 	for l := range levelCount {
@@ -180,8 +180,8 @@ func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	return true
 }
 
-// drain moves up to steps timers from a slot's list to lower levels and returns the
-// unused steps. If it returns 0, the list may not be empty yet.
+// drain moves up to steps timers from a slot's list to lower levels, and returns
+// steps minus the number moved. If that is 0, the list may not be empty yet.
 func (w *Wheel[P]) drain(head uint32, steps int) int {
 	var batch [64]uint32
 	for steps != 0 {
@@ -224,7 +224,8 @@ func (w *Wheel[P]) file(i uint32) {
 	h.next = i
 }
 
-// detach unlinks a pending timer. In the front heap it leaves a stale item.
+// detach removes a pending timer from its slot's list. A timer in the front heap is
+// only counted as stale, and removed later.
 func (w *Wheel[P]) detach(i uint32) {
 	node := w.link(i)
 	if node.prev == inFront {

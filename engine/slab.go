@@ -12,7 +12,7 @@ const (
 	chunkSize = 1 << chunkBits
 	chunkMask = chunkSize - 1
 
-	// The indices of the first chunk are the heads of the slots' lists; timers come after them.
+	// firstIndex is the lowest timer index. The first chunk holds the list heads.
 	firstIndex = chunkSize
 
 	// Values of link.prev that are not the index of a neighbor.
@@ -38,7 +38,7 @@ type timerEntry[P any] struct {
 // A timerSlab stores timers in pointer-free chunks, addressed by index.
 type timerSlab[P any] struct {
 	links   []*[chunkSize]timerListNode
-	entries []*[chunkSize]timerEntry[P] // entries[0] is nil: heads carry nothing
+	entries []*[chunkSize]timerEntry[P] // entries[0] is nil: list heads have no payload
 	free    uint32                      // head of the free list, or 0
 	fresh   uint32                      // the first index that was never used
 
@@ -57,7 +57,6 @@ func (s *timerSlab[P]) init() {
 	}
 }
 
-// clearLists resets all list heads.
 func (s *timerSlab[P]) clearLists() {
 	heads := s.links[0]
 	for i := range heads {
@@ -69,8 +68,8 @@ func (s *timerSlab[P]) link(i uint32) *timerListNode { return &s.links[i>>chunkB
 
 func (s *timerSlab[P]) entry(i uint32) *timerEntry[P] { return &s.entries[i>>chunkBits][i&chunkMask] }
 
-// take unlinks up to len(into) timers from the list at head, stores their indexes
-// and returns the count. It walks from both ends, so cache misses overlap.
+// take removes up to len(into) timers from a list, stores their indexes in into and
+// returns the count. It walks from both ends so that the CPU can load both in parallel.
 func (s *timerSlab[P]) take(head uint32, into []uint32) (n int) {
 	h := s.link(head)
 	a, b := h.next, h.prev
@@ -111,7 +110,6 @@ func (s *timerSlab[P]) live(h Handle) bool {
 	return l.gen == h.gen && l.prev != isFree
 }
 
-// alloc reserves storage for a timer and returns its index.
 func (s *timerSlab[P]) alloc() uint32 {
 	s.collect()
 	if i := s.free; i != 0 {
@@ -152,7 +150,7 @@ func (s *timerSlab[P]) spend(i uint32) {
 	s.nSpent++
 }
 
-// collect frees the popped timers that spend has queued.
+// collect frees the storage of the timers passed to spend.
 func (s *timerSlab[P]) collect() {
 	if s.nSpent > 0 {
 		s.releaseSpent()

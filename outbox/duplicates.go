@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/telemetry"
 )
 
-// dropDuplicates marks rows[0], and every row with the same task and unique key, as
-// a duplicate of the run holder. It returns the other rows. One rejection covers
-// all the duplicates, because they were committed before it.
+// dropDuplicates is called when rows[0] was rejected because the run holder has its
+// unique key. It marks all rows with that task and key as duplicates, since they
+// were all committed before the rejection, and returns the remaining rows.
 func dropDuplicates(rows []*claimedRow, holder scheduler.RunID) []*claimedRow {
 	first := rows[0]
 	return slices.DeleteFunc(rows, func(r *claimedRow) bool {
@@ -38,13 +38,11 @@ type duplicateReporter struct {
 	nextWarning time.Time
 }
 
-// A duplicateSummary is a number of dropped rows and the latest example.
 type duplicateSummary struct {
 	count       int
 	run, holder string
 }
 
-// add records the duplicates among deleted rows.
 func (d *duplicateReporter) add(deleted []claimedRow) {
 	for _, row := range deleted {
 		if row.duplicateOf.IsZero() {

@@ -28,7 +28,6 @@ const (
 	pruneBatch          = 10_000              // approximate rows per DELETE
 )
 
-// A relay holds the state of one [Box.Relay] call.
 type relay struct {
 	box   *Box
 	db    *sql.DB
@@ -251,7 +250,6 @@ func (r *relay) pruneResults(ctx context.Context, before int64) (more bool, err 
 	return more && err == nil, err
 }
 
-// Log attribute keys.
 const (
 	keyCalls  = "calls"
 	keyError  = "error"

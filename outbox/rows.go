@@ -273,8 +273,8 @@ func rejectionOf(row claimedRow, now time.Time) rowRetryState {
 	return rej
 }
 
-// isPermanent reports whether a rejection will persist without intervention. A
-// newer format is temporary: during a rolling upgrade, another relay can read it.
+// isPermanent reports whether retrying a rejected row cannot help. A row in a newer
+// format is not permanent: during a rolling upgrade, another relay can read it.
 func isPermanent(err error) bool {
 	return errors.Is(err, scheduler.ErrUnknownTask) || errors.Is(err, scheduler.ErrInvalid) || errors.Is(err, scheduler.ErrPayloadTooLarge) ||
 		errors.Is(err, store.ErrFormat) && !errors.Is(err, store.ErrNewer)

@@ -88,8 +88,8 @@ func (b *dataDirBuilder) openBackup(ctx context.Context, location string) (*back
 	return plan, nil
 }
 
-// applyBackup fills db from a plan and verifies its rows, since backups copy
-// corrupt history unchanged.
+// applyBackup restores a backup into db and then verifies db, because a backup of a
+// corrupt database contains the same corrupt rows.
 func (b *dataDirBuilder) applyBackup(ctx context.Context, plan *backup.RestorePlan, db *boltstore.Store) (err error) {
 	if b.report.Replayed, err = plan.Apply(ctx, db, b.opts.progress); err != nil {
 		return err

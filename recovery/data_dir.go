@@ -66,9 +66,9 @@ func (d dataDirReader) nodeID() string {
 	return strings.TrimSpace(string(id))
 }
 
-// mayBeLegacy reports whether the directory lacks the files that every release
-// after a39920b writes. Only state.db records that a log follows that release's
-// rules, so such a log cannot be replayed without it.
+// mayBeLegacy reports whether the directory may be from the first release
+// (a39920b), because it lacks the files that later ones write. Such a Raft log
+// replays under different rules, and only state.db records which apply, so it is required.
 func (d dataDirReader) mayBeLegacy() bool { return !d.hasAny("in-use-by", "starts") }
 
 // read passes the contents of a file to consume. A missing file is corruption.

@@ -88,7 +88,8 @@ func (s *stateRebuilder) rebuildState(ctx context.Context) (err error) {
 	return err
 }
 
-// loadBase fills the database from state.db or, if that is corrupt, a substitute.
+// loadBase loads the state to which the log will be applied. That is state.db or,
+// if it is corrupt, an empty state (if the log is complete) or a backup.
 func (s *stateRebuilder) loadBase(ctx context.Context) error {
 	var empty bytes.Buffer
 	if _, _, err := s.db.Backup(&empty); err != nil {
@@ -172,8 +173,8 @@ func (s *stateRebuilder) logEntries(after store.Meta) iter.Seq2[store.Entry, err
 	}
 }
 
-// finish completes the report, copies the run logs, and fences the old cluster
-// along with those that it had replaced.
+// finish completes the report and copies the run logs. It also marks the old
+// cluster and its predecessors as replaced, so that their nodes halt on contact.
 func (s *stateRebuilder) finish(ctx context.Context) error {
 	r := &s.report
 	if s.db.Stats().Index == 0 {
@@ -228,7 +229,6 @@ func (s *stateRebuilder) addProblem(file string, err error) {
 	s.report.Problems = append(s.report.Problems, file+": "+err.Error())
 }
 
-// unrecoverable returns the error for a directory that cannot be rebuilt.
 func (s *stateRebuilder) unrecoverable() error {
 	remedy := s.recoverRemedy("LOCATION")
 	if s.log == nil || s.opts.Backups != "" {

@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// errOnce replaces the handler's error, which could otherwise request another call,
-// as [scheduler.Snooze] does.
+// errOnce is reported to the scheduler in place of the handler's error, so that an
+// error such as [scheduler.Snooze] cannot cause a second attempt.
 var errOnce = errors.New("handler returned an error")
 
 // Call runs one attempt of a handler and returns its result and error. The input

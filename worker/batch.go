@@ -11,12 +11,12 @@ import (
 // A Batch executes several attempts of one task in a single function call. Their
 // handlers call [Batch.Do].
 //
-// Each attempt keeps its own timeout and report. The call takes over the first
-// attempt's slot, and further attempts join without one until the batch is full.
+// Each attempt keeps its own timeout and outcome. The whole batch uses one worker
+// slot, that of its first attempt.
 //
 // An attempt canceled before the call begins leaves the batch. One canceled later
 // waits for the call, which is using its input. The call's context is canceled once
-// those of all its attempts are.
+// all of its attempts have been canceled.
 type Batch[In, Out any] struct {
 	size int
 	wait time.Duration
@@ -88,8 +88,8 @@ func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 	return m.out, m.err
 }
 
-// join adds an attempt to a matching open group, or starts one. It returns nil if
-// the pool is draining.
+// join adds an attempt to a compatible batch that still has room, or starts a new
+// batch. It returns nil if the pool is draining.
 func (b *Batch[In, Out]) join(m *batchMember[In, Out]) *attemptBatch[In, Out] {
 	x, p := m.x, m.x.pool
 	now := p.now().at
@@ -112,7 +112,7 @@ func (b *Batch[In, Out]) join(m *batchMember[In, Out]) *attemptBatch[In, Out] {
 		x.hasSlot = false // transferred to the call
 		if !alone {
 			b.open[like] = g
-		} else if b.open[like] != nil && !g.call.hasSlot { // free its seat in the open group
+		} else if b.open[like] != nil && !g.call.hasSlot { // make room in the open group
 			p.openSeatsLocked(x.Task(), p.slots.seats[x.Task()]+1)
 		}
 		go b.execute(g) // the group's members wait for it
@@ -135,7 +135,7 @@ func (x *Execution) lastTry() bool {
 
 // closeLocked stops g from accepting members.
 func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
-	if b.open[g.like] == g { // otherwise the open seats belong to another group
+	if b.open[g.like] == g { // otherwise slots.seats describes another group
 		delete(b.open, g.like)
 		g.call.pool.slots.seats[g.call.Task()] = 0
 	}
@@ -213,7 +213,7 @@ func (b *Batch[In, Out]) takeSlot(g *attemptBatch[In, Out]) {
 	}
 }
 
-// begin fixes the group's membership and returns the inputs.
+// begin closes g to new attempts and returns the inputs for the batch function.
 func (b *Batch[In, Out]) begin(g *attemptBatch[In, Out]) (in []In) {
 	p := g.call.pool
 	p.mu.Lock()
@@ -236,7 +236,7 @@ func (b *Batch[In, Out]) releaseSlotLocked(g *attemptBatch[In, Out]) {
 	if p := g.call.pool; g.call.hasSlot {
 		now := p.now().at
 		p.slots.vacate(g.call)
-		p.slots.yielded++ // balances the member whose slot the call took
+		p.slots.yielded++ // the call took over one member's slot
 		p.resumeLocked(now)
 		p.wakeGoroutineLocked(now)
 	}
@@ -262,7 +262,6 @@ func (b *Batch[In, Out]) finish(g *attemptBatch[In, Out], out []Out, errs []erro
 	close(g.done)
 }
 
-// batchContextKey is the context key used by [CurrentBatch].
 type batchContextKey struct{}
 
 // context returns the batch function's context, in which [Current] is nil.

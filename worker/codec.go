@@ -93,8 +93,9 @@ func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 	return Seal(ctx, x.pool.cfg.Codec, x.run, plain)
 }
 
-// Lasting returns a context with the values of ctx that outlives the handler's
-// context by Config.Grace, unless the attempt has lost the run.
+// Lasting returns a context for final writes, with the values of ctx. It is
+// canceled Config.Grace after the handler's context, or immediately if the run is
+// canceled or its lease is lost.
 func (x *Execution) Lasting(ctx context.Context) (context.Context, func()) {
 	write, cancel := x.writeContext()
 	return mergedContext{write, ctx}, cancel

@@ -36,9 +36,9 @@ type Config struct {
 	// It may be called concurrently.
 	Checkpoint func(ctx context.Context, c store.Checkpoint) error
 
-	// Yield, if set, releases a run's concurrency permit while its handler waits.
-	// It returns nil once back is closed and the permit is reacquired; after an
-	// error the handler must not continue. It must return when ctx is done.
+	// Yield, if set, stops counting a run against its concurrency limits while its
+	// handler waits. Once back is closed, it blocks until the limits admit the run
+	// again. After an error the handler must not continue. It must return when ctx is done.
 	Yield func(ctx context.Context, run *store.Run, back <-chan struct{}) error
 
 	// OnCapacity, if set, receives [Pool.Capacity] when that changes by more than
@@ -141,7 +141,6 @@ func (c Config) complete() (Config, error) {
 	return c, errors.Join(errs...)
 }
 
-// Keys of log attributes.
 const (
 	keyRun      = "run_id"
 	keyTask     = "task"

@@ -15,10 +15,9 @@ type handlerContext Execution
 type cancelableContext struct {
 	ctx    context.Context //nolint:containedctx // implements a context
 	cancel context.CancelCauseFunc
-	stop   context.CancelFunc // of the timeout; nil if there is none
+	stop   context.CancelFunc // stops the timeout; nil if there is none
 }
 
-// Deadline implements [context.Context].
 func (c *handlerContext) Deadline() (time.Time, bool) {
 	if c.deadline == 0 {
 		return time.Time{}, false
@@ -26,10 +25,8 @@ func (c *handlerContext) Deadline() (time.Time, bool) {
 	return c.pool.epoch.Add(time.Duration(c.deadline)), true
 }
 
-// Done implements [context.Context].
 func (c *handlerContext) Done() <-chan struct{} { return c.std().Done() }
 
-// Err implements [context.Context].
 func (c *handlerContext) Err() error {
 	if in := c.inner.Load(); in != nil {
 		return in.ctx.Err()
@@ -89,7 +86,7 @@ func (c *handlerContext) timedOut() error {
 	return ErrTimeout
 }
 
-// end cancels the context and records cause for determining the outcome.
+// end cancels the handler's context and records the cause, which affects the outcome.
 func (x *Execution) end(cause error) {
 	x.mu.Lock()
 	if rank(cause) > rank(x.verdict) {

@@ -63,8 +63,8 @@ func (p *Pool) beginDrain() {
 	}
 }
 
-// CutOff cancels the handlers of exclusive runs. A session calls it after a long
-// disconnection, before the scheduler reassigns them.
+// CutOff cancels the handlers of exclusive runs, whose attempts must not overlap.
+// Call it after a long disconnection, before the scheduler reassigns the runs.
 func (p *Pool) CutOff() {
 	p.stop(errCutOff, func(x *Execution) bool { return x.run.Spec.Exclusive })
 }
@@ -109,7 +109,8 @@ func (p *Pool) closeLocked() bool {
 	return true
 }
 
-// end logs abandoned handlers, waits for the reporter and sets drainErr.
+// end completes a drain. It logs the handlers that are still running, waits for
+// report delivery to stop and sets drainErr.
 func (p *Pool) end() {
 	now := p.now()
 

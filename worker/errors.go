@@ -59,9 +59,9 @@ func IsUnreadable(err error) bool {
 	return errors.As(err, new(*unreadableError))
 }
 
-// Misfit wraps a mismatch between a workflow's code and its recorded steps. The run
-// is retried without consuming attempts until a worker has matching code. It
-// returns nil if err is nil.
+// Misfit wraps err to indicate that a workflow's code does not match its recorded
+// steps. The run is retried without consuming attempts until a worker has matching
+// code. It returns nil if err is nil.
 func Misfit(err error) error {
 	if err == nil {
 		return nil

@@ -31,7 +31,7 @@ type Execution struct {
 	lost       bool                       // its lease was revoked
 	yields     int32                      // calls of Yield that have not resumed
 	waiter     *slotWaiter                // set while queued for a slot
-	permit     *releasedConcurrencyPermit // the latest; nil if the handler never yielded
+	permit     *releasedConcurrencyPermit // from the latest Yield; nil if there was none
 	readyAt    int64                      // ns on the pool's clock
 	started    clockReading
 	deadline   int64 // ns on the pool's clock; 0 if it has no timeout
@@ -135,7 +135,6 @@ func InHandler() bool {
 	return false
 }
 
-// executionContextKey is the context key of the Execution.
 type executionContextKey struct{}
 
 // Current returns the Execution of a handler's context, or nil for other contexts.
@@ -147,7 +146,8 @@ func Current(ctx context.Context) *Execution {
 // ID returns the run's ID.
 func (x *Execution) ID() store.RunID { return x.run.ID }
 
-// First returns the ID of the original run of a retried step, or else the run's own ID.
+// First returns the run's ID or, for a step that a workflow retry recreated, the ID
+// of the original step.
 func (x *Execution) First() store.RunID {
 	if step := x.run.Step; step != nil && !step.First.IsZero() {
 		return step.First
@@ -241,7 +241,6 @@ func (l *executionList) remove(x *Execution) {
 	l.n--
 }
 
-// all calls f for each execution, oldest first.
 func (l *executionList) all(f func(*Execution)) {
 	for x := l.root.next; x != &l.root; x = x.next {
 		f(x)

@@ -7,7 +7,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// executorSet tracks a pool's executors.
 type executorSet struct {
 	idle       []*executor // LIFO
 	goroutines int         // total
@@ -49,8 +48,8 @@ func (p *Pool) startableLocked(now int64) bool {
 	return p.ready.n > 0 && p.slots.admits(store.Low) || p.ready.queues[store.Critical].n > 0
 }
 
-// wakeGoroutineLocked wakes or starts one executor if work can start. That executor
-// wakes the next, so short handlers wake only as many as they need.
+// wakeGoroutineLocked wakes or starts one executor goroutine if an attempt can
+// start. Each executor wakes the next in turn, so no more are woken than needed.
 func (p *Pool) wakeGoroutineLocked(now int64) {
 	if !p.startableLocked(now) {
 		if p.ready.n > 0 {
@@ -75,7 +74,6 @@ func (p *Pool) wakeGoroutineLocked(now int64) {
 	go p.work(&executor{wake: make(chan struct{}, 1)}) // exits when surplus or closed; Run waits for it
 }
 
-// work is an executor's main loop.
 func (p *Pool) work(g *executor) {
 	defer p.exitExecutor(g)
 	g.id = goroutineID()
@@ -202,7 +200,8 @@ func (p *Pool) readyLocked(x *Execution) {
 	p.ready.push(x)
 }
 
-// crowdedPause delays a run that is blocked by canceled handlers that are still running.
+// crowdedPause is how long to postpone a run when canceled handlers that have not
+// returned still hold the slots or resources it needs.
 const crowdedPause = time.Second
 
 // postponeLocked returns an unstarted run to the scheduler, to be retried after
@@ -216,7 +215,7 @@ func (p *Pool) postponeLocked(x *Execution, now clockReading) {
 }
 
 // promoteDueLocked moves up to lockChunk due attempts to the ready queue, highest
-// priority first. Each start and each timer loop iteration moves more.
+// priority first. Later calls move the rest.
 func (p *Pool) promoteDueLocked(now int64) {
 	left := lockChunk
 
@@ -240,8 +239,8 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 	return x.call()
 }
 
-// finish reports an attempt whose handler returned, and returns g's next attempt,
-// or nil if g is nil.
+// finish releases the slot of x, whose handler returned, and queues its report. It
+// returns the next attempt for executor g to run, or nil if g is nil.
 func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Execution {
 	x.closeLog()
 	now := p.now()

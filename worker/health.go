@@ -18,7 +18,7 @@ type healthSampler struct {
 // Thresholds for a score of 100 and of 10.
 const (
 	shortWait, longWait        = 1e-3, 50e-3 // p99 scheduling latency, seconds
-	highMemory, criticalMemory = 0.70, 0.95  // of the limit
+	highMemory, criticalMemory = 0.70, 0.95  // fraction of the memory limit
 	minSamples                 = 100         // fewer samples are ignored
 )
 

@@ -104,8 +104,8 @@ func classify(err, verdict error) (outcome store.Outcome, delay int64) {
 	return store.OutcomeFailed, 0
 }
 
-// wrapsCause reports whether err wraps the cancellation cause. Default timeouts are
-// distinct error values, so they are matched through ErrTimeout.
+// wrapsCause reports whether err wraps verdict, the cause of the handler's
+// cancellation. All errors that wrap ErrTimeout count as the same cause.
 func wrapsCause(err, verdict error) bool {
 	return errors.Is(err, verdict) || errors.Is(verdict, ErrTimeout) && errors.Is(err, ErrTimeout)
 }

@@ -31,7 +31,7 @@ type Assignment struct {
 //	  └─────────────────────── Drain ──────────────────┘
 type Pool struct {
 	cfg   Config
-	epoch time.Time // of the pool's clock, which is monotonic
+	epoch time.Time // origin of the pool's monotonic clock
 
 	wakeTimers chan struct{} // wakes the timer loop
 	closed     chan struct{} // closed when report delivery has stopped
@@ -52,7 +52,7 @@ type Pool struct {
 	seen      recentFencingTokens
 	delayed   delayQueue
 	ready     readyQueue
-	joining   executionQueue // due, and to start without a slot
+	joining   executionQueue // due attempts that start without a slot
 	running   executionList  // includes handlers that have yielded
 	slots     slotManager
 	prefetch  prefetchEstimator
@@ -179,9 +179,9 @@ func (p *Pool) now() clockReading {
 	return m
 }
 
-// Assign queues leased runs without blocking, ignoring current and recent
-// duplicates. A draining pool releases them. A closed pool drops them, and their
-// leases expire with the session.
+// Assign queues leased runs without blocking. It ignores attempts that the pool
+// holds or recently finished. A draining pool returns the runs to the scheduler. A
+// closed pool drops them, and their leases expire with the worker's session.
 func (p *Pool) Assign(as []Assignment) {
 	now := p.now()
 	for part := range slices.Chunk(as, lockChunk) {
@@ -224,10 +224,12 @@ func (p *Pool) assign(as []Assignment, now clockReading) {
 	}
 }
 
-// Cancel cancels a running attempt with the given cause, without waiting for it. An
-// attempt that has not started is dropped and reported as canceled, as released for
-// [ErrPreempted] and [ErrShutdown], or not at all for [ErrLeaseLost]. Unknown
-// attempts are ignored, and a nil or unknown cause counts as [ErrCanceled].
+// Cancel cancels an attempt with the given cause, without waiting for its handler.
+// Unknown attempts are ignored, and a nil or unknown cause counts as [ErrCanceled].
+//
+// An attempt that has not started is dropped and reported as canceled, except that
+// [ErrPreempted] and [ErrShutdown] return it to the scheduler and [ErrLeaseLost]
+// sends no report.
 func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 	if cause == nil {
 		cause = ErrCanceled
@@ -259,10 +261,9 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 	x.end(cause) // outside the lock: may run the handler's callbacks
 }
 
-// StartUntil sets the deadline for starting attempts, counting time the machine
-// spends suspended; the zero time removes it. After the deadline, attempts that
-// have not started are released. A session extends it on each heartbeat, since the
-// scheduler reassigns the runs of a disconnected worker.
+// StartUntil sets a deadline after which the pool returns attempts to the scheduler
+// instead of starting them. The zero time removes it, and time in system sleep
+// counts. Extend it on each heartbeat, since a disconnected worker's runs are reassigned.
 func (p *Pool) StartUntil(t time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

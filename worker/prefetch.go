@@ -2,14 +2,14 @@ package worker
 
 import "time"
 
-// A prefetchEstimator computes how many extra attempts keep the slots busy during a
-// commit round trip, from recent handler and commit durations.
+// A prefetchEstimator computes how many attempts to request in advance, so that
+// slots stay busy while results are committed. It uses recent handler and commit durations.
 type prefetchEstimator struct {
 	slots   int
 	typical int64 // ns a handler holds its slot: a moving average; 0 before the first
 	commit  int64 // moving average of report commit latency, ns
-	offered int   // the capacity last offered
-	away    int   // yielded minus lost slots at that time
+	offered int   // the capacity last passed to Config.OnCapacity
+	away    int   // yielded minus lost handlers when offered was set
 }
 
 const (
@@ -30,8 +30,8 @@ func (f *prefetchEstimator) measure(took int64) {
 
 func (f *prefetchEstimator) measureCommit(took int64) { f.commit += (took - f.commit) / smoothing }
 
-// collapse disables prefetching until fast handlers are seen again. The average
-// cannot detect slow handlers that are still running.
+// collapse disables prefetching until handlers finish quickly again. It is needed
+// because the average duration does not reflect slow handlers that are still running.
 func (f *prefetchEstimator) collapse() { f.typical = max(f.typical, int64(f.slots)*maxAhead+1) }
 
 func (f *prefetchEstimator) want() int {
@@ -42,10 +42,10 @@ func (f *prefetchEstimator) want() int {
 	return int(min(int64(f.slots)*work/f.typical, maxPrefetch))
 }
 
-// Capacity returns how many unacknowledged assignments the pool accepts, not
-// counting runs that are not yet due. It is [Pool.Slots] plus a prefetch of 5 ms
-// and two commits of work per slot, capped at 50 ms and 8,192 runs. It is zero
-// while draining.
+// Capacity returns how many due attempts the pool accepts, including finished ones
+// whose reports are not yet committed. It is [Pool.Slots] plus enough prefetched
+// runs to keep each slot busy for 5 ms plus twice the commit latency, up to 50 ms
+// and 8,192 runs. It is zero while draining.
 func (p *Pool) Capacity() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -63,8 +63,9 @@ func (p *Pool) Reserved() int {
 	return p.slots.reserved
 }
 
-// Slots returns Config.Slots, plus one per yielded handler and minus one per
-// handler still running after its lease was revoked. It is zero while draining.
+// Slots returns the pool's current concurrency: Config.Slots, plus the handlers
+// waiting in [Execution.Yield], minus those still running without a lease. It is
+// zero while draining.
 func (p *Pool) Slots() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -81,8 +82,8 @@ func (p *Pool) capacityLocked() int {
 	return max(0, p.cfg.Slots+p.slots.yielded-p.slots.lost+p.slots.batchDemand(p.epoch)+p.prefetch.want())
 }
 
-// batchFillPause is how long (ns) the pool stops requesting runs for batches after
-// it received runs of other tasks instead.
+// batchFillPause is how long (ns) the pool stops requesting extra runs to fill
+// batches, after the scheduler used that capacity for runs of other tasks.
 const batchFillPause = int64(10 * time.Second)
 
 // openSeatsLocked lets up to n attempts of a task join an open batch without a

@@ -92,7 +92,7 @@ type readyQueue struct {
 	n      int
 }
 
-// aging is the wait (ns) after which age overrides priority.
+// aging is how long (ns) an attempt waits before it overtakes newer, higher-priority ones.
 const aging = int64(50e6)
 
 func (r *readyQueue) push(x *Execution) {
@@ -126,8 +126,8 @@ func (r *readyQueue) pop(now int64, critical bool) *Execution {
 	return r.queues[best].pop()
 }
 
-// overdue removes and returns the attempts that have been waiting since the time
-// limit or earlier, except for the keep attempts that are next to start.
+// overdue removes and returns the attempts that became ready at or before limit.
+// The first keep attempts in the queue always stay.
 func (r *readyQueue) overdue(limit int64, keep int) (out []*Execution) {
 	for c := len(r.queues) - 1; c >= 0; c-- {
 		out = append(out, r.queues[c].sift(r.queues[c].n, func(x *Execution) bool {
@@ -158,7 +158,6 @@ type fairQueue struct {
 	n           int
 }
 
-// A tenantQueue holds one tenant's attempts.
 type tenantQueue struct {
 	tenant string
 	executionQueue

@@ -1,7 +1,8 @@
 package worker
 
-// recentFencingTokens remembers acknowledged attempts, to drop duplicate assignments that
-// were in flight. Fences are dense, so a direct-mapped table suffices.
+// recentFencingTokens stores the fencing tokens of recently finished attempts, to
+// detect late duplicate assignments. Tokens are nearly consecutive, so they index
+// the array modulo its size.
 type recentFencingTokens struct {
 	fences [1 << 15]uint64 // 0 is never a valid fence
 }

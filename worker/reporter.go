@@ -144,8 +144,8 @@ func (r *resultReporter) deliver(ctx context.Context, batch []store.Report) (too
 	}
 }
 
-// acked removes the attempts whose reports have committed (done), and records the
-// commit latency in ns. The reports in rest are still in flight.
+// acked removes the attempts in done, whose reports were committed, and records
+// took, the commit latency in ns. The reports in rest are still in flight.
 func (r *resultReporter) acked(done, rest []store.Report, took int64) {
 	for part := range slices.Chunk(done, lockChunk) {
 		r.mu.Lock()

@@ -17,7 +17,7 @@ type resourceAllocator struct {
 	held map[uint64][]uint64 // by fence: a bitmap of units for each of the run's uses
 }
 
-// numbered is the largest resource whose units are tracked individually.
+// numbered is the most units a resource can have and still assign them by index.
 const numbered = 64
 
 type resourceUsage struct {
@@ -62,7 +62,6 @@ func (u *resourceAllocator) take(x *Execution) bool {
 	return true
 }
 
-// drop frees x's resources.
 func (u *resourceAllocator) drop(x *Execution) {
 	has, ok := u.held[x.fence]
 	if !ok {

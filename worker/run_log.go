@@ -12,7 +12,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/runlog"
 )
 
-// An attemptLog holds an attempt's run log writers.
 type attemptLog struct {
 	writer *runlog.AttemptWriter
 	output *runlog.LineWriter
@@ -74,12 +73,10 @@ type logHandler struct {
 	group string // key prefix, ending in a dot
 }
 
-// Enabled implements [slog.Handler].
 func (h *logHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelInfo || h.to.Enabled(ctx, level)
 }
 
-// Handle implements [slog.Handler].
 func (h *logHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelInfo {
 		text := new(strings.Builder)
@@ -97,7 +94,6 @@ func (h *logHandler) Handle(ctx context.Context, r slog.Record) error {
 	return h.to.Handle(ctx, r)
 }
 
-// WithAttrs implements [slog.Handler].
 func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	text := new(strings.Builder)
 	text.WriteString(h.attrs)
@@ -107,7 +103,6 @@ func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return &logHandler{h.x, h.to.WithAttrs(attrs), text.String(), h.group}
 }
 
-// WithGroup implements [slog.Handler].
 func (h *logHandler) WithGroup(name string) slog.Handler {
 	if name == "" {
 		return h
@@ -115,7 +110,6 @@ func (h *logHandler) WithGroup(name string) slog.Handler {
 	return &logHandler{h.x, h.to.WithGroup(name), h.attrs, h.group + name + "."}
 }
 
-// writeAttr writes key=value, quoting the value if necessary.
 func writeAttr(to *strings.Builder, group string, a slog.Attr) {
 	value := a.Value.Resolve()
 	switch {

@@ -16,11 +16,11 @@ type slotManager struct {
 	ordinary int            // slots used by non-critical runs
 	yielded  int            // running handlers without a slot
 	lost     int            // running handlers without a lease
-	lostBy   map[string]int // lost, by schedule
+	lostBy   map[string]int // number of lost handlers by schedule
 	resuming []*slotWaiter  // FIFO; served before new attempts
 	started  uint64         // attempts ever started
 
-	seats           map[string]int // open batch seats, by task
+	seats           map[string]int // room left in open batches, by task
 	fillPausedUntil int64          // see batchFillPause
 }
 
@@ -62,8 +62,10 @@ func (s *slotManager) vacate(x *Execution) {
 	}
 }
 
-// atStuckLimit reports whether canceled handlers of x's schedule occupy an eighth of the
-// slots (at least two). Otherwise a schedule that replaces stuck runs would fill the pool.
+// atStuckLimit reports whether x must wait because canceled handlers of its
+// schedule still occupy an eighth of the slots (at least two, if the pool has
+// more). Without this limit, a schedule that keeps replacing stuck runs would fill
+// the pool.
 func (s *slotManager) atStuckLimit(x *Execution) bool {
 	schedule := x.Schedule()
 	return schedule != "" && s.lostBy[schedule] >= max(1, min(2, s.limit-1), s.limit/8)
@@ -121,8 +123,8 @@ func (s *slotManager) cancelWait(x *Execution) {
 	x.waiter = nil
 }
 
-// batchDemand returns how many more attempts the open batches can accept. Without
-// this extra capacity, a worker with few slots could never fill a batch.
+// batchDemand returns how many more attempts the unfilled batches can accept. The
+// pool adds it to its capacity, or a worker with few slots could never fill a batch.
 func (s *slotManager) batchDemand(epoch time.Time) (n int) {
 	if len(s.seats) == 0 || int64(time.Since(epoch)) < s.fillPausedUntil {
 		return 0

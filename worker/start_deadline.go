@@ -22,8 +22,8 @@ func (d *startDeadline) passed(now clockReading) bool {
 	return d.at != never && now.at+int64(d.suspended(now)-d.base) > d.at
 }
 
-// suspended returns Config.Asleep, cached for a millisecond because the call costs
-// as much as a start. Entering suspend takes longer than that.
+// suspended returns the machine's total time in system sleep. Reading it costs as
+// much as starting an attempt, so it is cached for a millisecond; no sleep is that short.
 func (d *startDeadline) suspended(now clockReading) time.Duration {
 	if now.at-d.sampledAt > int64(time.Millisecond) {
 		d.asleep, d.sampledAt = d.sample(), now.at

@@ -12,11 +12,11 @@ type workflowState struct {
 	flow any // owned by the host
 
 	// Written on the handler's goroutine, before it ends.
-	left      bool  // by Leave
+	left      bool  // the handler called Leave
 	why       error // passed to Leave
 	awaits    []store.RunID
 	awaitsAny bool
-	follow    store.RunID // the step whose result is the run's
+	follow    store.RunID // the step that provides the run's result
 	followed  bool        // the handler returned that result
 }
 
@@ -39,11 +39,11 @@ func (x *Execution) OnOwnGoroutine() bool {
 	return x.g != nil && x.g.id != 0 && x.g.id == goroutineID()
 }
 
-// Leave exits the handler's goroutine with runtime.Goexit. With awaits, the run
-// suspends until all of those runs have finished. Otherwise the attempt ends as if
-// the handler had returned why, or its context's cause if why is nil.
+// Leave exits the handler's goroutine with runtime.Goexit. If awaits is not empty,
+// the run is suspended until all of those runs have finished. Otherwise the attempt
+// ends as if the handler had returned why, or its context's cause if why is nil.
 //
-// It must be called on the handler's goroutine, after Flow.
+// It must be called on the handler's goroutine, after [Execution.Flow].
 func (x *Execution) Leave(why error, awaits ...store.RunID) {
 	x.steps.left, x.steps.why, x.steps.awaits = true, why, awaits
 	runtime.Goexit()
@@ -59,15 +59,16 @@ func (x *Execution) LeaveForAny(awaits ...store.RunID) {
 // Context returns the context that the pool passed to the handler.
 func (x *Execution) Context() context.Context { return (*handlerContext)(x) }
 
-// Follow makes the result of step id the run's result. Set followed if the step has
-// already succeeded. It must be called on the handler's goroutine, after Flow.
+// Follow makes the run take its result from the step with the given ID. Set
+// followed if that step has already succeeded. It must be called on the handler's
+// goroutine, after [Execution.Flow].
 func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
 
-// reportAnyway makes a workflow or step attempt send a report even though its lease
-// was rejected. If the run was canceled or timed out, its cleanup steps are waiting
-// for that report.
+// reportAnyway makes an attempt of a workflow or step report as canceled although
+// it lost its lease. If the run was canceled or timed out, cleanup steps wait for
+// that report.
 func (x *Execution) reportAnyway() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -105,9 +105,9 @@ func (p *Pool) watchOverdueLocked(now int64) {
 	}
 }
 
-// releaseOverdueLocked releases attempts that waited too long, so that other
-// workers can take them. It keeps as many as started since the last check, since
-// those will start soon.
+// releaseOverdueLocked returns attempts that waited too long for a slot to the
+// scheduler, so that other workers can take them. If n attempts started since the
+// last check, it keeps the next n, which will probably start soon.
 func (p *Pool) releaseOverdueLocked(now clockReading) (released int) {
 	if now.at < p.timers.overdueAt {
 		return 0

@@ -5,7 +5,8 @@ import (
 	"sync"
 )
 
-// A releasedConcurrencyPermit tracks a concurrency permit that a waiting handler released.
+// A releasedConcurrencyPermit tracks a waiting handler that has temporarily stopped
+// counting against its run's concurrency limits; see [Config].Yield.
 type releasedConcurrencyPermit struct {
 	back chan struct{} // closed to request the permit
 	over chan struct{} // closed when it is reacquired, or err is set
@@ -54,7 +55,6 @@ func (x *Execution) yield() (resume func(ctx context.Context) error, over bool) 
 	}, p.state >= draining
 }
 
-// yieldSlotLocked releases a running handler's slot.
 func (p *Pool) yieldSlotLocked(x *Execution, now int64) {
 	if !x.hasSlot {
 		// Another goroutine of the handler may be queued for the slot; release it.

@@ -41,7 +41,6 @@ func bridge(ctx context.Context, url, token string, agent mcp.Transport) (err er
 	return s.Run(ctx, agent)
 }
 
-// A bearerTransport adds its token to each request.
 type bearerTransport string
 
 func (b bearerTransport) RoundTrip(r *http.Request) (*http.Response, error) {

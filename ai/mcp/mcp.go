@@ -66,7 +66,6 @@ func bearerToken(r *http.Request) (token string, ok bool) {
 	return token, strings.EqualFold(scheme, "Bearer") && token != ""
 }
 
-// newServer returns a server without tools.
 func newServer() *mcp.Server {
 	return mcp.NewServer(&mcp.Implementation{Name: "escapement", Title: "Job scheduler", Version: "1"}, &mcp.ServerOptions{
 		Instructions: instructions, Capabilities: &mcp.ServerCapabilities{Tools: &mcp.ToolCapabilities{}, Resources: &mcp.ResourceCapabilities{}},

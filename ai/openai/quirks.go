@@ -16,7 +16,7 @@ type serverQuirks struct {
 	completionTokens bool // requires max_completion_tokens instead of max_tokens
 }
 
-// Many servers set neither code nor param, which leaves only their wording.
+// These patterns match error messages, because many servers send no error code.
 var (
 	mentionsStreams     = regexp.MustCompile(`\bstream`)
 	mentionsUnsupported = regexp.MustCompile(`support|requires|cannot use`)
@@ -48,8 +48,9 @@ type serverError struct {
 	text   string // lowercase param and message
 }
 
-// parseServerError accepts an error object that is bare (Mistral), under "error"
-// (OpenAI) or also in an array (Gemini). Any other body is treated as the message.
+// parseServerError parses the body of an error response: {...} from Mistral,
+// {"error": {...}} from OpenAI or [{"error": {...}}] from Gemini. Any other body is
+// treated as the message.
 func parseServerError(status int, body []byte) *serverError {
 	var list []json.RawMessage
 	if json.Unmarshal(body, &list) == nil && len(list) > 0 {

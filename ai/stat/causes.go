@@ -29,9 +29,9 @@ const (
 	tieRatio  = 0.9 // fraction of the best score
 )
 
-// Causes returns the traits that best distinguish failed runs, most significant
-// first. There are several only if they are confounded, such as a new release
-// deployed on one worker.
+// Causes returns the traits most strongly correlated with failure, most significant
+// first. It returns several only if the data cannot tell them apart, as when a new
+// release is deployed on one worker.
 func Causes(cases []Case) []Cause {
 	all, by := Share{Of: len(cases)}, make(map[string]Share)
 	for _, c := range cases {
@@ -76,8 +76,8 @@ func (s Share) plus(bad, of int) Share { return Share{s.Bad + bad, s.Of + of} }
 
 func (s Share) rate() float64 { return float64(s.Bad) / float64(max(s.Of, 1)) }
 
-// Worse reports whether after is significantly worse than before, with at least 1.5
-// times the rate and five more bad cases than expected.
+// Worse reports whether the failure rate of after is significantly higher than that
+// of before: at least 1.5 times as high, and at least five extra failures.
 func Worse(before, after Share) bool {
 	baseline := before.rate() * float64(after.Of)
 	return float64(after.Bad) >= baseline+5 && after.rate() >= 1.5*before.rate() && likelihoodRatio(before, after) >= 11

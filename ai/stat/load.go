@@ -69,10 +69,9 @@ func predict(past []float64, hours int) []float64 {
 	return list
 }
 
-// backtestErrors tests the forecast against the last four weeks of hourly run
-// counts, and returns its error for each of the seven days ahead, in units of
-// [scale]. It uses the 92nd percentile, so that a 90% interval has a margin for new
-// behavior.
+// backtestErrors returns the forecast's error when predicting one to seven days
+// ahead, measured on the last four weeks of past and divided by [scale]. Each value
+// is the 92nd percentile, so that a 90% interval has a margin for new behavior.
 func backtestErrors(past []float64) [7]float64 {
 	var off [7][]float64
 	for at := 2 * week; at < len(past); at += day {

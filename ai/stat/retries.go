@@ -49,9 +49,9 @@ func Patience(retries []Retry) (wait time.Duration, sooner, later Share) {
 	return wait, sooner, later
 }
 
-// Pace returns a worker's speed relative to the others, where 0.5 is half as fast.
-// It takes the median across tasks to ignore outliers, and returns 1 unless five
-// tasks have 50 runs on each side.
+// Pace returns a worker's relative speed (0.5 is half as fast), given the run
+// durations by task on that worker and on all others. It takes the median across
+// tasks to ignore outliers, and returns 1 unless five tasks have 50 runs in both maps.
 func Pace(here, elsewhere map[string][]time.Duration) float64 {
 	const minTasks, minTimes = 5, 50
 	var paces []float64

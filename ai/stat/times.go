@@ -18,10 +18,11 @@ const (
 	minDays = 5
 )
 
-// Changed compares the window ending at hour with the same window on each of the
-// previous seven days, which cancels out daily patterns. It returns the ratio of
-// the current to the typical median, or 0 unless the window differs from every day
-// by at least factor, both now and an hour earlier.
+// Changed detects a shift in run durations and returns the ratio of the current
+// median to the typical one, or 0 if there is no shift. To cancel out daily
+// patterns, it compares window(hour) with the same hour on each of the previous
+// seven days. A shift must differ from all of them by at least factor, at both hour
+// and hour-1.
 func Changed(window func(hour int) Window, hour int, factor float64) (times float64) {
 	now, before := ratioToBaseline(window, hour, factor), ratioToBaseline(window, hour-1, factor)
 	if now == 0 || before == 0 || (now > 1) != (before > 1) {
@@ -58,9 +59,9 @@ func ratioToBaseline(window func(hour int) Window, hour int, factor float64) (ti
 	return float64(now.Median) / max(median(baseline), 1)
 }
 
-// Outgrown returns the ratio of the shortest of the last three durations to the
-// longest of the 20 before, or 0 if it is below 1.25. Durations are newest first.
-// It suits tasks that run too rarely for [Changed].
+// Outgrown detects a slowdown in a task that runs too rarely for [Changed]. Given
+// durations, newest first, it divides the shortest of the latest three by the
+// longest of the 20 before them. It returns that ratio, or 0 if it is below 1.25.
 func Outgrown(took []time.Duration) float64 {
 	const last, past = 3, 20
 	if len(took) < last+past {

@@ -81,7 +81,6 @@ func database(ctx context.Context, p *program.Program, node string) error {
 	return errors.Join(err, s.Close())
 }
 
-// report measures and prints the database queries.
 func (w *dataset) report(ctx context.Context, s *boltstore.Store, began time.Time) error {
 	fmt.Printf("%d unfinished and %d finished runs, %d MiB, written in %.0f s\n\n", *live, *ended, s.Stats().Bytes>>20, time.Since(began).Seconds())
 
@@ -94,7 +93,6 @@ func (w *dataset) report(ctx context.Context, s *boltstore.Store, began time.Tim
 	return nil
 }
 
-// A queryCase is a database query to benchmark.
 type queryCase struct {
 	name  string
 	query func() *store.Query
@@ -176,7 +174,6 @@ func (w *dataset) queries() []queryCase {
 	}
 }
 
-// Shape of the generated data.
 const (
 	tasks     = 10
 	tenants   = 20

@@ -77,8 +77,8 @@ func pages(ctx context.Context, h http.Handler) error {
 	return nil
 }
 
-// firstOf polls path and returns the time until the first response and until the
-// first response with complete counts.
+// firstOf polls path and returns how long it took to get any response, and how long
+// to get one whose run counts had finished loading.
 func firstOf(ctx context.Context, h http.Handler, path string) (first, known time.Duration, err error) {
 	for began := time.Now(); ; {
 		_, whole, err := get(ctx, h, path)

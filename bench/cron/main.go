@@ -24,7 +24,6 @@ var exprs = []string{
 	"* * * * *", "*/15 9-17 * * 1-5", "0 9 * * 1-5", "30 2 * * *", "0 0 1 * *", "5,20,35,50 0,6,12,18 1,15 * *", "0 0 29 2 *", "0 0 13 * 5",
 }
 
-// A cronLibrary adapts a cron implementation to the benchmark.
 type cronLibrary struct {
 	name  string
 	parse func(string) (next func(time.Time) time.Time, err error)

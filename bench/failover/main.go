@@ -41,7 +41,6 @@ func main() {
 	program.Main(run)
 }
 
-// nodeConfig holds a child's benchmark settings.
 type nodeConfig struct {
 	Interval, Heartbeat time.Duration
 	Skip                bool
@@ -56,7 +55,6 @@ type nodeEvent struct {
 	Ledger  *ledgerSummary `json:",omitempty"`
 }
 
-// A ledgerSummary counts tick outcomes.
 type ledgerSummary struct {
 	Ticks, Merged, Skipped, Other, Gaps int
 	Ran                                 []int64 // nominal times
@@ -158,7 +156,6 @@ func count(ctx context.Context, s *scheduler.Scheduler) (t ledgerSummary, err er
 	return t, nil
 }
 
-// A tickStart records a handler invocation.
 type tickStart struct {
 	node string
 	at   time.Time

@@ -21,7 +21,6 @@ import (
 
 func main() { program.Main(run) }
 
-// An edge is a pair of node numbers.
 type edge [2]int64
 
 // random returns the shuffled edges of a random DAG.

@@ -40,7 +40,6 @@ var (
 	pad  = strings.Repeat("x", 240)
 )
 
-// startRecorder records handler start times by run number.
 type startRecorder struct {
 	mu sync.Mutex // guards at
 	at []time.Time

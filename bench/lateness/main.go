@@ -56,7 +56,6 @@ func run(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-// startRecorder records the lateness of each start.
 type startRecorder struct {
 	total atomic.Int64
 
@@ -65,7 +64,6 @@ type startRecorder struct {
 	ran  []tickStart
 }
 
-// A tickStart records when a tick's run was due and when it started.
 type tickStart struct {
 	id      scheduler.RunID
 	at, due time.Time
@@ -132,7 +130,6 @@ func node(ctx context.Context, p *program.Program, r *startRecorder, do func(*sc
 	return p.Node(ctx, do, opts...)
 }
 
-// enqueue enqueues one run per due time, in batches.
 func enqueue(ctx context.Context, s *scheduler.Scheduler, times []time.Time) error {
 	for len(times) > 0 {
 		batch := times[:min(1000, len(times))]

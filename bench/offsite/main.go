@@ -92,8 +92,8 @@ func (t *cuttableTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.Transport.RoundTrip(r)
 }
 
-// measureLoss cuts a busy node off from the store at different points of the upload
-// cycle, and compares the acknowledged runs with the restored ones.
+// measureLoss measures how much acknowledged work a restore loses. It disconnects a
+// busy node from the object store at various times between uploads.
 func (b *benchmark) measureLoss(ctx context.Context) error {
 	var windows []time.Duration
 	var worstLag time.Duration
@@ -128,8 +128,8 @@ func (b *benchmark) measureLoss(ctx context.Context) error {
 	return nil
 }
 
-// measureRestore times a node's start on an empty directory, both just after the
-// backlog was enqueued, when most of it is in the log, and from a snapshot.
+// measureRestore times a node's automatic restore of a backlog in two cases: with
+// most of the runs in the uploaded log, and with all of them in a snapshot.
 func (b *benchmark) measureRestore(ctx context.Context) error {
 	runs, backups := program.Pick(b.Program, *pending, 1000), offsite.WithBackups(b.newConfig())
 	err := b.Node(ctx, func(s *scheduler.Scheduler) error {

@@ -99,7 +99,7 @@ func compare(ctx context.Context, p *program.Program, name string, call func(con
 		}
 	}
 
-	without, with := spread.Median(costs[0]), spread.Median(costs[1]) // they are sorted now
+	without, with := spread.Median(costs[0]), spread.Median(costs[1]) // Median has sorted them
 	fmt.Printf("  CPU per run: %.2f µs without WithBackups (%.2f to %.2f), %.2f µs with it (%.2f to %.2f): %+.1f %%\n",
 		without, costs[0][0], costs[0][len(costs[0])-1], with, costs[1][0], costs[1][len(costs[1])-1], 100*(with/without-1))
 	return nil

@@ -99,7 +99,7 @@ func (s *startRecorder) measureAt(ctx context.Context, p *program.Program, on *s
 	}
 
 	var took []time.Duration
-	var p99 [2][]time.Duration // without, with
+	var p99 [2][]time.Duration // without and with At
 	for i := range 2 * program.Pick(p, *repeat, 1) {
 		late, err := s.during(ctx, on, program.Pick(p, 4*time.Second, 300*time.Millisecond), func(until time.Time) error {
 			for i%2 == 1 && time.Now().Before(until) {

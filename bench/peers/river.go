@@ -13,7 +13,6 @@ import (
 	"github.com/riverqueue/river/rivermigrate"
 )
 
-// Kind implements [river.JobArgs].
 func (invoice) Kind() string { return "invoice" }
 
 type riverQueue struct {

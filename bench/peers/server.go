@@ -51,7 +51,6 @@ func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*server
 	return s, nil
 }
 
-// stop shuts the server down and waits for it.
 func (s *server) stop() {
 	_ = s.process.Signal(os.Interrupt) // fails only if it has exited
 	<-s.exited

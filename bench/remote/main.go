@@ -214,8 +214,8 @@ func lateness(ctx context.Context, p *program.Program) error {
 	})
 }
 
-// kills measures how soon a killed worker's run restarts, on a replacement with the
-// same name and on another worker.
+// kills measures how soon a run restarts after its worker is killed, both when the
+// worker is restarted under the same name and when another worker takes over.
 func kills(ctx context.Context, p *program.Program) error {
 	fmt.Println()
 	for _, again := range []bool{true, false} {
@@ -233,7 +233,7 @@ func kills(ctx context.Context, p *program.Program) error {
 		}
 		fmt.Printf("kill -9 of a worker, until %s: %v (target: %s)\n", what, spread.Of(all), target)
 		if p.Once {
-			break // the other takes ten seconds
+			break // the other case takes ten seconds
 		}
 	}
 	return nil

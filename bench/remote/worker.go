@@ -138,7 +138,6 @@ func spawn(ctx context.Context, p childConfig) (*workerProcess, error) {
 	return c, nil
 }
 
-// next returns the process's next event.
 func (c *workerProcess) next(ctx context.Context) (childEvent, error) {
 	select {
 	case w := <-c.events:

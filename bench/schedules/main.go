@@ -27,7 +27,6 @@ var (
 
 var task = scheduler.NewJob[int]("tick")
 
-// startRecorder records handler start lateness.
 type startRecorder struct {
 	mu   sync.Mutex // guards late
 	late []time.Duration

@@ -35,7 +35,6 @@ var (
 	ping = scheduler.NewJob[int64]("ping", scheduler.ForTenant("quiet"))
 )
 
-// waitRecorder records the quiet tenant's start latencies.
 type waitRecorder struct {
 	mu  sync.Mutex // guards all
 	all []time.Duration

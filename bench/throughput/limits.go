@@ -100,8 +100,8 @@ func (l limitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption
 	return opts
 }
 
-// compare alternates configurations to even out machine load, and reports ratios
-// between adjacent passes.
+// compare benchmarks the named limit configurations and prints their results
+// relative to the first. It alternates between them to even out machine load.
 func (k *scenario) compare(ctx context.Context, p *program.Program, names []string) error {
 	fmt.Printf("\n%s, alternating\n", k.title)
 	rates, cpus := make(map[string][]float64), make(map[string][]float64)
@@ -129,7 +129,7 @@ func (k *scenario) compare(ctx context.Context, p *program.Program, names []stri
 			faster = append(faster, rates[name][i]/rates[first][i])
 			cheaper = append(cheaper, cpus[first][i]/cpus[name][i])
 		}
-		rate, cpu := spread.Median(faster), spread.Median(cheaper) // which sorts them
+		rate, cpu := spread.Median(faster), spread.Median(cheaper) // Median sorts them
 		fmt.Printf("  %-8s %.2f of the runs/s of %s (%.2f … %.2f); by CPU time %.2f (%.2f … %.2f)\n", name,
 			rate, first, faster[0], faster[len(faster)-1], cpu, cheaper[0], cheaper[len(cheaper)-1])
 	}

@@ -81,7 +81,6 @@ func sum(ctx context.Context, in []scheduler.Future[int]) (n int, err error) {
 	return n, err
 }
 
-// enqueue enqueues one run per input, in batches.
 func enqueue[In, Out any](ctx context.Context, s *scheduler.Scheduler, task scheduler.Task[In, Out], inputs []In) (ids []scheduler.RunID, err error) {
 	calls := make([]scheduler.Call, 0, len(inputs))
 	for _, in := range inputs {

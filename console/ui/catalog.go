@@ -15,7 +15,6 @@ import (
 
 const catalogDir = "../../internal/message"
 
-// A message is one constant of the server's message catalog.
 type message struct {
 	id     string
 	format string

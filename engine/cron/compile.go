@@ -1,6 +1,5 @@
 package cron
 
-// compile converts the syntax tree to a matcher.
 func (e *Expr) compile(ast *AST) {
 	if ast.Every > 0 {
 		e.every = ast.Every
@@ -74,7 +73,6 @@ func (s *dayMatcher) addDays(n Node, key string) {
 	}
 }
 
-// addWeekdays adds the items of the weekday field.
 func (s *dayMatcher) addWeekdays(n Node, key string) {
 	if s.anyDOW {
 		return

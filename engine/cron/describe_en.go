@@ -79,7 +79,8 @@ func (w englishDescriber) ticks(mask uint64, unit string) string {
 	}
 }
 
-// within describes the minutes and hours that qualify a seconds phrase.
+// within describes the minutes and hours in which an expression's seconds match,
+// such as "of every minute".
 func (w englishDescriber) within(c *timeMatcher) string {
 	if c.minute == allSixty {
 		if c.second == allSixty || c.hour != allHours {
@@ -96,7 +97,7 @@ func (w englishDescriber) within(c *timeMatcher) string {
 	return phrase("of "+strings.TrimPrefix(w.ticks(c.minute, "minute"), "at "), w.hours(c))
 }
 
-// hours describes the hours that qualify a minutes or seconds phrase.
+// hours describes the matching hours, such as "from 09:00 to 17:59".
 func (w englishDescriber) hours(c *timeMatcher) string {
 	from, to, isRange := contiguous(uint64(c.hour), 24)
 	switch {

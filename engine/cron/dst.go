@@ -124,7 +124,8 @@ func (e *Expr) nextShift(t int64) (int64, bool) {
 	return next, true
 }
 
-// nextShifted returns the first firing at or after t that comes from the gap before s.
+// nextShifted returns the first firing at or after t among the local times that DST
+// skipped just before period s, each delayed by the length of the gap.
 func (e *Expr) nextShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if t-s.start >= s.startLocal()-s.frontier {
 		return 0, false
@@ -160,7 +161,7 @@ func (e *Expr) prevShift(t int64) (int64, bool) {
 	}
 }
 
-// prevShifted returns the last firing at or before t that comes from the gap before s.
+// prevShifted is like nextShifted, but returns the last firing at or before t.
 func (e *Expr) prevShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if s.startLocal() <= s.frontier {
 		return 0, false
@@ -169,8 +170,8 @@ func (e *Expr) prevShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	return r - s.frontier + s.start, ok && r >= s.frontier
 }
 
-// nextElapsed implements nextUnix where a repeated local time fires twice. Skipped
-// times fire at the end of the gap if fireSkipped is set.
+// nextElapsed implements nextUnix for expressions that fire twice when DST repeats
+// a local time. Skipped times fire at the end of the gap if fireSkipped is set.
 func (e *Expr) nextElapsed(t int64, fireSkipped bool) (int64, bool) {
 	z := e.zone
 	k := z.at(t)

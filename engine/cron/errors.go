@@ -42,7 +42,6 @@ func (f Field) String() string {
 // MarshalText implements [encoding.TextMarshaler].
 func (f Field) MarshalText() ([]byte, error) { return []byte(f.String()), nil }
 
-// displayName returns the name used in messages.
 func (f Field) displayName() string {
 	switch f {
 	case FieldDayOfMonth:

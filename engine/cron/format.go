@@ -19,7 +19,6 @@ func (a *AST) text(d Dialect) string {
 	return string(p.buf)
 }
 
-// An exprPrinter formats a syntax tree for a dialect.
 type exprPrinter struct {
 	buf     []byte
 	dialect Dialect

@@ -39,7 +39,6 @@ func (p *parser) countHint(n int, words []token) string {
 	}
 }
 
-// macroHint suggests a similarly spelled macro.
 func macroHint(name string) string {
 	word, _, more := strings.Cut(name, " ")
 	lower := strings.ToLower(word)
@@ -58,7 +57,6 @@ func macroHint(name string) string {
 	return message.HintMacros
 }
 
-// durationHint suggests a fix for an invalid duration.
 func durationHint(arg string) string {
 	if _, digits := number(arg); digits {
 		return fmt.Sprintf(message.HintDidYouMean, arg+"s")
@@ -130,7 +128,6 @@ func (p *parser) rangeHint(n int) string {
 	}
 }
 
-// nameHint suggests a valid month or weekday name.
 func (p *parser) nameHint(s string) string {
 	up := strings.ToUpper(s)
 	names, other, wrongFieldHint := "", "", ""

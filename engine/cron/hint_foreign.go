@@ -28,9 +28,9 @@ var (
 	commandStart = regexp.MustCompile(`^([.~]?/[a-zA-Z]|[a-z][\w.-]* [a-zA-Z/.~$-]|[a-z][\w.]{4,}$)`)
 )
 
-// explainForeignSyntax replaces the hint of a syntax error if the fields at pos were
-// written for another system. Fixing them one error at a time could yield a valid
-// expression with another meaning: AWS's daily "0 9 * * ? *" would become hourly.
+// explainForeignSyntax replaces the hint of a syntax error if the text from pos on
+// is in another system's cron syntax. Following the usual hints could produce a
+// valid expression with another meaning: AWS's daily "0 9 * * ? *" would become hourly.
 func (p *parser) explainForeignSyntax(pos int) {
 	err, ok := errors.AsType[*SyntaxError](p.err)
 	if !ok {

@@ -85,7 +85,6 @@ func (e *Expr) Lint(from, to time.Time) []Finding {
 	return l.found
 }
 
-// linter collects findings about one expression.
 type linter struct {
 	e        *Expr
 	ast      AST

@@ -35,7 +35,7 @@ func (l *linter) transitions() {
 	l.overlaps(overlaps)
 }
 
-// A zoneTransition is a UTC offset change and the first match that it affects.
+// A zoneTransition is a UTC offset change and the first firing that it skips or repeats.
 type zoneTransition struct {
 	at    time.Time
 	local int64
@@ -90,7 +90,6 @@ func (l *linter) overlaps(overlaps []zoneTransition) {
 	l.addTransitions(severity, RuleOverlap, overlaps, message.CronDSTOverlap, outcome)
 }
 
-// addTransitions adds one finding for a list of transitions.
 func (l *linter) addTransitions(severity Severity, r Rule, shifts []zoneTransition, format, outcome string) {
 	var times []time.Time
 	for _, s := range shifts {

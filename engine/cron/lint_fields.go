@@ -152,7 +152,6 @@ func (l *linter) wrap(f Field, n Node) {
 	}
 }
 
-// duplicates flags lists that include a value more than once.
 func (l *linter) duplicates(f Field, n Node) {
 	list, ok := n.(List)
 	if !ok || f == FieldYear {

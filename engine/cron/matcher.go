@@ -14,7 +14,7 @@ type timeMatcher struct {
 	years               [4]uint64 // bit n: year minYear+n
 }
 
-// allKinds is the set of all 14 year kinds: leap or common, by first weekday.
+// allKinds is a bit mask of all 14 year layouts: leap or not, starting on any weekday.
 const allKinds = 1<<14 - 1
 
 // next returns the first matching local time at or after l, or false if there is
@@ -74,7 +74,8 @@ func (c *timeMatcher) daysOf(y, m, first int) uint32 {
 	return c.days.inMonth(weekday(first), int(monthStart[lp][m+1]-monthStart[lp][m]))
 }
 
-// yearDays returns the year's first day, its leap flag, and whether it can match.
+// yearDays returns January 1 of y in days since the epoch, 1 if y is a leap year,
+// and whether any day of y matches.
 func (c *timeMatcher) yearDays(y int) (start, lp int, ok bool) {
 	start, lp = yearStart(y), leap(y)
 	return start, lp, c.hasYear(y) && c.kinds>>(lp*7+weekday(start))&1 != 0
@@ -181,7 +182,6 @@ func (c *timeMatcher) prevClock(clock int) int {
 // highestBit returns the index of the highest set bit of a nonzero mask.
 func highestBit(mask uint64) int { return 63 - bits.LeadingZeros64(mask) }
 
-// precompute sets the fields that are derived from the masks.
 func (c *timeMatcher) precompute() {
 	c.firstTime = int32(bits.TrailingZeros32(c.hour)*3600 + bits.TrailingZeros64(c.minute)*60 + bits.TrailingZeros64(c.second))
 	c.lastTime = int32(highestBit(uint64(c.hour))*3600 + highestBit(c.minute)*60 + highestBit(c.second))

@@ -119,7 +119,6 @@ type token struct {
 	pos  int
 }
 
-// fields parses all fields, starting at pos.
 func (p *parser) fields(ast *AST, pos int) bool {
 	var words [7]token
 	n, end := 0, len(p.expr)
@@ -192,7 +191,6 @@ func (p *parser) checkQuestionMarks(ast *AST, pos int) bool {
 	return true
 }
 
-// macros maps each macro to its expansion.
 var macros = map[string]AST{
 	"@yearly":   macro("@yearly", Value{0}, Value{0}, Value{1}, Value{1}, Wildcard{}),
 	"@annually": macro("@yearly", Value{0}, Value{0}, Value{1}, Value{1}, Wildcard{}),
@@ -207,7 +205,6 @@ func macro(name string, minute, hour, dom, month, dow Node) AST {
 	return AST{Macro: name, Minute: minute, Hour: hour, DayOfMonth: dom, Month: month, DayOfWeek: dow}
 }
 
-// macro parses the rest of the expression as a macro.
 func (p *parser) macro(ast *AST, pos int) bool {
 	name := strings.TrimRight(p.expr[pos:], " \t")
 	if strings.HasPrefix(name, "@every") {
@@ -230,7 +227,6 @@ func (p *parser) macro(ast *AST, pos int) bool {
 // minEvery is the shortest @every interval. Anything less is a busy loop.
 const minEvery = time.Millisecond
 
-// every parses "@every d".
 func (p *parser) every(ast *AST, pos int, text string) bool {
 	if !p.dialect.Has(Every) {
 		return p.fail(KindUnsupportedMacro, pos, message.CronRequiresEvery, "")

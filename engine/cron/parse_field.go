@@ -25,10 +25,8 @@ func (f Field) bounds() (lo, hi int) {
 	}
 }
 
-// isDay reports whether f is one of the two day fields.
 func (f Field) isDay() bool { return f == FieldDayOfMonth || f == FieldDayOfWeek }
 
-// parseField parses a complete field into node.
 func (p *parser) parseField(f Field, w token, node *Node) bool {
 	p.field = f
 	if w.text == "*" {
@@ -135,7 +133,7 @@ func (p *parser) item(w token, inList bool) (Node, bool) {
 	return Step{Of: n, N: every}, true
 }
 
-// base parses an item without its step.
+// base parses the part of a list item before any "/step": *, H, a range or a value.
 func (p *parser) base(w token) (Node, bool) {
 	switch {
 	case w.text == "*":

@@ -201,7 +201,6 @@ func invalidZoneChar(r rune) bool {
 	}
 }
 
-// zoneHint suggests a fix for an unknown zone name.
 func zoneHint(name string) string {
 	rest := strings.TrimPrefix(strings.TrimPrefix(strings.ToUpper(name), "UTC"), "GMT")
 	switch meant := respellZone(name); {

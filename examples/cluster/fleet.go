@@ -18,7 +18,6 @@ import (
 	"time"
 )
 
-// A nodeSupervisor manages the three node processes.
 type nodeSupervisor struct {
 	dir   string
 	peers []string // "a=127.0.0.1:4711", …

@@ -124,7 +124,6 @@ func demo(ctx context.Context, f *nodeSupervisor) error {
 	return nil
 }
 
-// other returns a node that is not id.
 func other(id string) string {
 	if id == ids[0] {
 		return ids[1]

@@ -97,7 +97,6 @@ func watch(ctx context.Context, s *scheduler.Scheduler) {
 	}
 }
 
-// runCommand executes a command from the parent process.
 func runCommand(ctx context.Context, s *scheduler.Scheduler, what string) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
@@ -117,7 +116,6 @@ func runCommand(ctx context.Context, s *scheduler.Scheduler, what string) error 
 	return errors.New("unknown command")
 }
 
-// enqueue enqueues three runs and prints their results.
 func enqueue(ctx context.Context, s *scheduler.Scheduler) error {
 	futures, err := Greet.EnqueueMany(ctx, s, []string{"Ada", "Bob", "Eve"})
 	if err != nil {

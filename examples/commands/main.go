@@ -131,7 +131,6 @@ func dirArgs(name string) exec.Args {
 	return exec.Args{Params: map[string]string{"folder": name}}
 }
 
-// createDirs creates a source directory with sample data, and a target directory.
 func createDirs() (source, target string, err error) {
 	if source, err = os.MkdirTemp("", "commands-source-"); err != nil {
 		return "", "", err

@@ -8,7 +8,6 @@ import (
 	"strings"
 )
 
-// A workerSupervisor manages the worker processes.
 type workerSupervisor struct {
 	address string // of the scheduler
 	workers map[string]*workerProcess
@@ -61,7 +60,6 @@ func (f *workerSupervisor) start(name string) error {
 	return nil
 }
 
-// close stops all workers.
 func (f *workerSupervisor) close() {
 	for name := range f.workers {
 		_ = f.do("stop " + name)

@@ -252,7 +252,6 @@ func difference(a, b any) []any {
 	return slices.DeleteFunc(slices.Clone(asList(a)), func(v any) bool { return slices.Contains(asList(b), v) })
 }
 
-// asList returns v as a slice, wrapping a single value.
 func asList(v any) []any {
 	if list, ok := v.([]any); ok || v == nil {
 		return list

@@ -70,8 +70,8 @@ func startTime(pid string) string {
 	return ""
 }
 
-// environPending reports whether an empty environment should be read again. The
-// kernel shows none while a process is in execve.
+// environPending reports whether a process whose /proc environ file was empty
+// should be checked again. The file is temporarily empty during execve.
 func environPending(pid string) bool {
 	fields := stat(pid)
 	if fields == nil {

@@ -19,7 +19,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A commandRunner runs a program on the local machine.
 type commandRunner struct {
 	Program
 	sandbox sandbox

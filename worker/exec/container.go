@@ -58,7 +58,6 @@ func WithContainer(task scheduler.Task[Args, Exit], in Container, p Program) sch
 	return scheduler.WithHandler(task, c.run)
 }
 
-// A containerRunner runs a program in a container.
 type containerRunner struct {
 	Program
 	container Container
@@ -150,7 +149,6 @@ func (c *containerRunner) execute(ctx context.Context, e *dockerClient, name, st
 
 const msgRemoveFailed = "cannot remove container"
 
-// Log attribute keys.
 const (
 	keyContainer = "container"
 	keyError     = "error"

@@ -68,8 +68,8 @@ func dialControl(allow []netip.Prefix) func(network, address string, _ syscall.R
 	}
 }
 
-// targetsMetadata reports whether a prefix is specific enough to allow a metadata
-// address. A service network such as 100.64.0.0/10 contains one only by accident.
+// targetsMetadata reports whether allowing network also allows the cloud metadata
+// addresses in it. A broad range such as 100.64.0.0/10 contains one only by accident.
 func targetsMetadata(network netip.Prefix) bool {
 	return network.IsSingleIP() || network.Bits() >= 16 && network.Addr().IsLinkLocalUnicast()
 }

@@ -61,7 +61,6 @@ func (e *dockerClient) negotiateVersion(ctx context.Context) error {
 	return nil
 }
 
-// An engineError is an error response from the container engine.
 type engineError struct {
 	status  int
 	message string
@@ -175,7 +174,6 @@ func (r containerWaitResponse) exitCode() (int, error) {
 	return *r.StatusCode, nil
 }
 
-// containerInfo is the result of inspecting a container.
 type containerInfo struct {
 	ID    string
 	State struct {

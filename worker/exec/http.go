@@ -95,7 +95,6 @@ func WithHTTP(task scheduler.Task[Request, Response], e Endpoint) scheduler.Opti
 	return scheduler.WithHandler(task, c.run)
 }
 
-// An httpRunner sends the requests of an Endpoint.
 type httpRunner struct {
 	Endpoint
 	client http.Client

@@ -65,7 +65,6 @@ func (s *outputWriter) split() {
 	s.line = append(s.line[:0], clean[end:]...)
 }
 
-// close emits any buffered output.
 func (s *outputWriter) close() {
 	if len(s.line) > 0 {
 		s.emit(s.line)

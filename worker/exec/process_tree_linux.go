@@ -134,8 +134,8 @@ func (t *processTree) terminate(grace time.Duration, lost <-chan struct{}) {
 }
 
 // signal sends sig once to each process, including those that left the program's
-// process group, as timeout(1) and setsid(1) do. It lists them first, to spare the
-// cleanup commands that signal handlers start.
+// process group, as timeout(1) and setsid(1) do. It lists the processes beforehand,
+// so that cleanup commands started in response to sig do not receive it.
 func (t *processTree) signal(sig syscall.Signal) {
 	var detached []*os.Process
 	for _, pid := range t.pids() {

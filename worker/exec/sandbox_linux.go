@@ -83,7 +83,6 @@ func credential(name string) (*syscall.Credential, error) {
 	return &syscall.Credential{Uid: numbers[0], Gid: numbers[1], Groups: numbers[2:]}, nil
 }
 
-// chown makes the sandbox user the owner of dir.
 func (s *sandbox) chown(dir string) error {
 	if s.credential == nil {
 		return nil

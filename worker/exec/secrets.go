@@ -29,7 +29,6 @@ func fetchSecrets(ctx context.Context, secrets map[string]Secret) (map[string]st
 	return values, context.Cause(ctx)
 }
 
-// A redactor replaces secrets with ***.
 type redactor struct {
 	replace *strings.Replacer
 	wrapped wrappedBase64Matcher

@@ -46,9 +46,8 @@ func (m wrappedBase64Matcher) redact(s string) string {
 	return maskFragments(s, secret)
 }
 
-// mayContinue reports whether text ends in a wrapped line with an incomplete
-// secret, so that it cannot be redacted without the next line. Only the last
-// window bytes are searched.
+// mayContinue reports whether text ends with the beginning of a base64-encoded
+// secret that may continue on the next line. Only the last window bytes are searched.
 func (m wrappedBase64Matcher) mayContinue(text []byte, window int) bool {
 	text = bytes.TrimSuffix(text, []byte("\r"))
 	if len(m) == 0 || len(text) < minWrapWidth || bytes.ContainsFunc(text[len(text)-minWrapWidth:], notBase64) {
@@ -66,8 +65,8 @@ func (m wrappedBase64Matcher) mayContinue(text []byte, window int) bool {
 	return false
 }
 
-// maskFragments replaces each run of secret bytes with ***. secret has one element
-// for each byte of s that is not part of a separator.
+// maskFragments replaces each sequence of secret bytes in s with ***. secret[i]
+// reports whether the i-th byte, not counting separators, is secret.
 func maskFragments(s string, secret []bool) string {
 	var out strings.Builder
 	for masking := false; s != ""; {

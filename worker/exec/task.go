@@ -69,7 +69,6 @@ func (f *programError) Error() string {
 
 func (f *programError) Unwrap() error { return f.err }
 
-// permanentf formats a [scheduler.Permanent] error.
 func permanentf(format string, args ...any) error {
 	return scheduler.Permanent(fmt.Errorf(format, args...))
 }

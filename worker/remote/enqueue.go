@@ -49,7 +49,7 @@ func (c *Client) EnqueueEach(ctx context.Context, calls []scheduler.Call) ([]sch
 	return results, nil
 }
 
-// enqueue submits calls. With [scheduler.ErrOutcomeUnknown], the results hold their IDs.
+// enqueue submits calls. It returns the run IDs even with [scheduler.ErrOutcomeUnknown].
 func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplicates bool) ([]scheduler.EnqueueResult, error) {
 	if len(calls) == 0 {
 		return nil, nil
@@ -97,8 +97,8 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 	return results, err
 }
 
-// commit sends e and resolves conflicts with its own earlier tries. generated
-// specifies that no other caller has e's IDs.
+// commit sends e. If a retry fails with an ID conflict, it checks whether an
+// earlier try succeeded. Set generated if this client generated all of e's run IDs.
 func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) ([]*pb.ExistingRun, error) {
 	existing, uncertain, err := c.send(ctx, e)
 	switch {

@@ -128,9 +128,9 @@ func errorOf(err error) error {
 	return err
 }
 
-// transportError reports whether err has the code and contains one of the phrases.
-// Only the text distinguishes gRPC's own errors from those of an interceptor, such
-// as a rate limiter, that uses the same code.
+// transportError reports whether err is a gRPC status with the given code whose
+// message contains one of the phrases. The code alone does not distinguish gRPC's
+// own errors from those of an interceptor, such as a rate limiter.
 func transportError(err error, code codes.Code, phrases ...string) bool {
 	st, ok := status.FromError(err)
 	return ok && st.Code() == code && slices.ContainsFunc(phrases, func(p string) bool { return strings.Contains(st.Message(), p) })
@@ -152,8 +152,8 @@ func interrupted(err error) bool {
 		transportError(err, codes.ResourceExhausted, "RST_STREAM")
 }
 
-// inconclusive reports whether err is a failure rather than a rejection, so that a
-// request that was sent may have taken effect.
+// inconclusive reports whether err leaves it unknown if the request took effect, as
+// a connection failure or an internal error does.
 func inconclusive(err error) bool {
 	st, ok := status.FromError(err)
 	return shouldFailOver(err) || ok && (st.Code() == codes.Internal || st.Code() == codes.Unknown)

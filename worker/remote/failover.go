@@ -221,7 +221,7 @@ func (n *failoverConn) invoke(ctx context.Context, limit time.Duration, method s
 func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
 	loop := n.stalls.Loop(path.Base(method))
 	defer loop.Record(nil)
-	longPoll := limit == longPollTimeout // blocks after recovering, so it would still appear stalled
+	longPoll := limit == longPollTimeout // a healthy long poll blocks, so a recorded stall would not clear
 
 	var cause error
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {

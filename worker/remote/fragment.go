@@ -35,9 +35,9 @@ func (s *fragmentingStream) Send(m *pb.FromLeader) error {
 	return err
 }
 
-// sendGrace returns how long flow control may block Send on a slow link: the time
-// for a full window, an input and a checkpoint. A dead worker is still detected by
-// its missing pings.
+// sendGrace returns the extra time to allow for Send on a slow link: enough to
+// transfer a flow-control window, an input and a checkpoint. A dead worker is still
+// detected by its missing pings.
 func (s *fragmentingStream) sendGrace() time.Duration {
 	if !s.enabled.Load() {
 		return 0

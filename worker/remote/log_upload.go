@@ -82,7 +82,6 @@ func (w *Worker) drainLogs(ctx context.Context) {
 // maxLogLine is the line length limit in bytes.
 const maxLogLine = 16 << 10
 
-// sources lists the valid line sources.
 var sources = []string{runlog.FromLogger, runlog.FromOutput, "stdout", "stderr", runlog.Gap}
 
 func lineToProto(l *runlog.Line) *pb.Line {

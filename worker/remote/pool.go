@@ -61,7 +61,8 @@ func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 	}, nil
 }
 
-// A leaderConn is a Work stream that fails over when it breaks or finds no leader.
+// A leaderConn is the worker's stream to the leader, through one node. It selects
+// another node if the stream breaks or the node has no leader.
 type leaderConn struct {
 	streamConn[pb.FromLeader, pb.FromWorker]
 	failOver func()
@@ -81,10 +82,10 @@ func (c *leaderConn) Receive() (session.Frame, error) {
 	return f, err
 }
 
-// report sends a batch of reports. The pool retries the same batch on error.
+// report sends a batch of attempt results. The pool retries the same batch on error.
 //
-// Results of long attempts are spooled first. The rest are spooled if sending fails
-// or takes a second.
+// The batch is first saved to disk if one of its attempts took a second or more,
+// and otherwise only if sending fails or takes a second.
 func (w *Worker) report(ctx context.Context, reports []store.Report) error {
 	session := w.session.Load()
 	if slices.ContainsFunc(reports, func(r store.Report) bool { return r.Started != 0 && r.Finished-r.Started >= int64(time.Second) }) {
@@ -188,8 +189,7 @@ func (w *Worker) checkpoint(ctx context.Context, c store.Checkpoint) error {
 	return err
 }
 
-// yield releases the run's concurrency permit until back is closed, then waits to
-// reacquire it.
+// yield implements [worker.Config].Yield over RPC.
 func (w *Worker) yield(ctx context.Context, r *store.Run, back <-chan struct{}) error {
 	yieldCtx, end := context.WithCancel(ctx)
 	var waiting sync.WaitGroup
@@ -217,7 +217,6 @@ func (w *Worker) wait(ctx context.Context, r *store.Run, back bool) error {
 	}
 }
 
-// Log attribute keys.
 const (
 	keyWorker   = "worker"
 	keyRun      = "run_id"

@@ -108,9 +108,9 @@ func (s *sharedServerState) admit(ctx context.Context, worker string, tasks ...s
 	return err
 }
 
-// admitWorker authorizes a request in a worker session. It returns
-// [scheduler.ErrNotFound] if no remote worker has that ID. Callers must not act on
-// the ID then, because it may be a node's session.
+// admitWorker authorizes a request from the remote worker with session id. It
+// returns [scheduler.ErrNotFound] if there is no such worker. The caller must then
+// not use id, which may belong to a cluster node.
 func (s *sharedServerState) admitWorker(ctx context.Context, id uint64) (store.Session, error) {
 	if err := s.checkConn(ctx); err != nil {
 		return store.Session{}, err

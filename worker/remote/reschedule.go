@@ -35,7 +35,6 @@ func (c *Client) Reschedule(ctx context.Context, id scheduler.RunID, opts ...sch
 	return nil
 }
 
-// runUpdatesServer implements the RunUpdates service.
 type runUpdatesServer struct {
 	pb.UnimplementedRunUpdatesServer
 	*sharedServerState

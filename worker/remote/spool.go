@@ -51,7 +51,6 @@ func (s *durableReportQueue) save(session uint64, reports []store.Report) {
 	s.files, s.n = append(s.files, file), len(reports)
 }
 
-// encodeReports encodes reports as a Complete command.
 func encodeReports(session uint64, reports []store.Report) ([]byte, error) {
 	return store.EncodeCommand(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: session, Reports: reports}})
 }

@@ -74,7 +74,6 @@ func (l workflowStepClient) Step(ctx context.Context, id store.RunID) (*store.Ru
 	return stepOf(res)
 }
 
-// stepOf decodes the step in a response.
 func stepOf(res *pb.StepsResponse) (*store.Run, error) {
 	r := new(store.Run)
 	if _, err := r.UnmarshalMsg(res.Record); err != nil || r.Spec == nil {
@@ -266,8 +265,9 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	return add, w.checkWaits(add.Waits)
 }
 
-// withoutShardPins returns the specs of add as they should be validated. Only a
-// broadcast may use the reserved label that pins a step to a worker.
+// withoutShardPins returns the encoded step options of add for validation. If the
+// parent is a broadcast, it removes the reserved label that pins a step to a
+// worker, which validation rejects for all other runs.
 func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 	var specs store.Specs
 	encoded := slices.Clone(add.Specs)
@@ -286,7 +286,7 @@ func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 	return encoded
 }
 
-// checkWaits validates the payloads in a worker's update, which may be nil.
+// checkWaits validates the continue-as-new input and the signal values in u, if any.
 func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	if u == nil {
 		return nil

@@ -66,7 +66,6 @@ func (t bearerToken) validate() error {
 	return nil
 }
 
-// GetRequestMetadata returns the authorization header.
 func (t bearerToken) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
 	return map[string]string{"authorization": "Bearer " + string(t)}, nil
 }

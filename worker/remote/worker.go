@@ -110,7 +110,6 @@ func nameOf(cfg Config) (string, error) {
 	return string(kept), errors.Join(err, runspec.CheckName("name in "+file, string(kept)))
 }
 
-// randomName returns the hostname with a random suffix.
 func randomName() string {
 	end := make([]byte, 4)
 	for i := range end {

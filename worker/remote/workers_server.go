@@ -22,7 +22,6 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// workersServer implements the Workers service.
 type workersServer struct {
 	pb.UnimplementedWorkersServer
 	*sharedServerState
@@ -211,8 +210,8 @@ func (w workersServer) check(r *store.Report) error {
 		return fmt.Errorf("the result is not JSON: %w", scheduler.ErrInvalid)
 	}
 
-	// Reports for a canceled run are always late. If this one is applied, the run
-	// was not canceled, so the attempt failed.
+	// The report is ignored if the run really was canceled. If it is applied, the
+	// run was not canceled, so record a failure.
 	if r.Outcome == store.OutcomeCanceled {
 		r.Outcome, r.Error = store.OutcomeFailed, cmp.Or(r.Error, "worker reported a cancellation, but the run was not canceled")
 	}

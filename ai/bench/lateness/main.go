@@ -93,7 +93,6 @@ func median[T int64 | float64 | time.Duration](all []passResult, of func(passRes
 	return (list[(len(list)-1)/2] + list[len(list)/2]) / 2
 }
 
-// measure runs one pass on a fresh node.
 func measure(ctx context.Context, kind string) (p passResult, err error) {
 	dir, err := os.MkdirTemp("", "advisor-")
 	if err != nil {
@@ -216,7 +215,6 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, call func(i int
 	return nil
 }
 
-// until polls for a condition.
 func until(ctx context.Context, is func() bool) error {
 	next := time.NewTicker(time.Millisecond)
 	defer next.Stop()

@@ -16,8 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/examples/demo/shop"
 )
 
-// The rules need hours of history to propose a change, so the demo submits one as
-// an agent would.
+// sampleProposal is submitted at startup, because the advisor needs hours of
+// history before it proposes a change itself.
 const sampleProposal = `{
 	"schedule": "invoice.sync", "version": 1, "set": {"timeout": "15s"},
 	"why": "Sample proposal: a sync takes about 3 seconds, but some hang and make the schedule skip ticks."

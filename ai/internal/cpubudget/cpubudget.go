@@ -20,7 +20,8 @@ const (
 	maxSlice = 500 * time.Microsecond
 	minPause = time.Millisecond // timer resolution
 
-	// A slice that took longer than maxCharge was mostly waiting for I/O or a CPU.
+	// maxCharge caps the CPU time counted for one slice of work. A longer slice was
+	// mostly waiting for I/O or a CPU.
 	maxCharge = time.Millisecond
 )
 

@@ -75,7 +75,6 @@ type histogramFactory struct {
 	of *Meter
 }
 
-// Float64Histogram implements [metric.Meter].
 func (i histogramFactory) Float64Histogram(name string, _ ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
 	if !i.of.keep[name] {
 		return noop.Float64Histogram{}, nil
@@ -83,7 +82,6 @@ func (i histogramFactory) Float64Histogram(name string, _ ...metric.Float64Histo
 	return floatHistogram{of: i.of, name: name}, nil
 }
 
-// Int64Histogram implements [metric.Meter].
 func (i histogramFactory) Int64Histogram(name string, _ ...metric.Int64HistogramOption) (metric.Int64Histogram, error) {
 	if !i.of.keep[name] {
 		return noop.Int64Histogram{}, nil

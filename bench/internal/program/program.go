@@ -186,7 +186,6 @@ func nodeOptions(dir string, opts []scheduler.Option, more ...scheduler.Option) 
 	return slices.Concat([]scheduler.Option{scheduler.WithDataDir(dir), logger()}, baseOptions, more, opts)
 }
 
-// runSingle implements NodeIn for one node.
 func runSingle(ctx context.Context, dir string, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) error {
 	s, err := scheduler.New(nodeOptions(dir, opts)...)
 	if err != nil {

@@ -42,7 +42,6 @@ func place(ctx context.Context, s *scheduler.Scheduler, order int) error {
 	return err
 }
 
-// orderCalls returns the calls for an order placed at the given time.
 func orderCalls(order int, at time.Time) []scheduler.Call {
 	tenant := scheduler.ForTenant(tenants[min(rand.IntN(5), rand.IntN(5))])
 	number := scheduler.Meta("order", fmt.Sprint(order))

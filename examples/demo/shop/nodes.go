@@ -206,7 +206,6 @@ func (h *demoCluster) deployBadRelease(ctx context.Context) error {
 	return errors.Join(n.s.DeleteSchedule(ctx, "digest"), n.s.DeleteSchedule(ctx, "ledger.close"))
 }
 
-// commands executes one command per line of input.
 func (h *demoCluster) commands(ctx context.Context, input io.Reader) {
 	for in := bufio.NewScanner(input); in.Scan(); {
 		do, what, _ := strings.Cut(strings.TrimSpace(in.Text()), " ")
