@@ -44,7 +44,7 @@ type logArchiver struct {
 	writeLock  chan struct{} // cancelable lock for the fields below
 	w          *archive.Writer
 	rotatedAt  time.Time
-	rotateCost time.Duration // time spent writing its live state
+	rotateCost time.Duration // time spent writing the newest segment's snapshot
 	rotateErr  error
 
 	diverged atomic.Pointer[error] // set if this node's log does not continue the archive
@@ -59,7 +59,7 @@ const (
 	archiveBytes    = 1 << 20   // read at a time
 	minFreeBytes    = 256 << 20 // free bytes reserved for the Raft log
 
-	rotationCostRatio = 300 // spend at most 1/300 of the time writing live states
+	rotationCostRatio = 300 // spend at most 1/300 of the time writing segment snapshots
 	failureBackoff    = 10 * time.Second
 
 	verifyInterval = 23 * time.Hour // under a day, so that every daily backup triggers it
@@ -162,7 +162,6 @@ func (a *logArchiver) catchUp(ctx context.Context) error {
 	}
 }
 
-// lock acquires exclusive use of the writer.
 func (a *logArchiver) lock(ctx context.Context) error {
 	select {
 	case a.writeLock <- struct{}{}:
@@ -227,12 +226,10 @@ func (a *logArchiver) checkContinuity(w *archive.Writer, dir string) (ready bool
 	return len(entries) > 0, err // empty if not applied yet
 }
 
-// beginSegment starts a new segment with a state snapshot. The snapshot is staged
-// in the data directory, because storage is blocked meanwhile and must not wait for
-// the archive's disk.
-//
-// If contiguous is true, the previous segment is first extended to the snapshot's
-// index, leaving no gap.
+// beginSegment starts a new segment with a snapshot of the state. Taking it
+// blocks the node's storage, so it is staged in the data directory rather than on
+// the archive's disk. If contiguous is true, the previous segment is first
+// extended to the snapshot's index, leaving no gap.
 func (a *logArchiver) beginSegment(ctx context.Context, contiguous bool) (err error) {
 	if a.rotateErr != nil && time.Since(a.rotatedAt) < failureBackoff { // back off; the disk is probably still full
 		return a.rotateErr
@@ -349,8 +346,8 @@ func (a *logArchiver) verify(ctx context.Context) {
 	a.requestBackup()
 }
 
-// status returns the start of the current unbroken restorable range, and the
-// archive's problems.
+// status returns the time since which every point can be restored, and a message
+// for each problem with the archive.
 func (a *logArchiver) status() (since time.Time, reasons []string) {
 	if failure := a.failure.Load(); failure != nil {
 		reasons = append(reasons, fmt.Sprintf(message.ArchivingFailed, *failure))

@@ -91,7 +91,7 @@ func (s *Service) newest() *Status {
 	}
 	b.File = backups[len(backups)-1].Path
 	if f, err := os.Stat(b.File); err == nil {
-		b.Time = f.ModTime().UTC() // the time in the name stays ahead after a clock error
+		b.Time = f.ModTime().UTC() // after a clock error, the time in the name may be in the future
 	}
 	return b
 }
@@ -105,8 +105,8 @@ func (s *Service) untilNext(last *Status) time.Duration {
 	return max(s.policy.Every-age, 0)
 }
 
-// after returns the status that follows a backup attempt. If no file was written,
-// it reports the previous backup. last is not modified, as it may have concurrent readers.
+// after returns b, the result of a backup attempt, with err recorded. If no file was
+// written, the file and time come from last, which is shared and not modified.
 func (b Status) after(last *Status, err error) *Status {
 	if b.File == "" {
 		b.File, b.Time = last.File, last.Time
@@ -169,7 +169,7 @@ func (s *Service) prune(dir string) error {
 	if len(backups) == 0 {
 		return err
 	}
-	times := make([]time.Time, len(backups)) // the times in the names may be ahead
+	times := make([]time.Time, len(backups)) // the times in the names may be in the future
 	for i, f := range backups {
 		if info, err := os.Stat(f.Path); err == nil {
 			times[i] = info.ModTime()
@@ -203,9 +203,9 @@ func (b *Policy) window() time.Duration {
 	return b.Every * time.Duration(b.Keep)
 }
 
-// nextToDelete returns the index of the backup to delete first. It prefers an extra
-// backup, one whose neighbors are at most Every apart, to the oldest. Otherwise an
-// hour of archive gaps, each triggering a backup, would evict all old backups.
+// nextToDelete returns the index of the backup to delete first: one whose
+// neighbors are at most b.Every apart, or else the oldest. This keeps a burst of
+// extra backups, triggered by archive gaps, from evicting all the old ones.
 func (b *Policy) nextToDelete(times []time.Time) int {
 	for i := 1; i < len(times)-1; i++ {
 		if apart := times[i+1].Sub(times[i-1]); apart >= 0 && apart <= b.Every { // negative if the clock was set back

@@ -117,7 +117,6 @@ func clusterDir(r SourceReplica, root string) string {
 	return filepath.Join(root, archive.DirName(id))
 }
 
-// Log keys.
 const (
 	keyError = "error"
 	keyFile  = "file"

@@ -62,8 +62,8 @@ type RestorePlan struct {
 // until the next iteration.
 type EntryReader func(after store.Meta) iter.Seq2[store.Entry, error]
 
-// IDHighWaterMarks holds upper bounds of the fences and session IDs issued so far, which
-// a restored cluster must exceed even if its clock is behind.
+// IDHighWaterMarks bounds the fencing tokens and session IDs issued so far. A
+// restored cluster must issue higher ones, even if its clock is behind.
 type IDHighWaterMarks struct{ Fence, Session uint64 }
 
 // ProgressFunc receives the progress of a step; total is 0 if unknown. It may be nil.

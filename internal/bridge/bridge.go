@@ -35,9 +35,9 @@ type TypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Offsite       func(create func() backup.OffsiteUploader) Option
 	InvalidOption func(error) Option // makes New fail with the error
 
-	// Calls encodes one or more calls. In a handler they inherit the run's tenant.
-	// own means that they go to the handler's own scheduler, where they cannot
-	// reuse the run's ID.
+	// Calls encodes calls as an enqueue command. In a handler they inherit the
+	// run's tenant. Set own if they go to the scheduler that runs the handler,
+	// where they must not reuse that run's ID.
 	Calls func(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
 	Call  func(*store.Spec, *store.NewRun) Call
 

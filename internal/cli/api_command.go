@@ -26,7 +26,7 @@ type apiCommand struct {
 	hidden     []string      // fields that get no flag
 	required   []string      // flags that must be given
 	idempotent bool          // adds --idempotency-key
-	confirm    string        // confirmation prompt, with a verb for the first argument
+	confirm    string        // confirmation prompt; a format string for the first argument
 	view       tableRenderer // default: all fields
 
 	// run, if set, replaces sending the request and printing the response. It
@@ -34,7 +34,6 @@ type apiCommand struct {
 	run func(ctx context.Context, r *apiRequest, args []string) error
 }
 
-// build returns the cobra command for c.
 func (a *app) build(c apiCommand) *cobra.Command {
 	method, path, _ := strings.Cut(c.route, " ")
 	summary, flags := a.spec.operation(method, path)
@@ -126,7 +125,7 @@ func (a *app) fillFields(r *apiRequest, flags []*apiFlag, argFields, args []stri
 	return nil
 }
 
-// fields returns the body that fillFields created for a write.
+// fields returns the JSON body of a write request, as created by fillFields.
 func (r *apiRequest) fields() map[string]any { return r.body.(map[string]any) }
 
 func (a *app) callAndPrint(ctx context.Context, r *apiRequest, v tableRenderer) error {

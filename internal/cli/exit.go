@@ -32,7 +32,6 @@ func exitErrorf(code int, format string, args ...any) error {
 	return &exitError{fmt.Errorf(format, args...), code}
 }
 
-// exitCode returns the exit code for the result of a command.
 func exitCode(err error) int {
 	if e, ok := errors.AsType[*exitError](err); ok {
 		return e.code
@@ -54,7 +53,6 @@ func exitCode(err error) int {
 	return exitFailure
 }
 
-// statusExitCodes maps HTTP error statuses to exit codes.
 var statusExitCodes = map[int]int{
 	http.StatusBadRequest:            exitUsage,
 	http.StatusRequestEntityTooLarge: exitUsage,

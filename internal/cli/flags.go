@@ -50,16 +50,13 @@ func (f *apiFlag) register(cmd *cobra.Command) {
 	_ = cmd.RegisterFlagCompletionFunc(f.name(), cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 }
 
-// Set implements pflag.Value.
 func (f *apiFlag) Set(text string) error {
 	f.texts = append(f.texts, text)
 	return nil
 }
 
-// String implements pflag.Value.
 func (f *apiFlag) String() string { return strings.Join(f.texts, ",") }
 
-// Type implements pflag.Value.
 func (f *apiFlag) Type() string { return strings.Replace(f.schema.kind(), "boolean", "bool", 1) }
 
 // apply stores the flag's value in r's query or in body.

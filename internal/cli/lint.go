@@ -139,7 +139,7 @@ func (l *scheduleLinter) lintFile(ctx context.Context, path string) error {
 	return nil
 }
 
-// rows is the result's [tableRenderer]. Problems have the format of compiler errors.
+// rows renders the lint results, formatting problems like compiler errors.
 func (l *scheduleLinter) rows(json.RawMessage) [][]string {
 	var rows, problems [][]string
 	for _, sc := range l.Schedules {

@@ -90,7 +90,6 @@ func corruptf(format string, args ...any) error {
 	return &CorruptError{fmt.Sprintf(format, args...)}
 }
 
-// boltMetaPage is a meta page.
 type boltMetaPage struct {
 	pageSize                      int
 	root, freelist, end, sequence uint64

@@ -2,10 +2,10 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// The state tracks the order of keys and the active runs; see
-// [store.Queue.ControlsAdmission]. A run that awaits its turn is not queued here at
-// all. Runs that MaxActive or KeyMaxActive may block have lanes and groups of their
-// own, so that they never block active runs or their steps.
+// The replicated state tracks the order of each key's runs, and which runs are active
+// (started but unfinished); see [store.Queue.ControlsAdmission]. A run that waits
+// behind another of its key is not queued here. Runs that MaxActive or KeyMaxActive may
+// block are queued separately, so they never block active runs or their steps.
 
 // activeRunCount counts the runs of a queue or key toward its limit on active runs.
 type activeRunCount struct {
@@ -21,7 +21,8 @@ func (a activeRunCount) free(limit uint32) int { return freePermits(limit, a.tot
 // activates reports whether leasing r must be checked against a limit on active runs.
 func (q *queueState) activates(r *store.Run) bool { return q.LimitsActive() && r.NeedsAdmission() }
 
-// countProposed adds n (+1 or -1) to the proposed first leases, if l is one.
+// countProposed adds n (+1 or -1) to the active run counts of l's queue and key,
+// if l is a run's first lease and is not applied yet.
 func (l *leaseState) countProposed(n int32) {
 	if !l.activates || l.fence != 0 {
 		return
@@ -32,8 +33,8 @@ func (l *leaseState) countProposed(n int32) {
 	}
 }
 
-// followAdmissions updates the counts that an entry changed, and queues the runs
-// whose turn has come.
+// followAdmissions updates the active run counts after a log entry, and queues
+// the runs that are now first for their key in an ordered queue.
 func (d *Dispatcher) followAdmissions(st *store.State, now clockReading) {
 	var q *queueState
 	for _, c := range st.AdmissionChanges() {
@@ -68,8 +69,8 @@ func (lim *limitTracker) syncKeyActive(st *store.State, q *queueState, id store.
 	}
 }
 
-// claimTurn reports whether a run that the entry creates appears to be the first
-// of its ordered key. If an entry in flight has another, Apply rejects the lease.
+// claimTurn reports whether a new run in an ordered queue is the first for its key. It
+// cannot see uncommitted entries; if one has an earlier run, Apply rejects the lease.
 func (g *schedulingPass) claimTurn(key store.KeyID) bool {
 	if g.claimed[key] || g.st.OrderedRuns(key) > 0 {
 		return false

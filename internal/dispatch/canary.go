@@ -91,7 +91,7 @@ func (c *CanaryRollout) of(ses *store.Session) bool {
 }
 
 // recordCanaryFailure counts a failed attempt if session belongs to a canary
-// worker. It does nothing if the reason, why, is empty.
+// worker. An empty why means that the attempt did not fail.
 func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why string) {
 	c := r.canaries.byTask[run.Spec.Task]
 	if ses := r.sessions[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {
@@ -148,7 +148,6 @@ func (t *canaryTracker) recordChanged(st *store.State, put *store.Record, res *s
 	return true
 }
 
-// load reads the canaries from the state.
 func (t *canaryTracker) load(st *store.State) {
 	had := t.byTask
 	t.byTask = nil

@@ -28,7 +28,8 @@ func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
 	}
 }
 
-// endRevoked ends the revoked leases of lost workers, and those that were never delivered.
+// endRevoked proposes to end the revoked leases that no worker will report,
+// because the worker was lost or never received the run.
 func (r *leaseTracker) endRevoked(e *logEntryBuilder) {
 	lost := r.deliveries.takeUnstarted(e.st)
 	for session, due := range r.revoked {

@@ -9,9 +9,9 @@ import (
 // maxClockHold limits a clockJumpDelay (ns), since the time server may be unreachable.
 const maxClockHold = int64(2 * time.Minute)
 
-// A clockJumpDelay delays the runs that appear to have become due while a single node was
-// down. It applies if the system clock was synchronized before the restart and is
-// not yet, which suggests that a correction is imminent.
+// A clockJumpDelay delays the runs that appear to have become due while a single
+// node was down, because its clock may be about to be corrected. It applies if
+// NTP had synchronized the clock before the restart but has not done so since.
 type clockJumpDelay struct {
 	leap  *store.Leap
 	until int64 // elapsed ns
@@ -37,8 +37,8 @@ func (h *clockJumpDelay) covers(r *store.Run) bool {
 	return h.leap.Passed(r.Due) && r.Due < h.leap.To() // interrupted runs may be requeued at To
 }
 
-// setClockHold starts or ends the hold as st and now require, and rearms the runs
-// that it releases.
+// setClockHold starts or ends the [clockJumpDelay], and resets the timers of the
+// runs it held.
 func (d *Dispatcher) setClockHold(st *store.State, now clockReading) {
 	before := d.timers.hold
 	d.timers.hold = newClockJumpDelay(st.Meta(), now)

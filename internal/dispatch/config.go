@@ -7,7 +7,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Log attribute keys.
 const (
 	keyBy       = "by" // a duration
 	keyError    = "error"
@@ -20,7 +19,7 @@ type CompiledTrigger interface {
 	// Next returns the first tick strictly after the given time, 0 if there is
 	// none.
 	Next(after int64) int64
-	// Last returns the latest tick at or before at. armed is a known tick at or before at.
+	// Last returns the latest tick <= at, searching from the known tick armed <= at.
 	Last(armed, at int64) int64
 }
 

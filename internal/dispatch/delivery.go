@@ -26,7 +26,8 @@ type deliveryQueue struct {
 	unstarted []store.RevokedLease
 }
 
-// A pendingDelivery is a leased run on its way to a worker, or a barrier.
+// A pendingDelivery is a leased run on its way to a worker, or a marker for
+// AwaitDeliveries.
 type pendingDelivery struct {
 	run     *store.Run
 	first   bool          // the worker cannot have received it before
@@ -34,9 +35,9 @@ type pendingDelivery struct {
 }
 
 const (
-	// maxLoadedBytes limits the evicted payloads leased to one worker. Beyond it
-	// the worker gets runs only for its free slots. It also limits the payloads of
-	// the runs that one entry expires, which the next flush has to load.
+	// maxLoadedBytes limits the payloads loaded from disk for one worker's leases.
+	// Above it, the worker gets no prefetched runs. It also limits the payloads of
+	// runs that expire in one log entry, since the next flush must load them.
 	maxLoadedBytes = 8 << 20
 
 	maxLoadBatch   = 256
@@ -81,7 +82,7 @@ func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) 
 	}
 }
 
-// countLoaded counts an evicted run toward its worker's maxLoadedBytes, once per lease.
+// countLoaded adds an evicted run's payload size to w.loadedBytes, once per lease.
 func (r *leaseTracker) countLoaded(w *workerState, run *store.Run) {
 	if !run.Evicted() {
 		return

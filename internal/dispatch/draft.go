@@ -58,7 +58,7 @@ type uncommittedRun struct {
 	key   store.KeyID
 	clock store.Clock
 	due   int64
-	flows bool // see ofWorkflow
+	flows bool // a step or a resuming workflow
 }
 
 func (e *logEntryBuilder) add(c store.Command) { e.b.Commands = append(e.b.Commands, c) }

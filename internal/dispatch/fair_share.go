@@ -113,8 +113,8 @@ func (t *tenantState) unblock() {
 	}
 }
 
-// usageWindow caps the remembered difference between tenants, in seconds of all
-// slots. A tenant throttled for a day must not get every slot for the next day.
+// usageWindow caps the usage difference between tenants, in seconds per worker
+// slot. A tenant throttled for a day must not get every slot for the next day.
 const usageWindow = 60
 
 // maxLead returns the largest usage difference tracked between tenants, in slot seconds.
@@ -141,9 +141,9 @@ func (f *fairShareScheduler) reorder(t *tenantState) {
 	t.reorder(f.elapsed)
 }
 
-// minUsage returns the lowest usage among tenants with pending runs, including in
-// blocked queues, or +Inf. It omits the per-slot surcharge, which fluctuates widely
-// with short runs and would penalize a joining tenant.
+// minUsage returns the lowest usage among tenants with pending runs, including in blocked
+// queues, or +Inf. It omits the second added for each held slot (see [tenantState]), which
+// fluctuates with short runs and would penalize a newly active tenant.
 func (f *fairShareScheduler) minUsage() float64 {
 	least := math.Inf(1)
 	for tier := range f.index.tiers() {
@@ -185,9 +185,9 @@ func (f *fairShareScheduler) firstServed(groups fairShareHeap[*queueReadyRuns], 
 // stopped reports whether a queue is paused or its breaker has tripped.
 func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 
-// join resets the usage of a tenant that becomes active: to at least the minimum
-// among waiting tenants, so that idling earns no credit, and at most maxLead above
-// that. A tenant with only running runs does not count as idle.
+// join clamps the usage of a tenant that becomes active to [m, m+maxLead], where
+// m is the lowest usage of the waiting tenants, so that idling earns no credit.
+// The lower bound does not apply to a tenant whose runs were all running.
 func (f *fairShareScheduler) join(t *tenantState) {
 	least := f.minUsage()
 	if math.IsInf(least, 1) {

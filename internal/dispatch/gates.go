@@ -43,13 +43,13 @@ type prefetchPolicy uint8
 
 const (
 	prefetchFull    prefetchPolicy = iota // up to releaseAhead early, within the worker's capacity
-	prefetchLimited                       // losing the worker would fail the run: when due; see lastAttemptDivisor
+	prefetchLimited                       // when due, since losing the worker fails the run; see lastAttemptDivisor
 	prefetchNone                          // rate limited: when due and a slot is free
 	numPrefetchPolicies
 )
 
-// prefetchPolicyOf ignores a run's cost: if only cheap runs were prefetched, an
-// expensive one would never find a free slot.
+// prefetchPolicyOf returns how early a run may be sent to a worker. It ignores cost:
+// if only cheap runs were prefetched, an expensive one would never find a free slot.
 func prefetchPolicyOf(q *queueState, t *tenantState, lastChance bool) prefetchPolicy {
 	switch {
 	case q.Rate.Slow() || q.KeyRate.Slow() || t.Rate.Slow():
@@ -64,8 +64,8 @@ func (w *runHeap) prefetch() prefetchPolicy {
 	return prefetchPolicyOf(w.lane.queue, w.lane.tenant, w.head().lastAttempt)
 }
 
-// inputFor returns the gate input for a run that is not queued. The caller sets its
-// due time.
+// inputFor returns the precondition input for a run that is not queued. The
+// caller sets its due time.
 func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) preconditionInput {
 	needs := b.index.requirementsOf(spec, id)
 	l := preconditionInput{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
@@ -105,21 +105,21 @@ func (l *preconditionInput) ahead() int64 {
 // left returns the time until the run is due, in ns.
 func (l *preconditionInput) left() int64 { return l.due - l.on(l.clock) }
 
-// A leasePrecondition is one condition that a run must meet before it is leased.
+// A leasePrecondition, or gate, is a condition that a run must meet to be leased.
 type leasePrecondition struct {
 	name string
-	// blocker returns the scope blocked along with a heap's head: its queue,
-	// tenant, key or the heap itself. If nil, the gate blocks the whole tier.
+	// blocker returns what to suspend when the gate blocks a heap's first run:
+	// its queue, tenant, key or the heap. If nil, the whole [priorityTier] waits.
 	blocker func(*runHeap) blockingCondition
 	// blocks reports whether the run must wait.
 	blocks func(*preconditionInput) bool
-	// reason explains why.
+	// reason explains why the run must wait.
 	reason func(*preconditionInput) string
 	// counts, if set, fills in the usage of a concurrency limit.
 	counts func(*preconditionInput, *PreconditionResult)
 	// opens, if set, returns when the gate opens, in elapsed ns.
 	opens func(*preconditionInput) int64
-	// reserve, if set, makes a [rateLimitReservation] for a heap's blocked head.
+	// reserve, if set, creates a [rateLimitReservation] for a heap's first run.
 	reserve func(*limitTracker, *runHeap)
 	// listed, if set, reports whether Explain includes the gate for a queue.
 	listed func(*queueState) bool
@@ -130,7 +130,7 @@ func tenantBlocker(w *runHeap) blockingCondition { return w.lane.tenant }
 func keyBlocker(w *runHeap) blockingCondition    { return w.lane.at.key }
 func heapBlocker(w *runHeap) blockingCondition   { return w }
 
-// gates lists the gates in evaluation order. Granting and Explain share it.
+// gates lists the conditions for leasing a run, in evaluation order. Explain uses it too.
 var gates = [...]leasePrecondition{
 	{
 		name:    "paused",
@@ -363,7 +363,7 @@ func (l *preconditionInput) soleTenant() (t *tenantState) {
 	return t
 }
 
-// blocked returns the first gate that blocks the run, or nil.
+// blocked returns the first precondition that the run does not meet, or nil.
 func (l *preconditionInput) blocked() *leasePrecondition {
 	for i := range gates {
 		if gates[i].blocks(l) {
@@ -373,7 +373,7 @@ func (l *preconditionInput) blocked() *leasePrecondition {
 	return nil
 }
 
-// A PreconditionResult is the result of evaluating one gate for a run.
+// A PreconditionResult reports whether a run meets one condition for starting.
 type PreconditionResult struct {
 	Name   string `json:"name"`
 	Open   bool   `json:"open,omitempty"`
@@ -400,8 +400,8 @@ func (g *leasePrecondition) evaluate(l *preconditionInput) PreconditionResult {
 	return closed
 }
 
-// Explain evaluates all gates for a pending run, in order; the first closed one
-// blocks it. ok is false on a follower.
+// Explain evaluates every precondition for starting a pending run, in order. The
+// first one that is not Open blocks the run. ok is false on a follower.
 func (d *Dispatcher) Explain(r *store.Run) (all []PreconditionResult, ok bool) {
 	now := d.cfg.now()
 	d.mu.Lock()

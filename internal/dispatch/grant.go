@@ -96,7 +96,7 @@ func (g *schedulingPass) finish() {
 	}
 }
 
-// grantEnqueued grants the runs of c that are due.
+// grantEnqueued leases the runs of c that are due.
 func (g *schedulingPass) grantEnqueued(c *store.Enqueue) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Runs {
@@ -117,8 +117,9 @@ func (g *schedulingPass) grantSteps(c *store.AddSteps) {
 	}
 }
 
-// grantNew grants a run created by a call; specs caches the call's decoded specs.
-// parent is zero except for a step. Invalid runs are skipped, since Apply rejects them.
+// grantNew tries to lease a run in the log entry that enqueues it. specs caches
+// the decoded form of encoded, and parent is zero except for a step. Invalid runs
+// are skipped, since Apply rejects them.
 func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, parent store.RunID) {
 	if g.left == 0 || int(r.Spec) >= len(specs) {
 		return
@@ -141,9 +142,9 @@ func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*st
 	g.grantFresh(uncommittedRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
 }
 
-// grantFresh leases a run that the log entry creates or unblocks, unless a gate
-// blocks it or a queued run takes precedence. A step or resuming workflow must be
-// exempt from admission.
+// grantFresh leases a run that the log entry creates or unblocks, unless a limit
+// blocks it or a queued run takes precedence. The caller must not pass a step or
+// resuming workflow that is subject to its queue's ordering or MaxActive.
 func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	if r.spec == g.held {
 		return

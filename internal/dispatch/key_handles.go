@@ -1,10 +1,11 @@
 package dispatch
 
-// An internedKeyID refers to the key of a run that waits in a keyless lane; 0 means
-// none. A pointer would make the garbage collector scan every queued run.
+// An internedKeyID refers to the concurrency key of a run in a
+// [pendingRunPartition] shared by many keys; 0 means none. A pointer would make
+// the garbage collector scan every queued run.
 type internedKeyID uint32
 
-// keyInterner assigns a handle to each key while it has such runs.
+// keyInterner assigns an [internedKeyID] to each key while queued runs refer to it.
 type keyInterner struct {
 	keys []*keyLimitUsage // by handle - 1
 	free []internedKeyID
@@ -25,7 +26,7 @@ func (t *keyInterner) retain(k *keyLimitUsage) internedKeyID {
 	return k.handle
 }
 
-// release reverts retain, and returns the key.
+// release drops one reference to h and returns its key.
 func (t *keyInterner) release(h internedKeyID) *keyLimitUsage {
 	k := t.keys[h-1]
 	if k.loose--; k.loose == 0 {

@@ -19,7 +19,7 @@ type runPartitionKey struct {
 	activates bool // see [queueState.activates]
 }
 
-// uses returns the worker resources that each run of the lane needs.
+// uses returns the worker resources that each run of the partition needs.
 func (k *runPartitionKey) uses() []store.Use {
 	if k.requires == nil {
 		return nil
@@ -27,8 +27,8 @@ func (k *runPartitionKey) uses() []store.Use {
 	return k.requires.uses
 }
 
-// A pendingRunPartition holds the pending runs that have the same queue, task, tenant and other
-// runPartitionKey fields, with one heap per priority.
+// A pendingRunPartition, or lane, holds the pending runs that have the same queue,
+// task, tenant and other runPartitionKey fields, with one heap per priority.
 type pendingRunPartition struct {
 	at     runPartitionKey
 	queue  *queueState
@@ -60,7 +60,7 @@ type queuedRun struct {
 	lastAttempt bool // see prefetchLimited
 	debouncing  bool // see [preconditionInput]
 
-	loose        internedKeyID // the run's key, if it waits in a keyless lane
+	loose        internedKeyID // the run's key, if its partition is shared by many keys
 	avoidSession uint32
 	cost         uint32 // [store.Spec].Cost
 }
@@ -71,7 +71,7 @@ func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 		r.Spec.Priority == w.class && r.Spec.Queue == w.lane.at.queue && r.Spec.Cost == e.cost
 }
 
-// retain and release maintain the lane counts that keep a queue, tenant and key alive.
+// retain increments the reference counts of the partition's queue, tenant and key.
 func (l *pendingRunPartition) retain() {
 	l.queue.lanes++
 	l.tenant.lanes++
@@ -94,7 +94,7 @@ func (l *pendingRunPartition) release() {
 	list[last], l.tenant.laneList = nil, list[:last]
 }
 
-// reposition moves the lane's heaps to their tiers after a configuration change.
+// reposition updates the dispatch order of the partition's runs after a settings change.
 func (l *pendingRunPartition) reposition() {
 	for c := range l.heaps {
 		l.heaps[c].headChanged()
@@ -150,8 +150,8 @@ func (a *queuedRun) before(b *queuedRun) bool {
 	return a.id.Compare(b.id) < 0
 }
 
-// count counts the runs that match the predicate in the subtree at index at, up to
-// limit. If a run does not match, none after it in heap order may match.
+// count returns how many runs in the subtree rooted at index at satisfy first, up
+// to limit. The matching runs must precede all others in heap order.
 func (w *runHeap) count(at, limit int, first func(*queuedRun) bool) int {
 	if limit <= 0 || at >= len(w.entries) || !first(&w.entries[at]) {
 		return 0

@@ -379,8 +379,8 @@ func (r *leaseTracker) rejected(st *store.State, l *store.Lease, res *store.Resu
 	return runs
 }
 
-// keep restores the tracking of a lease that was released in advance, after the
-// worker's completion report was rejected.
+// keep tracks a lease again after its worker's completion report was rejected;
+// settle had already released it.
 func (r *leaseTracker) keep(st *store.State, id store.RunID) {
 	run := st.LiveRun(id)
 	if _, known := r.leases[id]; !known && run != nil && run.State == store.Running {

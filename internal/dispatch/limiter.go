@@ -171,7 +171,7 @@ type leaseState struct {
 	loadedBytes int32 // see maxLoadedBytes
 }
 
-// queues returns the run's queue and its tenant's queue.
+// queues returns the limits that apply to the lease: its queue's and its tenant's.
 func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l.tenant.queueState} }
 
 // start counts a proposed lease toward its concurrency and rate limits.

@@ -70,8 +70,8 @@ func (d *Dispatcher) stamp(e *logEntryBuilder, c *store.Command) {
 	}
 }
 
-// addUnblocked records the runs that the entry's reports unblock. Leasing them in
-// the same entry makes a workflow advance one step per log entry.
+// addUnblocked adds to e the runs unblocked by the attempt results in calls.
+// Leasing them in the same log entry lets a workflow advance one step per entry.
 func (e *logEntryBuilder) addUnblocked(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {

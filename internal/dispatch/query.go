@@ -11,8 +11,8 @@ type TriggerQueryKind uint8
 
 // Query kinds are sent between nodes and must not be renumbered.
 const (
-	QueryTick   TriggerQueryKind = 1 + iota // outcomes of the ticks from the armed one up to Now
-	QueryStarts                             // the first ticks of the first waiting start
+	QueryTick   TriggerQueryKind = 1 + iota // outcomes of the ticks from Schedule.Next up to Now
+	QueryStarts                             // the earliest ticks of Schedule.Waiting[0]
 	QueryNext                               // the first tick after Now
 
 	lastKind = QueryNext
@@ -24,14 +24,14 @@ type TriggerQuery struct {
 	// Schedule holds only the relevant fields, with named calendars resolved.
 	Schedule *store.Schedule
 	Now      int64 // ns wall
-	Excluded bool  // for QueryTick: a calendar now excludes the armed tick
+	Excluded bool  // for QueryTick: a calendar now excludes Schedule.Next
 }
 
 // A TriggerQueryResult is the result of a [TriggerQuery].
 type TriggerQueryResult struct {
 	// Tick is the command for the due ticks, without a run ID, or nil if none is due.
 	Tick *store.TickCommand
-	// Next is the tick after the armed one, or the one after Now; 0 if there is none.
+	// Next is the tick after Schedule.Next, or after Now; 0 if there is none.
 	Next int64
 	// Ticks is the ordered result of QueryStarts. Rest reports that it was truncated.
 	Ticks []int64

@@ -59,7 +59,6 @@ func (q *triggerQueryTracker) drop(number uint64, kind TriggerQueryKind) {
 	delete(q.pending, triggerQueryKey{number, kind})
 }
 
-// forget drops all queries for a schedule.
 func (q *triggerQueryTracker) forget(number uint64) {
 	for kind := QueryTick; kind <= lastKind; kind++ {
 		q.drop(number, kind)

@@ -66,14 +66,12 @@ func (r fairShareHeap[T]) Swap(i, j int) {
 	r[i].place().at, r[j].place().at = i, j
 }
 
-// Push implements [heap.Interface].
 func (r *fairShareHeap[T]) Push(x any) {
 	t := x.(T)
 	t.place().at = len(*r)
 	*r = append(*r, t)
 }
 
-// Pop implements [heap.Interface].
 func (r *fairShareHeap[T]) Pop() any {
 	var none T
 	last := len(*r) - 1

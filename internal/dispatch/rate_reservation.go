@@ -2,12 +2,12 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// A rateLimitReservation keeps cheap runs from consuming the units of a rate limit while
-// they accumulate for an expensive run ([store.Spec].Cost). It holds, per priority
-// class, the elapsed ns before which nothing starts. Then all runs compete in the
-// usual order, and the expensive run reserves again if it loses.
+// A rateLimitReservation keeps cheap runs from taking a rate limit's tokens while
+// they accumulate for an expensive run ([store.Spec].Cost). For each priority, it
+// holds the time (elapsed ns) before which no run starts. After that time all
+// runs compete as usual, and the expensive run reserves again if it loses.
 //
-// A run waits for at most Burst units, so a reservation wastes none.
+// A run waits for at most Burst tokens, so a reservation wastes none.
 type rateLimitReservation [store.NumPriorities]int64
 
 // rateOpens returns when a rate limit allows the run to start, in elapsed ns.
@@ -19,8 +19,8 @@ func (u *limitUsage) rateOpens(rate store.Rate, l *preconditionInput) int64 {
 	return at
 }
 
-// reserveRate reserves a rate limit for the first run in w, against all classes up
-// to its aged priority.
+// reserveRate reserves rate limit tokens for the first run in w. Only runs with a
+// higher priority than that run has after aging may still take them.
 func (lim *limitTracker) reserveRate(w *runHeap, u *limitUsage, rate store.Rate) {
 	if u.reserved == nil {
 		u.reserved = new(rateLimitReservation)
@@ -32,8 +32,8 @@ func (lim *limitTracker) reserveRate(w *runHeap, u *limitUsage, rate store.Rate)
 	lim.reservations++
 }
 
-// cancelReservations drops the reservations that r may have made. Other expensive
-// runs renew theirs.
+// cancelReservations drops the rate limit reservations of r's queue and key.
+// Other runs that still need one reserve again.
 func (lim *limitTracker) cancelReservations(r *store.Run) {
 	q := lim.queue(r.Spec.Queue)
 	q.reserved = nil

@@ -32,7 +32,6 @@ type readyQueue struct {
 	looseKeys   keyInterner
 }
 
-// clear drops all queued runs.
 func (b *readyQueue) clear(workers map[uint64]*workerState) {
 	for _, l := range b.lanes {
 		l.release()
@@ -149,8 +148,8 @@ func (b *readyQueue) push(r *store.Run, now clockReading) {
 	}
 }
 
-// admitKey checks the per-key limits of a run that was queued in a lane shared by
-// many keys. If they block the run, it moves to its key's lane and the result is false.
+// admitKey checks the per-key limits of a run from a partition shared by many keys. If
+// they block the run, it moves to its key's own partition and the result is false.
 func (b *readyQueue) admitKey(key *keyLimitUsage, r *store.Run, l *preconditionInput) bool {
 	if key == nil {
 		return true
@@ -177,8 +176,8 @@ func entryOf(r *store.Run, now clockReading) queuedRun {
 	}
 }
 
-// pop removes and returns the first run in w, and frees its [pendingRunPartition] if that is now empty.
-// key is the run's key if it waited in a keyless lane.
+// pop removes and returns the first run in w, and frees its [pendingRunPartition] if that
+// is now empty. key is set only if the partition is shared by many concurrency keys.
 func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyLimitUsage) {
 	e = w.pop()
 	if e.loose != 0 {
@@ -191,9 +190,9 @@ func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyLimitUsage) {
 	return e, key
 }
 
-// ended handles a pending run that finished or left its position. It pops stale
-// entries from the top of the heap so that they are not reported as the oldest pending run; deeper
-// ones are dropped later.
+// ended handles a pending run that finished or was rescheduled. It pops stale
+// entries from the top of the heap so that they are not reported as the oldest
+// pending run; deeper ones are dropped later.
 func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	if r.Spec.Cost > 1 {
 		b.limits.cancelReservations(r)
@@ -210,8 +209,8 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	}
 }
 
-// front returns the heap that holds the tier's next run, or nil. It skips runs
-// blocked by a queue, tenant or key limit, and also returns any other unmet condition.
+// front returns the heap with the tier's next run, or nil, skipping runs blocked by
+// a queue, tenant or key limit. The gate is non-nil if that run cannot start either.
 func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, preconditionInput, *leasePrecondition) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
@@ -274,7 +273,6 @@ func (b *readyQueue) drainChanged() {
 	}
 }
 
-// setTenant applies a tenant's configuration.
 func (b *readyQueue) setTenant(st *store.State, set *store.Queue) {
 	for _, t := range b.fair.setTenant(set) {
 		t.next = st.NextStart(store.KeyID{Queue: t.Name})

@@ -7,18 +7,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A schedule's armed tick must be recomputed when the wall clock steps back, when
-// one of its calendars changes, or when a clock step moves the wall-clock bounds of
-// an interval.
+// A schedule's next tick must be recomputed when the wall clock steps back, when one of
+// its calendars changes, or when a clock step moves an interval's start or end time.
 
 // stepBack is the smallest change in clock offset that counts as a step.
 const stepBack = int64(time.Second)
 
 func stepped(offset, seen int64) bool { return offset < seen-stepBack || offset > seen+stepBack }
 
-// followClock handles a wall clock step. After a forward step, skipped timers are
-// simply due. After a backward step, undecided ticks are recomputed and it returns
-// true: the caller must then rearm the runs on the wall clock.
+// followClock detects a wall clock step and reports whether it was backward. In that
+// case it recomputes the schedules' next ticks, and the caller must reset the runs'
+// wall-clock timers. After a forward step, the skipped timers are simply due.
 func (a *timerQueue) followClock(e *logEntryBuilder) (back bool) {
 	offset, before := e.wall-e.elapsed, a.offset
 	a.offset = offset

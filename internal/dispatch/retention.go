@@ -13,16 +13,15 @@ type historyPruner struct {
 	by   int64 // latest next check, elapsed ns
 }
 
-// Retention is checked every pruneEvery while entries are being written. When idle,
-// history only ages, and segments span an hour.
+// Retention is checked every pruneEvery while entries are being written. Otherwise
+// pruneIdle suffices, because history then expires only by age, an hour at a time.
 const (
 	pruneEvery = int64(10 * time.Second)
 	pruneIdle  = int64(time.Hour)
 )
 
-// A deleted schedule's tombstone is retained as long as its ledger, up to
-// maxDeleted of them. It is always retained for keepDeleted, since a tick may have
-// been released early.
+// Up to maxDeleted tombstones of deleted schedules are retained for as long as their
+// ledgers. Each stays for at least keepDeleted, since ticks are processed ahead of time.
 const (
 	maxDeleted  = 10_000
 	keepDeleted = int64(time.Minute)

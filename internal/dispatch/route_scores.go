@@ -84,8 +84,8 @@ func (w *workerState) score(task string) (score float64, ok bool) {
 	return score, ok
 }
 
-// explainRouter appends an open gate that describes the router's effect on the run,
-// if it has any. The other gates must have been evaluated.
+// explainRouter appends an informational result that names the custom router's
+// error or preferred worker, if any. The other gates must have been evaluated.
 func (d *Dispatcher) explainRouter(all []PreconditionResult, l *preconditionInput) []PreconditionResult {
 	if l.queue.Routing != store.RouteLeastLoaded {
 		return all

@@ -29,7 +29,6 @@ func (t *triggerCache) isCustom(sc *store.Schedule) bool {
 	return t.cfg.Query != nil && sc.Trigger.Kind == store.TriggerCustom
 }
 
-// rule returns the compiled trigger of a schedule.
 func (t *triggerCache) rule(st *store.State, sc *store.Schedule) (CompiledTrigger, error) {
 	c, ok := t.rules[sc.Number]
 	if ok && c.version == sc.Version {
@@ -74,8 +73,9 @@ func (t *triggerCache) stamp(e *logEntryBuilder, put *store.PutSchedule) {
 	}
 }
 
-// lacksPeriodStart reports whether the schedule's last success cannot mark the start
-// of the next period: a migration left it unknown, or a wrong clock put it in the future.
+// lacksPeriodStart reports whether sc.Done, the time of the last success, is
+// unusable as the start of the next run's period: unknown after a migration, or
+// in the future after a clock error.
 func (*triggerCache) lacksPeriodStart(e *logEntryBuilder, sc *store.Schedule) bool {
 	return sc.Done == 0 || sc.Done > e.on(sc.Trigger.TickClock())+releaseAhead
 }

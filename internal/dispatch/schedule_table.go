@@ -1,7 +1,7 @@
 package dispatch
 
-// A scheduleTable maps schedule numbers to IDs and armed ticks. Numbers are dense,
-// so pages take half the memory of a plain map. Empty pages are freed.
+// A scheduleTable maps each schedule number to its ID and next tick. Numbers are dense,
+// so fixed-size pages take half the memory of a plain map. Empty pages are freed.
 type scheduleTable map[uint64]*scheduleTablePage
 
 const pageSize = 256
@@ -13,7 +13,7 @@ type scheduleTablePage struct {
 
 type scheduleRow struct {
 	id    string
-	armed int64 // the armed tick that has a timer, or deciding; 0 if there is none
+	armed int64 // the tick that has a timer; deciding if proposed; 0 if none
 }
 
 func (r scheduleTable) get(number uint64) scheduleRow {
@@ -52,10 +52,10 @@ func (r scheduleTable) setID(number uint64, id string) {
 	r.set(number, scheduleRow{id, r.armed(number)})
 }
 
-// arm sets a schedule's armed tick; 0 clears it.
+// arm records the tick for which a schedule's timer is set; 0 clears it.
 func (r scheduleTable) arm(number uint64, tick int64) { r.set(number, scheduleRow{r.id(number), tick}) }
 
-// disarm clears all armed ticks.
+// disarm clears the recorded tick of every schedule.
 func (r scheduleTable) disarm() {
 	for key, p := range r {
 		for i := range p.schedules {

@@ -77,7 +77,7 @@ func (s *broadcastShardTracker) cancelLost(e *logEntryBuilder) {
 	}
 }
 
-// needsWorker reports whether r is pending and its handler has yet to return.
+// needsWorker reports whether r is pending and its handler still has to run.
 func needsWorker(r *store.Run) bool {
 	return r.State == store.Scheduled && (r.Steps() == nil || r.Steps().Ending == 0)
 }

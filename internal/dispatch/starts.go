@@ -88,9 +88,8 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 	e.add(store.Command{Kind: store.KindStart, Start: a.startCommand(e, rule, sc)})
 }
 
-// startRule returns the trigger that generates a schedule's first range of queued
-// ticks. If there is none, queried reports whether a custom trigger is still being
-// evaluated.
+// startRule returns a trigger that enumerates the queued ticks in sc.Waiting[0]. A nil
+// rule means that a custom trigger's result is pending (queried) or compiling failed.
 func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick

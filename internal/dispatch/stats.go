@@ -12,8 +12,8 @@ type UnschedulableRuns struct {
 	Why  string // the unmet requirement; "" if the handler is missing
 }
 
-// Unschedulable counts the due runs that no live worker can execute. It scans every
-// lane, and is empty on a follower.
+// Unschedulable counts the due runs that no live worker can execute. It scans
+// every partition of the ready queue, and is empty on a follower.
 func (d *Dispatcher) Unschedulable() map[UnschedulableRuns]int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -49,7 +49,7 @@ type ReadyRunStats struct {
 }
 
 // Ready summarizes the due runs by queue, or returns nil on a follower. It scans
-// every lane.
+// every partition of the ready queue.
 func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	now := d.cfg.now()
 	d.mu.Lock()
@@ -158,7 +158,7 @@ func (l *pendingRunPartition) queues() [2]*queueState {
 	return [2]*queueState{l.queue, &l.tenant.queueState}
 }
 
-// demand returns how many of the runs could start within demandAhead under per-key limits.
+// demand returns how many of l's runs their key's limits let start within demandAhead.
 func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
@@ -175,7 +175,7 @@ func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	return n
 }
 
-// cost estimates the units of rate that each run needs, from the first runs.
+// cost estimates the rate limit tokens per run from each priority's first run.
 func (l *pendingRunPartition) cost(rate store.Rate) int {
 	units := 1
 	for c := range l.heaps {
@@ -186,12 +186,12 @@ func (l *pendingRunPartition) cost(rate store.Rate) int {
 	return units
 }
 
-// runsFor estimates how many runs can start with the given units of rate.
+// runsFor estimates how many runs can start with the given rate limit tokens.
 func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 	return max(units/l.cost(rate), min(units, 1))
 }
 
-// addDemand counts the lane's runs as demand on its queue and tenant.
+// addDemand counts l's runs as demand on their queue and tenant.
 func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*queueState]*spareCapacity) {
 	none := false
 	for _, q := range l.queues() {
@@ -208,10 +208,9 @@ func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*q
 	open[&l.tenant.queueState].demand += n
 }
 
-// startable returns how many of the lane's runs could start immediately given
-// enough workers, and how many within demandAhead. Rate budget is split
-// proportionally, and a tenant's permits count in each of its queues, so the totals
-// do not depend on lane order.
+// startable returns how many of l's runs could start immediately given enough workers, and
+// how many within demandAhead. Rate limit tokens are split proportionally, and a tenant's
+// permits count in each of its queues, so the totals do not depend on call order.
 func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spareCapacity) (at int, follow float64) {
 	own, tenant := open[l.queue], open[&l.tenant.queueState]
 	if own.permits == 0 || tenant.permits == 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// deciding marks an armed tick or pending start whose command is in flight.
+// deciding replaces the time of a schedule's timer while its command is uncommitted.
 const deciding = int64(-1 << 63)
 
 // A deferredTick is a tick that must not be processed before its due time.

@@ -61,8 +61,8 @@ func scheduleTimer(number uint64, kind timerKind) timerEntry {
 
 func (t timerEntry) schedule() uint64 { return binary.BigEndian.Uint64(t.id[:]) }
 
-// When the earliest timer is releaseAhead-gather away, everything due within
-// releaseAhead is released. Nearby timers thus share a log entry (ns).
+// Timers fire up to releaseAhead (ns) early. The loop wakes gather (ns) after the
+// first one may fire, so that nearby timers share a log entry.
 const (
 	releaseAhead = int64(100 * time.Millisecond)
 	gather       = int64(25 * time.Millisecond)
@@ -105,9 +105,9 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	return min(sleep, a.queries.retryAt-now.elapsed)
 }
 
-// inDoubt reports whether r's expiry or, during a [clockJumpDelay], its due time
-// depends on an unconfirmed clock jump. Such a run is not leased, and is rearmed
-// once the jump is resolved or the hold ends.
+// inDoubt reports whether r only appears expired (or, during a [clockJumpDelay],
+// due) because of an unconfirmed clock jump. Such a run is not leased until the
+// jump is resolved or the hold ends, which resets its timers.
 func (a *timerQueue) inDoubt(r *store.Run) bool {
 	return r.More != nil && a.leap.Passed(r.More.ExpireAt) || a.hold.covers(r)
 }
@@ -168,7 +168,6 @@ func (a *timerQueue) needsCompaction(live int) bool {
 	return a.stale >= max(1024, timers/2, live/4)
 }
 
-// clear drops all timers.
 func (a *timerQueue) clear(now clockReading) {
 	a.stale = 0
 	a.wheels[store.Elapsed].Reset(now.elapsed)

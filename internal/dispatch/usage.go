@@ -108,7 +108,7 @@ func (q *queueState) unblock() {
 // run, so keep it small.
 type keyLimitUsage struct {
 	limitUsage
-	loose  int32         // runs waiting in keyless lanes; see [queueState.laneKeyFor]
+	loose  int32         // runs waiting in shared partitions; see [queueState.laneKeyFor]
 	handle internedKeyID // valid while loose > 0
 	store.Keyed
 	last  store.RunID // the last run that was leased
@@ -147,8 +147,8 @@ func (q *queueState) laneKeyFor(k *keyLimitUsage, elapsed int64) *keyLimitUsage 
 	return k
 }
 
-// maxLooseWithBreaker limits the runs that must move to their key's lane when its
-// breaker trips.
+// maxLooseWithBreaker limits a key's runs in shared partitions, since each must
+// be moved if the key's circuit breaker trips.
 const maxLooseWithBreaker = 16
 
 // keyCapacity estimates how many runs of k can start before its limits block one.

@@ -89,9 +89,9 @@ func (x *workerIndex) tiers() iter.Seq[*priorityTier] {
 	}
 }
 
-// eligible returns the workers that can execute a task with the given requirements.
-// byRelease also requires the matching release and excludes draining workers, which
-// may take hours to stop.
+// eligible returns the workers that can execute a task with requirements n. If
+// byRelease is set during a canary, they must also run the version that n selects
+// and not be draining, which may take hours.
 func (x *workerIndex) eligible(task string, n *workerRequirements, byRelease bool) (workers []*workerState) {
 	c := x.canaries.byTask[task]
 	byRelease = byRelease && c != nil && n != nil && n.release != anyRelease
@@ -164,7 +164,7 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *workerRe
 	return n
 }
 
-// maxInterned is the number of requirements, or groups, below which none is dropped.
+// maxInterned is the size below which unused requirements and groups are not pruned.
 const maxInterned = 256
 
 // sizeClass truncates resource amounts to two significant digits, which keeps the

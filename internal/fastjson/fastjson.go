@@ -111,8 +111,8 @@ func unescaped(text []byte) bool {
 	return !escaped(lastWord(text))
 }
 
-// escaped reports whether any byte of w needs escaping. The pairs " & and < >
-// differ in one bit, so each is tested once.
+// escaped reports whether any byte of w needs JSON escaping. One test covers both
+// '"' and '&', which differ in a single bit, and another both '<' and '>'.
 func escaped(w uint64) bool {
 	return w&high|below(w, ' ')|below((w|4*each)^'&'*each, 1)|below((w|2*each)^'>'*each, 1)|below(w^'\\'*each, 1) != 0
 }

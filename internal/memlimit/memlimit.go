@@ -52,9 +52,9 @@ func readFootprint() memoryUsage {
 	return f
 }
 
-// usage compares f with the lower of the limits. The collector keeps garbage within
-// the soft limit, so only the live heap counts against it. It is unaware of the hard
-// limit, and by default lets the heap grow to twice the live size.
+// usage returns f as a fraction of the lower limit. Only the live heap counts against
+// the soft limit, since the garbage collector enforces that one. The peak counts
+// against the hard limit, since by default the heap grows to twice its live size.
 func (f memoryUsage) usage(soft, hard uint64) float64 {
 	if soft <= hard {
 		return float64(f.live) / float64(max(soft, 1))

@@ -129,9 +129,9 @@ func checkUnfinishedRestore(ctx context.Context, cfg *Config) error {
 	return os.Remove(marker)
 }
 
-// warnOfIgnoredBackups reports a cluster that started empty although this node's
-// backup directory holds another one, which usually means that disks were lost.
-// Every new node checks, because the directories may differ.
+// warnOfIgnoredBackups warns if the cluster started empty although this node's
+// backup directory holds another cluster's backups, which usually means that
+// disks were lost. Every new node checks, because the directories may differ.
 func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
 	var meta store.Meta
 	n.Replica.View(func(st *store.State) { meta = st.Meta() })

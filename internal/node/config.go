@@ -103,7 +103,6 @@ func (c *Config) author() string {
 
 func (c *Config) hasWorker() bool { return c.Slots > 0 && len(c.Handlers) > 0 }
 
-// Log keys.
 const (
 	keyNode     = "node_id"
 	keyPeer     = "peer"

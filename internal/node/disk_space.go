@@ -33,7 +33,7 @@ func (d *diskMonitor) measure(r *Replica) {
 	d.latest.Store(&space)
 }
 
-// accept counts the inputs of e. It returns true once per MiB.
+// accept adds the size of e's inputs to d.unflushed, and requests a recheck every MiB.
 func (d *diskMonitor) accept(e *store.Enqueue) (recheck bool) {
 	var size int64
 	for i := range e.Runs {

@@ -106,8 +106,8 @@ func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res sto
 	}
 }
 
-// checkUnused looks up e's IDs, and returns e with the log index of that check. It
-// works on a copy, because the log may still reference the original.
+// checkUnused verifies that e's run IDs are unused and returns a copy of e with AsOf
+// set to the log index of the check. The Raft log may still reference the original.
 //
 // Errors: [store.ErrConflict] for an ID in use, unless e skips duplicates;
 // [store.ErrNotFound] if retention may have deleted such a run.

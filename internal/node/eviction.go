@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// eviction returns the settings for evicting runs to source. It returns nil for an
-// in-memory node, which would gain nothing.
+// eviction returns the settings for dropping run payloads from memory and reloading
+// them from source. It returns nil for an in-memory node, which would gain nothing.
 func (c *Config) eviction(source store.RunSource) *store.Eviction {
 	if c.Dir == "" && c.Storage == nil {
 		return nil
@@ -25,10 +25,10 @@ func (r *RunService) load(run *store.Run) (*store.Run, error) {
 	return run, callError(StorageError(err))
 }
 
-// A payloadLoader is cluster.Node.LoadPayloads or [store.Eviction.Load].
+// A payloadLoader replaces evicted runs with records that include their payloads.
 type payloadLoader func([]*store.Run) error
 
-// loadRun applies load to one run.
+// loadRun returns r with its payloads, loading them if they were evicted.
 func loadRun(load payloadLoader, r *store.Run) (*store.Run, error) {
 	if !r.Evicted() {
 		return r, nil
@@ -40,8 +40,8 @@ func loadRun(load payloadLoader, r *store.Run) (*store.Run, error) {
 	return one[0], nil
 }
 
-// matchRun returns a record from the state if it matches q, and otherwise nil. An
-// evicted run is loaded if the query searches inputs, or if whole is set.
+// matchRun returns r if it matches q, and otherwise nil. Payloads that were
+// evicted from memory are loaded if q searches inputs or whole is set.
 func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *store.Run, err error) {
 	if r.Evicted() && (whole || q.Text != "") {
 		withoutText := *q

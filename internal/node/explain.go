@@ -120,8 +120,8 @@ func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation)
 	return nil
 }
 
-// explainOrder reports whether the run awaits its turn in an ordered queue, and if
-// so completes e.
+// explainOrder reports whether the run waits behind another with the same key in
+// an ordered queue, and if so records that in e.
 func (r *RunService) explainOrder(e *RunStateExplanation) (blocked bool) {
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(e.Run.ID)

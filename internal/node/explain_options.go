@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// explainDue refines the closed "due" gate of a pending run with the cause of the delay.
+// explainDue sets g.Reason to why a pending run is not due yet, such as a retry backoff.
 func explainDue(g *dispatch.PreconditionResult, run *store.Run) {
 	switch {
 	case run.UnreadableTo() != 0: // this does not use up an attempt

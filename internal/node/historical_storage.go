@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// historicalStorage presents current storage as it was at the start of an archive
-// segment. Later changes are held in state, unflushed.
+// historicalStorage serves a point-in-time view. It reads rows up to log index upTo
+// from the node's current storage, and later changes from the replayed state.
 type historicalStorage struct {
 	Storage
 	upTo  uint64
@@ -44,7 +44,7 @@ func (s *historicalStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2[
 	return s.scan(ctx, q, true)
 }
 
-// scan implements Runs. Unless whole is set, the runs may be evicted.
+// scan implements Runs. Unless whole is set, the runs may lack their payloads.
 func (s *historicalStorage) scan(ctx context.Context, q *store.Query, whole bool) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		next, stop := iter.Pull2(s.finished(ctx, q))

@@ -150,9 +150,9 @@ func (l *leaderConnector) attachRemote(ctx context.Context) {
 	kept.Wait()
 }
 
-// retire asks the leader to stop leasing runs to this node's pool, which releases
-// any leases still in flight. cancel must cancel ctx; the returned function calls
-// it and waits for the request to end.
+// retire asks the leader to stop leasing runs to this node's pool. The pool
+// releases any leases that still arrive. The returned function calls cancel,
+// which must cancel ctx, and waits for the request to end.
 func (l *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
 	if l.client == nil {
 		return func() {}

@@ -112,16 +112,15 @@ func (l *lifecycle) markStopped(err error) {
 	close(l.done)
 }
 
-// status returns the current phase and startup or shutdown step.
 func (l *lifecycle) status() (lifecyclePhase, string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.phase, l.step
 }
 
-// shutdown begins or joins the shutdown and waits for it. The first caller runs
-// closeIdle if the node never started, or stop, under the lock, if it is running.
-// The drain context is canceled as soon as any caller's ctx is done.
+// shutdown starts the shutdown, unless it has begun, and waits for it. The first
+// caller invokes closeIdle if the node never started, or stop (holding l.mu) if it
+// is running. The context passed to stop is canceled once any caller's ctx is done.
 func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop func(drain context.Context)) error {
 	inHandler := worker.InHandler()
 	if _, bounded := ctx.Deadline(); inHandler && !bounded {

@@ -181,7 +181,6 @@ func (n *Node) Start(ctx context.Context) error {
 	return nil
 }
 
-// runSteps runs steps in order until one fails.
 func (n *Node) runSteps(ctx context.Context, steps []lifecycleStep) error {
 	for _, s := range steps {
 		n.lifecycle.setStep(s.name)

@@ -81,9 +81,9 @@ func wake(ch chan struct{}) {
 // yieldRetryDelay is the pause after a failed Yield command.
 const yieldRetryDelay = 100 * time.Millisecond
 
-// longWait is how long a handler under no limit waits before its yield is
-// committed. From then on, a crash does not count against the run. Most waits are
-// shorter and cost no log entry.
+// longWait is how long a handler that is under no concurrency limit waits for
+// another run before the wait is recorded in the Raft log. From then on, a crash
+// does not count against the run. Most waits are shorter and cost no log entry.
 const longWait = time.Second
 
 // yield releases a run's concurrency permit until resume is closed, and returns

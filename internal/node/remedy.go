@@ -23,8 +23,8 @@ func IsCorruption(err error) bool {
 	return errors.Is(StorageError(err), ErrCorrupt) && !errors.Is(err, store.ErrNewer)
 }
 
-// WithRemedy adds the command that diagnoses path to a corruption error that
-// names none yet, and returns other errors unchanged. path may be empty if unknown.
+// WithRemedy adds a hint to run "escapement verify path" to a corruption error that has
+// no hint yet. Other errors are returned unchanged. path may be empty if unknown.
 func WithRemedy(err error, path string) error {
 	if _, named := errors.AsType[*ErrorWithHint](err); named || !IsCorruption(err) {
 		return err

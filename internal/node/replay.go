@@ -102,7 +102,6 @@ type recordingReplayer struct {
 	declaring bool
 }
 
-// Now implements [clock.Clock].
 func (r *recordingReplayer) Now() time.Time { return time.Unix(0, r.now.Load()) }
 
 // loadTrace applies the recording unchanged, to extract its inputs and outcomes.
@@ -142,8 +141,8 @@ func (r *recordingReplayer) play(ctx context.Context, n *Node) ([]ReplayMismatch
 	return r.trace.Differences(r.player.Outcomes), err
 }
 
-// declare applies the declarations once and stops their retry loops, since a
-// missing trigger cannot appear later.
+// declare applies the program's task, queue and schedule declarations. It stops their
+// background retries, since a missing custom trigger cannot appear during a replay.
 func (r *recordingReplayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
 	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))

@@ -106,8 +106,8 @@ func (r *Replica) Read(ctx context.Context) error {
 	return r.AwaitOwnWrites(ctx)
 }
 
-// CheckReadable returns an error unless the node accepts calls or its startup is
-// waiting for a leader. In the second case, the state is as last flushed.
+// CheckReadable returns nil if the node accepts calls, or if its startup is waiting
+// for a leader. In the second case, reads see the state last flushed to disk.
 func (r *Replica) CheckReadable() error {
 	if err := r.lifecycle.Check(); err != nil && !r.startingWithoutLeader() {
 		return err
@@ -220,7 +220,6 @@ func (r *Replica) Members() []cluster.Member {
 	return r.raft.Members()
 }
 
-// otherNodes returns the IDs of the other members.
 func (r *Replica) otherNodes() (ids []string) {
 	for _, m := range r.raft.Members() {
 		if m.ID != r.id {

@@ -42,10 +42,10 @@ func RestoreInto(ctx context.Context, db cluster.Storage, log cluster.LogStore, 
 // A StorageInitFunc writes the state of a new data directory to db.
 type StorageInitFunc func(db *boltstore.Store) (backup.IDHighWaterMarks, error)
 
-// CreateDataDir creates the data directory of a new single-node cluster and returns
-// its node ID. dir must be empty or absent. If id is empty, a single node's state
-// keeps its ID and a cluster's gets a new one. After an error or crash, dir cannot
-// be opened but can be created again.
+// CreateDataDir creates the data directory of a new single-node cluster and
+// returns its node ID. dir must be empty or absent. An empty id selects the
+// original ID if the data came from a single node, and otherwise a new one. After
+// an error or crash, dir cannot be opened but can be created again.
 func CreateDataDir(dir, id string, fill StorageInitFunc) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err

@@ -98,7 +98,6 @@ func (r *RunService) withForced(row *store.Run, forced []store.RunID) (*store.Ru
 	return withWaits(row, &waits), nil
 }
 
-// withWaits returns a copy of row with its Steps.Waits field replaced.
 func withWaits(row *store.Run, waits *store.Waits) *store.Run {
 	row = new(*row)
 	row.More = new(*row.More)

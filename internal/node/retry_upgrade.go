@@ -10,12 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// withHandledFailures infers which step failures a workflow from an earlier release
-// had handled, and marks them in its record so that a retry does not repeat those steps.
-//
-// Handlers at format level 1 did not record which failures they handled, so this
-// infers it: a step was declared after the failure, and the run's stored error does
-// not name it. Other rows are returned unchanged.
+// withHandledFailures marks the step failures that a workflow had handled, so
+// that a retry does not repeat those steps. Format level 1 did not record them,
+// so a failure counts as handled if a step was declared after it and the run's
+// error does not name it. Rows of later levels are returned unchanged.
 func (r *RunService) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
 	if st := row.Steps(); st == nil || st.Added == 0 || st.Waits != nil || !r.replica.AtLevel(store.Level2) {
 		return row, nil
@@ -39,7 +37,8 @@ func (r *RunService) withHandledFailures(ctx context.Context, row *store.Run) (*
 		}
 	}
 
-	// Dependents come first, so that a skipped cause passes on to its needs.
+	// Visit dependents first, so that blame passes from a skipped step to its
+	// dependencies.
 	slices.SortFunc(failed, func(a, b *store.Run) int { return cmp.Compare(b.Step.Number, a.Step.Number) })
 	var handled []uint32
 	causes := make(map[store.RunID]bool)

@@ -58,7 +58,6 @@ func (l *runLogService) mayOwn(worker store.Session, run *store.Run, fence uint6
 	return fence <= run.Fence && slices.Contains(worker.Tasks, run.Spec.Task) && (holder.ID == 0 || holder.Worker && holder.Node == worker.Node)
 }
 
-// pruneHourly calls prune until ctx is done.
 func (l *runLogService) pruneHourly(ctx context.Context) {
 	hourly := time.NewTicker(time.Hour)
 	defer hourly.Stop()
@@ -229,7 +228,6 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	return more, nil
 }
 
-// fetch reads a page from the given node.
 func (r *logReader) fetch(ctx context.Context, node string, q logRequest) (runlog.Page, error) {
 	if node == r.replica.id {
 		return r.logs.page(ctx, q)

@@ -66,7 +66,7 @@ func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, 
 	return tally, nil
 }
 
-// yieldIfMatch yields an in-memory run if it matches. nil is a deleted run.
+// yieldIfMatch yields r if it matches q. r is nil for a deleted run.
 func yieldIfMatch(n *cluster.Node, r *store.Run, q *store.Query, yield func(*store.Run, error) bool) bool {
 	r, err := matchRun(n.LoadPayloads, r, q, true)
 	return r == nil && err == nil || yield(r, err)

@@ -48,7 +48,7 @@ func (r *RunService) Find(id store.RunID) (*store.Run, error) {
 	return run, StorageError(err)
 }
 
-// inMemory returns a run from the state, or nil. It may be evicted.
+// inMemory returns a run from the state, possibly without its payloads, or nil.
 func (r *RunService) inMemory(id store.RunID) (run *store.Run) {
 	r.replica.View(func(st *store.State) { run = st.Run(id) })
 	return run

@@ -79,8 +79,7 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 	return nil
 }
 
-// replacement returns the step that superseded a withdrawn signal wait step, or
-// wait if there is none.
+// replacement returns the step that took over wait's signal, or else wait itself.
 func (r *RunService) replacement(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
@@ -138,8 +137,8 @@ func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 // canceledHandlerWait limits how long Cancel waits for a handler to return.
 const canceledHandlerWait = 2 * time.Second
 
-// awaitCanceledHandler waits briefly for a canceled run that is live only because
-// it uses inline steps; see [store.Waits].Inline. Callers expect a run without
+// awaitCanceledHandler waits briefly for the handler of a canceled run that uses inline
+// steps, since the run stays unfinished until it returns. Callers expect a run without
 // cleanup steps to be finished, and its unique key free, when Cancel returns.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	inline := false
@@ -159,8 +158,8 @@ func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 // ErrStillFinishing means that SignalOrStart gave up waiting and had no effect.
 var ErrStillFinishing = errors.New("the previous run is still finishing")
 
-// SignalOrStart sends e.Signal to the run that has the unique key or the ID of
-// e's only run. If there is none, it enqueues that run with the signal.
+// SignalOrStart sends e.Signal to the existing run with the same unique key or ID
+// as e.Runs[0]. If there is none, it enqueues e.Runs[0] with the signal.
 func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
 	if err := r.replica.RequireLevel(ctx, store.Level2, "SendOrStart"); err != nil {
 		return store.RunID{}, err

@@ -13,7 +13,7 @@ import (
 // observeStatus registers the gauges for readiness, storage and schedules.
 func (n *Node) observeStatus() {
 	started := n.Replica.clock.Now()
-	// age counts from since if t has not happened, so that alerts still fire.
+	// A zero t counts as since, so that alerts fire for events that never happen.
 	age := func(t, since time.Time) time.Duration {
 		if t.IsZero() {
 			t = since

@@ -44,7 +44,6 @@ func (w *runWaiters) add(id store.RunID) chan *store.Run {
 	return ch
 }
 
-// remove unsubscribes a channel.
 func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

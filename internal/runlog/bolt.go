@@ -59,7 +59,6 @@ func (s *Store) update(f func(r kvTable, used int64) error) error {
 	return s.closeOnErrorLocked(err)
 }
 
-// view calls f in a read transaction.
 func (s *Store) view(f func(r kvTable) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,7 +86,6 @@ func (s *Store) view(f func(r kvTable) error) error {
 	return s.closeOnErrorLocked(err)
 }
 
-// openLocked opens the file if necessary.
 func (s *Store) openLocked() error {
 	if s.file != nil {
 		return nil

@@ -99,7 +99,7 @@ func (m *PageMerger) Next(final bool) (lines []Entry, held bool) {
 	return lines, held
 }
 
-// gapReason explains a gap after line number known, or at the start if it is 0.
+// gapReason explains why lines are missing. known is the last line before them, or 0.
 func (m *PageMerger) gapReason(known int64) string {
 	switch {
 	case len(m.Unreachable) > 0:

@@ -122,14 +122,12 @@ func (s *BufferedSender) Flush(ctx context.Context) error {
 	return nil
 }
 
-// idle reports whether nothing is buffered.
 func (s *BufferedSender) idle() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.buffered == 0 && len(s.writers) == 0
 }
 
-// take collects the buffered lines of all writers.
 func (s *BufferedSender) take() (chunks []Chunk) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,7 +144,6 @@ func (s *BufferedSender) take() (chunks []Chunk) {
 	return chunks
 }
 
-// appendChunks splits the buffered lines into chunks.
 func (v *AttemptWriter) appendChunks(chunks []Chunk) []Chunk {
 	for rest := v.lines; len(rest) > 0; {
 		size, n := int64(0), 0

@@ -287,7 +287,6 @@ func (s *Store) logWriteError(err error) {
 	}
 }
 
-// Log attribute keys.
 const (
 	keyFile  = "file"
 	keyError = "error"

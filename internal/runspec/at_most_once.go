@@ -22,7 +22,7 @@ func ResolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 	return nil
 }
 
-// atMostOnceCodec returns a codec that cannot lift the guarantee of an at-most-once task.
+// atMostOnceCodec parses at_most_once, rejecting false if the task requires it.
 func atMostOnceCodec() optionCodec {
 	c := boolCodec(func(t *RunTemplate) *bool { return &t.AtMostOnce })
 	c.apply = func(t, defaults *RunTemplate, value any) error {

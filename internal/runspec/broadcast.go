@@ -9,10 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// BroadcastLabel is the label of workers that can split a run into shards. A
-// broadcast is a run that requires it, so an older or non-Go worker never mistakes
-// one for an ordinary run. The requirement lists two alternatives: "", which matches
-// any value, and the policy for lost workers.
+// BroadcastLabel marks the workers that can split a broadcast into one run per
+// worker. Broadcasts require it, so an older or non-Go worker never mistakes one
+// for an ordinary run. The requirement has two values: "", which matches any
+// label value, and the broadcast's policy for lost workers.
 const BroadcastLabel = store.BroadcastLabel
 
 // The policies for a shard whose worker is lost. The values are persisted.
@@ -58,8 +58,7 @@ func SetBroadcast(spec *store.Spec, policy string) error {
 	return nil
 }
 
-// PinnedSession returns the only worker session that meets the label requirements,
-// if they name one.
+// PinnedSession returns the worker session that labels restrict a run to, if any.
 func PinnedSession(labels []store.Pair) (session uint64, ok bool) {
 	value := labelValue(labels, store.SessionLabel)
 	if value == "" {

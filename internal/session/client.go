@@ -24,9 +24,9 @@ type ClientConfig struct {
 	Slots          int      // slots available to every priority class
 	ReportProgress bool     // send handler progress in pings; nodes are queried directly instead
 
-	// DeferLateRuns holds runs that arrive after TTL has elapsed until a pong renews
-	// it. On a slow link, pongs queue behind a large input, so the pool would release
-	// the run on every delivery.
+	// DeferLateRuns delays runs that arrive after TTL has expired until a pong
+	// renews it. On a slow link, a large input delays the pongs behind it, so the
+	// pool would otherwise release that run on every delivery.
 	DeferLateRuns bool
 
 	// OnClockSample, if set, receives the leader's wall clock minus the local one

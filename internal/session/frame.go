@@ -165,7 +165,6 @@ func (*RejectionFrame) check() error { return nil }
 func (*Pong) check() error           { return nil }
 func (*DrainResponse) check() error  { return nil }
 
-// appendFrame appends the header and body of f to dst.
 func appendFrame(dst []byte, f wireFrame) ([]byte, error) {
 	start := len(dst)
 	dst, err := f.MarshalMsg(append(dst, 0, 0, 0, 0, byte(f.kind())))

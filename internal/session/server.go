@@ -260,7 +260,6 @@ func (s *Server) detach(l *serverConn) {
 	})
 }
 
-// Log attribute keys.
 const (
 	keySession = "session"
 	keyTerm    = "term"

@@ -29,7 +29,6 @@ const (
 	levelsFor = time.Second
 )
 
-// A logEntry is a queued record.
 type logEntry struct {
 	from   *logHandler
 	record slog.Record
@@ -44,7 +43,6 @@ func newAsyncLog(to slog.Handler) *asyncLog {
 	return l
 }
 
-// logger returns the logger that writes to the queue.
 func (l *asyncLog) logger() *slog.Logger { return slog.New(&logHandler{lines: l, made: l.to}) }
 
 func (l *asyncLog) enabled(level slog.Level) bool {
@@ -96,21 +94,17 @@ type logHandler struct {
 	made  slog.Handler                    // accessed only by the queue's goroutine
 }
 
-// Enabled implements [slog.Handler].
 func (h *logHandler) Enabled(_ context.Context, level slog.Level) bool { return h.lines.enabled(level) }
 
-// Handle implements [slog.Handler].
 func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
 	h.lines.put(logEntry{h, r.Clone()})
 	return nil
 }
 
-// WithAttrs implements [slog.Handler].
 func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return &logHandler{lines: h.lines, of: h, with: func(to slog.Handler) slog.Handler { return to.WithAttrs(attrs) }}
 }
 
-// WithGroup implements [slog.Handler].
 func (h *logHandler) WithGroup(name string) slog.Handler {
 	return &logHandler{lines: h.lines, of: h, with: func(to slog.Handler) slog.Handler { return to.WithGroup(name) }}
 }

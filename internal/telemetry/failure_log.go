@@ -42,7 +42,6 @@ const (
 	maxText       = 1 << 10 // bytes of an error, and of a stack
 )
 
-// Log attribute keys.
 const (
 	keyTask    = "task"
 	keyRun     = "run_id"
@@ -106,7 +105,6 @@ func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Durati
 	t.failures.add(f)
 }
 
-// cut truncates text to maxText bytes.
 func cut(text string) string {
 	if len(text) <= maxText {
 		return text
@@ -168,8 +166,8 @@ func (l *failureLog) release(h *suppressedFailures) {
 	l.write(held.newest, held.n-1)
 }
 
-// write logs a failure with the number suppressed. A run's suppressed attempts are
-// flushed before its final failure, to keep them in order.
+// write logs f and the number of suppressed duplicates. A run's suppressed
+// attempts are logged before its final failure, to keep them in order.
 func (l *failureLog) write(f failedAttempt, leftOut int) {
 	r := f.run
 	if r.State == store.Failed {

@@ -16,7 +16,6 @@ const (
 	gatherFor  = 100 * time.Millisecond
 )
 
-// A histogramID identifies the histogram that a sample belongs to.
 type histogramID uint8
 
 const (

@@ -155,7 +155,6 @@ func (s Span) fail(text string, err error) {
 // A traceCarrier adapts a traceparent string to [propagation.TextMapCarrier].
 type traceCarrier string
 
-// Get returns the value of a header.
 func (c *traceCarrier) Get(key string) string {
 	if key == "traceparent" {
 		return string(*c)
@@ -170,5 +169,4 @@ func (c *traceCarrier) Set(key, value string) {
 	}
 }
 
-// Keys lists the headers.
 func (*traceCarrier) Keys() []string { return []string{"traceparent"} }

@@ -17,22 +17,18 @@ func Standard(lowest slog.Level) slog.Handler {
 	return defaultLogHandler{lowest, func() slog.Handler { return slog.Default().Handler() }}
 }
 
-// Enabled implements [slog.Handler].
 func (s defaultLogHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= s.lowest && slog.Default().Enabled(ctx, level)
 }
 
-// Handle implements [slog.Handler].
 func (s defaultLogHandler) Handle(ctx context.Context, r slog.Record) error {
 	return s.target().Handle(ctx, r)
 }
 
-// WithAttrs implements [slog.Handler].
 func (s defaultLogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return defaultLogHandler{s.lowest, func() slog.Handler { return s.target().WithAttrs(attrs) }}
 }
 
-// WithGroup implements [slog.Handler].
 func (s defaultLogHandler) WithGroup(name string) slog.Handler {
 	return defaultLogHandler{s.lowest, func() slog.Handler { return s.target().WithGroup(name) }}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// A slice grows after a pause that overran, so that work still progresses on a
-// busy machine.
+// Bounds of the time spent working between pauses. It grows after a pause that
+// took too long, so that work still progresses on a busy machine.
 const (
 	minSlice = 150 * time.Microsecond
 	maxSlice = 500 * time.Microsecond

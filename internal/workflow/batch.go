@@ -70,7 +70,6 @@ func (b *stepBuffer) full() bool {
 	return len(b.steps)+len(b.resume) >= maxBatchSteps || b.size >= maxBatchBytes
 }
 
-// has reports whether a step is buffered.
 func (b *stepBuffer) has(id store.RunID) bool {
 	return b.find(id) != nil || slices.Contains(b.resume, id)
 }
@@ -85,8 +84,7 @@ func (b *stepBuffer) find(id store.RunID) *store.NewStep {
 	return nil
 }
 
-// hasDeclared reports whether any buffered step has yet to execute, unlike an
-// inline result or marker.
+// hasDeclared reports whether any buffered step still has to execute.
 func (b *stepBuffer) hasDeclared() bool {
 	return len(b.resume) > 0 || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
 }

@@ -8,10 +8,10 @@ import (
 
 // declareCleanupLocked declares an Undo or Finally step.
 //
-// A pending cleanup step keeps a canceled run live until its handler has returned,
-// and survives a crash. The first cleanup step is therefore written immediately,
-// unless other changes are buffered. So are all those of a canceled handler, which
-// would not be replayed after a crash.
+// A stored cleanup step survives a crash, and keeps a canceled run from finishing
+// before its handler returns. So the first one is written immediately, unless
+// other changes are buffered. A canceled handler is not replayed after a crash,
+// so all of its cleanup steps are written immediately.
 func (f *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if f.x.Ended() {
 		var cancel context.CancelFunc
@@ -71,7 +71,7 @@ func (f *StepTracker) Exit(ctx context.Context, succeeded bool) {
 		f.replay.exit(f.declared, succeeded, f.x.Left() && !f.x.Ended() && len(f.batch.steps) == 0)
 	}
 
-	// Neither Finish nor Fail follows for a handler that has left.
+	// Finish and Fail are not called for a handler that exited through Leave.
 	if f.exited = true; f.x.Left() && !f.misfit && (f.x.Ended() || f.interruption != nil) {
 		ctx, cancel := FinalContext(ctx)
 		defer cancel()

@@ -17,8 +17,8 @@ import (
 // maxErrorNodes limits how much of an error tree is recorded.
 const maxErrorNodes = 64
 
-// A recordedError replaces an error on replay, possibly in another
-// process. Its JSON form is a storage format.
+// A recordedError is the stored form of an error, which a replayed handler
+// receives in place of the original. Its JSON encoding is persisted.
 type recordedError struct {
 	errorKey
 	Value   json.RawMessage            `json:"value,omitempty"`  // if it is not a struct
@@ -123,8 +123,8 @@ func (r *recordedError) Is(target error) bool {
 	return key == r.errorKey || slices.Contains(r.Matches, key) || r.Matcher != nil && r.Matcher.is(r.Type, target)
 }
 
-// retryRequests are the types that request another attempt, which could not
-// change a recorded error.
+// retryRequests lists the error types that request another attempt. As ignores
+// them, because that attempt would replay the same error.
 var retryRequests = []reflect.Type{
 	reflect.TypeOf(worker.Snooze(0)), reflect.TypeOf(worker.Misfit(errors.ErrUnsupported)),
 }
@@ -157,7 +157,6 @@ func (r *recordedError) As(target any) bool {
 	return true
 }
 
-// walk visits every error in a tree.
 func walk(err error, visit func(error)) {
 	if err == nil {
 		return

@@ -6,9 +6,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// WaitExternal returns the outcome of await, which waits for a run that is not
-// a step of this one. That run can be retried or dropped by retention, so the
-// outcome is recorded. Nothing is written for a handler that has no steps.
+// WaitExternal calls await to wait for a run outside this workflow. It records
+// the outcome for replays, because that run may later be retried or deleted.
+// Nothing is written for a handler that has no steps.
 func (f *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await func() ([]byte, error)) (value []byte, err error) {
 	var failed error
 	replayed, subject := false, "run "+id.String()

@@ -13,8 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// finalWriteTimeout limits the writes after a handler has returned. They ignore
-// its context, whose end may be the reason that it returned.
+// finalWriteTimeout limits the writes after a handler has returned. They do not
+// use the handler's context, which may already be canceled.
 const finalWriteTimeout = 10 * time.Second
 
 // FinalContext returns the context for the last writes of an attempt.
@@ -82,8 +82,8 @@ func (f *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	}
 	dropped := f.discardLocked()
 
-	// A sentinel that an earlier inline step returned may or may not stand for
-	// that step. A replay settles it, because replayed errors are distinct.
+	// If an earlier inline step returned the same sentinel, err may or may not come
+	// from it. Replay the handler to find out: replayed errors are distinct values.
 	ambiguous := len(wrapped) > 0 && !slices.ContainsFunc(wrapped, func(i int) bool {
 		return !f.outcomes.failures[i].original || dropped[f.outcomes.failures[i].steps[0].id]
 	}) && !f.x.Ended() && f.x.OnOwnGoroutine()
@@ -91,8 +91,8 @@ func (f *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 		f.outcomes.blame(causes, dropped, f.history.replaying())
 	}
 	if lost := f.flushFinalLocked(ctx); lost != nil {
-		// Without another attempt the cleanup steps would be lost, so err, which
-		// may be permanent, is not wrapped.
+		// Do not wrap err: if it is permanent, no further attempt would write the
+		// cleanup steps.
 		return fmt.Errorf("%w; the handler had failed: %v", lost, err)
 	}
 	if ambiguous {
@@ -101,8 +101,8 @@ func (f *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	return f.outcomes.finalize(err, wrapped, dropped)
 }
 
-// finalize makes err permanent if it wraps a recorded failure, and refers to
-// failed steps by name.
+// finalize makes err permanent if it wraps a stored step failure, and rewrites
+// its message to name the failed steps.
 func (o *failureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
 	var recorded int
 	var renames []string

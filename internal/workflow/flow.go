@@ -141,7 +141,6 @@ func (f *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 	return found, nil
 }
 
-// addLocked buffers a new step.
 func (f *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 	if later := f.history.laterStep(); later != 0 {
 		n.Step.More = n.Step.More.Clone()
@@ -208,9 +207,9 @@ func (f *StepTracker) locked(ctx context.Context, do func(op context.Context) er
 	}())
 }
 
-// logContext returns the context for [StepLog] calls. That is the attempt's
-// context, since the caller's deadline must not change a replayed outcome, or ctx
-// if ctx has outlived the attempt.
+// logContext returns the attempt's context for [StepLog] calls, because the
+// caller's deadline must not change a replayed outcome. If the attempt has ended
+// and ctx is not done, it returns ctx.
 func (f *StepTracker) logContext(ctx context.Context) context.Context {
 	if f.x.Ended() && ctx.Err() == nil {
 		return ctx
@@ -261,9 +260,9 @@ func (f *StepTracker) abort(ctx context.Context, err error) error {
 	return err
 }
 
-// Misfit releases the attempt because this release's code does not match the
-// run's recorded steps. On the handler's goroutine it does not return.
-// Elsewhere it returns the error, which overrides the handler's result.
+// Misfit gives up the attempt because the handler's code does not match the run's
+// recorded steps. On the handler's goroutine it does not return. Elsewhere it
+// returns the error, which overrides the handler's result.
 func (f *StepTracker) Misfit(err error) error {
 	err = worker.Misfit(err)
 	if f.x.OnOwnGoroutine() {

@@ -28,13 +28,12 @@ type stepHistory struct {
 	replayProgress
 }
 
-// A stepOrdering specifies whether replaying a step implies that all lower-numbered
-// steps have been replayed.
+// A stepOrdering specifies whether a step's number reflects its position in the code.
 type stepOrdering bool
 
 const (
-	sequential stepOrdering = true  // the handler has passed all lower numbers
-	inserted   stepOrdering = false // may have been added behind later steps
+	sequential stepOrdering = true  // reaching it implies passing all lower-numbered steps
+	inserted   stepOrdering = false // may be numbered after steps that follow it in the code
 )
 
 // A stepLookupResult is the result of looking up a step by name.
@@ -133,8 +132,8 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 	}
 }
 
-// cleanedUp reports whether a retry has to start r over: it is a Finally step, a
-// Finally step has reverted it, or its effect ended with that of a step it needs.
+// cleanedUp reports whether a retry must execute r from scratch: r is a Finally step,
+// was reverted by one, or has [StepRerunPolicy].WithNeeds and a dependency in h.stale.
 func (h *stepHistory) cleanedUp(r *store.Run) bool {
 	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.policies[r.Step.Name].WithNeeds && h.hasStaleNeed(r)
 }
@@ -177,5 +176,5 @@ func stepID(run store.RunID, name string, generation uint32) store.RunID {
 	return store.NewRunID(run.Time(), entropy)
 }
 
-// SameTree reports whether two IDs have the prefix that stepID preserves.
+// SameTree reports whether two IDs share the prefix common to a workflow and its steps.
 func SameTree(a, b store.RunID) bool { return [8]byte(a[:]) == [8]byte(b[:]) }

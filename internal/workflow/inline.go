@@ -170,8 +170,8 @@ func (f *StepTracker) replayInlineLocked(ctx context.Context, in *inlineStepScop
 	}
 	var failed error = rec.Error
 	if len(r.More.Result) == 0 {
-		// The release that stored only the message replayed it as the failure of
-		// a run, and the handler may have acted on that.
+		// Earlier releases stored only the message and replayed it as a failed
+		// run. Do the same, since the handler may have acted on that error.
 		failed = f.host.FailureWithCause(r, rec.Error)
 	}
 	f.outcomes.observe(observedFailure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})

@@ -82,8 +82,8 @@ type waitError struct{ error }
 
 func (e *waitError) Unwrap() error { return e.error }
 
-// failedWaits returns the name of the counter for failed waits on the given step or
-// run. Successful waits are not counted, since no later wait on it can fail.
+// failedWaits returns the name of the counter that numbers the failed waits for a
+// step or run. Successful waits need no number, since all later waits succeed too.
 func failedWaits(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {
@@ -117,8 +117,8 @@ func (f *StepTracker) recordFailedWaitLocked(ctx context.Context, in *inlineStep
 	return &observedFailure{err: cause, steps: []stepRef{{id: id}}}, nil
 }
 
-// Version returns the recorded version of a code change. If there is none, it
-// records latest, or 0 if the run has already passed this point.
+// Version returns the version that the run recorded for the named code change. On first
+// use it records latest, or 0 if an earlier attempt already ran past this call.
 func (f *StepTracker) Version(ctx context.Context, change string, latest int) (version int, err error) {
 	err = f.locked(ctx, func(op context.Context) error {
 		var ok bool

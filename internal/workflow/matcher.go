@@ -78,9 +78,9 @@ func tryIs(m errorMatcher, target error) (matches bool) {
 	return m.Is(target)
 }
 
-// visitFields visits the exported and unexported fields within an addressable
-// value. It follows only pointers to errors, after visiting them: others may
-// lead to a client and its credentials.
+// visitFields calls visit for each exported and unexported field of the
+// addressable v. After visiting a pointer, it follows it only if it is an error,
+// because other pointers may lead to a client and its credentials.
 func visitFields(v reflect.Value, path string, depth int, visit func(path string, field reflect.Value)) {
 	if v.Kind() != reflect.Struct {
 		visit(path, v)

@@ -19,7 +19,7 @@ func toType(descriptor unsafe.Pointer) reflect.Type
 
 type qualifiedTypeName struct{ pkg, name string }
 
-// matcherTypes indexes the program's types T for which *T is a matcher.
+// matcherTypes indexes the program's types T for which *T has an Is method.
 var matcherTypes = sync.OnceValue(func() map[qualifiedTypeName]reflect.Type {
 	types := make(map[qualifiedTypeName]reflect.Type)
 	sections, offsets := typelinks()

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxCauses limits the causes of one attempt, so that they fit in a log entry.
-// Further ones are repeated by the next retry.
+// maxCauses limits the failed steps that one attempt marks for repetition, so
+// that they fit in a log entry. The rest are repeated by the next retry.
 const maxCauses = 50_000
 
 // A failureTracker tracks the step failures that the handler has observed.
@@ -33,7 +33,7 @@ type failureTracker struct {
 type observedFailure struct {
 	err   error
 	text  string    // replaces the message of err in the run's error, unless empty
-	steps []stepRef // what to repeat for a different outcome; first its own record
+	steps []stepRef // the failed step, then the others that a retry must repeat with it
 
 	// original marks an error that came straight from an inline function. It
 	// may be a sentinel that the handler also returns for other reasons.
@@ -120,10 +120,10 @@ func (o *failureTracker) quotedBy(text string) (indexes []int) {
 	return indexes
 }
 
-// blame selects the failed steps that a retry repeats. returned indexes the
-// failures in the handler's error, which are always selected. Failures that the
-// handler did not act on are selected too, unless they precede all returned ones.
-// While replaying, those already stored as handled stay handled.
+// blame selects the failed steps that a retry repeats. returned holds the indexes
+// of the failures in the handler's error; these are always selected. So are
+// failures seen since the handler's last step, except those before returned[0]
+// and, if replaying, those already stored as handled.
 func (o *failureTracker) blame(returned []int, dropped lazySet[store.RunID], replaying bool) {
 	from := o.acted
 	if len(returned) > 0 {

@@ -12,7 +12,7 @@ type replayProgress struct {
 	replayed []bool   // by step number
 	position uint32   // highest number of a replayed sequential step
 	last     uint32   // highest number that has not been replayed
-	ahead    []uint32 // steps that replayed steps precede
+	ahead    []uint32 // Precedes values of replayed steps, until they are reached
 }
 
 func newReplayProgress(total uint32) replayProgress {

@@ -21,7 +21,7 @@ const keyStep = "step" // log attribute
 // A StepRerunPolicy overrides which steps a retry repeats after a Finally step has run.
 type StepRerunPolicy struct {
 	KeepDependents bool // repeating this step does not repeat its dependents
-	WithNeeds      bool // start over with a new idempotency key if a need was cleaned up
+	WithNeeds      bool // start over with a new idempotency key if a dependency was cleaned up
 }
 
 // SetRepeatPolicy sets the policy of the named step. Call it before declaring the step.
@@ -34,8 +34,8 @@ func (f *StepTracker) SetRepeatPolicy(name string, p StepRerunPolicy) {
 	f.history.policies[name] = p
 }
 
-// idempotencyKeyLocked returns the earlier key that a new step reuses, or zero. It
-// logs a warning if the step repeats completed work only by default.
+// idempotencyKeyLocked returns the idempotency key that a repeated step reuses, or
+// zero. It warns if completed work is repeated without an explicit [StepRerunPolicy].
 func (f *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
 	switch r := found.previous; {
 	case step.Kind != store.StepTask || step.When != store.StepNow:
@@ -51,8 +51,8 @@ func (f *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step
 	return found.first, nil
 }
 
-// noteRepeatedNeedsLocked records which of the declared needs of a finished step
-// r have been repeated since it ran.
+// noteRepeatedNeedsLocked records which dependencies of the finished step r have
+// been executed again since r ran.
 func (f *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID) {
 	if f.history.generation == 0 || len(needs) == 0 || !r.State.Final() || r.State == store.Skipped {
 		return
@@ -71,7 +71,7 @@ func (f *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID)
 	f.repeatedNeeds[r.ID] = repeated
 }
 
-// withRepeatedNeedsLocked extends needs with the repeated steps that they depend on.
+// withRepeatedNeedsLocked returns needs plus their dependencies that a retry repeated.
 func (f *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
 	all := slices.Clip(needs)
 	for _, id := range needs {

@@ -84,8 +84,8 @@ func (r *replayedRun) wasForced(id store.RunID) bool {
 	return r.forced[id]
 }
 
-// claim reports whether to restart after a step. A handler that has diverged is
-// left to finish, since it might invent new steps forever.
+// claim reports whether to restart the handler after step id. A nondeterministic
+// handler is not restarted, since it might declare new steps forever.
 func (r *replayedRun) claim(id store.RunID, declared map[store.RunID]string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,14 +9,14 @@ import (
 	"unicode"
 )
 
-// Limits of a shape, which is stored with every wait.
+// Limits on the result of [ShapeOf], which is stored with every signal wait.
 const (
 	maxShapeDepth = 4
 	maxShapeBytes = 1024
 )
 
-// ShapeOf describes the JSON values that decode as t, in the notation of
-// store.StepMore. Unless exact is true, the shape accepts more than t does.
+// ShapeOf returns a compact schema (see store.StepMore) for the JSON values that
+// decode into t. If exact is false, some matching values may fail to decode.
 func ShapeOf(t reflect.Type) (shape string, exact bool) {
 	for depth := maxShapeDepth; ; depth-- {
 		var b jsonPrototypeBuilder
@@ -26,7 +26,7 @@ func ShapeOf(t reflect.Type) (shape string, exact bool) {
 	}
 }
 
-// A jsonPrototypeBuilder builds the JSON prototype of a type.
+// A jsonPrototypeBuilder builds a sample JSON value that serves as a type's schema.
 type jsonPrototypeBuilder struct {
 	approximate bool // some values match the prototype but do not decode
 }

@@ -11,13 +11,13 @@ import (
 // This file keeps undecodable signals from starting the steps that depend on a
 // wait. See [store.SignalGuard] for the state machine's side.
 
-// heldSignalPoll is how often a running handler checks for held signals. The
-// state machine wakes a suspended handler at once.
+// heldSignalPoll is how often a running handler checks for signals that await its
+// validation. The state machine wakes a suspended handler immediately.
 const heldSignalPoll = time.Second
 
-// guardLocked prepares step id for its first dependent, if it is a signal wait.
-// It rejects the undecodable signals that the wait has already received, and has
-// later ones validated before they complete it.
+// guardLocked enables signal validation for step id, if it is a signal wait,
+// before another step first depends on it. Undecodable signals are then rejected,
+// including those already received, so that they cannot start the dependent step.
 func (f *StepTracker) guardLocked(ctx context.Context, id store.RunID) error {
 	w := f.signals.byStep[id]
 	if w == nil || w.used || f.x.Ended() {
@@ -50,8 +50,8 @@ func (f *StepTracker) guardLocked(ctx context.Context, id store.RunID) error {
 	}
 }
 
-// guardStoredLocked guards r, the step of w, and returns its new record. A signal
-// may have completed it in the meantime.
+// guardStoredLocked enables signal validation for w's already stored step r, and
+// returns its new record. A signal may have completed the step in the meantime.
 func (f *StepTracker) guardStoredLocked(ctx context.Context, w *signalWaiter, r *store.Run) (*store.Run, error) {
 	guard := store.WaitGuard{Step: r.ID, Guard: w.decoder.Guard}
 	if r.Step.More == nil || r.Step.More.Shape != w.template.Step.More.Shape { // declared by another release
@@ -63,8 +63,8 @@ func (f *StepTracker) guardStoredLocked(ctx context.Context, w *signalWaiter, r 
 	return f.log.Step(ctx, r.ID)
 }
 
-// verifyHeldLocked sends a verdict for each held signal whose wait the handler
-// has declared.
+// verifyHeldLocked accepts or rejects each signal that awaits validation by
+// decoding it. It skips signals for waits that the handler has not declared yet.
 func (f *StepTracker) verifyHeldLocked(ctx context.Context) error {
 	for done := lazySet[uint64](nil); ; {
 		run, err := f.log.Step(ctx, f.run.ID)
@@ -95,8 +95,8 @@ func (f *StepTracker) verifyHeldLocked(ctx context.Context) error {
 	}
 }
 
-// startVerifierLocked verifies held signals in the background until [StepTracker.Exit],
-// because the handler may be busy or blocked on a dependent step.
+// startVerifierLocked validates incoming signals in the background until
+// [StepTracker.Exit], because the handler may be busy or blocked on a dependent step.
 func (f *StepTracker) startVerifierLocked(ctx context.Context) {
 	if f.stopVerifier != nil || f.exited {
 		return
@@ -127,8 +127,7 @@ type SignalDecoder struct {
 	Guard  store.SignalGuard // applies once a step depends on the wait
 }
 
-// accepts reports whether a value decodes. One that makes a custom decoder panic
-// does not.
+// accepts reports whether value decodes without an error or panic.
 func (d SignalDecoder) accepts(value []byte) (ok bool) {
 	defer func() { _ = recover() }()
 	return d.Decode(value) == nil

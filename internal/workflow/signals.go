@@ -50,7 +50,7 @@ func (s *signalWaiterSet) abandon(w *signalWaiter) {
 	}
 }
 
-// withdrawAbandoned schedules the withdrawal of the matching abandoned waits.
+// withdrawAbandoned makes the next flush cancel the abandoned waits that match.
 func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWaiter) bool {
 		if !match(w) {
@@ -61,7 +61,7 @@ func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	})
 }
 
-// commit records that an update, which may be nil, was written.
+// commit records that the withdrawals in u, which may be nil, are now stored.
 func (s *signalWaiterSet) commit(u *store.WaitUpdate) {
 	s.withdrawing, s.rejecting = nil, nil
 	if u != nil {
@@ -234,8 +234,8 @@ func (f *StepTracker) screenLocked(ctx context.Context, r *store.Run) (replaced 
 	case r.State != store.Succeeded:
 		return false, nil
 	case f.outcomes.handled.Has(r.Step.Number), r.Step.More == nil && f.history.replaying():
-		// An earlier attempt acted on it, so a decoding error is a misfit. Steps
-		// from level 1 have no record of that.
+		// An earlier attempt used the signal, so a decoding error means incompatible
+		// code. Format level 1 does not record which signals were used.
 		return false, nil
 	}
 
@@ -282,9 +282,8 @@ func withdrawal(r *store.Run) store.Withdrawal {
 	return w
 }
 
-// releaseUnreadLocked returns the signals that the handler never read to the
-// run's inbox, where they stay visible or pass to its successor. It expects an
-// empty batch.
+// releaseUnreadLocked moves unread signals back to the run's inbox, where they stay
+// visible or pass to its continue-as-new successor. No steps may be buffered.
 func (f *StepTracker) releaseUnreadLocked(ctx context.Context) error {
 	f.signals.withdrawAbandoned(func(*signalWaiter) bool { return true })
 	if !f.follows { // otherwise the run waits for its remaining signals

@@ -47,8 +47,7 @@ type APIAdapter interface {
 	Failure(step *store.Run) error
 	// FailureWithCause is Failure with the given reason.
 	FailureWithCause(step *store.Run, cause error) error
-	// AttemptError returns the error with which err ends an attempt. Backpressure
-	// becomes a snooze.
+	// AttemptError converts err to the attempt's result; overload becomes a snooze.
 	AttemptError(err error) error
 	// ValueSpec returns the spec that inline steps and markers share.
 	ValueSpec() *store.Spec

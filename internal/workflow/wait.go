@@ -17,13 +17,13 @@ import (
 // suspended. A short wait costs a goroutine, and a suspension costs a replay.
 const suspendAfter = time.Minute
 
-// maxRacersInMemory is the size above which a race suspends immediately, since
-// each step takes a goroutine and, on a remote worker, a call.
+// maxRacersInMemory is the number of steps above which WaitAny suspends the handler
+// immediately. Each awaited step costs a goroutine and, on a remote worker, an RPC.
 const maxRacersInMemory = 32
 
-// Wait returns the record of a step that succeeded, or else an error. If the
-// wait is long or the attempt is interrupted, the handler is suspended until
-// the step has finished. If ctx has its own deadline, it stays in memory.
+// Wait waits for a step and returns its record, or an error unless it succeeded.
+// If the wait is long or the attempt is interrupted, the handler is suspended
+// until the step finishes. It is never suspended if ctx has its own deadline.
 func (f *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
 	runs, _, err := f.waitFirst(ctx, id, []store.RunID{id})
 	if err == nil {
@@ -285,8 +285,7 @@ func (f *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout t
 	return context.Cause(racing)
 }
 
-// giveUpLocked records a wait's failure, if any, and that the handler no longer
-// awaits the given steps.
+// giveUpLocked records that a wait for runs failed, unless missed is nil.
 func (f *StepTracker) giveUpLocked(missed *observedFailure, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
@@ -370,9 +369,8 @@ func (f *StepTracker) failedWithLocked(ctx context.Context, r *store.Run) (steps
 	return steps, nil
 }
 
-// canceledByPeer reports whether one goroutine of the handler has canceled the
-// wait of another, as in an errgroup. That follows from some other outcome and
-// happens again on replay, so it is not recorded.
+// canceledByPeer reports whether another goroutine of the handler canceled ctx,
+// as in an errgroup. A replay repeats such a cancellation, so it is not recorded.
 func (f *StepTracker) canceledByPeer(ctx context.Context) bool {
 	return errors.Is(ctx.Err(), context.Canceled) && !f.x.OnOwnGoroutine()
 }

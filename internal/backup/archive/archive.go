@@ -44,7 +44,7 @@ func hasEntryAfter(f *os.File, end int64) bool {
 // entries after it.
 type Segment struct {
 	File
-	Meta store.Meta // of the live state
+	Meta store.Meta // of the snapshot
 
 	From time.Time // earliest time it covers
 	To   time.Time // time of its last entry; zero for the node's newest segment
@@ -169,7 +169,7 @@ func openSegment(file File) (p Segment, h segmentHeader, err error) {
 	return Segment{File: file, Meta: *meta, From: time.Unix(0, from).UTC(), Last: math.MaxUint64, prev: h.Prev}, h, nil
 }
 
-// open returns a reader positioned at the live state.
+// open returns a reader positioned at the segment's snapshot.
 func (p *Segment) open() (*frames.Reader, *os.File, error) {
 	file, err := os.Open(p.Path)
 	if err != nil {
@@ -336,11 +336,10 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 	}
 }
 
-// State rebuilds the scheduler's state as of time t by replaying the archived log.
-// It starts from a snapshot at or before log index common, and returns that
-// snapshot's index as from. The state includes only the history since the snapshot.
-// check is called after each entry and can abort the replay.
-// eviction is nil or has a Spill function.
+// State rebuilds the scheduler's state as of time t by replaying the archived log
+// on a snapshot whose log index is at most common. The result from is that index;
+// history before it is omitted. check is called after each entry and can abort
+// the replay. A non-nil eviction must have a Spill function.
 //
 // Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
 func (a *Archive) State(ctx context.Context, t time.Time, common uint64, eviction *store.Eviction, check func(*store.State) error) (state *store.State, from uint64, err error) {

@@ -14,7 +14,7 @@ import (
 )
 
 // Find opens the archives in dir, which is a cluster's directory or its parent.
-// last is the archive from which no other cluster was restored.
+// Each restore creates a new cluster and archive; last is the end of that chain.
 //
 // Errors: [store.ErrNotFound]; [store.ErrInvalid] if last is ambiguous.
 func Find(dir string) (last *Archive, all []*Archive, err error) {
@@ -45,7 +45,7 @@ func describeExtent(from, to time.Time) string {
 	return describeTime(from) + " to " + describeTime(to)
 }
 
-// noArchiveError names the newest backup, if any, of archives without a readable segment.
+// noArchiveError reports that dir has no readable log, and suggests the newest backup.
 func noArchiveError(dir string, found []*Archive) error {
 	var backups []File
 	cause := store.ErrNotFound

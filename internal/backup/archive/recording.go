@@ -176,7 +176,6 @@ func redactAll[T any](v *redactor, all func(func(*T) error) error) func(func(*T)
 	}
 }
 
-// entry returns a redacted copy of e.
 func (v *redactor) entry(e store.Entry) (store.Entry, error) {
 	if len(e.Data) == 0 {
 		return e, nil
@@ -219,7 +218,7 @@ func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 	}
 }
 
-// open returns a reader positioned at the live state.
+// open returns a reader positioned at the recording's initial snapshot.
 func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) {
 	unpacked, err := gzip.NewReader(bytes.NewReader(r.compressed))
 	if err != nil {

@@ -147,10 +147,10 @@ func (v *redactor) text(s string, m redactionRule) string {
 	return first + "\x00" + strings.Join(parts, "\x00")
 }
 
-// letters has no hex digits, which error grouping would ignore as numbers.
+// letters is the alphabet of pseudonyms. It omits hex digits, which are ignored
+// when error messages are grouped.
 const letters = "ghijklmnopqrstuv"
 
-// pseudonym returns the replacement for s.
 func (v *redactor) pseudonym(s string) string {
 	if s == "" || s == store.AnyTenant || s == store.Locks { // reserved names
 		return s

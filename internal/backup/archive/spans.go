@@ -35,8 +35,9 @@ func (a *Archive) Spans() (list []TimeRange) {
 	return list
 }
 
-// ResolveEnds finds where the other nodes' archived logs end, if the given node's
-// log has a gap. Otherwise a dead node's last segment would appear to cover the gap.
+// ResolveEnds reads the other nodes' newest segments to find their last entries,
+// if node's own log has a gap. These segments otherwise count as open-ended, so
+// that of a dead node would appear to cover the gap.
 func (a *Archive) ResolveEnds(node string) {
 	if !slices.ContainsFunc(a.Segments, func(p Segment) bool { return p.Node == node && p.Last != math.MaxUint64 && a.next(&p) == nil }) {
 		return
@@ -74,8 +75,8 @@ func (a *Archive) Restorable() (list []TimeRange) {
 // has reports whether index is in the span, bounds included.
 func (s *TimeRange) has(index uint64) bool { return s.first <= index && index <= s.last }
 
-// lineageSpans returns the ordered spans of a, its predecessors and its successors.
-// Where they overlap the later cluster wins, as in [Archive.Covering].
+// lineageSpans returns, in order, the time ranges of all archives linked to a by
+// restores. Where they overlap the later cluster wins, as in [Archive.Covering].
 func (a *Archive) lineageSpans(spans func(*Archive) []TimeRange) (list []TimeRange) {
 	for a.successor != nil {
 		a = a.successor
@@ -227,9 +228,9 @@ func (a *Archive) indexAt(t time.Time) (uint64, error) {
 	return a.indexBeyondLog(index, last, t)
 }
 
-// indexBeyondLog implements indexAt for a time t after the end of the archived log,
-// given the final entry's index and time. It uses a newer backup if one precedes t,
-// and fails if a still newer segment is unreadable.
+// indexBeyondLog returns the log index for a time t after the last archived entry,
+// whose index and time are given. A newer backup from before t takes precedence. It
+// fails if an unreadable segment may hold later changes from before t.
 func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
 	for _, c := range a.Backups {
 		if c.Index > index && !c.Started.After(t) {

@@ -23,8 +23,8 @@ import (
 type segmentHeader struct {
 	Started int64 `json:"begun"` // Unix ns
 
-	// After is the last entry archived before this segment. Any entries between it
-	// and the live state form a gap that starts at Until.
+	// After is the index of the last entry archived before this segment. Entries
+	// between it and this segment's snapshot are missing, from time Until on.
 	After uint64 `json:"after,omitempty"`
 	Until int64  `json:"until,omitempty"` // Unix ns of entry After
 	Prev  uint64 `json:"prev,omitempty"`  // start index of the previous segment
@@ -45,8 +45,8 @@ type Writer struct {
 	end  int64    // offset after the last synced frame
 	torn bool     // a partial write may follow end
 	live int64    // bytes before the entries
-	from uint64   // index of the live state
-	last uint64   // index of the newest entry, or of the live state
+	from uint64   // log index of the segment's snapshot
+	last uint64   // index of the newest entry, or of the snapshot
 	wall int64    // timestamp of last
 	buf  []byte
 
@@ -128,7 +128,6 @@ func (w *Writer) MatchesLast(e store.Entry) bool {
 	return w.found == 0 || w.found == xxhash.Sum64(appendEntry(nil, e))
 }
 
-// advance records e as the newest entry.
 func (w *Writer) advance(e store.Entry) {
 	w.last = e.Index
 	if wall := e.Wall(); wall != 0 {
@@ -154,8 +153,8 @@ func (w *Writer) Last() uint64 { return w.last }
 // Until returns the timestamp of the newest entry.
 func (w *Writer) Until() time.Time { return time.Unix(0, w.wall).UTC() }
 
-// Full reports whether the entries have outgrown both SegmentBytes and the live
-// state. Rotating then keeps replays short and the archive within twice the log's size.
+// Full reports whether the segment's entries exceed both SegmentBytes and its snapshot.
+// Rotating then keeps replays short and the archive within twice the log's size.
 func (w *Writer) Full() bool { return w.end-w.live >= max(SegmentBytes, w.live) }
 
 // Begin starts a segment with a live state from [frames.WriteLive]. On error, the

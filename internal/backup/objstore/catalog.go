@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A backupStream describes the objects of one leader term.
+// A backupStream lists the snapshots and log chunks uploaded in one leader term.
 type backupStream struct {
 	id, lineage string
 	started     int64 // Unix ns
@@ -92,7 +92,7 @@ func (s *backupStream) chunks(ctx context.Context, b Bucket, last uint64, pageSi
 	}
 }
 
-// ancestry yields s and its ancestors, each with its last index in the log of s.
+// ancestry yields s and its ancestors, each with the last log index that s takes from it.
 func (s *backupStream) ancestry() iter.Seq2[*backupStream, uint64] {
 	return func(yield func(*backupStream, uint64) bool) {
 		for a, last := s, uint64(math.MaxUint64); a != nil && yield(a, last); {
@@ -101,7 +101,7 @@ func (s *backupStream) ancestry() iter.Seq2[*backupStream, uint64] {
 	}
 }
 
-// bases returns the snapshots that the log of s continues, newest first.
+// bases returns the snapshots from which a restore of s can start, newest first.
 func (s *backupStream) bases() (list []snapshotObject) {
 	for a, last := range s.ancestry() {
 		for _, snap := range slices.Backward(a.snapshots) {
@@ -121,9 +121,9 @@ func (s *backupStream) lastWrite() int64 {
 	return max(s.started, s.head.Wall)
 }
 
-// takeover returns the time before which a stream must have ended for s to
-// supersede it. Even an idle instance takes snapshots, so one that wrote nothing
-// between two snapshots of s has stopped.
+// takeover returns a cutoff in Unix ns: s supersedes the streams last written
+// before it. Even an idle scheduler takes snapshots, so one that wrote nothing
+// between two snapshots of s must have stopped.
 func (s *backupStream) takeover() int64 {
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back
@@ -178,7 +178,6 @@ func listStreams(ctx context.Context, b Bucket) (streams []*backupStream, err er
 	return streams, nil
 }
 
-// find returns the stream with an ID, or nil.
 func (c backupCatalog) find(id string) *backupStream {
 	for _, s := range slices.Backward(c) {
 		if s.id == id {

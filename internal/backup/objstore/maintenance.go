@@ -63,8 +63,7 @@ func (w *streamWriter) maintain(ctx context.Context) {
 	}
 }
 
-// finishFirstSnapshot stops maintenance, after making the stream restorable if it
-// is not yet.
+// finishFirstSnapshot stops maintenance and uploads a snapshot if the stream has none.
 func (w *streamWriter) finishFirstSnapshot(ctx context.Context) error {
 	<-w.firstAttempt // maintenance uses ctx too
 	w.stopMaintenance()

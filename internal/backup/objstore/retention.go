@@ -33,8 +33,8 @@ func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error 
 	return nil
 }
 
-// oldestNeeded maps each stream to retain to the snapshot from which on it is
-// needed, or to a zero snapshot if all of it is.
+// oldestNeeded maps each stream that must be retained to its oldest needed
+// snapshot. A zero snapshot means that the whole stream is needed.
 func (c backupCatalog) oldestNeeded(cutoff int64) map[*backupStream]snapshotObject {
 	needed := make(map[*backupStream]snapshotObject)
 	for _, s := range c {

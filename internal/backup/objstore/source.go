@@ -112,7 +112,7 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 	return nil, fmt.Errorf("no backup covers %s; the histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
 }
 
-// choose returns the stream with an ID or, if id is empty, the only current one.
+// choose returns the given stream or, if id is empty, the only one not superseded.
 func (c backupCatalog) choose(id string) (*backupStream, error) {
 	current := c.current()
 	switch s := c.find(id); {
@@ -144,7 +144,8 @@ func (c backupCatalog) unrestorableChanges(until int64) (warnings []string, err 
 	return warnings, nil
 }
 
-// issuedIDs bounds the issued IDs, given that no cluster issues 2²⁰ a second.
+// issuedIDs returns upper bounds of the fencing tokens and session IDs issued so
+// far, assuming fewer than 2²⁰ of each per second.
 func (c backupCatalog) issuedIDs() (ids backup.IDHighWaterMarks) {
 	for _, s := range c {
 		issued := uint64(time.Duration(s.lastWrite()-s.started)/time.Second+1) << 20

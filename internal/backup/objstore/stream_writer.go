@@ -81,7 +81,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 	return w, nil
 }
 
-// newStream chooses the lineage, parent and ID of a stream for a state.
+// newStream describes a new stream for this leader, continuing an earlier one if possible.
 func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *backupStream {
 	s := &backupStream{
 		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),
@@ -110,8 +110,8 @@ func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *backupStream {
 	return s
 }
 
-// reportSupersededChanges logs the streams that own replaces although the node
-// lacks their changes, as when it starts from an outdated data directory.
+// reportSupersededChanges logs an error if this node's stream supersedes one with
+// changes that the node lacks, as after a start from an outdated data directory.
 func (u *Uploader) reportSupersededChanges(c backupCatalog, own *backupStream) {
 	first := slices.IndexFunc(c, func(s *backupStream) bool { return s.Cluster == own.Cluster })
 	if first < 0 { // a restore discards changes deliberately
@@ -127,7 +127,7 @@ func (u *Uploader) reportSupersededChanges(c backupCatalog, own *backupStream) {
 	}
 }
 
-// logContains reports whether the node's log passes through a position.
+// logContains reports whether the node's Raft log has p's index with the same timestamp.
 func (u *Uploader) logContains(p logPosition) bool {
 	for index := p.Index; index > 0; index-- {
 		entries, _ := u.node.Raft.Entries(index-1, 1)

@@ -198,7 +198,6 @@ func (u *Uploader) Status() (status backup.OffsiteUploadStatus, problems []strin
 	return status, append(problems, s.otherWriters...)
 }
 
-// Log keys.
 const (
 	keyError   = "error"
 	keyReason  = "reason"

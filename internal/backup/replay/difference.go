@@ -44,11 +44,9 @@ func (s *Trace) Differences(now *OutcomeCollector) (all []DecisionMismatch) {
 	return all
 }
 
-// nearEnd reports whether an event is so late that its counterpart may fall outside
-// the trace.
+// nearEnd reports whether a time is too close to the end of the trace to compare.
 func (s *Trace) nearEnd(elapsed int64) bool { return elapsed > s.end-tolerance }
 
-// diffTick appends a tick's difference, if any.
 func (s *Trace) diffTick(all []DecisionMismatch, at tickKey, now *OutcomeCollector) []DecisionMismatch {
 	a, was := s.Recorded.ticks[at]
 	b, is := now.ticks[at]

@@ -69,7 +69,7 @@ func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 	return id
 }
 
-// Override makes b's declarations supersede the recorded ones.
+// Override makes the declarations in b replace those in the recording.
 func (p *TracePlayer) Override(b *store.Batch) {
 	for i := range b.Commands {
 		if name := declared(&b.Commands[i]); name != "" {
@@ -240,7 +240,6 @@ func (p *TracePlayer) attach(session uint64, tasks []string, slots uint32) {
 	w.attach()
 }
 
-// setConnected disconnects or reconnects a worker.
 func (p *TracePlayer) setConnected(c *externalEvent) {
 	w := p.workers[cmp.Or(p.sessions[c.session], c.session)]
 	switch {
@@ -305,8 +304,7 @@ func (p *TracePlayer) script(r *store.Run) []workerCommand {
 	return []workerCommand{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
 }
 
-// act returns an action's command under the replayed lease, or false if the lease
-// has ended.
+// act returns d's command with the replay's fencing token, or false if its lease ended.
 func (p *TracePlayer) act(d *scheduledAction) (c store.Command, ok bool) {
 	a := p.attempts[d.fence]
 	if a == nil {
@@ -369,10 +367,8 @@ func (a actionQueue) Less(i, j int) bool {
 }
 func (a actionQueue) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
 
-// Push implements [heap.Interface].
 func (a *actionQueue) Push(x any) { *a = append(*a, x.(*scheduledAction)) }
 
-// Pop implements [heap.Interface].
 func (a *actionQueue) Pop() any {
 	last := (*a)[len(*a)-1]
 	*a = (*a)[:len(*a)-1]

@@ -118,7 +118,6 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 	return s, nil
 }
 
-// begin records the start of an attempt.
 func (s *Trace) begin(r *store.Run, at int64) *recordedAttempt {
 	t := &recordedAttempt{start: at, session: r.Session}
 	s.attempts[r.ID] = append(s.attempts[r.ID], t)

@@ -108,7 +108,6 @@ func (n findingReporter) report(severity cron.Severity, rule cron.Rule, text str
 	n.add(cron.Finding{Severity: severity, Rule: rule, Text: text})
 }
 
-// lint runs the per-schedule rules.
 func (sc *Schedule) lint(now time.Time, took time.Duration, out findingReporter) {
 	if sc.Rule == nil {
 		out.report(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintBadTrigger, sc.RuleErr.Error()))

@@ -142,9 +142,8 @@ func DayBounds(t time.Time) (from, to time.Time) {
 	return dayStart(midnight, 0), dayStart(midnight, 1)
 }
 
-// dayStart returns the start of the day that is the given number of days after
-// midnight. If DST skips midnight, time.Date may return either 01:00 or a time on
-// the previous day.
+// dayStart adds days to the date of midnight and returns the start of that day. It
+// corrects for time.Date, which may return the previous day if DST skips 00:00.
 func dayStart(midnight time.Time, days int) time.Time {
 	y, m, d := midnight.Add(2 * time.Hour).Date()
 	start := time.Date(y, m, d+days, 0, 0, 0, 0, midnight.Location())

@@ -53,19 +53,19 @@ func (s *timeZoneResolver) parse(p property) (dateTime, *Error) {
 	return parseDateTime(p, zone)
 }
 
-// with returns the instant at, with t's type and zone.
+// with returns a copy of t set to the given time, keeping its type and zone.
 func (t dateTime) with(at time.Time) dateTime {
 	t.Time = at.In(t.Location())
 	return t
 }
 
-// on returns the date of day and the time of day of clock, with t's type and zone.
+// on returns a copy of t with its date taken from day and its time from clock.
 func (t dateTime) on(day, clock time.Time) dateTime {
 	return t.with(time.Date(day.Year(), day.Month(), day.Day(), clock.Hour(), clock.Minute(), clock.Second(), 0, t.Location()))
 }
 
-// like converts t, which identifies an occurrence of an event, to the type of the
-// event's start. RFC 5545 requires them to agree, but Outlook and others differ.
+// like converts t, an occurrence of an event, to the type (date or date-time) of the
+// event's start. RFC 5545 requires the same type, but Outlook and others mix them.
 func (t dateTime) like(start dateTime) dateTime {
 	switch {
 	case start.allDay && t.zone == utcZone: // midnight in a zone from UTC-10 to UTC+13
@@ -97,7 +97,6 @@ func (t dateTime) params() string {
 	return `;TZID="` + t.zone.loc.String() + `":`
 }
 
-// text returns t as a property value.
 func (t dateTime) text() string {
 	switch {
 	case t.allDay:

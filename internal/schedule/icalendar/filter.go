@@ -67,8 +67,8 @@ func (s propertyPatterns) search(c *component) (map[string]bool, *Error) {
 	return found, nil
 }
 
-// matches combines the search results of an event and its series. An override
-// inherits the properties that it omits.
+// matches reports whether an event matches, given the results of search for the
+// event and for its recurring series, from which it inherits missing properties.
 func (s propertyPatterns) matches(own, series map[string]bool) bool {
 	for name := range s {
 		if found, present := own[name]; found || !present && series[name] {

@@ -60,7 +60,8 @@ func newRecurrenceEvaluator(o rrule.ROption, first epochDay) *recurrenceEvaluato
 	return r
 }
 
-// period returns the half-open range of the nth active year, month, week or day.
+// period returns the half-open range of the rule's nth year, month, week or day,
+// counting in steps of INTERVAL.
 func (r *recurrenceEvaluator) period(n int) (from, to epochDay) {
 	n *= r.Interval
 	y, m, _ := r.first.utc().Date()

@@ -97,7 +97,7 @@ func (c *recurrenceExpansionCost) check() *Error {
 	return nil
 }
 
-// newEvent parses an event and adds its cost to all.
+// newEvent parses an event and adds the cost of expanding it to *all.
 func newEvent(e ical.Event, zone *time.Location, all *recurrenceExpansionCost) (ev storedEvent, icsErr *Error) {
 	var err error
 
@@ -141,7 +141,7 @@ func newEvent(e ical.Event, zone *time.Location, all *recurrenceExpansionCost) (
 	return ev, icsErr
 }
 
-// setRecurrence parses an RRULE and adds its cost to all.
+// setRecurrence parses an RRULE and adds the cost of expanding it to *all.
 func (ev *storedEvent) setRecurrence(text string, all *recurrenceExpansionCost) *Error {
 	if isSubDaily(text) {
 		return &Error{Msg: "recurrences more frequent than daily are not supported", Cause: errors.New(text)}

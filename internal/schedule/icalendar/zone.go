@@ -55,8 +55,8 @@ func storedZones(data []byte) *timeZoneResolver {
 	return newTimeZoneResolver(calendars)
 }
 
-// takeDefined returns the VTIMEZONE in which a stored event starts, or else
-// fallback. It removes such a TZID from the event, since go-ical would reject it.
+// takeDefined returns the zone of e's start if the file defines it in a VTIMEZONE,
+// and removes the TZID, which go-ical would reject. Otherwise it returns fallback.
 func (s *timeZoneResolver) takeDefined(e ical.Event, fallback *time.Location) *time.Location {
 	start := e.Props.Get(ical.PropDateTimeStart)
 	if start == nil || len(s.definitions) == 0 {

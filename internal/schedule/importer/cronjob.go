@@ -79,8 +79,8 @@ func (im *Importer) addCronJob(source string, node *yaml.Node) error {
 	return im.addJob(job, name)
 }
 
-// cronJobExpression rewrites */1 as *, which it equals in Kubernetes when deciding
-// whether both day fields must match.
+// cronJobExpression rewrites */1 and ? as *. Kubernetes treats them alike when
+// deciding whether both the day of the month and the weekday must match.
 func cronJobExpression(schedule string) string {
 	fields := strings.Fields(schedule)
 	for i, field := range fields {
@@ -98,7 +98,7 @@ func seconds(n uint32) string {
 	return fmt.Sprintf("%ds", n)
 }
 
-// pausef pauses the job, because it would not work without what is missing.
+// pausef marks the job as paused and reports why it needs manual changes.
 func (c cronJobConverter) pausef(format string, args ...any) {
 	c.job.Paused = true
 	c.reportf(c.job.Source, Paused, format, args...)

@@ -23,7 +23,7 @@ var (
 	fullName    = regexp.MustCompile(`(?i)\b([a-z]{3})[a-z]+`) // of a month or weekday
 )
 
-// systemUsers are names that reveal a system crontab, since no command has them.
+// systemUsers are common user names, used to recognize a system crontab.
 var systemUsers = []string{"root", "www-data", "nobody", "daemon", "apache"}
 
 // A crontabReader converts one file in the syntax of Vixie cron and its
@@ -127,7 +127,7 @@ func (r *crontabReader) addEntry(source, line string) error {
 	return nil
 }
 
-// checkAssumptions reports what the file does not specify.
+// checkAssumptions reports the format, time zone and user that had to be guessed.
 func (r *crontabReader) checkAssumptions(name string, jobs []*Job) error {
 	mayHaveUsers := r.format == Auto && len(jobs) > 0
 	for _, job := range jobs {

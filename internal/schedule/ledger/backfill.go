@@ -7,7 +7,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Backfill limits.
 const (
 	maxBackfill      = 100_000
 	maxBackfillSpans = 1024

@@ -35,7 +35,7 @@ func (r *tickRangeExpander) row(row *store.Tick) bool {
 	return ok
 }
 
-// flush yields the ticks of the buffered row, and backfilled ticks at or before to.
+// flush yields the ticks of r.held, and the backfilled ticks up to the given time.
 func (r *tickRangeExpander) flush(to int64) bool {
 	row := r.held
 	r.held = nil

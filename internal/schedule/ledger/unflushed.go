@@ -11,7 +11,6 @@ import (
 // UnflushedRows holds the latest version of rows that may not be on disk yet.
 type UnflushedRows map[rowKey]*store.Tick
 
-// rowKey identifies a row of a schedule's ledgers.
 type rowKey struct {
 	ledger   uint64
 	to       int64

@@ -71,10 +71,10 @@ func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 
 // replacing returns the schedule to write over stored, which may be nil.
 //
-// Earlier releases stored iCalendar files verbatim. If stored was defined that way
-// from the same files, they stay verbatim. Otherwise upgrading would count as a new
-// declaration, which overwrites manual edits. A file that was misread is replaced,
-// except in a canary, which cannot change the trigger.
+// Earlier releases stored iCalendar files verbatim. Unchanged files keep that
+// form, so that an upgrade does not count as a new declaration and overwrite
+// manual edits. Files that those releases misread are converted anyway, except in
+// a canary, which cannot change the trigger.
 func (d *ScheduleDefinition) replacing(stored *store.Schedule) store.Schedule {
 	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
 		return d.Schedule

@@ -10,10 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// declarationSum returns the hash that identifies a declaration of the stored
-// schedule, which may be nil. An unchanged declaration keeps the hash that commit
-// a39920b gave it. Otherwise upgrading would count as a new declaration, which
-// overwrites manual edits and restarts a reverted canary.
+// declarationSum returns the hash that identifies the declaration sc. If stored
+// (which may be nil) has the hash that release a39920b computed for sc, it is kept.
+// An upgrade would otherwise overwrite manual edits and restart a reverted canary.
 func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
 	sum := store.Sum(sc, canary)
 	if stored != nil && stored.Declared != sum && stored.Declared == legacySum(sc, canary) {
@@ -22,7 +21,7 @@ func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
 	return sum
 }
 
-// legacySum is [store.Sum] as computed by a39920b.
+// legacySum is [store.Sum] as computed by release a39920b.
 func legacySum(sc *store.Schedule, canary *store.Canary) uint64 {
 	spec := sc.Spec.Copy()
 	spec.Zone = ""

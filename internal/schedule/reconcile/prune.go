@@ -19,8 +19,8 @@ type orphanedSchedule struct {
 	owner *DeclaredSchedules
 }
 
-// findUndeclared returns the schedules that no current set declares, but that a
-// set's owner did in the same or an earlier generation. They are sorted by ID.
+// findUndeclared returns, sorted by ID, the schedules that the sets' owners once
+// declared but no longer do. It omits those declared by a newer generation.
 func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclaredSchedules) (list []orphanedSchedule) {
 	declared := make(map[string]bool)
 	for _, set := range now {

@@ -51,7 +51,6 @@ func New(cfg *Config, n *node.Node) *Reconciler {
 	return &Reconciler{cfg: cfg, node: n, log: n.Logger(), sources: newCachedSources(cfg.Sources)}
 }
 
-// Log keys.
 const (
 	keyScheduleID = "schedule_id"
 	keyVersion    = "version"

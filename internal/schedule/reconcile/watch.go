@@ -80,8 +80,8 @@ func (r *Reconciler) pollSources(ctx context.Context) {
 	}
 }
 
-// applyFiles applies the files and returns their fingerprint, or "" if it should be
-// retried even though they have not changed.
+// applyFiles applies the schedule files and returns their fingerprint. It returns
+// "" after a failure that should be retried even if the files do not change.
 func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 	r.icsPaths, r.deferred = nil, nil
 	handled = fingerprint(r.cfg.File, r.sources, nil)

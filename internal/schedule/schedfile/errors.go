@@ -75,7 +75,7 @@ func (l *errorList) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// errorAfter returns err at the position that follows a prefix of the file.
+// errorAfter wraps err with the line and column at which prefix ends.
 func (p *parser) errorAfter(prefix []byte, err error) *Error {
 	line, column := bytes.Count(prefix, []byte("\n"))+1, len(prefix)-bytes.LastIndexByte(prefix, '\n')
 	return &Error{Pos: Pos{p.name, line, column}, Err: err}

@@ -70,7 +70,6 @@ func (p *parser) jsonDocument(data []byte, file bool) (*yaml.Node, error) {
 	return root, nil
 }
 
-// moveTo advances the position to the given byte offset.
 func (t *jsonNodeBuilder) moveTo(at int) {
 	for ; t.at < at; t.at++ {
 		if t.data[t.at] == '\n' {
@@ -82,12 +81,12 @@ func (t *jsonNodeBuilder) moveTo(at int) {
 // rawTag marks a node whose value is encoded JSON.
 const rawTag = "!json"
 
-// rawFields may hold any JSON value. Key order affects the definition's hash, so
-// ParseFields preserves it.
+// rawFields lists the fields that may hold any JSON value. ParseFields preserves
+// their key order, which affects the definition's hash.
 var rawFields = map[string]bool{".input": true, ".custom.params": true, ".steps[].input": true}
 
-// maxPath exceeds the length of all rawFields. Longer paths are truncated, so that
-// a long key is not copied for every value below it.
+// maxPath is the length at which field paths are truncated, so that a long key is
+// not copied for every value below it. It exceeds every path in rawFields.
 const maxPath = 32
 
 // value converts the next JSON value. path identifies its field.

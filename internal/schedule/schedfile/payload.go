@@ -92,8 +92,8 @@ func (p *parser) payloadScalar(n *yaml.Node) any {
 // decimal captures the minus sign, integer part, fraction and exponent.
 var decimal = regexp.MustCompile(`^(?:\+|(-))?0*(\d*)\.?(\d*)([eE][+-]?\d+)?$`)
 
-// exactDecimal returns f, the parsed value of literal, if it encodes with the same
-// significant digits. Otherwise it returns the literal as a JSON number.
+// exactDecimal returns f, the parsed value of literal, unless parsing lost
+// digits. In that case it returns the literal as a [json.Number].
 func exactDecimal(literal string, f float64) any {
 	written := decimal.FindStringSubmatch(strings.ReplaceAll(literal, "_", ""))
 	parsed := decimal.FindStringSubmatch(fmt.Sprint(f))

@@ -101,7 +101,6 @@ func (a *Evaluator) Begin(q *dispatch.TriggerQuery) {
 	}
 }
 
-// serve evaluates queries until the queue is empty.
 func (a *Evaluator) serve(w *queryQueue) {
 	for q := a.next(w); q != nil; q = a.next(w) {
 		ctx, cancel := context.WithTimeout(a.ctx, Timeout)
@@ -183,7 +182,6 @@ func (a *Evaluator) setHost(name, node string) {
 	}
 }
 
-// peerCalls returns one evalFunc per peer.
 func (a *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []evalFunc) {
 	for _, id := range a.cfg.Peers() {
 		list = append(list, func(ctx context.Context) (dispatch.TriggerQueryResult, error) {

@@ -57,7 +57,6 @@ type timeLimitedTrigger struct {
 	err      error // first failure
 }
 
-// Next implements [cron.Schedule].
 func (t *timeLimitedTrigger) Next(after time.Time) time.Time {
 	if t.err != nil {
 		return time.Time{}
@@ -73,7 +72,6 @@ func (t *timeLimitedTrigger) Next(after time.Time) time.Time {
 	return <-next
 }
 
-// Err returns the trigger's first failure, if any.
 func (t *timeLimitedTrigger) Err() error { return t.err }
 
 func (t *timeLimitedTrigger) call(f func() error) {
@@ -101,7 +99,6 @@ func wrapError(name string, err error) error {
 	return fmt.Errorf("trigger %q: %w", name, err)
 }
 
-// build calls the function registered under name.
 func (a *Evaluator) build(name string, params json.RawMessage) (cron.Schedule, error) {
 	f := a.cfg.Trigger(name)
 	if f == nil {

@@ -87,7 +87,6 @@ func listingsOf(store []*ast.File, parts map[string]bool) map[string]bool {
 	return names
 }
 
-// receiver returns the name of the type that a method belongs to.
 func receiver(typ ast.Expr) string {
 	for {
 		switch t := typ.(type) {

@@ -204,7 +204,6 @@ var Escapement = ImportPolicy{
 	},
 }
 
-// testKits lists the test support packages.
 var testKits = []string{"internal/test/s3test", "internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
 
 // rel returns path relative to the module; the root is ".".

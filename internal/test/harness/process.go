@@ -180,7 +180,6 @@ type tailBuffer struct {
 
 const maxLogBytes = 256 << 10
 
-// Write implements [io.Writer].
 func (t *tailBuffer) Write(b []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

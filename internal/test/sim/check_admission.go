@@ -53,7 +53,8 @@ type admissionModel struct {
 	exempts map[store.RunID]bool // runs whose steps are exempt
 }
 
-// followAdmissions calls leased after each lease of a run that is not exempt.
+// followAdmissions replays the trace and calls leased for each lease that is
+// subject to its queue's ordering or limits on active runs.
 func followAdmissions(s *Trace, leased func(m *admissionModel, index uint64, r *store.Run)) {
 	m := &admissionModel{
 		queues: make(limitSettingsModel), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),

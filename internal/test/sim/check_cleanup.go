@@ -38,8 +38,8 @@ func checkHandlersStopped(s *Trace) (b Violations) {
 	return b
 }
 
-// handlerStops returns the entry that activated level 2 and, by fence, the
-// first entry that reported an attempt or declared it lost.
+// handlerStops returns the log index that activated format level 2 and, by fencing
+// token, the first index at which each attempt was reported or declared lost.
 func handlerStops(s *Trace) (upgradedAt uint64, stoppedAt map[uint64]uint64) {
 	upgradedAt, stoppedAt = store.Never, make(map[uint64]uint64)
 	for i := range slices.Backward(s.Applied) {

@@ -123,7 +123,6 @@ func (c *conn) closeLocked(err error) {
 	c.out.fireLocked()
 }
 
-// Read implements [net.Conn].
 func (c *conn) Read(b []byte) (int, error) {
 	n := c.host.net
 	for {
@@ -258,7 +257,6 @@ func await(changed <-chan struct{}, until time.Time) {
 	}
 }
 
-// Close implements [net.Conn].
 func (c *conn) Close() error {
 	n := c.host.net
 	n.mu.Lock()
@@ -275,25 +273,20 @@ func (c *conn) Close() error {
 	return nil
 }
 
-// LocalAddr implements [net.Conn].
 func (c *conn) LocalAddr() net.Addr { return c.local }
 
-// RemoteAddr implements [net.Conn].
 func (c *conn) RemoteAddr() net.Addr { return c.remote }
 
-// SetDeadline implements [net.Conn].
 func (c *conn) SetDeadline(t time.Time) error {
 	c.setDeadlines(&t, &t)
 	return nil
 }
 
-// SetReadDeadline implements [net.Conn].
 func (c *conn) SetReadDeadline(t time.Time) error {
 	c.setDeadlines(&t, nil)
 	return nil
 }
 
-// SetWriteDeadline implements [net.Conn].
 func (c *conn) SetWriteDeadline(t time.Time) error {
 	c.setDeadlines(nil, &t)
 	return nil

@@ -44,7 +44,7 @@ func (c *workloadClient) debounce(ctx context.Context, key string) {
 	}
 }
 
-// A debouncedRun is what the committed calls require of one run.
+// A debouncedRun holds the inputs and timing expected of a debounced run.
 type debouncedRun struct {
 	inputs     []string // in log order
 	since, due int64    // ns elapsed: the first call, and the earliest start

@@ -335,7 +335,6 @@ func (d *Disk) wait(generation int) error {
 	}
 }
 
-// StoreLogs implements [raft.LogStore].
 func (l *diskLog) StoreLogs(logs []*raft.Log) error {
 	last, err := l.LastIndex()
 	if err != nil {
@@ -362,10 +361,8 @@ func (l *diskLog) StoreLogs(logs []*raft.Log) error {
 	return l.read(func(*durableLogState) {}) // fails if the process is dead
 }
 
-// StoreLog implements [raft.LogStore].
 func (l *diskLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
-// DeleteRange implements [raft.LogStore].
 func (l *diskLog) DeleteRange(lo, hi uint64) error { return l.write(writeOp{lo: lo, hi: hi}) }
 
 // Set implements [raft.StableStore].
@@ -388,7 +385,6 @@ func (l *diskLog) read(fn func(m *durableLogState)) error {
 	return nil
 }
 
-// FirstIndex implements [raft.LogStore].
 func (l *diskLog) FirstIndex() (first uint64, err error) {
 	err = l.read(func(m *durableLogState) {
 		if len(m.logs) > 0 {
@@ -398,13 +394,11 @@ func (l *diskLog) FirstIndex() (first uint64, err error) {
 	return first, err
 }
 
-// LastIndex implements [raft.LogStore].
 func (l *diskLog) LastIndex() (last uint64, err error) {
 	err = l.read(func(m *durableLogState) { last = m.last() })
 	return last, err
 }
 
-// GetLog implements [raft.LogStore].
 func (l *diskLog) GetLog(index uint64, log *raft.Log) error {
 	found := false
 	err := l.read(func(m *durableLogState) {
@@ -430,7 +424,6 @@ func (l *diskLog) GetUint64(key []byte) (n uint64, err error) {
 	return n, err
 }
 
-// Bytes implements [cluster.LogStore].
 func (l *diskLog) Bytes() (size int64) {
 	l.disk.mu.Lock()
 	defer l.disk.mu.Unlock()
@@ -440,7 +433,6 @@ func (l *diskLog) Bytes() (size int64) {
 	return size
 }
 
-// Close implements [cluster.LogStore].
 func (l *diskLog) Close() error { return nil }
 
 func (m *durableLogState) last() uint64 {

@@ -68,7 +68,6 @@ func AllFaults(nodes int) []Fault {
 	return all
 }
 
-// faultEvent is one scheduled fault.
 type faultEvent struct {
 	at     time.Duration // since the simulation started
 	fault  Fault

@@ -113,7 +113,6 @@ func (w *simulation) pauseAll(ctx context.Context, l *nodeProcess) {
 	}
 }
 
-// resumeAll resumes all paused workflows.
 func (w *simulation) resumeAll(ctx context.Context, l *nodeProcess) {
 	c := &workloadClient{proc: l}
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: liveStates}) {

@@ -322,7 +322,6 @@ func (c *workloadClient) unique(ctx context.Context) {
 	c.submit(ctx, call, calls)
 }
 
-// submit enqueues calls and records the outcome.
 func (c *workloadClient) submit(ctx context.Context, call ClientCall, calls []scheduler.Call) {
 	var ids []scheduler.RunID
 	res := c.do(call, func() (err error) {
@@ -376,7 +375,6 @@ func (c *workloadClient) newRunID() scheduler.RunID {
 	return scheduler.RunID(store.NewRunID(c.proc.node.clock.Now(), entropy))
 }
 
-// stored converts public run IDs to store IDs.
 func stored(ids ...scheduler.RunID) []store.RunID {
 	list := make([]store.RunID, len(ids))
 	for i, id := range ids {

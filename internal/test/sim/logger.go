@@ -73,13 +73,11 @@ type timelineLogHandler struct {
 	attrs string
 }
 
-// Enabled implements [slog.Handler].
 func (h *timelineLogHandler) Enabled(_ context.Context, level slog.Level) bool {
 	h.proc.awaitLogSink()
 	return level >= slog.LevelInfo && !h.proc.dead.Load()
 }
 
-// Handle implements [slog.Handler].
 func (h *timelineLogHandler) Handle(_ context.Context, r slog.Record) error {
 	h.proc.awaitLogSink()
 	if strings.HasPrefix(r.Message, "run failed") {
@@ -94,7 +92,6 @@ func (h *timelineLogHandler) Handle(_ context.Context, r slog.Record) error {
 	return nil
 }
 
-// WithAttrs implements [slog.Handler].
 func (h *timelineLogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	n := *h
 	for _, a := range attrs {
@@ -105,5 +102,4 @@ func (h *timelineLogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return &n
 }
 
-// WithGroup implements [slog.Handler].
 func (h *timelineLogHandler) WithGroup(string) slog.Handler { return h }

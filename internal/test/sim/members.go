@@ -123,7 +123,6 @@ func checkSessions(s *Trace) (b Violations) {
 	return b
 }
 
-// leases reports whether an entry leases a run.
 func leases(a *AppliedEntry, run store.RunID) bool {
 	return slices.ContainsFunc(a.Events, func(e store.Event) bool { return e.Kind == store.EventLeased && e.Run.ID == run })
 }

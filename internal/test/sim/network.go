@@ -130,7 +130,6 @@ func (n *Network) fireLocked() {
 	n.changed = make(chan struct{})
 }
 
-// delayLocked returns a random delay for a link.
 func (n *Network) delayLocked(l networkLink) time.Duration {
 	p := n.pathLocked(l)
 	d := p.Latency
@@ -313,7 +312,6 @@ type listener struct {
 	over   bool // guarded by net.mu
 }
 
-// Accept implements [net.Listener].
 func (l *listener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.queue:
@@ -323,7 +321,6 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements [net.Listener].
 func (l *listener) Close() error {
 	n := l.host.net
 	n.mu.Lock()
@@ -353,7 +350,6 @@ func (l *listener) closeLocked() {
 	}
 }
 
-// Addr implements [net.Listener].
 func (l *listener) Addr() net.Addr { return simAddr(l.at) }
 
 type simAddr string

@@ -25,7 +25,6 @@ const (
 	iron   = "iron"
 )
 
-// overloadOptions returns the scheduler options of the overload workload.
 func overloadOptions() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithConcurrency(overloadSlots),

@@ -32,7 +32,6 @@ func (r *historyRecorder) logLocked(node, text string) {
 	r.lines = append(r.lines, fmt.Sprintf("%12.6f %-4s %s", time.Since(r.began).Seconds(), node, text))
 }
 
-// failf records a violation.
 func (r *historyRecorder) failf(node, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	r.mu.Lock()
@@ -50,7 +49,6 @@ func (r *historyRecorder) begin(c ClientCall) int {
 	return len(r.calls) - 1
 }
 
-// end records the outcome of a call.
 func (r *historyRecorder) end(number int, settle func(c *ClientCall)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

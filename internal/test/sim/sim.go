@@ -116,8 +116,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// watchdog, plus a share of the virtual duration, is the real time after which a
-// simulation counts as hung.
+// watchdog is the base of a simulation's real-time limit, which grows with its length.
 const watchdog = 9 * time.Minute
 
 // A Report summarizes a simulation.

@@ -37,8 +37,8 @@ func (w *simulation) watchStalledRuns(ctx context.Context, stable time.Duration)
 	}
 }
 
-// unblockedRuns returns the attempt counts of due runs with no closed gate. Given
-// an earlier result, it returns only the runs that are unchanged.
+// unblockedRuns returns the attempt count of each due run that Explain reports as
+// not blocked. Given an earlier result, it returns only the runs that are unchanged.
 func (l *nodeProcess) unblockedRuns(ctx context.Context, of map[scheduler.RunID]int) map[scheduler.RunID]int {
 	free := make(map[scheduler.RunID]int)
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Ready}}) {

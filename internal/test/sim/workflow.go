@@ -125,7 +125,6 @@ func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOu
 	return now, stages
 }
 
-// graph is the handler of Graph workflows.
 func (l *nodeProcess) graph(ctx context.Context, w RunInput) (last scheduler.Future[RunOutput], err error) {
 	err = l.attempt(ctx, func() error {
 		now, _ := declareSteps(ctx, w)
@@ -169,7 +168,6 @@ func (l *nodeProcess) flow(ctx context.Context, w RunInput) error {
 	return nil
 }
 
-// workflowCall makes one random workflow call.
 func (c *workloadClient) workflowCall(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
