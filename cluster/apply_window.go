@@ -10,14 +10,14 @@ import "github.com/hashicorp/raft"
 // Replication is not delayed, and the leader repeats the index even when idle.
 type applyBacklogLimiter struct {
 	last  uint64  // last index measured
-	sizes []int64 // of the unapplied entries that end at last
+	sizes []int64 // sizes of the unapplied entries up to last
 	bytes int64   // sum of sizes
 }
 
 const (
 	applyWindowBytes = 16 << 20
 
-	// applyWindowEntries is the lag that needs no limit, and so no extra log reads.
+	// applyWindowEntries is how many unapplied entries are allowed regardless of size.
 	applyWindowEntries = 16
 )
 

@@ -39,7 +39,6 @@ func (n *Node) Entries(after uint64, bytes int) (list []store.Entry, err error) 
 	return list, nil
 }
 
-// readEntry reads an entry and verifies its checksum.
 func readEntry(log LogStore, index uint64) (store.Entry, error) {
 	var l raft.Log
 	err := log.GetLog(index, &l)
@@ -82,8 +81,8 @@ const TemporaryFiles = tempFilePattern
 // MaxHeldBack is the most extra log, in bytes, retained for a lagging archive.
 const MaxHeldBack = 1 << 30
 
-// truncationLimit returns the index up to which the log may be truncated: durable,
-// the index flushed to Storage, or less if entries still await archiving.
+// truncationLimit returns the index up to which the log may be truncated. That is
+// the last flushed index (durable), or lower if entries have yet to be archived.
 func (n *Node) truncationLimit(g *faultHandlingLogStore, durable uint64) uint64 {
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
 		return durable

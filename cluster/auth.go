@@ -33,7 +33,8 @@ import (
 // A proof is an HMAC, keyed with the secret, of TLS keying material unique to the
 // connection and direction. It cannot be replayed, reflected or relayed.
 
-// authPreamble is each side's first message: the protocol magic and a proof.
+// authPreamble is each peer's first message: the protocol's magic bytes and an HMAC
+// that proves knowledge of the cluster secret.
 type authPreamble [len(magic) + sha256.Size]byte
 
 // TLS exporter labels.
@@ -47,7 +48,7 @@ var (
 	errCertificate = errors.New("certificate does not match a known node")
 )
 
-// rejectionPreamble responds to a failed proof. It reveals nothing about the secret.
+// rejectionPreamble is sent when authentication fails. It does not depend on the secret.
 var rejectionPreamble = append(magic[:len(magic):len(magic)], make([]byte, sha256.Size)...)
 
 // authenticate exchanges proofs of the secret. The dialer goes first and uses its
@@ -86,9 +87,9 @@ func (l *connManager) authenticate(ctx context.Context, conn *tls.Conn, dials bo
 	return err
 }
 
-// preambles computes one authentication message per secret for the side with the
-// given TLS exporter label. With an empty secret, only certificates authenticate
-// the peer.
+// preambles returns one authentication message per secret. label selects the
+// dialer's or the acceptor's message. An empty secret proves nothing, which leaves
+// authentication to the certificates.
 func preambles(conn *tls.Conn, label string, secrets []string) ([]authPreamble, error) {
 	state := conn.ConnectionState()
 	unique, err := state.ExportKeyingMaterial(label, nil, sha256.Size)
@@ -157,9 +158,10 @@ func (l *connManager) verifyCertificate(conn *tls.Conn, h *handshakeRequest) err
 		errCertificate, h.From)
 }
 
-// mayLead reports whether to accept Raft traffic from a node, given that Raft
-// follows any higher term. It allows members and the leader named by a peer, which
-// may have joined recently. A node without a cluster accepts any authenticated peer.
+// mayLead reports whether to accept Raft traffic from node id. The check is needed
+// because Raft follows any sender with a higher term. It accepts members, and the
+// node that a peer named as leader, which may have just joined. Until this node has
+// a cluster, it accepts any authenticated peer.
 func (l *connManager) mayLead(meta *store.Meta, id string) bool {
 	l.mu.Lock()
 	leads := l.leaderHint == id

@@ -113,7 +113,6 @@ func (c *raftAutopilot) recordOf(id string, meta *store.Meta) store.NodeRecord {
 	return store.NodeRecord{ID: id, Incarnation: reported.Incarnation, Address: reported.Address, Level: reported.Level, Observer: reported.Observer}
 }
 
-// logContact logs changes in the reachability of members.
 func (c *raftAutopilot) logContact(members raft.Configuration) {
 	was := c.contacts.silent
 	c.contacts.silent = make(map[string]bool)
@@ -136,7 +135,6 @@ const (
 	maxPromotionBytes = 16 << 20
 )
 
-// promote turns caught-up non-voters into voters.
 func (c *raftAutopilot) promote(ctx context.Context, meta *store.Meta, members raft.Configuration) error {
 	for _, s := range members.Servers {
 		rec, known := meta.Node(string(s.ID))

@@ -43,15 +43,16 @@ type commandBatcher struct {
 	inflight     []*proposalBatch
 	drained      chan struct{}    // closed when inflight becomes empty, if not nil
 	senders      *batchSenderPool // nil before start
-	lastReleased chan struct{}    // released channel of this group's last batch, or nil
+	lastReleased chan struct{}    // the released field of the senders' last batch, or nil
 	progress     proposalQueueProgress
 
 	commitLatency atomic.Int64 // moving average, ns
 	pool          sync.Pool    // of *pendingProposal
 }
 
-// batchSenderPool is a set of goroutines that take turns submitting batches. When a
-// hung disk blocks them inside Raft, a new group takes over so that calls can be forwarded.
+// batchSenderPool is a group of goroutines that take turns submitting batches. If a
+// hung disk blocks them inside Raft, a new group replaces them so that calls can
+// still be forwarded to the next leader.
 type batchSenderPool struct {
 	token   chan struct{} // held while building and submitting an entry
 	retired chan struct{} // closed when another group takes over
@@ -137,7 +138,6 @@ func (b *commandBatcher) abandon(err error) {
 	b.start()
 }
 
-// propose queues a command and waits for its result.
 func (b *commandBatcher) propose(ctx context.Context, cmd store.Command) (store.Result, error) {
 	if err := ctx.Err(); err != nil {
 		return store.Result{}, err
@@ -174,9 +174,9 @@ func (b *commandBatcher) release(w *pendingProposal) {
 	b.pool.Put(w)
 }
 
-// addsWork reports whether a command is subject to backpressure while Storage lags.
-// Completions are exempt because they drain work, yields because a handler blocks
-// on them, and session stops because the worker may be killed soon.
+// addsWork reports whether commands of this kind are throttled while Storage lags.
+// Three are exempt: KindComplete reduces the backlog, KindYield has a handler
+// waiting on it, and KindStopSession comes from a worker that may soon be killed.
 func addsWork(kind store.Kind) bool {
 	switch kind {
 	case store.KindComplete, store.KindYield, store.KindStopSession:
@@ -231,8 +231,9 @@ func sizeOfSteps(a *store.AddSteps) int {
 	return size
 }
 
-// enqueue queues a call. Forwarded calls are never forwarded again. It fails with
-// ErrTooLarge, ErrOverloaded, ErrStorage, ErrNotLeader, ErrParked or ErrClosed.
+// enqueue queues cmd for the next batch. If forwarded is set, cmd came from another
+// node and is not passed on again. It fails with ErrTooLarge, ErrOverloaded,
+// ErrStorage, ErrNotLeader, ErrParked or ErrClosed.
 func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingProposal, error) {
 	size, err := sizeOf(&cmd)
 	if err != nil {
@@ -256,8 +257,8 @@ func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingPro
 	return w, nil
 }
 
-// admit queues a call and reports whether the queue was empty. A non-nil busy
-// rejects the call, unless the call will be forwarded to the leader.
+// admit queues w and reports whether the queue was empty. If busy is not nil, admit
+// rejects w with that error, unless w will be forwarded to the leader.
 func (b *commandBatcher) admit(w *pendingProposal, forwarded bool, busy *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.failure()
 	b.mu.Lock()
@@ -336,7 +337,6 @@ func (b *commandBatcher) withdraw(w *pendingProposal) bool {
 	return true
 }
 
-// drain removes and returns all queued calls.
 func (l *proposalQueue) drain() []*pendingProposal {
 	waiters := l.waiters
 	*l = proposalQueue{}

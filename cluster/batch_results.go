@@ -45,8 +45,8 @@ func (b *commandBatcher) deliver(bt *proposalBatch, results []store.Result) {
 	}
 }
 
-// finish removes bt from the in-flight list. If its entry was not applied, finish
-// fails its callers with err and returns true; the entry may still commit later.
+// finish removes bt from the in-flight list. If the batch has not been applied, its
+// callers receive err and finish returns true, although it may still commit later.
 func (b *commandBatcher) finish(bt *proposalBatch, err error) (dropped bool) {
 	b.mu.Lock()
 	claimed, left := bt.claimed, bt.abandoned

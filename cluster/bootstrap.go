@@ -31,8 +31,8 @@ type bootstrapper struct {
 	joined         atomic.Bool        // the node belongs to a cluster
 }
 
-// incarnationKey stores the data directory's random ID. A node that returns with a
-// new incarnation has lost its log and must not vote as its former self.
+// incarnationKey is the stable store key of the data directory's random ID. A node
+// that returns with a different one has lost its log, and must not vote until it rejoins.
 var incarnationKey = []byte("escapement.incarnation")
 
 // read loads the bootstrap state, assigns the data directory an ID if it has none,
@@ -116,8 +116,8 @@ func (f *bootstrapper) begin() *raftInstance {
 
 const discoveryInterval = 200 * time.Millisecond
 
-// discover polls peers until this node may bootstrap, returning the initial
-// members, or has been admitted to a cluster, returning nil.
+// discover polls the peers until this node can create a cluster or has joined one.
+// It returns the initial members in the first case and nil in the second.
 func (f *bootstrapper) discover(ctx context.Context) (initial []store.NodeRecord, err error) {
 	n := f.node
 	if cfg := n.cfg.Cluster; len(cfg.Peers) == 0 && len(cfg.Join) == 0 {
@@ -173,7 +173,6 @@ func (f *bootstrapper) dialAll(ctx context.Context, queried []Peer) (results <-c
 	}
 }
 
-// discoveryResult classifies the peers after one polling round.
 type discoveryResult struct {
 	empty       []store.NodeRecord // nodes without data, including this one
 	unreachable []string
@@ -253,8 +252,8 @@ func (f *bootstrapper) blocker(reported *discoveryResult) string {
 	return ""
 }
 
-// requestJoin requests membership from the leader named in w, reusing conn if its
-// peer is the leader.
+// requestJoin asks the leader named in the handshake response w to add this node.
+// It reuses conn if that already leads to the leader.
 func (f *bootstrapper) requestJoin(ctx context.Context, conn net.Conn, w *handshakeResponse) (text string, done bool) {
 	if w.Leader == "" {
 		return "no known leader", false
@@ -307,8 +306,8 @@ func (f *bootstrapper) loadInitialMembers(log LogStore) error {
 	return nil
 }
 
-// includes reports whether the sender of h is an initial member of the cluster and
-// still has its original data directory.
+// includes reports whether the connecting peer is an initial member of the cluster
+// and still has its original data directory.
 func (f *bootstrapper) includes(h *handshakeRequest) bool {
 	return f.joined.Load() && slices.ContainsFunc(f.initialMembers, func(r store.NodeRecord) bool {
 		return r.ID == h.From && r.Incarnation == h.Incarnation

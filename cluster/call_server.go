@@ -24,7 +24,6 @@ type forwardingServer struct {
 // maxConcurrentRequests limits the requests served at once for each follower.
 const maxConcurrentRequests = 8
 
-// serveCalls serves a follower until the connection closes.
 func (n *Node) serveCalls(conn net.Conn, from string) {
 	s := &forwardingServer{node: n, from: from, conn: conn, out: newFrameWriter(conn), slot: make(chan struct{}, maxConcurrentRequests)}
 	for {

@@ -69,7 +69,6 @@ func matchesKey(leaf *x509.Certificate, private crypto.PrivateKey) bool {
 	return !ok || public.Equal(leaf.PublicKey)
 }
 
-// allowsUsage reports whether a certificate permits usage or is unrestricted.
 func allowsUsage(leaf *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	return len(leaf.ExtKeyUsage)+len(leaf.UnknownExtKeyUsage) == 0 ||
 		slices.Contains(leaf.ExtKeyUsage, usage) || slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny)

@@ -56,8 +56,8 @@ func (o *clockOffsetEstimator) best() (by, bound int64) {
 	return s.offset, (s.trip + 1) / 2
 }
 
-// drift returns the offset's rate of change in s/s at monotonic time at. It is 0
-// during the first driftSpan.
+// drift returns how fast the clock offset is changing, in seconds per second. It
+// returns 0 until it has been called over a period of driftSpan.
 func (o *clockOffsetEstimator) drift(at time.Time) float64 {
 	by, bound := o.best()
 	if bound == 0 {
@@ -80,8 +80,7 @@ func (o *clockOffsetEstimator) drift(at time.Time) float64 {
 	return float64(by-o.older.offset) / float64(at.Sub(o.older.at))
 }
 
-// minimumOffset returns the smallest clock offset consistent with a measurement of
-// offset ± by.
+// minimumOffset returns the value closest to zero in [offset-by, offset+by].
 func minimumOffset(offset, by int64) int64 {
 	if offset < 0 {
 		return min(offset+by, 0)

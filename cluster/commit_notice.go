@@ -23,8 +23,8 @@ type commitNotifier struct {
 
 type logPosition struct{ index, term uint64 }
 
-// notify schedules a message telling followers that the log is committed up to at.
-// This node must have proposed that entry.
+// notify schedules a message telling followers that the given log position is
+// committed. This node must have proposed the entry at that position.
 func (c *commitNotifier) notify(at logPosition) {
 	if c.node.conns == nil {
 		return
@@ -33,7 +33,6 @@ func (c *commitNotifier) notify(at logPosition) {
 	c.wakeup.wake()
 }
 
-// run sends commit notices to followers until ctx is done.
 func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
 	round := &commitNoticeSender{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
 	for {
@@ -46,7 +45,6 @@ func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
 	}
 }
 
-// commitNoticeSender sends the commit notices of one leader term.
 type commitNoticeSender struct {
 	*commitNotifier
 	inst *raftInstance
@@ -55,8 +53,8 @@ type commitNoticeSender struct {
 	busy map[raft.ServerID]bool
 }
 
-// send notifies each follower with no notice in flight. The others are notified
-// afterward if the commit index has advanced.
+// send sends the commit index to the followers. A follower whose previous message
+// is still in flight gets the latest index afterward.
 func (r *commitNoticeSender) send() {
 	at := r.committed.Load()
 	if at == nil || r.inst.raft.LastIndex() != at.index {
@@ -100,7 +98,7 @@ const (
 	maxNoticeAttempts = 10
 )
 
-// sendTo sends commit index at to follower s, retrying briefly if s lacks the entry.
+// sendTo tells follower s that an entry is committed, retrying briefly if s lacks it.
 func (r *commitNoticeSender) sendTo(s raft.Server, at *logPosition) {
 	self := []byte(r.node.cfg.ID)
 	for range maxNoticeAttempts {

@@ -179,7 +179,6 @@ func isUnspecified(host string) bool {
 	return host == "" || ip != nil && ip.IsUnspecified()
 }
 
-// tcpNetwork is the default Network.
 type tcpNetwork struct{}
 
 // keepAlive detects a dead host within about ten seconds.

@@ -56,7 +56,6 @@ func decodeConfiguration(b []byte) (uint64, raft.Configuration, error) {
 	return stored.Index, c, nil
 }
 
-// soleVoter reports whether id is the only voter of c.
 func soleVoter(c raft.Configuration, id string) bool {
 	found := false
 	for _, s := range c.Servers {

@@ -21,7 +21,6 @@ type trackedConn struct {
 	set *connSet
 }
 
-// Close implements [net.Conn].
 func (c *trackedConn) Close() error {
 	c.set.mu.Lock()
 	delete(c.set.open, c)

@@ -87,8 +87,8 @@ func (f *leaderConnector) wait(changed <-chan struct{}, leaderless bool) {
 	}
 }
 
-// forwardTo forwards calls through r while its peer is the leader. When no leader
-// is known it stops sending but still accepts replies.
+// forwardTo forwards calls over r until it closes or another node becomes leader.
+// While no leader is known, it sends nothing but still accepts replies.
 func (f *leaderConnector) forwardTo(r *peerConn) {
 	n := f.node
 	var own sync.WaitGroup
@@ -148,8 +148,8 @@ func (f *leaderConnector) recordResult(err error, waits unavailableReason) {
 	}
 }
 
-// discoverLeader queries all peers for the leader and explains why if there is
-// none. An error means that this node is a duplicate or was removed.
+// discoverLeader asks all peers who the leader is. If there is none, waits gives
+// the reason. An error means that this node was removed or its ID is in use elsewhere.
 func (f *leaderConnector) discoverLeader() (leader string, waits unavailableReason, err error) {
 	type leaderLookupResult struct {
 		id, leader string
@@ -184,9 +184,9 @@ func (f *leaderConnector) discoverLeader() (leader string, waits unavailableReas
 	return "", f.electionBlocker(missing), nil
 }
 
-// knownPeers returns addresses by node ID from the log, the state and Config, with
-// Join addresses under "". Config matters because every member this node remembers
-// may have been replaced.
+// knownPeers returns the addresses of all known peers by node ID, with Config.Join
+// under the key "". It includes the configured peers, because all members recorded
+// in the log and the state may have been replaced.
 func (f *leaderConnector) knownPeers() map[string][]string {
 	n := f.node
 	others := make(map[string][]string)

@@ -27,15 +27,14 @@ func (b *commandBatcher) follow(r *peerConn) (updated bool) {
 	return updated
 }
 
-// leader returns the connection to the leader, or nil.
 func (b *commandBatcher) leader() *peerConn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.remote
 }
 
-// forward sends a batch to the leader. The caller holds the sender token. The
-// returned function waits for the reply and delivers it.
+// forward sends a batch to the leader and returns a function that waits for the
+// reply and delivers the results. The caller must hold batchSenderPool.token.
 func (b *commandBatcher) forward(bt *proposalBatch, r *peerConn) (settle func()) {
 	req, err := b.request(bt)
 	var response <-chan *forwardResponse

@@ -84,12 +84,12 @@ func (f *raftFSM) batch(l *raft.Log, own *proposalBatch) (b *store.Batch, err er
 	return store.DecodeBatch(l.Data)
 }
 
-// canSkipDecode reports whether applying b directly is equivalent to applying its
-// decoded form. Commands that carry records do not qualify, because decoding fills
-// their caches.
+// canSkipDecode reports whether the node that proposed b can apply it directly
+// instead of decoding the log entry. Commands that embed stored records must be
+// decoded, because decoding initializes their cached fields.
 //
-// The state then shares inputs and results with the caller, so a proposed command
-// must never be modified, even after an error.
+// Without decoding, the state shares inputs and results with the caller, so a
+// proposed command must never be modified, even after an error.
 func canSkipDecode(b *store.Batch) bool {
 	for i := range b.Commands {
 		if c := &b.Commands[i]; c.Steps != nil && carriesRows(c.Steps) || c.Enqueue != nil && c.Enqueue.Signal != nil {
@@ -109,7 +109,6 @@ func carriesRows(a *store.AddSteps) bool {
 	return a.Late != nil || a.Waits != nil && len(a.Waits.Resume) > 0
 }
 
-// StoreConfiguration implements [raft.ConfigurationStore].
 func (f *raftFSM) StoreConfiguration(index uint64, c raft.Configuration) {
 	r := f.node.replica
 	if f.guard.readFailed.Load() || f.node.parking.err() != nil || index <= r.applied.Load() {
@@ -124,7 +123,6 @@ func (f *raftFSM) StoreConfiguration(index uint64, c raft.Configuration) {
 	r.configure(index, entry.Term, c)
 }
 
-// Snapshot implements [raft.FSM].
 func (f *raftFSM) Snapshot() (raft.FSMSnapshot, error) { return storageSnapshot{f.node}, nil }
 
 // Restore implements [raft.FSM] by installing a leader's snapshot.

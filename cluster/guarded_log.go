@@ -43,12 +43,12 @@ type faultHandlingLogStore struct {
 
 	quietUntil atomic.Pointer[chan struct{}]           // see quiet; nil when inactive
 	expects    atomic.Pointer[func(index uint64) bool] // see expected; set once Raft runs
-	tail       atomic.Uint64                           // last index of a log replaced by a snapshot no longer than it, or 0
+	tail       atomic.Uint64                           // old last index if a snapshot at or below it replaced the log, or 0
 }
 
 var errPoisoned = errors.New("log is disabled after a failed write")
 
-// errStaleTail restarts a Raft instance that still counts deleted entries.
+// errStaleTail forces a restart of Raft when its cached last index is a deleted entry.
 var errStaleTail = errors.New("snapshot replaced a log of equal or greater length")
 
 func newFaultHandlingLogStore(inner LogStore, keep int64) (*faultHandlingLogStore, error) {
@@ -108,7 +108,6 @@ func (g *faultHandlingLogStore) write(what string, do func() error) error {
 	return err
 }
 
-// StoreLogs implements [raft.LogStore].
 func (g *faultHandlingLogStore) StoreLogs(logs []*raft.Log) error {
 	err := g.write("write log", func() error { return g.inner.StoreLogs(logs) })
 
@@ -118,10 +117,8 @@ func (g *faultHandlingLogStore) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
-// StoreLog implements [raft.LogStore].
 func (g *faultHandlingLogStore) StoreLog(log *raft.Log) error { return g.StoreLogs([]*raft.Log{log}) }
 
-// DeleteRange implements [raft.LogStore].
 func (g *faultHandlingLogStore) DeleteRange(lo, hi uint64) error {
 	err := g.write("truncate log", func() error { return g.inner.DeleteRange(lo, hi) })
 
@@ -181,10 +178,8 @@ func (g *faultHandlingLogStore) SetUint64(key []byte, n uint64) error {
 	return nil
 }
 
-// Get implements [raft.StableStore].
 func (g *faultHandlingLogStore) Get(key []byte) ([]byte, error) { return g.inner.Get(key) }
 
-// GetUint64 implements [raft.StableStore].
 func (g *faultHandlingLogStore) GetUint64(key []byte) (uint64, error) {
 	n, err := g.inner.GetUint64(key)
 	if err == nil && bytes.Equal(key, termKey) {
@@ -193,12 +188,11 @@ func (g *faultHandlingLogStore) GetUint64(key []byte) (uint64, error) {
 	return n, err
 }
 
-// FirstIndex implements [raft.LogStore].
 func (g *faultHandlingLogStore) FirstIndex() (uint64, error) { return g.inner.FirstIndex() }
 
-// quiet suppresses Raft's periodic wake-ups on a single node until end is called.
-// Raft reads the oldest log entry every ten seconds for a metric that is never
-// used. Nothing else reads applied entries on a single node, so GetLog can block that read.
+// quiet keeps Raft from waking an idle single node until end is called. Every ten
+// seconds, Raft reads the oldest log entry for an unused metric. quiet makes GetLog
+// block that read, which is safe because Raft reads no other applied entries here.
 func (g *faultHandlingLogStore) quiet() (end func()) {
 	alone := make(chan struct{})
 	g.quietUntil.Store(&alone)
@@ -208,7 +202,6 @@ func (g *faultHandlingLogStore) quiet() (end func()) {
 	}
 }
 
-// LastIndex implements [raft.LogStore].
 func (g *faultHandlingLogStore) LastIndex() (uint64, error) { return g.inner.LastIndex() }
 
 // GetLog implements [raft.LogStore]. It disables the log if an entry that should
@@ -294,9 +287,9 @@ func checkConfiguration(data []byte) (err error) {
 	return nil
 }
 
-// truncate deletes up to truncateStep old entries that exceed the retained size and
-// precede durable, the flushed index. It reports whether more remain. Only the
-// flusher calls it.
+// truncate deletes up to truncateStep of the oldest entries if the log is over its
+// size limit, and reports whether there are more to delete. It stays below durable,
+// the last flushed index. Only the flusher calls it.
 func (g *faultHandlingLogStore) truncate(durable uint64) (more bool) {
 	g.cut = max(g.cut, g.size.cut())
 	upTo := min(g.cut, durable-min(durable, minTrailing))

@@ -11,10 +11,10 @@ import (
 )
 
 // Still returns a read-only node that serves a historical state. It has no log or
-// goroutines, needs no Shutdown, and reports itself as leader. Its clocks continue
-// from the state using cfg.Clock.
+// goroutines, needs no Shutdown, and reports itself as leader. Its time starts at
+// the state's last timestamp and advances with cfg.Clock.
 //
-// Writes fail with rejection, which must wrap [ErrClosed].
+// Writes fail with the error passed as rejection, which must wrap [ErrClosed].
 func Still(ctx context.Context, cfg Setup, state *store.State, rejection error) (*Node, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {

@@ -54,9 +54,9 @@ func (l *connManager) authorize(h *handshakeRequest) handshakeResponse {
 	return w
 }
 
-// claimID reports whether the sender of h may use its node ID, and if so records it
-// as the holder. A process with the member's registered data directory takes
-// precedence; otherwise the earlier process keeps the ID while it is alive.
+// claimID reports whether the connecting peer may use its node ID, and if so
+// records it as the ID's owner. When two processes claim one ID, the one with the
+// member's registered data directory wins; otherwise the first keeps it while alive.
 func (l *connManager) claimID(meta *store.Meta, h *handshakeRequest) bool {
 	if h.From == l.node.cfg.ID {
 		return true
@@ -86,8 +86,7 @@ func (l *connManager) claimID(meta *store.Meta, h *handshakeRequest) bool {
 }
 
 // idInUse reports whether another live process uses the connecting peer's node ID.
-// If recorded is true, the peer has the member's registered data directory, and
-// only a process with the same directory ID counts.
+// If recorded is true, it counts only processes whose data directory ID is incarnation.
 func (l *connManager) idInUse(h *handshakeRequest, incarnation string, recorded bool) bool {
 	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 	defer cancel()

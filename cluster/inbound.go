@@ -7,13 +7,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Consumer implements [raft.Transport]. Raft calls it once. It filters incoming RPCs.
+// Consumer implements [raft.Transport] and filters incoming RPCs. Raft calls it once.
 //
-// A snapshot may be stale because it was delayed or the leader is new. Raft would
-// install it and delete later, acknowledged entries while still counting them
-// (hashicorp/raft#697). Such a snapshot is discarded and Raft gets a heartbeat from
-// the same sender instead. Its response is valid for the snapshot, since this node
-// already has all of its entries.
+// A delayed snapshot, or one from a new leader, may be older than the local log.
+// Raft would install it and delete later, acknowledged entries, yet act as if it
+// still had them (hashicorp/raft#697). Such a snapshot is replaced by a heartbeat
+// from the same sender. Reporting success is correct, because this node already has
+// all of the snapshot's entries.
 func (t *raftTransport) Consumer() <-chan raft.RPC {
 	out := make(chan raft.RPC)
 	go t.relay(t.Transport.Consumer(), out) // exits on Close
@@ -62,8 +62,8 @@ func (t *raftTransport) has(index, term uint64) bool {
 }
 
 // skipSnapshot discards a snapshot that this node does not need, and passes Raft a
-// heartbeat in its place. The heartbeat follows the transfer, because a successful
-// response also confirms the sender's leadership.
+// heartbeat in its place. It reads the whole snapshot first, because a successful
+// response confirms the sender's leadership and so must be current.
 func (t *raftTransport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapshotRequest, out chan<- raft.RPC) {
 	if _, err := io.Copy(io.Discard, rpc.Reader); err != nil {
 		rpc.Respond(nil, err)

@@ -38,7 +38,8 @@ func (n *Node) latestMembers() raft.Configuration {
 }
 
 // await starts a Raft operation and waits until it completes, ctx is done or the
-// log fails. The operation delays stop, because Raft abandons its futures at shutdown.
+// log fails. [raftInstance.stop] waits for it too, as Raft never completes it after
+// shutdown.
 func (inst *raftInstance) await(ctx context.Context, ask func() raft.Future) error {
 	if !inst.pending.begin() {
 		return raft.ErrRaftShutdown

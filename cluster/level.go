@@ -6,9 +6,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// AtLevel reports whether the given format level is active in this node's
-// replica, which may lag behind the leader. It takes the state's read lock, so
-// hooks must use the AtLevel method of the state they are given instead.
+// AtLevel reports whether the given data format version is active on this node,
+// which may lag behind the leader. It takes the state's read lock, so hooks must
+// call [store.State.AtLevel] instead.
 func (n *Node) AtLevel(level uint16) bool {
 	return level <= store.Level1 || n.activeLevel() >= level
 }
@@ -39,7 +39,7 @@ func (n *Node) activeLevel() (level uint16) {
 	return level
 }
 
-// awaitBootstrap waits for the entry that sets a new cluster's ID and level.
+// awaitBootstrap waits until a new cluster's ID and format level have been applied.
 func (n *Node) awaitBootstrap(ctx context.Context) error {
 	for {
 		changed := n.changes.wait()

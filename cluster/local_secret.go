@@ -12,7 +12,6 @@ import (
 	"strings"
 )
 
-// lacksCredentials reports whether c has neither a Secret nor certificates.
 func (c *Config) lacksCredentials() bool { return c.TLS == nil && c.Secret == "" }
 
 // allowsLocalSecret reports whether all nodes may be on this machine, where

@@ -29,8 +29,8 @@ type logRangeSize struct {
 	bytes int64
 }
 
-// newLogSizeEstimator tracks a log whose entries first through last take up bytes, assumed
-// to be evenly spread. keep is the number of bytes to retain.
+// newLogSizeEstimator returns a tracker for a log that holds entries first through
+// last, assumed to be of equal size. bytes is their total and keep is the size to retain.
 func newLogSizeEstimator(keep int64, first, last uint64, bytes int64) *logSizeEstimator {
 	s := &logSizeEstimator{keep: keep}
 	if first == 0 || last < first {

@@ -12,13 +12,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// membershipManager adds and removes nodes on the leader.
+// membershipManager adds and removes nodes. It runs on the leader.
 //
-// Raft tracks who is a member, and the state tracks data directory IDs and
-// addresses. The leader can fail between the two updates, so Raft always goes
-// first: a node starts working once the state lists it, and a node removed only
-// from the state would stay a member without a session. The next leader's autopilot
-// completes an interrupted change.
+// A change updates Raft's configuration and then the node records in the state. The
+// order matters if the leader fails in between: a node starts working once the
+// state lists it, and one removed only from the state would remain a member without
+// a session. The next leader's autopilot completes an interrupted change.
 type membershipManager struct {
 	node *Node
 	busy chanLock // serializes membership changes
@@ -235,8 +234,8 @@ func (m *membershipManager) serve(conn net.Conn, h *handshakeRequest) {
 	_, _ = conn.Write(appendFrame(nil, frameJoinReply, &reply)) // the peer retries
 }
 
-// isCurrentMember reports whether the sender of h has a member's node ID and data
-// directory ID.
+// isCurrentMember reports whether the connecting peer's node ID and data directory
+// ID match those of a member.
 func (m *membershipManager) isCurrentMember(meta *store.Meta, h *handshakeRequest) bool {
 	if rec, ok := meta.Node(h.From); ok {
 		return rec.Incarnation == h.Incarnation
@@ -244,7 +243,7 @@ func (m *membershipManager) isCurrentMember(meta *store.Meta, h *handshakeReques
 	return meta.Cluster == "" && m.node.bootstrapper.includes(h)
 }
 
-// removed reports whether the sender of h is not a member or has lost its data
+// removed reports whether the connecting peer is not a member or has lost its data
 // directory. Only the leader can be sure, so other nodes return false.
 func (m *membershipManager) removed(meta *store.Meta, h *handshakeRequest) bool {
 	inst := m.node.inst.Load()

@@ -21,7 +21,6 @@ func newMemoryLogStore() *memoryLogStore {
 	return &memoryLogStore{values: make(map[string][]byte), numbers: make(map[string]uint64)}
 }
 
-// FirstIndex implements [raft.LogStore].
 func (m *memoryLogStore) FirstIndex() (uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -31,7 +30,6 @@ func (m *memoryLogStore) FirstIndex() (uint64, error) {
 	return m.first, nil
 }
 
-// LastIndex implements [raft.LogStore].
 func (m *memoryLogStore) LastIndex() (uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -45,7 +43,6 @@ func (m *memoryLogStore) lastLocked() uint64 {
 	return m.first + uint64(len(m.logs)) - 1
 }
 
-// GetLog implements [raft.LogStore].
 func (m *memoryLogStore) GetLog(index uint64, log *raft.Log) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -56,7 +53,6 @@ func (m *memoryLogStore) GetLog(index uint64, log *raft.Log) error {
 	return nil
 }
 
-// StoreLog implements [raft.LogStore].
 func (m *memoryLogStore) StoreLog(log *raft.Log) error { return m.StoreLogs([]*raft.Log{log}) }
 
 // StoreLogs implements [raft.LogStore]. An entry overwrites the log from its index
@@ -99,7 +95,6 @@ func (m *memoryLogStore) DeleteRange(lo, hi uint64) error {
 	return nil
 }
 
-// Set implements [raft.StableStore].
 func (m *memoryLogStore) Set(key, value []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -107,14 +102,12 @@ func (m *memoryLogStore) Set(key, value []byte) error {
 	return nil
 }
 
-// Get implements [raft.StableStore].
 func (m *memoryLogStore) Get(key []byte) ([]byte, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.values[string(key)], nil
 }
 
-// SetUint64 implements [raft.StableStore].
 func (m *memoryLogStore) SetUint64(key []byte, n uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -122,14 +115,12 @@ func (m *memoryLogStore) SetUint64(key []byte, n uint64) error {
 	return nil
 }
 
-// GetUint64 implements [raft.StableStore].
 func (m *memoryLogStore) GetUint64(key []byte) (uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.numbers[string(key)], nil
 }
 
-// Bytes implements [LogStore].
 func (m *memoryLogStore) Bytes() int64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

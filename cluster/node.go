@@ -197,8 +197,8 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	}
 }
 
-// finish stops the components in dependency order: the supervisor needs the senders
-// to drain Raft, and the final flush needs every applied entry.
+// finish completes a shutdown. It stops Raft before the batch senders, which drain
+// its in-flight entries, and flushes last so that every applied entry is stored.
 func (n *Node) finish() {
 	defer close(n.stopped)
 	close(n.flusher.quit)
@@ -224,7 +224,6 @@ func (n *Node) finish() {
 // stopping reports whether the node was shut down or halted by a fatal error.
 func (n *Node) stopping() bool { return n.stopErr() != nil }
 
-// stopErr returns why the node has stopped, or nil.
 func (n *Node) stopErr() error {
 	select {
 	case <-n.stop:
@@ -265,8 +264,8 @@ func (n *Node) View(fn func(st *store.State)) {
 // Applied returns the last applied log index. It takes no lock.
 func (n *Node) Applied() uint64 { return n.replica.applied.Load() }
 
-// Now returns the node's wall and elapsed time in ns. On a follower, elapsed is an
-// estimate. It takes no lock and is safe to call from hooks.
+// Now returns the node's wall time and the cluster's monotonic time, in ns. On a
+// follower, the latter is an estimate. It takes no lock and is safe to call from hooks.
 func (n *Node) Now() (wall, elapsed int64) { return n.clocks.now() }
 
 // LeaderNow is like [Node.Now] but estimates the leader's wall clock. Use it for

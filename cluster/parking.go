@@ -35,7 +35,6 @@ func (p *haltState) park(cause error) error {
 	return p.reason
 }
 
-// err returns why the node halted, or nil if it has not.
 func (p *haltState) err() error {
 	select {
 	case <-p.parked:

@@ -109,7 +109,6 @@ func receiveFrame(conn net.Conn) (frameKind, []byte, error) {
 	return readFrame(conn, maxFrame)
 }
 
-// read handles incoming frames until the connection fails.
 func (r *peerConn) read() {
 	for {
 		kind, body, err := receiveFrame(r.conn)
@@ -159,7 +158,6 @@ func (r *peerConn) handleFrame(kind frameKind, body []byte) error {
 // contactTimeout and readTimeout.
 const statusInterval = time.Second
 
-// reportStatus sends status frames until the connection closes.
 func (r *peerConn) reportStatus() {
 	n := r.node
 	ticker := time.NewTicker(min(n.cfg.Heartbeat, statusInterval))

@@ -109,7 +109,6 @@ func (l *connManager) spawn(work func()) bool {
 // maxConcurrentQueries is the per-peer limit beyond which queries are rejected.
 const maxConcurrentQueries = 1024
 
-// serveQueries handles a peer's queries until the connection closes.
 func (c *Setup) serveQueries(conn net.Conn) {
 	var work sync.WaitGroup
 	slot := make(chan struct{}, maxConcurrentQueries)

@@ -6,10 +6,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// awaitsPromotion reports whether the node is meant to vote but has not yet
-// applied its promotion. Until then it must not report ready: the cluster is
-// one voter short, and an operator who went on to replace the next node would
-// destroy the quorum.
+// awaitsPromotion reports whether the node is configured to vote but is not a voter
+// yet. Until then it must not report ready, or an operator might replace the next
+// node while the cluster is one voter short and lose the quorum.
 func (n *Node) awaitsPromotion() bool {
 	if n.cfg.Cluster == nil || n.cfg.Cluster.Observer || n.promoted.Load() {
 		return false

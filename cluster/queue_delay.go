@@ -2,17 +2,18 @@ package cluster
 
 import "time"
 
-// proposalQueueProgress records when [Node.Strain] last saw the intake queue advance, so
-// that calls need no timestamps.
+// proposalQueueProgress records when the queue of calls last advanced, so that
+// [Node.Strain] can detect a stall without timestamping each call.
 type proposalQueueProgress struct {
 	since time.Time
 	taken int
 }
 
-// Strain estimates the queueing delay of calls that add work. It is 0 while they
-// fit in one batch, since rejecting a few calls would not help a slow disk.
+// Strain estimates how long a command that adds work, such as an enqueue, waits to
+// enter the log. It is 0 while all waiting commands fit in one batch, since
+// shedding so few would not help a slow disk.
 //
-// Call it periodically: a stall is measured from the first call that observes it.
+// Poll it regularly: a stall is timed from the first poll that sees it.
 func (n *Node) Strain() time.Duration {
 	b := n.batcher
 	b.mu.Lock()

@@ -45,7 +45,6 @@ func (l *raftLogger) level(level hclog.Level) slog.Level {
 	}
 }
 
-// Log implements [hclog.Logger].
 func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	ctx := context.Background() //nolint:forbidigo // hclog has no contexts
 	to := l.level(level)

@@ -112,8 +112,8 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 }
 
 // quorumAckedSince reports whether a majority of voters acknowledged a request sent
-// in term at or after since. Raft's VerifyLeader is not enough: it counts
-// non-voters and responses to earlier requests.
+// in the given term, no earlier than the given time. Raft's VerifyLeader is not
+// enough: it counts non-voters and responses to earlier requests.
 func (inst *raftInstance) quorumAckedSince(id string, term uint64, since time.Time) bool {
 	acks, voters := 0, 0
 	for _, s := range inst.members().Servers {

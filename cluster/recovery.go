@@ -13,10 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ReadLog yields the entries of a stopped node's log that follow a state at
-// position at, whether or not they were committed. It fails with [ErrDamaged]
-// if the log does not continue that state. Like [Open], it empties a log that
-// an installed snapshot has superseded.
+// ReadLog yields the entries after at.Index in a stopped node's log, committed or
+// not. It fails with [ErrDamaged] if the log does not continue from that position.
+// Like [Open], it empties a log that an installed snapshot has superseded.
 func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		g, err := newFaultHandlingLogStore(log, DefaultTrailingBytes)
@@ -41,9 +40,9 @@ func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// LogContains reports whether log holds the last command entry applied to a state
-// at position at. It compares timestamps, because unrelated clusters use the same
-// indexes and terms.
+// LogContains reports whether log holds the last batch that was applied to the
+// state with the given metadata. It compares timestamps, because unrelated clusters
+// use the same indexes and terms.
 func LogContains(log LogStore, at store.Meta) bool {
 	for index := at.Index; index > 0; index-- {
 		if e, err := readEntry(log, index); err != nil || len(e.Data) > 0 {
@@ -62,9 +61,9 @@ const (
 	fencedFile    = "fenced"         // holds the reason
 )
 
-// FenceCluster makes the node in dir, a restored data directory, permanently
-// halt every member of the given cluster that connects to it. Clusters fenced
-// earlier remain so.
+// FenceCluster records that the restored data directory dir replaces the given
+// cluster. Any member of that cluster that later connects to the restored node
+// halts permanently. Earlier calls remain in effect.
 func FenceCluster(dir, clusterID string) error {
 	ids, err := readReplacedClusters(dir)
 	if err != nil {
@@ -81,8 +80,8 @@ func readReplacedClusters(dir string) ([]string, error) {
 	return strings.Fields(string(ids)), err
 }
 
-// loadFences reads the IDs of the clusters that this node replaces, if any. It
-// returns [ErrNotMember] if the node itself was fenced.
+// loadFences reads the IDs of the clusters that this node replaced in a disaster
+// recovery. It returns [ErrNotMember] if the node's own cluster was replaced.
 func (n *Node) loadFences() (err error) {
 	if n.cfg.Dir == "" {
 		return nil
@@ -95,7 +94,7 @@ func (n *Node) loadFences() (err error) {
 	return err
 }
 
-// fence halts this node because a recovered cluster has replaced its own.
+// fence permanently halts this node after disaster recovery has replaced its cluster.
 func (n *Node) fence(reason string) {
 	n.fenceOnce.Do(func() {
 		err := fencedError(reason)
@@ -110,8 +109,8 @@ func fencedError(reason string) error {
 	return fmt.Errorf("%w: %s; rejoin with an empty data directory", ErrNotMember, reason)
 }
 
-// beforeBootstrap calls the hook of that name if the node has no data, and
-// loads the state that it restored, if any.
+// beforeBootstrap calls Setup.BeforeBootstrap if the node has no data, and loads
+// any state that the hook restored.
 func (n *Node) beforeBootstrap(ctx context.Context) (restored bool, err error) {
 	if n.cfg.BeforeBootstrap == nil || n.Applied() > 0 {
 		return false, nil

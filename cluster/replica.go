@@ -38,16 +38,16 @@ type replica struct {
 	lastMeta store.Meta // copy of state.Meta(); written under mu too
 }
 
-// meta returns the state's metadata without taking its lock. Connection handshakes
-// need it, and a new leader holds that lock while it indexes the backlog, which can
-// take longer than its lease.
+// meta returns a copy of the state's metadata without locking the state. Peer
+// handshakes call it and must not wait while a new leader holds that lock to index
+// the backlog, which can outlast the leader lease.
 func (r *replica) meta() *store.Meta {
 	r.metaMu.Lock()
 	defer r.metaMu.Unlock()
 	return new(r.lastMeta)
 }
 
-// publishMetaLocked updates the result of meta.
+// publishMetaLocked refreshes the copy that [replica.meta] returns.
 func (r *replica) publishMetaLocked() {
 	r.metaMu.Lock()
 	defer r.metaMu.Unlock()
@@ -214,7 +214,7 @@ func (r *replica) lead(leading bool, first func()) (ok bool) {
 	return ok
 }
 
-// drop calls OnDrop after a prepared entry was not applied.
+// drop calls the OnDrop hook after a proposed log entry failed to commit.
 func (r *replica) drop() {
 	if r.cfg.OnDrop == nil {
 		return

@@ -19,8 +19,8 @@ func Alone(configuration []byte) (nodeID string, err error) {
 	return string(members.Servers[0].ID), nil
 }
 
-// Restored creates a segment log in dir that continues from position at, for a
-// Storage restored from a backup. It returns the configuration to store, with
+// Restored creates an empty Raft log in dir for a Storage that was restored from a
+// backup with the given metadata. It returns the Raft configuration to store, with
 // nodeID as the only member.
 //
 // It fails with [ErrConflict] if dir already has a log, or with [ErrDamaged].

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// run builds and submits batches until shutdown or until a new group replaces s.
+// run builds and submits batches until shutdown or until the senders s are replaced.
 func (b *commandBatcher) run(s *batchSenderPool) {
 	for {
 		select {
@@ -66,8 +66,8 @@ func (b *commandBatcher) backOff() bool {
 	}
 }
 
-// nextBatch waits for calls and returns a batch with its destination: r or, if r is
-// nil, the leader's connection. The batch is nil when the sender must exit.
+// nextBatch waits for calls and returns a batch and where to send it: to the local
+// Raft or, if r is nil, to the remote leader. A nil batch tells the sender to exit.
 func (b *commandBatcher) nextBatch(s *batchSenderPool) (bt *proposalBatch, r *raft.Raft, to *peerConn) {
 	for {
 		select {
@@ -153,8 +153,8 @@ func (l *proposalQueue) move(bt *proposalBatch, capacity int) (left int) {
 	return capacity
 }
 
-// send prepares, encodes and submits a batch. The caller holds the token. It
-// returns nil, nil for an empty batch.
+// send prepares and encodes a batch and submits it to Raft. The caller must hold
+// s.token. It returns nil, nil for an empty batch.
 func (b *commandBatcher) send(s *batchSenderPool, bt *proposalBatch, r *raft.Raft) (raft.ApplyFuture, error) {
 	if !b.node.replica.prepare(&bt.body) {
 		return nil, ErrNotLeader
@@ -195,8 +195,8 @@ func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	}
 }
 
-// markSubmitted records that bt is being submitted to Raft as data. If a new group
-// has replaced s, it returns false and the caller must not submit bt.
+// markSubmitted records bt's encoding just before it goes to Raft. If the senders s
+// have been replaced, it returns false and the caller must not submit bt.
 func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

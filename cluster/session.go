@@ -125,8 +125,8 @@ func (n *Node) Repeat(ctx context.Context, cmd store.Command) (store.Result, err
 	return n.retry(ctx, func() (store.Result, error) { return n.Propose(ctx, cmd) })
 }
 
-// retry calls try again while there is no leader or the outcome of an earlier
-// attempt is unknown, until ctx is done or the node stops.
+// retry repeats try for as long as there is no leader or an attempt's outcome is
+// unknown. It stops when ctx is done or the node stops.
 func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (store.Result, error) {
 	var unknownErr error // from the last attempt with an unknown outcome
 	alone := false       // the last completed attempt found no leader
@@ -194,8 +194,8 @@ func (n *Node) withDiskFault(ended error) error {
 	return ended
 }
 
-// preferUnknown returns an earlier try's ErrOutcomeUnknown, if any, instead of err,
-// because that try may still have committed.
+// preferUnknown returns unknownErr, the ErrOutcomeUnknown of an earlier attempt,
+// because that attempt may have committed. If there was none, it returns err.
 func preferUnknown(unknownErr, err error) error {
 	if unknownErr != nil {
 		return unknownErr
@@ -205,7 +205,7 @@ func preferUnknown(unknownErr, err error) error {
 
 const retryInterval = 50 * time.Millisecond
 
-// awaitChange waits for changed, retryInterval or ctx, whichever comes first.
+// awaitChange blocks until changed is closed, retryInterval passes or ctx is done.
 func awaitChange(ctx context.Context, changed <-chan struct{}) error {
 	timer := time.NewTimer(retryInterval)
 	defer timer.Stop()

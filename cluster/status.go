@@ -13,7 +13,7 @@ type Role uint8
 
 // Node roles.
 const (
-	Down      Role = iota // the log failed, or the node is parked or closed
+	Down      Role = iota // the log failed, or the node is halted or closed
 	Follower              //
 	Candidate             //
 	Elected               // won an election and is applying earlier entries

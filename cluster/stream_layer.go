@@ -42,7 +42,6 @@ func (y *raftStreamLayer) offer(conn net.Conn) {
 	}
 }
 
-// Accept implements [net.Listener].
 func (y *raftStreamLayer) Accept() (net.Conn, error) {
 	select {
 	case c := <-y.conns:
@@ -66,10 +65,8 @@ func (y *raftStreamLayer) Close() error {
 	return nil
 }
 
-// Addr implements [net.Listener].
 func (y *raftStreamLayer) Addr() net.Addr { return nodeAddr(y.links.node.cfg.ID) }
 
-// Dial implements [raft.StreamLayer].
 func (y *raftStreamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(y.ctx, timeout)
 	defer cancel()

@@ -23,7 +23,6 @@ func newRaftSupervisor(n *Node) *raftSupervisor {
 	return &raftSupervisor{node: n, log: newLogSource(&n.cfg, n.stop)}
 }
 
-// start starts Raft and supervises it in the background.
 func (s *raftSupervisor) start() error {
 	inst, err := s.open()
 	if err != nil {
@@ -33,7 +32,6 @@ func (s *raftSupervisor) start() error {
 	return nil
 }
 
-// open opens the log and starts Raft on it.
 func (s *raftSupervisor) open() (*raftInstance, error) {
 	log, err := s.log.open()
 	if err != nil {

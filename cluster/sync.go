@@ -11,7 +11,6 @@ type chanLock chan struct{}
 
 func newChanLock() chanLock { return make(chanLock, 1) }
 
-// lock waits for the lock, or returns the error of ctx.
 func (l chanLock) lock(ctx context.Context) error {
 	select {
 	case l <- struct{}{}:

@@ -55,8 +55,8 @@ func (g *faultHandlingLogStore) checkStoredTerm(storage uint64) error {
 	return nil
 }
 
-// checkCommand rejects RPCs that Raft must not process. That includes entries
-// from a future term, whose holder would win every election or never vote again.
+// checkCommand rejects malformed Raft RPCs. That includes entries with a term above
+// the sender's: a node that stored one would win every election or never vote again.
 func (g *faultHandlingLogStore) checkCommand(command any) error {
 	var term, last uint64
 	switch req := command.(type) {

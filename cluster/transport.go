@@ -52,12 +52,10 @@ func (t *raftTransport) withheld() bool {
 // calls it just before starting its goroutines, so it also marks the end of startup.
 func (t *raftTransport) SetHeartbeatHandler(func(raft.RPC)) { t.guard.opened.Store(true) }
 
-// AppendEntriesPipeline implements [raft.Transport].
 func (t *raftTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-// AppendEntries implements [raft.Transport].
 func (t *raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	heartbeat := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
 	if !heartbeat {
@@ -92,7 +90,8 @@ func (t *raftTransport) recordAck(id raft.ServerID, a peerAck) {
 	}
 }
 
-// ackedSince reports whether a peer acknowledged a request sent in term at or after since.
+// ackedSince reports whether a peer acknowledged a request sent in the given term,
+// no earlier than the given time.
 func (t *raftTransport) ackedSince(id raft.ServerID, term uint64, since time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -104,7 +103,8 @@ func (t *raftTransport) ackedSince(id raft.ServerID, term uint64, since time.Tim
 // may no longer need it.
 const maxPeerWait = time.Minute
 
-// sendNotice sends a commit notice, failing immediately for an unreachable peer.
+// sendNotice sends the commit index to a follower. It fails at once if the follower
+// is known to be unreachable.
 func (t *raftTransport) sendNotice(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) (taken bool, err error) {
 	t.mu.Lock()
 	lost := t.unreachable[id] != nil
@@ -117,7 +117,6 @@ func (t *raftTransport) sendNotice(id raft.ServerID, to raft.ServerAddress, args
 	return resp.Success, err
 }
 
-// awaitPeer blocks while a peer is unreachable.
 func (t *raftTransport) awaitPeer(id raft.ServerID) {
 	t.mu.Lock()
 	back := t.unreachable[id]
@@ -148,7 +147,6 @@ func (t *raftTransport) setReachable(id raft.ServerID, reached bool) {
 	}
 }
 
-// InstallSnapshot implements [raft.Transport].
 func (t *raftTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	if t.withheld() {
 		return errWithheld
@@ -159,7 +157,6 @@ func (t *raftTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress,
 	return t.guard.checkTerm(resp.Term)
 }
 
-// RequestVote implements [raft.Transport].
 func (t *raftTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if t.withheld() {
 		return errWithheld
@@ -170,7 +167,6 @@ func (t *raftTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, arg
 	return t.guard.checkTerm(resp.Term)
 }
 
-// RequestPreVote implements [raft.WithPreVote].
 func (t *raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	inner, ok := t.Transport.(raft.WithPreVote)
 	if !ok || t.withheld() {
@@ -182,7 +178,6 @@ func (t *raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 	return t.guard.checkTerm(resp.Term)
 }
 
-// Close implements [raft.WithClose].
 func (t *raftTransport) Close() error {
 	t.mu.Lock()
 	if !t.closed {
@@ -229,12 +224,10 @@ func (l *loopbackTransport) Consumer() <-chan raft.RPC          { return l.rpcs 
 func (l *loopbackTransport) LocalAddr() raft.ServerAddress      { return l.addr }
 func (l *loopbackTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 
-// EncodePeer implements [raft.Transport].
 func (l *loopbackTransport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte {
 	return []byte(addr)
 }
 
-// DecodePeer implements [raft.Transport].
 func (l *loopbackTransport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
 
 func (l *loopbackTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {

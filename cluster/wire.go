@@ -106,7 +106,6 @@ type forwardRequest struct {
 	Query []byte   `msg:"q,omitempty"` // passed to Setup.OnAsk
 }
 
-// forwardResponse is the response to a forwardRequest.
 type forwardResponse struct {
 	ID       uint64                   `msg:"i"`
 	Index    uint64                   `msg:"x"` // index at which the results are visible

@@ -71,7 +71,8 @@ func (g *Graph) kahn() []int32 {
 	return order
 }
 
-// cycle returns the shortest cycle through one of the nodes missing from order.
+// cycle returns a cycle among the nodes that the partial topological order omits.
+// It picks a node on a cycle and returns the shortest one through it.
 func (g *Graph) cycle(order []int32) []string {
 	out := make([]bool, len(g.names))
 	for _, n := range order {

@@ -18,8 +18,8 @@ const (
 	labelGap = 1 << 32
 )
 
-// reorder moves a before b to allow an edge between them. It returns false if a is
-// reachable from b.
+// reorder updates the topological order so that a precedes b. It returns false if a
+// is reachable from b, which makes that impossible.
 func (g *Graph) reorder(a, b int32) bool {
 	// Clear the marks before the counter wraps.
 	if g.round++; g.round == 1<<31 {
@@ -118,7 +118,8 @@ func (g *Graph) unlink(n int32) {
 	g.order[p.prev].next, g.order[p.next].prev = p.next, p.prev
 }
 
-// insert links nodes into the order after a given node, and labels them.
+// insert links nodes into the topological order after the given node, and assigns
+// their labels, the integers by which that order is compared.
 func (g *Graph) insert(after int32, nodes []int32) {
 	if len(nodes) == 0 {
 		return
@@ -143,7 +144,7 @@ func (g *Graph) insert(after int32, nodes []int32) {
 	g.relabel(after, before, len(nodes))
 }
 
-// labelBefore returns the label that nodes before n must stay below.
+// labelBefore returns the exclusive upper bound on the labels of nodes preceding n.
 func (g *Graph) labelBefore(n int32) uint64 {
 	if n == root {
 		return 1 << labelBits
@@ -151,9 +152,9 @@ func (g *Graph) labelBefore(n int32) uint64 {
 	return g.order[n].label
 }
 
-// relabel assigns labels to n new nodes by spreading out the smallest enclosing
-// range that is sparse enough. Larger ranges must be sparser, which gives O(log n)
-// amortized relabelings.
+// relabel makes space for n new nodes when their neighbors' order labels are too
+// close. It evenly renumbers the smallest surrounding range that is sparse enough.
+// Larger ranges must be sparser, which keeps the amortized cost at O(log n).
 func (g *Graph) relabel(after, before int32, n int) {
 	const thin = 1.3
 	near := g.order[after].label

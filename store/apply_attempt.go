@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// attemptCommandHandler grants leases and applies reports, lost leases and yields.
+// attemptCommandHandler applies the commands that start, suspend and end attempts.
 //
-// Every lease has a fence that increases across all runs. A report is accepted only
-// with the run's current fence, so a worker that was wrongly presumed lost cannot
-// change the run.
+// Every lease has a fencing token that increases across all runs. A worker's report
+// is accepted only with the run's current token, so a worker that was wrongly
+// presumed lost cannot change the run.
 type attemptCommandHandler struct {
 	*sharedState
 	queues    *queueTable
@@ -20,8 +20,8 @@ type attemptCommandHandler struct {
 	steps     *stepCommandHandler
 }
 
-// maxAhead is how early a run may be leased, in ns: the leader's maximum lead time
-// plus a margin for the commit.
+// maxAhead is how long before its due time a run may be leased, in ns. It covers
+// the leader's early dispatch plus the commit latency.
 const maxAhead = int64(200e6)
 
 // maxUnread is the number of input decoding failures that fails a run. It is
@@ -35,7 +35,6 @@ const crashAdvice = ": nobody knows how far it came; RetryNow runs it again, if 
 // outcomeUnknown is the error of an interrupted at-most-once run.
 const outcomeUnknown = "outcome unknown: the at-most-once run was interrupted; check its side effects before retrying it"
 
-// lease grants the eligible runs to a session.
 func (s *attemptCommandHandler) lease(l *Lease) Result {
 	ses := s.sessions.byID[l.Session]
 	if ses == nil || ses.Ended || ses.Stops {
@@ -48,7 +47,7 @@ func (s *attemptCommandHandler) lease(l *Lease) Result {
 	return res
 }
 
-// grant leases a run to a session under the next fence.
+// grant leases a run to a worker's session with a new fencing token, if it may start.
 func (s *attemptCommandHandler) grant(session uint64, id RunID) Code {
 	r := s.runs.LiveRun(id)
 	switch {
@@ -233,7 +232,8 @@ func (s *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int
 	s.requeue(r, n, outcome)
 }
 
-// requeue makes a run pending, or cancels it if it is orphaned or superseded.
+// requeue makes a run pending again. It then cancels the run if its parent workflow
+// has failed or was canceled, or if a newer debounced run replaces it.
 func (s *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	s.runs.requeue(r, n, outcome)
 	s.finisher.cancelIfOrphaned(n.ID)
@@ -242,8 +242,8 @@ func (s *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	}
 }
 
-// maxFreeInterrupts is the number of interruptions after which losing a waiting
-// handler counts as a crash.
+// maxFreeInterrupts is how often a run may be interrupted before losing its worker
+// counts as a crash even while the handler is only waiting for another run.
 const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.
@@ -320,9 +320,9 @@ func (s *attemptCommandHandler) setPermit(r *Run, p RunPlace, kind EventKind) {
 	s.emit(Event{Kind: kind, Run: &n, Session: r.Session, Fence: r.Fence})
 }
 
-// resume hands the permits that the last command freed to resuming handlers, oldest
-// lease first. It runs before the next command, so they take precedence over new
-// leases. A paused queue does not block them, since they have already started.
+// resume gives freed concurrency permits to handlers that released theirs to wait
+// and now want to continue, oldest lease first. It runs after each command, so they
+// take precedence over new leases. A paused queue does not block them.
 func (s *attemptCommandHandler) resume() {
 	for _, q := range s.queues.freed {
 		for i := 0; i < len(q.resuming) && s.queues.hasCapacity(q, Low); {

@@ -14,15 +14,16 @@ func (c *Canary) same(other *Canary) bool {
 	return sameEncoding(&a, &b)
 }
 
-// usesCanary reports whether the canary runs a tick. The choice depends only on the
-// schedule and the tick.
+// usesCanary reports whether the tick at the given time runs the canary version.
+// The choice depends only on the schedule and that time.
 func (sc *Schedule) usesCanary(nominal int64) bool {
 	h := (uint64(nominal) ^ sc.Number<<40) * 0x9e3779b97f4a7c15
 	h = (h ^ h>>32) * 0xd6e8feb86659fd93
 	return sc.Canary != nil && uint32((h^h>>32)%1000) < sc.Canary.Share
 }
 
-// startCanary deploys the spec, input and metadata of n as a canary of old.
+// startCanary adds a canary version to the schedule old, using the options, input
+// and metadata of the new definition n.
 func (s *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	c := *p.Canary
 	same := n.definition()
@@ -77,7 +78,8 @@ func (s *scheduleCommandHandler) endCanary(c *EndCanary) Result {
 	return Result{N: n.Version}
 }
 
-// resolveCanary promotes or drops the canary of n and records the outcome.
+// resolveCanary promotes or discards the schedule's canary, and records the reason
+// (how) in the version history.
 func (s *scheduleCommandHandler) resolveCanary(n *Schedule, promote bool, how string) {
 	c := n.Canary
 	s.saveVersion(&ScheduleVersion{

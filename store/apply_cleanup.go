@@ -26,7 +26,6 @@ func (s *Step) path() []uint32 {
 	return []uint32{s.Number}
 }
 
-// cleanupFailed reports whether r is a cleanup step that failed or expired.
 func (r *Run) cleanupFailed() bool {
 	return r.Step.When != StepNow && (r.State == Failed || r.State == Expired)
 }
@@ -38,8 +37,8 @@ func (r *Run) retryableCleanup() bool {
 	return r.cleanupFailed() || r.Step.When != StepNow && r.State == Canceled && r.begun()
 }
 
-// hasCleanup reports whether a run or a descendant has live cleanup steps, or may
-// still declare some after a cancel.
+// hasCleanup reports whether a run or any descendant has unfinished cleanup steps,
+// or a handler that could still add some.
 func (s *stepIndex) hasCleanup(id RunID) bool {
 	for r := range s.Tree(id) {
 		if s.LateSteps(r.ID) > 0 || s.mayDeclareCleanup(r) {
@@ -49,21 +48,21 @@ func (s *stepIndex) hasCleanup(id RunID) bool {
 	return false
 }
 
-// mayDeclareCleanup reports whether r's handler uses inline steps and is still
-// executing, possibly under a revoked lease; see [Waits].Inline.
+// mayDeclareCleanup reports whether r's handler could still add cleanup steps after
+// a cancellation: it executes steps inline ([Waits].Inline) and has not returned.
 func (s *stepIndex) mayDeclareCleanup(r *Run) bool {
 	return r.Waits().Inline && (r.State == Running || s.Revoked(RevokedLease{r.ID, r.Fence, r.Session}))
 }
 
-// Unresolved reports whether the cleanup step, given its current record, has
-// failed and not succeeded since.
+// Unresolved reports whether the cleanup failure still stands: step, the current
+// record of c.Run, has failed and no retry of it has succeeded.
 func (c *FailedCleanup) Unresolved(step *Run) bool {
 	retried := step.More != nil && step.More.Revived > 0
 	return step.State != Succeeded && (!c.Late || retried || step.cleanupFailed())
 }
 
-// insertCleanup adds a live cleanup step to the group of its owner, at the
-// position where [stepIndex.load] would put it.
+// insertCleanup adds r to its workflow's list of cleanup steps in declaration
+// order, the same order that a state loaded from disk has.
 func (s *stepIndex) insertCleanup(r *Run) {
 	f := s.ensure(r.Step.Owner())
 	f.join(r)
@@ -89,8 +88,8 @@ func (s *runFinalizer) neededByCleanup(step *Run) bool {
 	return s.stepIndex.neededBy(step, StepUndo) || s.AtLevel(Level2) && s.stepIndex.neededBy(step, StepFinally)
 }
 
-// handOverUndo moves the [StepUndo] steps of a child that has succeeded to its
-// parent, where they take the child's position.
+// handOverUndo moves the compensation steps of a successful child workflow to its
+// parent. They are ordered as if the parent had declared them in place of the child.
 func (s *runFinalizer) handOverUndo(child *Run, f *workflowStepSet) {
 	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool {
 		r := s.stepIndex.liveStep(id)
@@ -108,9 +107,9 @@ func (s *runFinalizer) handOverUndo(child *Run, f *workflowStepSet) {
 	})
 }
 
-// inherit transfers a finished step's revoked leases and cleanup failures to the
-// run that owns it. A regular step also counts as progress, which resets the
-// owner's retry budget.
+// inherit passes a finished step's cleanup failures, and its canceled handlers that
+// are still executing, up to its workflow. Finishing a non-cleanup step also counts
+// as progress, which resets the workflow's failure count.
 func (s *runFinalizer) inherit(step *Run) {
 	leases := s.stepIndex.stillRevoked(s.stepIndex.leasesForOwner[step.ID])
 	delete(s.stepIndex.leasesForOwner, step.ID)
@@ -164,10 +163,10 @@ func (s *runFinalizer) mayRetryCleanup(row *Run) Result {
 	return Result{}
 }
 
-// retryCleanup makes a finished cleanup step live again and queues it.
+// retryCleanup requeues a finished cleanup step.
 //
-// A finished owner stays finished. Reviving it would report its outcome twice, and
-// would fail if a newer run has taken its unique key or its schedule.
+// If its workflow has finished, it stays finished. Reopening it would report its
+// outcome twice, and would fail if a newer run has taken its unique key or schedule.
 func (s *runFinalizer) retryCleanup(n *Run) {
 	step := *n.Step
 	step.node = &stepGraphNode{run: n.ID}
@@ -185,8 +184,8 @@ func (s *runFinalizer) retryCleanup(n *Run) {
 	}
 }
 
-// continueRetries releases the next retried cleanup step of a finished run,
-// unless one is in progress.
+// continueRetries starts the next pending cleanup step of a finished workflow,
+// unless one is already in progress.
 func (s *runFinalizer) continueRetries(owner RunID) {
 	f := s.stepIndex.byParent[owner]
 	if f == nil {
@@ -209,8 +208,8 @@ func (s *runFinalizer) continueRetries(owner RunID) {
 	s.release(next)
 }
 
-// HoldsKey reports whether a run without a lease counts against the KeyLimit of
-// its queue, so that the next run of its key waits for its cleanup.
+// HoldsKey reports whether the run still counts against its queue's per-key
+// concurrency limit while it cleans up, so that the next run with its key must wait.
 func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Steps().HoldsKey }
 
 // mayHoldKey reports whether a run may keep its concurrency key during cleanup.

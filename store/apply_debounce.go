@@ -30,7 +30,7 @@ func (r *Run) DebouncedBehind() RunID {
 	return RunID{}
 }
 
-// setDebounce stores d in the unpublished record r and derives r's due time from it.
+// setDebounce sets r's debounce state and due time. r must not be stored yet.
 func (r *Run) setDebounce(d DebounceState) {
 	r.More.Debounce, r.Clock, r.Due = &d, Elapsed, d.Due
 	if !d.Behind.IsZero() {
@@ -39,8 +39,8 @@ func (r *Run) setDebounce(d DebounceState) {
 	r.setDeadline(r.Due)
 }
 
-// debounceDue returns the elapsed time at which call c makes a run due, given the
-// time of the run's first call.
+// debounceDue returns a debounced run's new due time: c.Delay from now, but at most
+// c.MaxDelay after the first enqueue. That time (since) and the result are monotonic.
 func (s *sharedState) debounceDue(c *Debounce, since int64) int64 {
 	due := s.after(c.Delay)
 	if c.MaxDelay > 0 && c.MaxDelay < due-since {
@@ -49,7 +49,8 @@ func (s *sharedState) debounceDue(c *Debounce, since int64) int64 {
 	return due
 }
 
-// addDebounced stores the new run r as its key's current run or follow-up.
+// addDebounced stores the new debounced run r. If a run with the same key has
+// already started, r waits for it to finish.
 func (s *enqueueCommandHandler) addDebounced(r *Run, c *Debounce) {
 	now := s.meta.Elapsed
 	behind := s.uniques.debounced.add(r.Spec, c.Key, r.ID)
@@ -60,7 +61,7 @@ func (s *enqueueCommandHandler) addDebounced(r *Run, c *Debounce) {
 	}
 }
 
-// merge updates the unstarted run r with the input and options of a later call.
+// merge gives the unstarted, debounced run r the input and options of a later enqueue.
 func (s *enqueueCommandHandler) merge(r *Run, call *NewRun, spec *Spec) {
 	n := *r
 	n.Spec, n.Input, n.More = spec, nilIfEmpty(call.Input), r.more()
@@ -79,9 +80,10 @@ func (s *enqueueCommandHandler) merge(r *Run, call *NewRun, spec *Spec) {
 	s.runs.publishMoved(r, &n)
 }
 
-// cancelIfSuperseded cancels a run that is waiting to retry after an error, if it has
-// a follow-up. Otherwise a bad input would block its correction until the retries
-// are exhausted. A workflow with steps continues, since canceling would compensate it.
+// cancelIfSuperseded cancels a debounced run that is waiting to retry, if a newer
+// run with the same key is queued behind it. Otherwise a bad input would block the
+// corrected one until its retries ran out. A workflow with steps is not canceled,
+// because that would trigger its compensation.
 func (s *runFinalizer) cancelIfSuperseded(id RunID) {
 	r := s.runs.LiveRun(id)
 	if r == nil || r.State != Scheduled || r.Failures+r.More.Unread == 0 || r.hasSteps() {
@@ -92,11 +94,11 @@ func (s *runFinalizer) cancelIfSuperseded(id RunID) {
 	}
 }
 
-// hasSteps reports whether the run has declared any steps.
 func (r *Run) hasSteps() bool { return r.Steps() != nil && r.Steps().Added > 0 }
 
-// releaseDebounceKey removes the finished run r from its key. The key passes to
-// continuation, r's unpublished continue-as-new run, or if that is nil to the follow-up.
+// releaseDebounceKey passes the finished run r's debounce key to its
+// continue-as-new run, which is not stored yet. If that is nil, it unblocks the run
+// queued behind r.
 func (s *runFinalizer) releaseDebounceKey(r, continuation *Run) {
 	var heir RunID
 	if continuation != nil {

@@ -2,7 +2,8 @@ package store
 
 import "fmt"
 
-// enqueueCommandHandler admits new runs and revives finished runs that are retried.
+// enqueueCommandHandler applies the commands that enqueue, reschedule and manually
+// retry runs.
 type enqueueCommandHandler struct {
 	*sharedState
 	history       *historySegmentTable
@@ -15,7 +16,6 @@ type enqueueCommandHandler struct {
 	finisher      *runFinalizer
 }
 
-// enqueue atomically adds runs.
 func (s *enqueueCommandHandler) enqueue(e *Enqueue) Result {
 	specs, err := s.specs.internAll(e.Specs)
 	if err != nil {
@@ -89,7 +89,7 @@ func (s *enqueueCommandHandler) add(n *NewRun, spec *Spec) {
 	s.runs.publish(nil, r, EventEnqueued)
 }
 
-// retryNow expedites a pending run or revives a finished one.
+// retryNow makes a pending run due now, or requeues a finished one.
 func (s *enqueueCommandHandler) retryNow(c *RunCommand) Result {
 	if r := s.runs.LiveRun(c.ID); r != nil {
 		return s.expedite(r)
@@ -101,8 +101,8 @@ func (s *enqueueCommandHandler) retryNow(c *RunCommand) Result {
 	return Result{}
 }
 
-// expedite makes a live run and the retries of its steps due now. A run that is
-// blocked by steps, its schedule or its debounce key keeps waiting.
+// expedite makes a pending run, and any of its steps that await a retry, due now. A
+// run that is blocked by steps, its schedule or its debounce key keeps waiting.
 func (s *enqueueCommandHandler) expedite(r *Run) Result {
 	switch n, more := s.finisher.expedite(r, true); {
 	case more:
@@ -181,8 +181,8 @@ func (s *enqueueCommandHandler) mayRevive(c *RunCommand) Result {
 	return Result{}
 }
 
-// revive makes a validated finished run live again, with the same ID, input and
-// attempt history.
+// revive requeues a finished run with the same ID, input and attempt history. c
+// must have passed mayRevive.
 func (s *enqueueCommandHandler) revive(c *RunCommand) {
 	n := *c.Row
 	n.Spec = s.specs.share(n.Spec)
@@ -249,7 +249,8 @@ func (v *duplicateChecker) id(i int) bool {
 	return twice
 }
 
-// holder returns the earlier holder of key, or assigns the key to id.
+// holder returns the earlier run in the command that has this unique key. If there
+// is none, it records id as that run and returns false.
 func (v *duplicateChecker) holder(key string, id RunID) (RunID, bool) {
 	if first, held := v.holders[key]; held {
 		return first, true

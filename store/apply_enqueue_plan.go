@@ -2,8 +2,8 @@ package store
 
 import "cmp"
 
-// MayReuseRuns reports whether some of e's calls may resolve to an existing run
-// instead of creating one.
+// MayReuseRuns reports whether any of e.Runs could be deduplicated or debounced
+// into an existing run instead of being created.
 func (e *Enqueue) MayReuseRuns() bool { return e.SkipDuplicates || e.debounces() }
 
 func (e *Enqueue) debounces() bool {
@@ -15,11 +15,11 @@ func (e *Enqueue) debounces() bool {
 	return false
 }
 
-// plan validates all calls before any is applied, so no rollback is needed. An OK
-// result lists the calls that create no run; see [Result].Runs.
+// plan validates all of e.Runs before any is added, so no rollback is needed. On
+// success, [Result].Runs lists those that map to an existing run.
 //
-// A generated ID can only collide with a call that reuses it explicitly, so it is
-// checked against recent runs only if such a call was applied since AsOf.
+// IDs are checked against recently enqueued runs only if e, or a command since
+// e.AsOf, has caller-chosen IDs. Generated IDs do not collide with each other.
 func (s *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 	named := e.Named || e.AsOf < s.meta.Named
 	if named && e.AsOf < s.meta.Forgotten {
@@ -65,7 +65,7 @@ func (s *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 	return res
 }
 
-// uniqueHolder returns the run or earlier call that holds n's unique key.
+// uniqueHolder returns the run, stored or earlier in the command, with n's unique key.
 func (s *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, bool) {
 	key := spec.ScopeUnique(n.Unique)
 	if holder, held := s.uniques.UniqueHolder(spec.Task, key, s.meta.Elapsed); held {
@@ -74,15 +74,16 @@ func (s *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplic
 	return seen.holder(uniqueKey(spec.Task, key), n.ID)
 }
 
-// debounceBatchState summarizes a command's preceding calls with one debounce key.
+// debounceBatchState tracks the earlier items of an [Enqueue] that share a debounce key.
 type debounceBatchState struct {
 	run     RunID // the run that they create or update
 	relayed RunID // the highest ID among those from an outbox
 }
 
-// debounceTarget returns the run that a debounced call updates, or the zero ID if it
-// needs a new run. With [CodeStale], the call is outdated and has no effect. With
-// [CodeConflict], it was applied before and its key has no live run.
+// debounceTarget returns the run that the debounced request n updates, or the zero
+// ID if it needs a new run. [CodeStale] means that n is outdated and must be
+// ignored. [CodeConflict] means that n was applied before and its key has no
+// unfinished run.
 func (s *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
 	h := s.uniques.debounced.hash(spec, n.Debounce.Key)
 	earlier := seen.debounced[h]
@@ -120,7 +121,7 @@ func (s *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *dupl
 	return target, OK
 }
 
-// setExisting records that call i of n resolved to an existing run.
+// setExisting records that item i of an n-item [Enqueue] maps to the existing run id.
 func (r *Result) setExisting(i, n int, id RunID, code Code) {
 	if r.Runs == nil {
 		r.Runs = make([]RunID, n)
@@ -129,9 +130,9 @@ func (r *Result) setExisting(i, n int, id RunID, code Code) {
 	r.setItem(i, n, code)
 }
 
-// Existing returns the run that call i of an [Enqueue] resolved to, or the zero ID if
-// the call created its own. merged is true if the call updated that run, and false
-// if it was skipped.
+// Existing returns the existing run that item i of an [Enqueue] was deduplicated
+// to, or the zero ID if it created a run. merged is true if debouncing updated that
+// run, and false if the item was skipped.
 func (r *Result) Existing(i int) (id RunID, merged bool) {
 	if r.Runs == nil || r.Runs[i].IsZero() {
 		return RunID{}, false
@@ -139,7 +140,7 @@ func (r *Result) Existing(i int) (id RunID, merged bool) {
 	return r.Runs[i], r.Each == nil || r.Each[i] == OK
 }
 
-// created returns the calls that create a run.
+// created returns the items of an [Enqueue] that were not deduplicated or merged.
 func (r *Result) created(calls []NewRun) []NewRun {
 	if r.Runs == nil {
 		return calls

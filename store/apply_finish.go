@@ -28,8 +28,8 @@ type runFinalizer struct {
 	batched    int     // steps canceled or expedited in bulk by this entry
 }
 
-// cancelRun cancels a run on request and records the author. A held lock stays
-// live, because it cannot safely be granted until its holder has stopped.
+// cancelRun cancels a run on request and records who did so. A run that represents
+// a held lock is left as is, since the lock cannot be reassigned until its holder stops.
 func (s *runFinalizer) cancelRun(c *RunCommand, by *Author) Result {
 	r := s.runs.LiveRun(c.ID)
 	if r == nil {
@@ -118,9 +118,8 @@ func (s *runFinalizer) pauseRun(c *RunCommand, pause bool) Result {
 	return Result{}
 }
 
-// cancel cancels a live run, resuming it first so that cleanup can start. A run
-// that is already cleaning up is not affected, so a repeated call cannot abort
-// compensation.
+// cancel cancels an unfinished run, unpausing it first so that cleanup can start. A
+// run that is already cleaning up continues, so a second call cannot abort compensation.
 func (s *runFinalizer) cancel(r *Run, reason string) {
 	r = s.pause(r, false)
 	if s.cleaningUp(r) {
@@ -174,7 +173,8 @@ func (s *runFinalizer) pause(r *Run, pause bool) *Run {
 	return &n
 }
 
-// finish replaces the live run r with the final record n, once r has no live steps.
+// finish ends the run r with the outcome in its updated copy n. A workflow first
+// waits for its remaining steps.
 func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
 	if r.Steps() != nil && s.deferFinish(r, n, outcome) {
 		return
@@ -182,7 +182,7 @@ func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
 	s.finalize(r, n, outcome)
 }
 
-// finalize moves the live run r to the history as n.
+// finalize moves the run r to the history, storing n as its final record.
 func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = s.meta.Wall, s.meta.Index, PlaceHeld
 	s.passOnRevoked(r, n, outcome)
@@ -218,8 +218,8 @@ func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	}
 }
 
-// deferFinish reports whether r must wait for its steps or its canceled handler.
-// If so, it records the outcome from the final record n and keeps the run live.
+// deferFinish reports whether r must wait for its steps or its canceled handler
+// before it finishes. If so, it saves the outcome in n, r's updated copy, for later.
 func (s *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
 	f := s.stepIndex.byParent[r.ID]
 	awaitsHandler := r.Waits().Inline && len(s.revokedBy(r, outcome)) > 0
@@ -262,8 +262,8 @@ func (s *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
 	return true
 }
 
-// cancelUnusedWaits cancels the signal waits among steps that no live step needs.
-// The handler has returned, so they could block the run forever.
+// cancelUnusedWaits cancels those steps that wait for a signal and have no
+// dependents. Once the handler has returned, they could block the run forever.
 func (s *runFinalizer) cancelUnusedWaits(steps []RunID) {
 	for _, id := range steps {
 		if r := s.stepIndex.liveStep(id); r != nil && r.Step.Kind == StepSignal && !s.stepIndex.needed(r) {
@@ -272,10 +272,10 @@ func (s *runFinalizer) cancelUnusedWaits(steps []RunID) {
 	}
 }
 
-// cancelSteps cancels up to limit steps of an unsuccessful run and returns the
-// unused part of limit. A started step whose result cleanup needs may finish, even
-// if it is suspended or retrying. If an undo step has no needs, all executing steps
-// may finish, at any depth.
+// cancelSteps cancels up to limit steps of a failed or canceled workflow and
+// returns the unused part of limit. It spares started steps whose results cleanup
+// needs, even if they are suspended or retrying. If a compensation step lists no
+// dependencies, it spares all executing steps, at any depth.
 func (s *runFinalizer) cancelSteps(f *workflowStepSet, limit int) (left int) {
 	blanketUndo := s.stepIndex.hasBlanketUndo(f)
 	for _, id := range f.steps {
@@ -299,7 +299,7 @@ func (s *runFinalizer) cancelSteps(f *workflowStepSet, limit int) (left int) {
 	return limit
 }
 
-// orphaned reports whether r is a regular step of an unsuccessful run.
+// orphaned reports whether r is a non-cleanup step whose parent failed or was canceled.
 func (s *runFinalizer) orphaned(r *Run) bool {
 	if r.Step == nil || r.Step.When != StepNow {
 		return false
@@ -308,8 +308,8 @@ func (s *runFinalizer) orphaned(r *Run) bool {
 	return parent == nil || parent.Steps().Ending > Succeeded
 }
 
-// blocksCleanup reports whether r is a regular step, at any depth, of a failed or
-// canceled run. Cleanup waits for such a step, so it is not retried.
+// blocksCleanup reports whether r is a non-cleanup step, at any depth, of a failed
+// or canceled run. Cleanup waits for such a step, so it is not retried.
 func (s *runFinalizer) blocksCleanup(r *Run) bool {
 	for ; r != nil && r.Step != nil && r.Step.When == StepNow; r = s.runs.LiveRun(r.Step.Parent) {
 		if s.orphaned(r) {
@@ -320,8 +320,8 @@ func (s *runFinalizer) blocksCleanup(r *Run) bool {
 }
 
 // expedite makes the pending retries of a run and its descendants due now. Delays
-// requested by handlers are kept unless all is set. It returns the number of runs
-// changed and whether the per-entry limit left any out.
+// requested by handlers are kept unless all is true. It returns how many runs
+// changed, and whether it stopped early at the limit for one log entry.
 func (s *runFinalizer) expedite(run *Run, all bool) (n int, more bool) {
 	for r := range s.stepIndex.Tree(run.ID) {
 		if r.State != Scheduled || !r.begun() || r.Due == Never || r.Asked && !all || s.until(r) <= 0 {
@@ -347,7 +347,7 @@ func (s *runFinalizer) cancelIfOrphaned(id RunID) {
 	}
 }
 
-// cleaningUp reports whether a run only waits for its cleanup.
+// cleaningUp reports whether r's outcome is decided and only its cleanup remains.
 func (s *runFinalizer) cleaningUp(r *Run) bool {
 	st := r.Steps()
 	return st != nil && (st.Ending > Succeeded || st.Ending == Succeeded && s.stepIndex.byParent[r.ID].live == 0)

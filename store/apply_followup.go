@@ -23,7 +23,7 @@ func (s *runFinalizer) followUp() {
 	}
 }
 
-// stepFinished releases a step's dependents, or skips them if it did not succeed.
+// stepFinished unblocks a step's dependents, or skips them if it did not succeed.
 func (s *runFinalizer) stepFinished(n *Run) {
 	t := n.Step.node
 	t.open = 0
@@ -55,7 +55,6 @@ func (s *runFinalizer) stepFinished(n *Run) {
 	n.Step.node = nil
 }
 
-// skip ends a step that can never start.
 func (s *runFinalizer) skip(r *Run, reason string) {
 	n := *r
 	n.State, n.More = Skipped, r.more()
@@ -108,7 +107,7 @@ func (s *runFinalizer) makeDue(r *Run) {
 	r.setDeadline(due)
 }
 
-// notifyParent applies the outcome of a finished step to its owner.
+// notifyParent records a finished step's result or failure on its workflow.
 func (s *runFinalizer) notifyParent(n *Run) {
 	f, parent := n.Step.node.group, s.runs.LiveRun(n.Step.Owner())
 	if parent == nil {
@@ -156,8 +155,8 @@ func (s *runFinalizer) notifyParent(n *Run) {
 	}
 }
 
-// conclude advances a run whose handler and regular steps are done. It releases
-// cleanup steps one at a time in reverse order, then finalizes the run.
+// conclude starts the next cleanup step, in reverse declaration order, of a run
+// whose handler and other steps are done. When none is left, it finalizes the run.
 func (s *runFinalizer) conclude(id RunID) {
 	r, f := s.runs.LiveRun(id), s.stepIndex.byParent[id]
 	if r == nil || r.Steps().Ending == 0 || f.live > 0 {

@@ -9,7 +9,7 @@ import "slices"
 // that purpose. One that has returned may not expect another call, so it is
 // replayed only with [GuardReplay].
 
-// Guard returns how the signals for a wait are validated before it completes.
+// Guard returns how this step validates a signal before accepting it.
 func (s *Step) Guard() SignalGuard {
 	if s.More == nil {
 		return GuardNone
@@ -17,8 +17,8 @@ func (s *Step) Guard() SignalGuard {
 	return s.More.Guard
 }
 
-// needsVerdict reports whether the handler must decode a signal before the wait
-// r can complete.
+// needsVerdict reports whether the workflow's handler must confirm that it can
+// decode message before the waiting step r accepts it.
 func (r *Run) needsVerdict(message *Signal) bool {
 	switch guard := r.Step.Guard(); {
 	case guard == GuardNone, r.Step.Nested: // a replay may skip a nested wait
@@ -32,14 +32,14 @@ func (r *Run) needsVerdict(message *Signal) bool {
 	}
 }
 
-// canGetVerdict reports whether the handler that declared a wait is still
-// available to validate a signal.
+// canGetVerdict reports whether the workflow's handler can still be invoked to
+// validate a signal for the given step.
 func (s *runFinalizer) canGetVerdict(wait *Run) bool {
 	return wait.Step.Guard() == GuardReplay || s.runs.LiveRun(wait.Step.Parent).Steps().Ending != Succeeded
 }
 
-// acceptHeld accepts the held signals that can no longer get a verdict, because
-// they arrived just as the run's handler returned.
+// acceptHeld accepts the signals that were awaiting validation by the run's handler
+// when it returned, and that it can therefore no longer validate.
 func (s *runFinalizer) acceptHeld(run *Run) {
 	for _, held := range run.Waits().Held {
 		if wait := s.stepIndex.liveStep(held.Step); wait == nil || !s.canGetVerdict(wait) {
@@ -48,7 +48,8 @@ func (s *runFinalizer) acceptHeld(run *Run) {
 	}
 }
 
-// receive completes a ready wait with a signal, or holds the signal for a verdict.
+// receive completes the waiting step with a signal or, if the workflow's handler
+// must validate the signal first, stores it until then.
 func (s *runFinalizer) receive(wait *Run, message Signal) {
 	if !wait.needsVerdict(&message) || !s.canGetVerdict(wait) {
 		s.completeWait(wait, message)
@@ -72,9 +73,9 @@ func (s *runFinalizer) receive(wait *Run, message Signal) {
 	s.wakeForVerdict(wait.Step.Parent)
 }
 
-// wakeForVerdict reschedules a handler that is suspended or has returned, if a
-// signal was held since it was last woken. Waking it once per signal avoids a
-// busy loop with code that no longer declares the wait.
+// wakeForVerdict reschedules a workflow whose handler is suspended or has returned,
+// so that it validates a new signal. It does so once per signal, to avoid a busy
+// loop if newly deployed code no longer waits for that signal.
 func (s *runFinalizer) wakeForVerdict(id RunID) {
 	r := s.runs.LiveRun(id)
 	if r == nil || !r.Waits().WakeHandler || !r.suspended() || s.cleaningUp(r) {
@@ -94,8 +95,9 @@ func (s *runFinalizer) wakeForVerdict(id RunID) {
 	s.runs.publish(r, &n, EventRescheduled)
 }
 
-// applyVerdict completes the wait that holds a signal, or sets the signal aside
-// and reopens the wait. A repeated verdict has no effect.
+// applyVerdict applies the handler's validation of a signal. A valid signal
+// completes its step; an invalid one is set aside and the step waits again. It is
+// idempotent.
 func (s *runFinalizer) applyVerdict(run *Run, v *SignalVerdict) {
 	at := slices.IndexFunc(run.Waits().Held, func(h HeldSignal) bool { return h.Number == v.Number })
 	if at < 0 {
@@ -127,7 +129,7 @@ func (s *runFinalizer) applyVerdict(run *Run, v *SignalVerdict) {
 	}
 }
 
-// guardWait sets the guard of one of a run's signal waits, unless it has finished.
+// guardWait sets how an unfinished step of the run validates the signal it waits for.
 func (s *runFinalizer) guardWait(run RunID, g *WaitGuard) {
 	wait := s.runs.LiveRun(g.Step)
 	if wait == nil || !wait.IsSignalWait() || wait.Step.Parent != run {

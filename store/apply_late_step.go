@@ -10,21 +10,21 @@ import "slices"
 // Keeping every canceled run live until its handler returns would delay the
 // outcome, unique key and schedule of all the runs that never declare cleanup.
 
-// SurvivesCancel reports whether all steps are cleanup steps or results of
-// inline steps, which a handler may record after losing its lease.
+// SurvivesCancel reports whether a canceled handler may still record these steps:
+// each must be a cleanup step or the result of a step that it executed inline.
 func SurvivesCancel(steps []NewStep) bool {
 	return len(steps) > 0 && !slices.ContainsFunc(steps, func(n NewStep) bool {
 		return n.Step.When == StepNow && (n.Step.Kind != StepValue || n.Error != "" || n.Step.Marker)
 	})
 }
 
-// AcceptsLateSteps reports whether the run was canceled or timed out, and fence
-// is that of its last attempt.
+// AcceptsLateSteps reports whether the attempt with the given fencing token may add
+// steps without a lease. It must be the last attempt of a canceled or timed-out run.
 func (r *Run) AcceptsLateSteps(fence uint64) bool {
 	return fence != 0 && r.Fence == fence && (r.Becomes() == Canceled || r.Becomes() == Failed && r.More != nil && r.More.TimedOut)
 }
 
-// recipient returns the run that a command adds steps to, or else a rejection.
+// recipient returns the run to add the steps to, or the code that rejects the command.
 func (s *stepCommandHandler) recipient(a *AddSteps) (*Run, Code) {
 	r, late := s.runs.LiveRun(a.Run), a.Late
 	if r != nil && r.Fence == a.Fence && (r.State == Running || s.acceptsRevoked(r, a)) {

@@ -24,20 +24,21 @@ func (s *tickOutcomeRecorder) record(n *Schedule, t Tick) {
 	n.decide(t)
 }
 
-// write stores the outcome of ticks that [tickOutcomeRecorder.reserve] has already marked as
-// decided.
+// write stores the outcome of ticks that were passed to
+// [tickOutcomeRecorder.reserve] earlier.
 func (s *tickOutcomeRecorder) write(n *Schedule, t Tick) {
 	s.announce(n, &t)
 	s.writeTick(t)
 }
 
-// reserve marks ticks as decided before their outcome is known.
+// reserve marks the ticks in [from, to] as processed, so that they cannot fire
+// again while they are queued. Their outcome is recorded later.
 func (s *tickOutcomeRecorder) reserve(n *Schedule, from, to int64) {
 	s.splitLoose(n, Tick{From: from, To: to})
 	n.decide(Tick{From: from, To: to})
 }
 
-// announce fills in the ledger number, version and timestamps of t, and emits a tick event.
+// announce fills in the schedule, version and timestamps of t, and emits a tick event.
 func (s *tickOutcomeRecorder) announce(n *Schedule, t *Tick) {
 	if t.Schedule == 0 {
 		t.Schedule, _ = n.Ledgers()
@@ -54,9 +55,9 @@ func (s *tickOutcomeRecorder) writeTick(t Tick) {
 	s.dirty.Ticks = append(s.dirty.Ticks, TickRow{seg, t})
 }
 
-// splitLoose returns the ledger rows to write for t, and removes its ticks from the
-// schedule's provisional outcomes, n.Loose. Rows are keyed by their last tick, so t
-// is split wherever a provisional row ends, in order to overwrite that row.
+// splitLoose removes the ticks of t from the schedule's provisional outcomes
+// (n.Loose) and returns the history rows that record t. Rows are keyed by their
+// last tick, so t is split wherever a provisional row ends, in order to overwrite that row.
 func (s *tickOutcomeRecorder) splitLoose(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {

@@ -6,7 +6,6 @@ import (
 	"slices"
 )
 
-// overlapDecision is the result of applying the overlap policy to a new run.
 type overlapDecision uint8
 
 const (
@@ -16,8 +15,8 @@ const (
 	startsInstead                 // replaces the live runs
 )
 
-// mayStart applies the overlap policy to a new tick, manual start or retry. by is
-// the blocking run. Queued starts use [Schedule.Room] instead.
+// mayStart applies the overlap policy to a new tick, manual start or retry, and
+// also returns the run that blocks it. Starts that are already queued use [Schedule.Room].
 func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict overlapDecision) {
 	if !sc.Contended() {
 		return RunID{}, startsNow
@@ -37,7 +36,6 @@ func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict overlapDecision) 
 	return by, startsNever
 }
 
-// skipReason returns the message for a start that the overlap policy rejects.
 func (sc *Schedule) skipReason() string {
 	if sc.Overlap == OverlapQueue {
 		return fmt.Sprintf("an earlier run has not ended, and the queue of %d is full", sc.QueueMax)

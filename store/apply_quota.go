@@ -14,7 +14,6 @@ type quotaRequest struct {
 	low  bool // some have Low priority
 }
 
-// demands totals a command's runs per queue and tenant, in spec order.
 func (s *queueTable) demands(specs []*Spec, runs []NewRun) []*quotaRequest {
 	each := make([]int, len(specs))
 	for i := range runs {
@@ -48,7 +47,7 @@ func (s *queueTable) peek(name string) *queueState {
 	return &queueState{Queue: Queue{Name: name}}
 }
 
-// admit checks runs against the quotas at now, in ns elapsed.
+// admit checks new runs against queue and tenant quotas at monotonic time now (ns).
 func (s *queueTable) admit(specs []*Spec, runs []NewRun, now int64) Result {
 	if !s.quotas {
 		return Result{}
@@ -76,7 +75,7 @@ func (s *queueTable) admit(specs []*Spec, runs []NewRun, now int64) Result {
 	return Result{}
 }
 
-// chargeEnqueue counts admitted runs against call quotas.
+// chargeEnqueue counts new runs against their tenants' enqueue rate limits.
 func (s *queueTable) chargeEnqueue(specs []*Spec, runs []NewRun) {
 	if !s.quotas {
 		return
@@ -113,8 +112,8 @@ func (d *quotaRequest) lowFullReason() string {
 	return fmt.Sprintf("%s has %d runs waiting, and takes those of class Low only up to %d", d.q.title(), d.q.waiting, limit)
 }
 
-// mayCall checks a tenant's call rate. A tenant within it may enqueue a batch of
-// any size, and then waits correspondingly longer.
+// mayCall checks a tenant's enqueue rate limit. A tenant under the limit may
+// enqueue a batch of any size, and then waits correspondingly longer.
 func (s *queueTable) mayCall(q *queueState, now int64) Result {
 	rate := s.limits(q).Calls
 	if rate.N == 0 {
@@ -138,7 +137,7 @@ func (s *queueTable) chargeCalls(q *queueState, n int) {
 	}
 }
 
-// callsOf returns the meter key of a tenant's call quota.
+// callsOf returns the key under which a tenant's enqueue rate is tracked.
 func callsOf(q *queueState) KeyID { return KeyID{Queue: "\x01" + q.Name[1:]} }
 
 // title names a queue or tenant in messages.
@@ -149,9 +148,9 @@ func (q *Queue) title() string {
 	return fmt.Sprintf("queue %q", q.Name)
 }
 
-// Admits returns the quota rejection that [State.Apply] would produce for e, or OK.
-// It is read-only, so rejected calls stay out of the log. The caller passes now, in
-// ns elapsed, because the state's clock only advances with entries.
+// Admits checks e against the quotas without changing the state, so that a rejected
+// enqueue need not enter the log. now is the current monotonic time in ns; the
+// state's own clock advances only with log entries.
 func (s *State) Admits(e *Enqueue, now int64) Result {
 	if !s.queueTable.quotas || e.MayReuseRuns() { // only Apply determines which calls add runs
 		return Result{}
@@ -163,7 +162,7 @@ func (s *State) Admits(e *Enqueue, now int64) Result {
 	return s.queueTable.admit(specs, e.Runs, max(now, s.meta.Elapsed))
 }
 
-// ReadSpecs decodes the specs of the call.
+// ReadSpecs decodes e.Specs.
 func (e *Enqueue) ReadSpecs() ([]*Spec, error) {
 	specs := make([]*Spec, len(e.Specs))
 	for i, raw := range e.Specs {

@@ -6,7 +6,6 @@ import (
 	"time"
 )
 
-// reschedule changes a pending run's due time, priority or queue.
 func (s *enqueueCommandHandler) reschedule(c *Reschedule) Result {
 	r := s.runs.LiveRun(c.ID)
 	switch {
@@ -56,8 +55,8 @@ func (c *Reschedule) obstacle(r *Run) string {
 	return ""
 }
 
-// setDue gives the unpublished record n a due time, specified as in [NewRun]. It
-// returns the elapsed time at which n can start.
+// setDue sets the due time of n, which must not be stored yet, and returns it on
+// the monotonic clock. due is a timestamp if clock is Wall, and otherwise a delay, in ns.
 func (s *enqueueCommandHandler) setDue(n *Run, clock Clock, due int64) (elapsed int64) {
 	delay := due
 	if clock == Wall {
@@ -89,7 +88,6 @@ func (s *runTable) publishMoved(r, n *Run) {
 	s.emit(Event{Kind: EventRescheduled, Run: n, Previous: r})
 }
 
-// describe lists the changes for the audit log.
 func (c *Reschedule) describe() string {
 	var changes []string
 	switch {

@@ -2,8 +2,8 @@ package store
 
 import "slices"
 
-// mayBlockResumed validates [WaitUpdate].ResumeAfter. added holds the steps that
-// the same command adds or resumes.
+// mayBlockResumed validates the new dependencies of retried child workflows,
+// u.ResumeAfter. added holds the steps that the same command adds or retries.
 func (s *stepCommandHandler) mayBlockResumed(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {
@@ -22,8 +22,8 @@ func (s *stepCommandHandler) mayBlockResumed(run RunID, u *WaitUpdate, added map
 	return Result{}
 }
 
-// blockResumed makes a child workflow that has just resumed wait for its new
-// needs, or skips it if one of them has failed.
+// blockResumed makes a retried child workflow wait for its new dependencies, or
+// skips it if one of them has failed.
 func (s *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
 	r := s.runs.LiveRun(after.Run.ID)
 	if r == nil || r.Step == nil || r.Step.Parent != run || r.State != Scheduled || r.Due == Never {

@@ -23,13 +23,13 @@ import (
 // of the format: replicas must agree on it.
 const StopTimeout = 10 * time.Minute
 
-// A revokedLeaseEntry is an entry in the index of revoked leases.
 type revokedLeaseEntry struct {
 	RevokedLease
 	holder RunID // the run that lists the lease
 }
 
-// Revoked reports whether cleanup may be waiting for the handler of a lease.
+// Revoked reports whether l is a canceled or timed-out attempt whose handler has
+// not stopped yet, and so may be delaying a workflow's cleanup.
 func (s *stepIndex) Revoked(l RevokedLease) bool {
 	entry, ok := s.revoked[l.Fence]
 	return ok && entry.RevokedLease == l
@@ -83,8 +83,8 @@ func (s *stepIndex) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
 	return left
 }
 
-// revokedBy returns r's lease if outcome cancels or times out a running attempt,
-// and nil otherwise or below format level 2.
+// revokedBy returns the lease that is revoked when the running run r is canceled or
+// times out. It returns nil for other outcomes and before [Level2].
 func (s *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !s.AtLevel(Level2) {
 		return nil
@@ -107,8 +107,8 @@ func (s *runFinalizer) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	s.stepIndex.indexRevoked(id, leases...)
 }
 
-// passOnRevoked removes the list of still-running canceled handlers from r's final
-// record, n. If r is a step, the list is saved for its parent to wait on.
+// passOnRevoked clears the list of canceled but still executing handlers from n,
+// the final record of r. If r is a step, its parent will wait for those handlers instead.
 func (s *runFinalizer) passOnRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
@@ -138,8 +138,8 @@ func (s *runFinalizer) handlerStopped(l RevokedLease) {
 	s.stepIndex.forgetRevoked(l)
 }
 
-// settleStopped removes the leases of stopped handlers from their runs, with one
-// update per run, so that cleanup can proceed.
+// settleStopped lets workflows proceed with cleanup once their canceled handlers
+// have stopped. It updates each workflow once, however many handlers stopped.
 func (s *runFinalizer) settleStopped() {
 	slices.SortFunc(s.stopped, RunID.Compare)
 	for _, id := range slices.Compact(s.stopped) {
@@ -160,10 +160,10 @@ func (r *Run) stopDeadline() int64 {
 	return 0
 }
 
-// stopWaiting handles the expiry of [StopTimeout]: it discards the run's revoked
-// leases and cancels the steps that were given that long to finish.
+// stopWaiting lets cleanup proceed after [StopTimeout]: it stops waiting for
+// canceled handlers and cancels the steps that were allowed to finish.
 //
-// If there were none of either, it releases the run's concurrency key, to break any
+// If neither was blocking, it releases the run's concurrency key, to break any
 // deadlock that [runFinalizer.mayHoldKey] could not detect.
 func (s *runFinalizer) stopWaiting(r *Run) {
 	s.stepIndex.forgetRevoked(r.Steps().Revoked...)
@@ -195,9 +195,8 @@ func (s *stepIndex) hasWork(id RunID) bool {
 	return false
 }
 
-// acceptsRevoked reports whether steps may be added under a revoked lease. A
-// handler that is stopping may still record its cleanup and the inline steps
-// that it has completed, but it starts nothing.
+// acceptsRevoked reports whether a canceled handler that is still executing may add
+// these steps. It may record cleanup steps and completed inline steps, but no new work.
 func (s *stepCommandHandler) acceptsRevoked(r *Run, a *AddSteps) bool {
 	entry := s.stepIndex.revoked[a.Fence]
 	return entry.Run == r.ID && entry.holder == r.ID && a.Publish == nil && SurvivesCancel(a.Steps)

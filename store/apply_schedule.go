@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// scheduleCommandHandler defines, pauses and arms schedules, and tracks the outcomes of
-// their runs. [scheduledRunCreator] decides their ticks.
+// scheduleCommandHandler creates, updates and pauses schedules, and tracks the
+// outcomes of their runs. [scheduledRunCreator] processes their ticks.
 //
-// A *Schedule parameter named n is an unpublished copy, which the method may modify
-// and the caller publishes.
+// A *Schedule parameter named n is a copy that the method may modify and the caller
+// then stores.
 type scheduleCommandHandler struct {
 	*sharedState
 	queues    *queueTable
@@ -21,7 +21,6 @@ type scheduleCommandHandler struct {
 	ledger    *tickOutcomeRecorder
 }
 
-// put creates or updates a schedule, or starts a canary.
 func (s *scheduleCommandHandler) put(p *PutSchedule) Result {
 	n := *p.Schedule.definition()
 	n.App, n.Gen, n.Paused, n.Declared = p.Schedule.App, p.Schedule.Gen, p.Schedule.Paused, p.Declared
@@ -72,7 +71,7 @@ func (s *scheduleCommandHandler) put(p *PutSchedule) Result {
 	return Result{N: n.Version}
 }
 
-// checkQuota checks the tenant's schedule and call quotas. old may be nil.
+// checkQuota checks the tenant's schedule count and request rate. old may be nil.
 func (s *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	tenant := n.Spec.Tenant
 	q, more := s.queues.ensure(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
@@ -85,14 +84,13 @@ func (s *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	return s.queues.mayCall(q, s.meta.Elapsed)
 }
 
-// chargeCall counts a schedule update against the tenant's call quota.
+// chargeCall counts a schedule update against the tenant's request rate limit.
 func (s *scheduleCommandHandler) chargeCall(n *Schedule) {
 	if n.Declared == 0 {
 		s.queues.chargeCalls(s.queues.ensure(TenantQueue(n.Spec.Tenant)), 1)
 	}
 }
 
-// check rejects an empty ID and unknown tasks or calendars.
 func (s *scheduleCommandHandler) check(n *Schedule) Result {
 	if n.ID == "" {
 		return Result{Code: CodeInvalid, Text: "schedule ID is empty"}
@@ -108,8 +106,8 @@ func (s *scheduleCommandHandler) check(n *Schedule) Result {
 	return Result{}
 }
 
-// create initializes the tick state of n. It inherits the number, versions and
-// decided ticks of a tombstone with the same ID, so that no tick runs twice.
+// create initializes the new schedule n. If a deleted schedule had the same ID, n
+// inherits its number, versions and processed ticks, so that no tick runs twice.
 func (s *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 	n.CreatedAt, n.Next = s.meta.Wall, next
 	if n.Paused {
@@ -203,7 +201,8 @@ func (s *scheduleCommandHandler) change(n, old *Schedule, next int64) {
 }
 
 // catchesUpAll reports whether sc's catch-up policy is certain to run every overdue
-// tick of its previous version. It is conservative, since Apply cannot evaluate triggers.
+// tick of the previous version, old. It is false if only evaluating the trigger
+// could tell, which the state machine cannot do.
 func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 	left := old.undecided(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&
@@ -211,8 +210,8 @@ func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 }
 
 // refreshUnstarted copies the schedule's new input and options to its unstarted
-// runs. After an outage, catch-up runs are created before a new release, which may
-// correct their input, declares its schedules.
+// runs. This matters after an outage: catch-up runs are created before the
+// restarted program updates its schedules, and would otherwise keep outdated input.
 func (s *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 	for _, id := range n.Live {
 		r := s.runs.LiveRun(id)
@@ -248,7 +247,8 @@ func sameRequirements(a, b *Spec) bool {
 }
 
 // switchTrigger restarts n's tick tracking at the current time after a trigger
-// change. Each clock has its own ledger, so a change of clock also swaps ledgers.
+// change. Wall-clock and interval triggers keep separate tick histories, so
+// changing from one kind to the other also swaps the history.
 func (s *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 	was, is := old.Trigger.TickClock(), n.Trigger.TickClock()
 	if was != is {
@@ -273,8 +273,8 @@ func (s *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 	n.decideFrom(s.now(is))
 }
 
-// redeclare records a declaration that leaves the definition unchanged. Newly
-// declaring the active definition reverts a canary.
+// redeclare records which application version declared the schedule, without
+// changing its definition. A new declaration of the current definition reverts any canary.
 func (s *scheduleCommandHandler) redeclare(sc, as *Schedule) {
 	n := *sc
 	n.declaredBy(as.App, as.Gen, as.Declared)
@@ -315,8 +315,8 @@ func (s *scheduleCommandHandler) pause(p *PauseSchedule) Result {
 	return Result{N: s.startingSoon(old)}
 }
 
-// startingSoon returns the ns until the last of the schedule's runs that were
-// created ahead of time becomes due, or 0 if there are none.
+// startingSoon returns the time, in ns, until all runs that the schedule created
+// slightly ahead of their ticks are due. It is 0 if there are none.
 func (s *scheduleCommandHandler) startingSoon(sc *Schedule) (ns uint64) {
 	for _, id := range sc.Live {
 		r := s.runs.LiveRun(id)
@@ -489,15 +489,16 @@ func (s *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
 	s.schedules.setDeleted(&n)
 }
 
-// advanceDone sets n.Done, the nominal time of the latest success. It moves
-// backward only from the future, which means that the clock was corrected.
+// advanceDone updates n.Done, the scheduled time of the latest successful run. It
+// never decreases, unless it lies in the future because the clock was wrong.
 func (s *scheduleCommandHandler) advanceDone(n *Schedule, nominal int64) {
 	if nominal > n.Done || n.Done > s.now(n.Trigger.TickClock())+maxAhead {
 		n.Done = nominal
 	}
 }
 
-// nominal returns a run's nominal or creation time on the trigger's clock.
+// nominal returns a run's scheduled time, or its creation time if it was started
+// manually, on the clock that the schedule's trigger uses.
 func (s *scheduleCommandHandler) nominal(sc *Schedule, r *Run) int64 {
 	if r.More.Nominal != 0 {
 		return r.More.Nominal

@@ -87,16 +87,16 @@ func (s *stepCommandHandler) deliver(r *Run, message Signal) Result {
 	return s.buffer(r, message)
 }
 
-// bypassesHandler reports whether a signal sent to the step wait takes effect
-// before run's handler reads it. If not, validation is left to the handler, whose
-// signal type may have changed since it declared the step.
+// bypassesHandler reports whether a signal for the given step would take effect
+// before the workflow's handler reads it, and so must be validated on arrival.
+// Otherwise the handler validates it, since a deploy may have changed the signal's type.
 func (s *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || s.stepIndex.needed(wait)
 }
 
-// CheckSignal validates the decoded value of a signal that a codec has encoded,
-// which [State.Apply] cannot read. It changes nothing. If the result is OK, its
-// Run is the value for [Signal].CheckedFor.
+// CheckSignal validates a signal's decoded value against the step that waits for
+// it, without changing the state. It is needed with a payload codec, whose output
+// [State.Apply] cannot read. On success, copy the result's Run to [Signal].CheckedFor.
 func (s *State) CheckSignal(id RunID, name string, value []byte) Result {
 	wait := s.runTable.LiveRun(id)
 	if run := wait; run != nil && !run.IsSignalWait() {
@@ -118,7 +118,6 @@ func wrongShape(wait *Run) Result {
 	return Result{Code: CodeInvalid, Run: wait.ID, Text: "the value does not match the signal's type, which has the form " + wait.Step.More.Shape}
 }
 
-// buffer appends a signal to the inbox of a run or step.
 func (s *stepCommandHandler) buffer(r *Run, message Signal) Result {
 	n := *r
 	n.More = r.more()
@@ -139,8 +138,8 @@ func (s *stepCommandHandler) buffer(r *Run, message Signal) Result {
 	return Result{}
 }
 
-// findWait returns the first step that is ready for a signal. If there is none,
-// it returns one that is still blocked by its needs, or nil.
+// findWait returns the run's first step that waits for the named signal, or nil. It
+// returns a step with unmet dependencies only if there is no other.
 func (s *stepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
 	f := s.stepIndex.byParent[run]
 	if f == nil || f.signals == 0 {
@@ -159,8 +158,8 @@ func (s *stepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
 	return blocked
 }
 
-// receiveBuffered completes a ready signal wait from its own inbox or its run's, if
-// possible. Buffered signals of the wrong shape are set aside.
+// receiveBuffered delivers a signal that arrived early, if any, to the step r,
+// which is now ready for it. Buffered signals of the wrong type are set aside.
 func (s *runFinalizer) receiveBuffered(r *Run) {
 	if own := r.Answer(); own != nil {
 		s.receive(r, *own)
@@ -186,7 +185,7 @@ func (s *runFinalizer) receiveBuffered(r *Run) {
 	}
 }
 
-// completeWait completes a signal wait and records the sender.
+// completeWait finishes the step r with the signal as its result and records the sender.
 func (s *runFinalizer) completeWait(r *Run, message Signal) {
 	n := *r
 	n.State, n.More = Succeeded, r.more()
@@ -199,8 +198,8 @@ func (s *runFinalizer) completeWait(r *Run, message Signal) {
 // IsSignalWait reports whether the run is a step that waits for a signal.
 func (r *Run) IsSignalWait() bool { return r.Step != nil && r.Step.Kind == StepSignal }
 
-// Answer returns the signal that a signal wait has received, or nil. Once the
-// step has succeeded, the value is in its result instead.
+// Answer returns the signal that this step was waiting for, or nil if none has
+// arrived. Once the step has succeeded, the signal's Value is moved to its result.
 func (r *Run) Answer() *Signal {
 	if st := r.Steps(); st != nil && r.IsSignalWait() && len(st.Signals) > 0 {
 		return &st.Signals[0]
@@ -220,7 +219,7 @@ func (w *Waits) reject(message Signal) {
 	w.Rejected = appendLatest(w.Rejected, message, maxRejectedSignals)
 }
 
-// appendLatest returns a new list of the last limit elements of list and v.
+// appendLatest appends v to a copy of list, keeping only the last limit elements.
 func appendLatest[T any](list []T, v T, limit int) []T {
 	return append(slices.Clip(list[max(len(list)+1-limit, 0):]), v)
 }

@@ -62,7 +62,7 @@ func (s *scheduledRunCreator) runNow(c *RunNow) Result {
 // quotaRetryDelay is the ns until a tick blocked by a quota is reconsidered.
 const quotaRetryDelay = int64(10 * time.Second)
 
-// start releases as many queued starts as the overlap policy allows.
+// start starts as many of a schedule's queued runs or ticks as its overlap policy allows.
 func (s *scheduledRunCreator) start(c *StartCommand) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
@@ -121,8 +121,8 @@ func (s *scheduledRunCreator) start(c *StartCommand) Result {
 	return Result{}
 }
 
-// startRun releases a queued run. A manual run adopts the schedule's current input
-// and options; a revived run keeps its own.
+// startRun unblocks a run that the overlap policy had queued. A manual run takes
+// the schedule's current input and options; a retried run keeps its own.
 func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	r := s.runs.LiveRun(w.Run)
 	next := *r
@@ -139,7 +139,6 @@ func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	s.emit(Event{Kind: EventRescheduled, Run: &next})
 }
 
-// startTick starts a queued tick and records its outcome.
 func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
 	clock := n.TriggerOf(w).TickClock()
 	t := Tick{
@@ -180,15 +179,15 @@ func (s *scheduledRunCreator) lapsed(sc *Schedule, w *Wait, tick int64) bool {
 	return sc.lapsed(w, s.now(sc.TriggerOf(w).TickClock())-tick)
 }
 
-// lapsed reports whether a tick of w that is late by the given ns may no longer run.
+// lapsed reports whether a queued tick that is overdue by late ns is too old to run.
 func (sc *Schedule) lapsed(w *Wait, late int64) bool {
 	limit := sc.Spec.ExpireAfter
 	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
 }
 
-// BlockingQuota returns the name of the queue or [TenantQueue] whose MaxWaiting keeps
-// the first queued tick of sc from starting at now. blocked is false if there is
-// none, or if the tick is so late that it will be recorded as missed instead.
+// BlockingQuota returns the queue or [TenantQueue] that is too full (MaxWaiting) to
+// accept a run for the schedule's next queued tick. blocked is false if neither is
+// full, or if the tick is so late that it will be recorded as missed instead.
 func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked bool) {
 	if !s.queueTable.quotas || len(sc.Waiting) == 0 || sc.Waiting[0].Kind.OfRun() {
 		return "", false
@@ -209,8 +208,8 @@ func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked b
 	return "", false
 }
 
-// tooOld reports whether a catch-up tick's delay, late (ns), exceeds MaxAge. Under
-// CatchUpAll, age is checked only when ticks are queued.
+// tooOld reports whether a catch-up tick that is overdue by late ns exceeds MaxAge.
+// It is false under CatchUpAll, which checks the age only when it queues the tick.
 func (sc *Schedule) tooOld(w *Wait, late int64) bool {
 	return w.Kind == WaitMissed && sc.CatchUp != CatchUpAll && sc.MaxAge > 0 && late > sc.MaxAge
 }
@@ -242,7 +241,6 @@ func (s *scheduledRunCreator) backfill(c *Backfill) Result {
 	return Result{}
 }
 
-// deleteSchedule removes a schedule and its queued starts.
 func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 	const reason = "the schedule was deleted"
 	old := s.schedules.Schedule(d.ID)
@@ -287,7 +285,7 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 const lateAfter = int64(10e9)
 
 // cancelCatchUp cancels the unstarted catch-up runs of a deleted schedule. After an
-// outage, the leader creates them before the new program can remove the schedule.
+// outage, they are created before the restarted program can delete the schedule.
 func (s *scheduledRunCreator) cancelCatchUp(sc *Schedule, reason string) {
 	for _, id := range sc.Live {
 		r := s.runs.LiveRun(id)
@@ -327,9 +325,9 @@ func (s *scheduledRunCreator) newRun(sc *Schedule, of RunNow) *Run {
 	return r
 }
 
-// clampPeriod gives a new run an empty data interval (Since to Nominal) if a later
-// manual run has already covered it. A success dated in the future, by a wrong
-// clock, is ignored.
+// clampPeriod empties the time range that the new run r is to process if a later
+// manual run has already covered it. Successes dated in the future by a wrong clock
+// do not count.
 func (s *scheduledRunCreator) clampPeriod(n *Schedule, r *Run) {
 	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxAhead {
 		m.Since = m.Nominal
@@ -352,9 +350,9 @@ func (s *scheduledRunCreator) queueRun(n *Schedule, r *Run, notBefore int64) {
 	n.wait(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
 }
 
-// replaceLive cancels the schedule's live runs and any queued replacement. It
-// reports whether a new run may start now, which it cannot while canceled runs
-// still have cleanup steps. The caller stores n.
+// replaceLive implements [OverlapReplace]: it cancels the schedule's unfinished
+// runs, including a queued one. It returns false if the new run must wait for their
+// cleanup steps. The caller stores n.
 func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID

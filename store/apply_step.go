@@ -12,7 +12,6 @@ type stepCommandHandler struct {
 	enqueuer  *enqueueCommandHandler
 }
 
-// add atomically adds steps to a run.
 func (s *stepCommandHandler) add(a *AddSteps) Result {
 	r, code := s.recipient(a)
 	if code != OK {
@@ -146,9 +145,9 @@ func (s *stepCommandHandler) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 	return Result{}
 }
 
-// tooManyBlocked reports whether a would exceed maxBlocked, which bounds the steps
-// that one entry may release or skip. Suspended steps do not count. It recounts the
-// steps only when the cached upper bound is too high.
+// tooManyBlocked reports whether the new steps would leave r with more than
+// maxBlocked steps waiting for dependencies, all of which one log entry might have
+// to update. It recounts them only if the cached upper bound exceeds the limit.
 func (s *stepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
 	waiting := 0
 	for i := range a.Steps {
@@ -217,8 +216,8 @@ func (s *stepCommandHandler) addOne(n *NewStep, spec *Spec, f *workflowStepSet, 
 	}
 }
 
-// suspend ends the lease of a handler that waits for steps. Only the run's own live
-// regular steps are awaited, since others would never release it.
+// suspend ends the lease of a handler that is waiting for steps. It ignores all but
+// the run's own unfinished, non-cleanup steps, since no other would ever wake it.
 func (s *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 	n.More = r.more()
 	st := n.steps()

@@ -140,8 +140,8 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	n.Fired++
 }
 
-// checkQuota returns a rejection if the queue or tenant cannot accept another run
-// of n, or else nil. Pending runs that it would replace are discounted.
+// checkQuota returns a rejection if the queue or tenant is too full for another run
+// of schedule n, or else nil. Pending runs that the new one replaces do not count.
 func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, verdict overlapDecision) *Result {
 	for _, q := range s.runs.queues.of(spec) {
 		more := 1
@@ -159,9 +159,9 @@ func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, verdict overla
 	return nil
 }
 
-// expedite makes the pending run that blocks a tick due with that tick, so a long
-// backoff cannot stall the schedule. It returns the run and its status, which is ""
-// if it is executing.
+// expedite handles a tick that is blocked by a pending run: it moves that run up to
+// the tick's start time, so that a long backoff cannot stall the schedule. It
+// returns the run and a description of its status, which is "" if it is executing.
 //
 // A run keeps its due time if its handler chose it, or if its input is undecodable,
 // which takes a deploy to fix.
@@ -194,16 +194,16 @@ func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (by RunID, sta
 	return r.ID, "has not started yet"
 }
 
-// stale reports whether any of the ticks was decided, for example by a backfill,
-// after the command was built.
+// stale reports whether any of the command's ticks has been processed since the
+// command was built, for example by a backfill.
 func (t *TickCommand) stale(sc *Schedule) bool {
 	return slices.ContainsFunc(t.Spans, func(d DecidedSpan) bool { return sc.decided(d.From, d.To) }) ||
 		slices.ContainsFunc(t.Waits, func(w Span) bool { return sc.decided(w.From, w.To) }) ||
 		t.Nominal != 0 && sc.decided(t.Nominal, t.Nominal)
 }
 
-// ordered reports whether the command's ticks ascend from t.Armed, and its run ID
-// and jitter are valid.
+// ordered reports whether the command is well formed: its ticks ascend from the
+// schedule's next tick, and its run ID and jitter are valid.
 func (t *TickCommand) ordered(sc *Schedule) bool {
 	last := t.Armed - 1
 	for _, d := range t.Spans {

@@ -9,13 +9,13 @@ import (
 // canceledWithParent is the error of a step whose run failed or was canceled.
 const canceledWithParent = "canceled: its run has ended"
 
-// CanceledWithParent reports whether a step was interrupted by the end of its
-// run, and so has no outcome of its own.
+// CanceledWithParent reports whether a step was canceled only because its workflow
+// failed or was canceled.
 func (r *Run) CanceledWithParent() bool {
 	return r.State == Canceled && r.More != nil && strings.HasPrefix(r.More.Error, canceledWithParent)
 }
 
-// usesWaits reports whether a command has any of the fields for durable waits.
+// usesWaits reports whether c records what a workflow waited for, which needs [Level2].
 func usesWaits(c *Command) bool {
 	return c.Steps != nil && (c.Steps.Waits != nil || slices.ContainsFunc(c.Steps.Steps, func(n NewStep) bool {
 		return n.Step.More != nil || n.Step.Marker || n.Step.Nested
@@ -26,13 +26,15 @@ func usesWaitAny(c *Command) bool {
 	return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.AwaitsAny })
 }
 
-// onlyRecordsWaits reports whether a records only wait outcomes and adds no work.
+// onlyRecordsWaits reports whether the command adds no work, and only records what
+// the handler waited for.
 func (a *AddSteps) onlyRecordsWaits() bool {
 	return (a.Waits != nil || len(a.Steps) > 0) && !slices.ContainsFunc(a.Steps, func(n NewStep) bool { return !n.Step.Marker })
 }
 
-// mayUpdateWaits validates a.Waits and adds the child workflows that it resumes to
-// needable, the valid dependencies. Under a revoked lease, only Handled applies.
+// mayUpdateWaits validates a.Waits. It adds the child workflows being retried to
+// needable, the steps that new steps may depend on. If the attempt has lost its
+// lease, only a.Waits.Handled applies.
 func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
@@ -79,8 +81,7 @@ func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[Ru
 	return Result{}
 }
 
-// updateWaits applies u, which must be valid, to the wait state and signal inbox.
-// It modifies st in place.
+// updateWaits applies the validated update u to st.Waits and st.Signals, in place.
 func (st *Steps) updateWaits(u *WaitUpdate) {
 	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline { // most workflows
 		st.Waits = &noWaits
@@ -109,8 +110,8 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	}
 }
 
-// updateWaitSteps cancels the signal waits that u withdraws, redelivers their
-// signals, applies its guard and verdict, and resumes the child workflows it lists.
+// updateWaitSteps applies u to the run's steps. It cancels abandoned signal steps
+// and redelivers their signals, applies u.Guard and u.Verdict, and retries child workflows.
 func (s *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
 		if r := s.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
@@ -227,8 +228,8 @@ func (s *runFinalizer) startSuccessor(next *Run) {
 	}
 }
 
-// cancelSuccessor marks the pending continue-as-new run of r, which is still
-// cleaning up, to be canceled as soon as it is created.
+// cancelSuccessor handles canceling r after it requested continue-as-new but before
+// its cleanup is done: the next run will be canceled as soon as it is created.
 func (s *runFinalizer) cancelSuccessor(r *Run, reason string) {
 	s.updateSteps(s.pause(r, false), func(st *Steps) {
 		w := st.waits()
@@ -237,7 +238,7 @@ func (s *runFinalizer) cancelSuccessor(r *Run, reason string) {
 	})
 }
 
-// countSuccessor adds a live run to the index of successors, or removes it.
+// countSuccessor adds (by > 0) or removes r in the index of continue-as-new runs.
 func (s *runTable) countSuccessor(r *Run, by int) {
 	switch origin := r.Waits().Origin; {
 	case origin.IsZero():

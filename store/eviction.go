@@ -10,12 +10,12 @@ type RunSource interface {
 	StoredRuns(ids []RunID) ([]*Run, error)
 }
 
-// Eviction limits the memory that pending runs take in a [State]. Beyond the
-// limit, flushed runs are packed into a compact form, and their inputs and
-// checkpoints are replaced by placeholders; see [Run.Evicted].
+// Eviction limits the memory that pending runs take in a [State]. Beyond the limit,
+// flushed runs are stored compactly, and their inputs and checkpoints are kept only
+// on disk; see [Run.Evicted].
 //
-// Eviction is local to a node. It changes neither the results of [State.Apply],
-// nor the digest, nor what is stored.
+// Eviction is local to a node. It changes neither the results of [State.Apply], nor
+// the digest, nor what is stored.
 type Eviction struct {
 	// CacheBytes is the approximate memory for pending runs that stay decoded.
 	CacheBytes int
@@ -49,7 +49,7 @@ func NewEvictingState(e *Eviction) *State {
 	return s
 }
 
-// inlineBytes returns the size up to which a payload is not worth a disk read.
+// inlineBytes returns the size up to which a payload stays in memory to save a disk read.
 func (e *Eviction) inlineBytes() int {
 	if e.Source == nil {
 		return math.MaxInt
@@ -87,7 +87,7 @@ func (e *Eviction) flushBytes(r *Run) int {
 	return r.PayloadBytes()
 }
 
-// spill passes r to e.Spill if Source may lack one of its payloads.
+// spill saves r through e.Spill, if set, when r has a payload that is about to be evicted.
 func (e *Eviction) spill(r *Run) error {
 	if e.Spill == nil || e.evictableBytes(r.Input)+e.evictableBytes(r.checkpoint()) == 0 {
 		return nil
@@ -103,9 +103,9 @@ func (e *Eviction) spill(r *Run) error {
 // write, including evicted ones. It is 0 unless the state evicts runs.
 func (s *runTable) DirtyBytes() int { return s.dirty.payloadBytes }
 
-// Evict evicts pending runs of the durable flush f while the cache is over its
-// limit. It does a bounded amount of work, and reports whether to call it again.
-// Entries may be applied between calls.
+// Evict frees the memory of pending runs that the completed flush f wrote, until
+// the cache is within its limit. It does a bounded amount of work and reports
+// whether to call it again. Log entries may be applied between calls.
 func (s *runTable) Evict(f *Flush) (more bool) {
 	for work := 0; s.eviction != nil && s.cachedBytes > s.eviction.CacheBytes && f.evictNext < len(f.Runs); f.evictNext++ {
 		if work >= evictStepBytes {
@@ -124,9 +124,9 @@ func (s *runTable) Evict(f *Flush) (more bool) {
 	return false
 }
 
-// Spill takes the place of flushing and [State.Evict] for a state with
-// [Eviction].Spill. Call it after each entry, before the state is shared. Runs
-// that are live may no longer be listed by [State.UnflushedRuns] afterward.
+// Spill limits the memory of a state that is never flushed, by saving pending runs
+// through [Eviction].Spill and evicting them. Call it after each log entry, before
+// the state is shared. [State.UnflushedRuns] may omit unfinished runs afterward.
 func (s *runTable) Spill() error {
 	// The last term amortizes the pass over the finished runs, which accumulate.
 	if s.eviction == nil || s.cachedBytes/2 <= s.eviction.CacheBytes+8*len(s.dirty.Runs) {
@@ -157,7 +157,6 @@ func (s *runTable) Spill() error {
 	return nil
 }
 
-// evict replaces the decoded run r with its evicted form.
 func (s *runTable) evict(r *Run) {
 	s.cachedBytes -= s.eviction.savings(r)
 	if s.putEvicted(r); r.packable() {
@@ -165,7 +164,7 @@ func (s *runTable) evict(r *Run) {
 	}
 }
 
-// putEvicted stores r without its large payloads, packed if possible.
+// putEvicted stores r without its large payloads, in compact form if possible.
 func (s *runTable) putEvicted(r *Run) {
 	n := *r
 	n.listed = 0

@@ -16,7 +16,6 @@ type finishedRunIndex struct {
 
 const minFinishedSlots = 64
 
-// newFinishedRunIndex returns an index sized for n runs.
 func newFinishedRunIndex(n int) finishedRunIndex {
 	size := minFinishedSlots
 	for size < 2*n {
@@ -32,7 +31,6 @@ func (e *finishedRunIndex) slot(id *RunID) int {
 	return int(high^low) & (len(e.slots) - 1)
 }
 
-// add indexes the finished run at list[pos].
 func (e *finishedRunIndex) add(list []ChangedRun, pos uint32) {
 	if 2*e.n < len(e.slots) {
 		e.put(&list[pos].ID, pos)
@@ -55,7 +53,7 @@ func (e *finishedRunIndex) put(id *RunID, pos uint32) {
 	e.n++
 }
 
-// find returns a run's latest final row, or nil if it is absent or pruned.
+// find returns a finished run's latest record, or nil if it is absent or pruned.
 func (e *finishedRunIndex) find(list []ChangedRun, id RunID) (last *ChangedRun) {
 	if e.n == 0 {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A KeyID is a run's key, scoped to its queue and tenant. The zero value means no key.
+// A KeyID is a run's concurrency key, scoped to its queue and tenant. Zero means none.
 type KeyID struct{ Queue, Tenant, Key string }
 
 // KeyID returns the run's scoped key.

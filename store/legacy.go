@@ -29,14 +29,14 @@ type LegacyRevival struct {
 	Index uint64 `msg:"x"`
 }
 
-// FinalEntry returns the entry that finishes the migration of a state at m. Its
-// level distinguishes it from the entries of a39920b. Applying it twice is harmless.
+// FinalEntry returns the log entry that completes the migration of a state with
+// metadata m. Its format level distinguishes it from legacy entries. It is idempotent.
 func (*Legacy) FinalEntry(m Meta) *Batch {
 	return &Batch{Level: Level2, Wall: m.Wall, Elapsed: m.Elapsed}
 }
 
-// ConvertSpec returns the current form of a spec written by a39920b, which is
-// spec itself if it is nil or needs no change.
+// ConvertSpec converts a spec written by the first release to the current format.
+// It returns spec itself if it is nil or needs no change.
 func (*Legacy) ConvertSpec(spec *Spec) *Spec {
 	if spec == nil || spec.Within == 0 && spec.Retry.Attempts <= Unlimited {
 		return spec
@@ -47,7 +47,7 @@ func (*Legacy) ConvertSpec(spec *Spec) *Spec {
 	return spec
 }
 
-// ConvertSchedule returns the current form of a schedule written by a39920b.
+// ConvertSchedule converts a schedule written by the first release to the current format.
 func (l *Legacy) ConvertSchedule(sc Schedule) *Schedule {
 	sc.Spec = l.ConvertSpec(sc.Spec)
 	if sc.Canary != nil {
@@ -62,7 +62,7 @@ func (l *Legacy) ConvertSchedule(sc Schedule) *Schedule {
 	return &sc
 }
 
-// convertLegacyWait renumbers the kinds that follow WaitRetried, which a39920b lacks.
+// convertLegacyWait renumbers w.Kind from the first release, which had no WaitRetried.
 func convertLegacyWait(w Wait) Wait {
 	if w.Kind >= WaitRetried {
 		w.Kind++

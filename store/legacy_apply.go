@@ -1,10 +1,10 @@
 package store
 
-// legacyCommandHandler applies commands as commit a39920b did, see [Legacy]. It
-// implements the rules that level 1 changed and delegates the others.
+// legacyCommandHandler applies commands as the first release (commit a39920b) did;
+// see [Legacy]. It implements the rules that have changed since and delegates the others.
 //
 // These rules are frozen, including their defects and strings. Any deviation
-// cascades: rejecting a single lease shifts all later fences, which turns
+// cascades: rejecting a single lease shifts all later fencing tokens, which turns
 // acknowledged results into stale ones and executes their runs again.
 type legacyCommandHandler struct{ *State }
 

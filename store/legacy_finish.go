@@ -6,11 +6,10 @@ import (
 	"strings"
 )
 
-// finishMigration turns a [Legacy] state into a level-1 state.
+// finishMigration converts a [Legacy] state to format level 1.
 //
-// Some fields exist only in the records that this member replayed and not in
-// those it loaded. They are all overwritten here, so that the result does not
-// depend on how much a39920b had flushed.
+// Records replayed from the log have fields that those loaded from disk lack. These
+// fields are all overwritten, so that members agree however much each had flushed.
 func (s legacyCommandHandler) finishMigration() {
 	s.meta.Legacy = nil
 	s.meta.Dropped = 0
@@ -51,7 +50,7 @@ func (s legacyCommandHandler) finishMigration() {
 	}
 }
 
-// migrateLedger returns sc with the tick bookkeeping that a39920b lacks.
+// migrateLedger returns sc with the tick bookkeeping that the first release lacked.
 func (s legacyCommandHandler) migrateLedger(sc Schedule) *Schedule {
 	sc.Loose = withoutIndexes(sc.Loose)
 	if sc.Other != nil {
@@ -92,8 +91,8 @@ func (s legacyCommandHandler) withZone(spec *Spec, t *Trigger) *Spec {
 	return s.specs.share(spec)
 }
 
-// createManualRuns creates the runs of the waiting manual starts of n, for which
-// a39920b only reserved an ID.
+// createManualRuns creates a run for each queued manual start of schedule n. The
+// first release only reserved their IDs.
 func (s legacyCommandHandler) createManualRuns(n *Schedule) {
 	var waiting []Wait
 	for _, w := range n.Waiting {

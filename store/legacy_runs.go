@@ -56,7 +56,6 @@ func (s legacyCommandHandler) missedDeadline(r *Run) bool {
 	return r.Attempt == 0 && r.More != nil && r.More.expiredBy(s.meta.Elapsed)
 }
 
-// leased returns the run that holds the lease with the given fence, or nil.
 func (s legacyCommandHandler) leased(id RunID, fence uint64) *Run {
 	if r := s.runTable.LiveRun(id); r != nil && r.State == Running && r.Fence == fence {
 		return r
@@ -132,7 +131,7 @@ func (s legacyCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	s.runTable.requeue(r, n, rep.Outcome)
 }
 
-// endLease records a lost lease as a crash, the only outcome that a39920b sent.
+// endLease records a lost lease as a crash, as the first release always did.
 func (s legacyCommandHandler) endLease(e *EndLease) Result {
 	r := s.leased(e.Run, e.Fence)
 	if r == nil {
@@ -184,7 +183,7 @@ func (s legacyCommandHandler) abort(r *Run, state RunState, outcome Outcome, rea
 	s.finish(r, &n, outcome)
 }
 
-// finish moves the live run r to the history as n.
+// finish moves the run r to the history, storing n as its final record.
 func (s legacyCommandHandler) finish(r, n *Run, outcome Outcome) {
 	n.Finished = s.meta.Wall
 	s.runTable.archive(r, n, s.historySegmentTable.addRow(RunSegment, n.ID.hour(), n.weight()))

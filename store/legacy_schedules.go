@@ -43,7 +43,6 @@ func (s legacyCommandHandler) putSchedule(p *PutSchedule) Result {
 	return Result{N: n.Version}
 }
 
-// redefine returns the next version of old, with the definition def.
 func (s legacyCommandHandler) redefine(old, def *Schedule, next int64) *Schedule {
 	n := *old
 	sameTrigger := SameTrigger(&old.Trigger, &def.Trigger)
@@ -96,7 +95,6 @@ func (s legacyCommandHandler) deleteSchedule(d *DeleteSchedule) Result {
 	return Result{}
 }
 
-// leaveSchedule removes a finished run from its schedule's live runs.
 func (s legacyCommandHandler) leaveSchedule(r *Run) {
 	old := s.scheduleTable.of(r)
 	if old == nil || !slices.Contains(old.Live, r.ID) {
@@ -113,7 +111,7 @@ func (s legacyCommandHandler) leaveSchedule(r *Run) {
 	s.scheduleTable.set(&n)
 }
 
-// armDelay arms the next tick of a fixed-delay schedule that has no live runs.
+// armDelay sets the next tick of a fixed-delay schedule with no unfinished runs.
 func (s legacyCommandHandler) armDelay(n *Schedule) {
 	n.Next = s.after(n.Trigger.Every)
 	if len(n.Live) > 0 || n.exhausted() || n.Trigger.Until != 0 && n.Next >= n.Trigger.Until {
@@ -164,8 +162,9 @@ func (s legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
 	}
 }
 
-// recordTick stores a tick's outcome. If there are too many provisional outcomes
-// (n.Loose), the oldest becomes final, whereas format level 1 picks the shortest.
+// recordTick is [tickOutcomeRecorder.record] as the first release did it: when
+// there are too many provisional outcomes, the oldest becomes final rather than the
+// shortest range.
 func (s legacyCommandHandler) recordTick(n *Schedule, t Tick) {
 	s.ledger.announce(n, &t)
 	rows := s.ledger.splitLoose(n, t)

@@ -26,7 +26,7 @@ func checkLevel(level uint16) error {
 	return nil
 }
 
-// peekLevel returns one field of an encoded record, or 0 if it is unreadable.
+// peekLevel reads the format level from the named field of an encoded record, or 0.
 func peekLevel(data []byte, field string) uint16 {
 	n, rest, err := msgp.ReadMapHeaderBytes(data)
 	for ; n > 0 && err == nil; n-- {

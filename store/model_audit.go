@@ -25,8 +25,8 @@ type Author struct {
 	Filter    string `msg:"fi,omitempty"` // how that operation selected its runs
 }
 
-// encodedAuthor has the generated codec of an Author. The generator uses pointer
-// receivers above three fields, but the released methods have value receivers.
+// encodedAuthor carries the generated codec for [Author]. Generating it on Author
+// would turn its released value-receiver methods into pointer-receiver ones.
 type encodedAuthor struct {
 	Name      string `msg:"n"`
 	Note      string `msg:"t,omitempty"`
@@ -96,7 +96,8 @@ const (
 	auditMergeWindow = int64(time.Minute)
 )
 
-// continues reports whether n repeats the action of the previous row, on any target.
+// continues reports whether n repeats an earlier audit record's author and action
+// soon enough to be merged with it. Targets are not compared.
 func (n *Change) continues(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&
@@ -111,7 +112,6 @@ func (r *Record) change() (c Change) {
 	return c
 }
 
-// change describes a command for the audit log.
 func (c *Command) change() Change {
 	n := Change{Count: 1}
 	one := func(action, target, detail string) { n.Action, n.Target, n.Detail = action, target, detail }
@@ -221,7 +221,6 @@ func (r Rate) text() string { // such as "90/1m0s"
 	return fmt.Sprintf("%d/%v", r.N, time.Duration(r.Per))
 }
 
-// text formats the breaker as Share/Min/Within.
 func (b Breaker) text() string {
 	if b.Min == 0 {
 		return "none"

@@ -27,7 +27,6 @@ func findNode(nodes []NodeRecord, id string) (at int, found bool) {
 	return slices.BinarySearchFunc(nodes, id, func(n NodeRecord, id string) int { return strings.Compare(n.ID, id) })
 }
 
-// setCluster updates the cluster's ID, format level and members.
 func (s *State) setCluster(c *SetCluster) Result {
 	for i := range c.Put {
 		if c.Put[i].ID == "" {

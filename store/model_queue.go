@@ -119,8 +119,8 @@ func (q *Queue) configure(as *Queue) {
 	q.StrictRate = as.StrictRate
 }
 
-// RefundsStart reports whether an attempt in q that ends with o returns its rate
-// limit tokens. With StrictRate, one that crashed or was interrupted does not.
+// RefundsStart reports whether an attempt with outcome o gets its rate limit tokens
+// back. With StrictRate, crashed and interrupted attempts do not.
 func (q *Queue) RefundsStart(o Outcome) bool {
 	return o.ReturnsStart() && (!q.StrictRate || !o.abandoned())
 }
@@ -178,11 +178,11 @@ func ceil(a, b int64) int64 {
 // worker would noticeably distort a rate limit.
 const slowGap = int64(10e6)
 
-// Slow reports whether starts are far enough apart to need individual timing.
+// Slow reports whether the rate is so low that a worker's prefetching would distort it.
 func (r Rate) Slow() bool { return r.N > 0 && r.gap() > slowGap }
 
-// Opens returns the earliest time, in ns elapsed, at which the rate limit allows a
-// start. next is the last result of [Rate.After], or 0.
+// Opens returns the earliest monotonic time, in ns, at which the rate limit allows
+// a start. next is the limiter's state: the last result of [Rate.After], or 0.
 func (r Rate) Opens(next int64) int64 {
 	if r.N == 0 || next == 0 {
 		return math.MinInt64
@@ -194,10 +194,10 @@ func (r Rate) Opens(next int64) int64 {
 	return next - int64(ahead)
 }
 
-// Room returns the number of starts allowed at now, in ns elapsed.
+// Room returns how many runs may start at time now. See [Rate.Opens] for next and units.
 func (r Rate) Room(next, now int64) int { return r.RoomUntil(next, now, now) }
 
-// RoomUntil returns the number of starts allowed from now to end, in ns elapsed.
+// RoomUntil is like [Rate.Room], but counts the starts allowed from now until end.
 func (r Rate) RoomUntil(next, now, end int64) int {
 	if r.N == 0 {
 		return math.MaxInt
@@ -209,7 +209,7 @@ func (r Rate) RoomUntil(next, now, end int64) int {
 	return int(max(int64(max(r.Burst, 1))-ceil(first-end, gap), 0))
 }
 
-// After returns the rate limiter's new state after a run starts at now, in ns elapsed.
+// After returns the rate limiter's new state after a run starts at monotonic time now (ns).
 func (r Rate) After(next, now int64) int64 {
 	if r.N == 0 {
 		return 0
@@ -253,18 +253,19 @@ type Shut struct {
 // IsZero reports whether the breaker has not tripped.
 func (s Shut) IsZero() bool { return s == Shut{} }
 
-// After returns the rate limiter's new state after a run starts at now, in ns elapsed.
+// After returns the breaker's state after a probe run starts at monotonic time now.
 func (s Shut) After(now int64) Shut {
 	s.Until = now + s.Pause
 	return s
 }
 
-// Rated is the stored rate limit state of a queue, a key or a tenant's calls.
+// Rated is the stored state of a queue's, key's or tenant's rate limiter.
 type Rated struct {
 	Key  string `msg:"k"` // see [KeyID.Name]
 	Next int64  `msg:"n"` // see [Rate.Opens]
 
-	// Excess is the ns after Next until all past starts are paid off. It is nonzero
-	// only after Burst was lowered, and counts only if Burst is raised again.
+	// Excess is how long after Next, in ns, past starts would still count under a
+	// higher Burst. It is nonzero only after Burst was lowered, and matters only if
+	// it is raised.
 	Excess int64 `msg:"x,omitempty"` // since [Level2]
 }

@@ -1,7 +1,7 @@
 package store
 
 // A Record is a small replicated document, such as the progress of a long
-// operation. It is identified by a tool's namespace, Space, and a Key.
+// operation. It is identified by a namespace (Space) and a Key.
 type Record struct {
 	Space   string `msg:"s"`
 	Key     string `msg:"k"`

@@ -77,9 +77,9 @@ type Run struct {
 	State RunState `msg:"s,omitempty"` // Scheduled, Running or a final state
 	Clock Clock    `msg:"k,omitempty"` // the clock of Due
 	Place RunPlace `msg:"q,omitempty"` // while State is Running
-	Asked bool     `msg:"h,omitempty"` // the handler or worker chose Due, so ticks do not expedite it
+	Asked bool     `msg:"h,omitempty"` // the handler or worker chose Due, so a schedule tick does not move it up
 
-	window uint32 // flush window in which it became live; like listed, it fills padding
+	window uint32 // number of the flush that first covers it; like listed, it fills padding
 
 	Due      int64 `msg:"d"`           // ns on Clock; [Never] while blocked by its schedule or steps
 	Created  int64 `msg:"c"`           // ns wall
@@ -96,7 +96,7 @@ type Run struct {
 	Interrupts uint32 `msg:"y,omitempty"` // since the last checkpoint: deploys, preemptions, and workers lost while the handler waited
 	Snoozes    uint32 `msg:"z,omitempty"`
 
-	listed uint32 // flush window in which it is at Flush.Runs[slot]
+	listed uint32 // number of the flush that holds it at Runs[slot]
 
 	Index uint64 `msg:"l,omitempty"` // log index at which it finished
 
@@ -137,7 +137,7 @@ type RunMore struct {
 	TimedOut   bool   `msg:"to,omitempty"` // failed because EndBy passed
 	Revived    uint32 `msg:"n,omitempty"`  // retries after reaching a final state
 	Unread     uint32 `msg:"d,omitempty"`  // attempts that could not decode the input
-	Home       uint32 `msg:"o,omitempty"`  // 1 + segment part of its previous final row
+	Home       uint32 `msg:"o,omitempty"`  // 1 + Segment.Part of its history row before a retry, or 0
 
 	// FailedAttempts counts the attempts that failed or crashed. Unlike
 	// Run.Failures, it is never reset. Level 2.
@@ -216,9 +216,9 @@ func (o Outcome) String() string {
 	return "unknown"
 }
 
-// ReturnsStart reports whether the outcome refunds the attempt's rate limit token,
-// because the handler did not run or its process stopped. [Spec.CrashBudget] bounds
-// the refunds of a run that crashes its workers.
+// ReturnsStart reports whether the attempt's rate limit token is refunded, because
+// the handler did not run or its process stopped. [Spec.CrashBudget] limits how
+// often a run that crashes its workers is refunded.
 func (o Outcome) ReturnsStart() bool {
 	return o == OutcomeReleased || o == OutcomeInterrupted || o == OutcomeCrashed || o == OutcomeUnreadable || o == OutcomeMisfit
 }
@@ -233,8 +233,8 @@ func (r *Run) OutcomeUnknown() bool {
 	return r.Spec.AtMostOnce && r.State == Failed && last != nil && last.Fence == r.Fence && last.Outcome.abandoned()
 }
 
-// Timeout returns the attempt timeout in ns, or 0 for none. set is false if it is
-// the schedule's default rather than the spec's.
+// Timeout returns the attempt timeout in ns, or 0 for none. set is false if the
+// value is the schedule's default rather than [Spec].Timeout.
 func (r *Run) Timeout() (ns int64, set bool) {
 	if r.Spec.Timeout == 0 && r.More != nil {
 		return r.More.Limit, false
@@ -251,9 +251,9 @@ func (r *Run) more() *RunMore {
 	return &m
 }
 
-// UnreadableTo returns the session that could not decode the input or step results
-// in the last unsuccessful attempt, or 0. During a rolling deploy, another worker
-// may be able to.
+// UnreadableTo returns the worker session whose attempt last failed, if it could
+// not decode the input or step results, or else 0. During a rolling deploy, another
+// worker may succeed.
 func (r *Run) UnreadableTo() (session uint64) {
 	if last := r.lastAttempt(); last != nil && (last.Outcome == OutcomeUnreadable || last.Outcome == OutcomeMisfit) {
 		return last.Session
@@ -303,11 +303,11 @@ func (r *Run) weight() int64 {
 	return int64(n)
 }
 
-// Phase returns the run's state at the given clocks (ns): a Scheduled run whose
-// due time has come is Ready, a Running one whose due time has not is Assigned.
+// Phase returns the run's state at the given time (ns). A Scheduled run that is due
+// is reported as Ready, and a Running run that is not due yet as Assigned.
 func (r *Run) Phase(wall, elapsed int64) RunState { return r.Brief().Phase(wall, elapsed) }
 
-// setDeadline starts the run's total timeout at due (ns elapsed), modifying r in place.
+// setDeadline starts the run's total timeout at the monotonic time due. It modifies r.
 func (r *Run) setDeadline(due int64) {
 	if r.Spec.EndAfter == 0 && (r.More == nil || r.More.EndBy == 0) {
 		return
@@ -319,8 +319,8 @@ func (r *Run) setDeadline(due int64) {
 	}
 }
 
-// Deadline returns a live run's next start, completion or stop deadline, in ns
-// elapsed, or 0 if it has none.
+// Deadline returns an unfinished run's earliest deadline in monotonic ns, or 0 if
+// it has none: to start, to finish, or to stop waiting for canceled handlers.
 func (r *Run) Deadline() int64 {
 	if r.More == nil {
 		return 0
@@ -338,12 +338,11 @@ func (r *Run) Deadline() int64 {
 	return min(start, end)
 }
 
-// expireAfter sets the spec's start deadline, counted from an elapsed time.
+// expireAfter sets the start deadline to spec.ExpireAfter past the monotonic time from.
 func (m *RunMore) expireAfter(spec *Spec, from int64) {
 	if m.ExpireAt = 0; spec.ExpireAfter > 0 {
 		m.ExpireAt = from + min(spec.ExpireAfter, math.MaxInt64-from)
 	}
 }
 
-// expiredBy reports whether the start deadline has passed at an elapsed time.
 func (m *RunMore) expiredBy(elapsed int64) bool { return m.ExpireAt != 0 && m.ExpireAt <= elapsed }

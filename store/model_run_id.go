@@ -63,7 +63,6 @@ func (id RunID) Valid() bool { return id[6]>>4 == 7 && id[8]>>6 == 2 }
 // Time returns the time in the ID, to the millisecond.
 func (id RunID) Time() time.Time { return time.UnixMilli(id.millis()) }
 
-// hour returns the hour of the time in the ID, since the Unix epoch.
 func (id RunID) hour() uint32 { return uint32(id.millis() / 3_600_000) }
 
 func (id RunID) millis() int64 {

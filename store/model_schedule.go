@@ -45,7 +45,7 @@ type Trigger struct {
 	Except []Exclusion `msg:"x,omitempty"` // no tick within any of them
 }
 
-// TickClock returns the clock on which the trigger's nominal times are counted.
+// TickClock returns the clock, wall or monotonic, on which the trigger's ticks are timed.
 func (t *Trigger) TickClock() Clock {
 	if t.Kind == TriggerEvery || t.Kind == TriggerDelay || t.Kind == TriggerAfterAll {
 		return Elapsed
@@ -81,7 +81,6 @@ type Exclusion struct {
 	DefinesZones bool `msg:"z,omitempty" json:",omitempty"`
 }
 
-// storesExclusion returns a predicate for commands that store a matching exclusion.
 func storesExclusion(matches func(Exclusion) bool) func(*Command) bool {
 	return func(c *Command) bool {
 		return c.Schedule != nil && slices.ContainsFunc(c.Schedule.Schedule.Trigger.Except, matches) ||
@@ -154,8 +153,8 @@ type Schedule struct {
 	ChangedAt int64   `msg:"h"`            // ns wall
 	Deleted   int64   `msg:"e,omitempty"`  // ns elapsed; nonzero marks a tombstone
 
-	// Next is the armed tick's nominal time on the trigger's clock, 0 if there
-	// is none. It is the only tick that can be decided.
+	// Next is the scheduled time of the next tick on the trigger's clock, or 0 if
+	// there is none. Processing must start with this tick.
 	Next int64 `msg:"x,omitempty"`
 
 	// Decided holds the spans of the trigger's clock in which every tick has an
@@ -163,12 +162,12 @@ type Schedule struct {
 	// and backfills.
 	Decided []Span `msg:"s,omitempty"`
 
-	// Loose holds the latest ledger rows of missed or merged ticks, in order. They
-	// are not in Decided, so they can still fire if a wrong clock is set back.
+	// Loose holds the latest provisional outcomes, of missed or merged ticks, in
+	// order. They are not in Decided, so they can still fire if a wrong clock is set back.
 	Loose []Tick `msg:"q,omitempty"`
 
-	// Ledger is the number under which ticks are recorded; 0 means Number. Each
-	// clock has its own ledger, because their nominal times may collide. Other
+	// Ledger is the ID of the tick history; 0 means Number. Wall-clock and interval
+	// triggers have separate histories, because their times may collide. Other
 	// retains the inactive one in case the trigger switches back.
 	Ledger uint64   `msg:"lg,omitempty"`
 	Other  *Decided `msg:"oc,omitempty"`
@@ -224,16 +223,16 @@ func (sc *Schedule) Jitter(tick int64) int64 {
 	return int64((h ^ uint64(tick)*0x9e3779b97f4a7c15) * 0xd6e8feb86659fd93 >> 1 % uint64(sc.Trigger.Jitter))
 }
 
-// Decided preserves a schedule's tick history for its previous clock, after the
-// trigger switched between wall-clock times and an interval.
+// Decided saves which ticks a schedule had processed when its trigger changed from
+// wall-clock times to an interval or the reverse, in case it changes back.
 type Decided struct {
 	Ledger uint64 `msg:"l"`
 	Spans  []Span `msg:"s,omitempty"`
 	Loose  []Tick `msg:"q,omitempty"`
 }
 
-// Ledgers returns the ledger numbers for the trigger's clock and for the other
-// clock. other is 0 if that clock was never used.
+// Ledgers returns the IDs of the schedule's tick histories. Wall-clock and interval
+// triggers each have one: own is the current trigger's, and other is 0 if never used.
 func (sc *Schedule) Ledgers() (own, other uint64) {
 	if own = sc.Ledger; own == 0 {
 		own = sc.Number
@@ -244,7 +243,7 @@ func (sc *Schedule) Ledgers() (own, other uint64) {
 	return own, other
 }
 
-// ledgerOn returns the schedule's ledger number for a clock.
+// ledgerOn returns the ID of the schedule's tick history for the given clock.
 func (sc *Schedule) ledgerOn(c Clock) uint64 {
 	own, other := sc.Ledgers()
 	if c == sc.Trigger.TickClock() {
@@ -293,20 +292,20 @@ type WaitKind uint8
 // The kinds of waiting starts. They are stored and never renumbered.
 const (
 	WaitManual   WaitKind = iota // a manual start blocked by a live run
-	WaitRetried                  // a revived run blocked by a live run
+	WaitRetried                  // a retried run blocked by a live run
 	WaitQueued                   // a tick blocked by a live run
 	WaitMissed                   // catch-up ticks
 	WaitBackfill                 // backfilled ticks
 )
 
-// OfRun reports whether a [Wait] of this kind queues an existing run, which is due
-// [Never] until released. Other kinds queue ticks that have no run yet.
+// OfRun reports whether a [Wait] of this kind holds an existing, blocked run rather
+// than ticks whose runs have not been created yet.
 func (k WaitKind) OfRun() bool { return k <= WaitRetried }
 
 // OfTrigger reports whether the start came from the trigger rather than a caller.
 func (k WaitKind) OfTrigger() bool { return k == WaitQueued || k == WaitMissed }
 
-// A Wait is a queued run, or a span of queued ticks that start in order.
+// A Wait is an item in a schedule's queue of pending starts: one run or a range of ticks.
 type Wait struct {
 	Kind WaitKind `msg:"k,omitempty"`
 	From int64    `msg:"f,omitempty"` // first tick, ns on the trigger's clock; 0 for a run
@@ -345,8 +344,8 @@ func (sc *Schedule) uses(calendar string) bool {
 // starting catch-up and backfill ticks.
 const MaxMadeUp = 64
 
-// Room returns the number of queued starts that may start now. A pause blocks
-// ticks, but not manual starts or retries.
+// Room returns how many of the schedule's queued runs or ticks may start now. A
+// pause blocks ticks, but not manual starts or retries.
 func (sc *Schedule) Room() int {
 	switch {
 	case len(sc.Waiting) == 0, sc.Paused && !sc.Waiting[0].Kind.OfRun():
@@ -364,7 +363,7 @@ func (sc *Schedule) Contended() bool {
 	return sc.Overlap != OverlapAllow && (len(sc.Live) > 0 || sc.queued() > 0)
 }
 
-// queued returns the number of starts that count against QueueMax. Revived runs do not.
+// queued returns how many queued starts count against QueueMax. Retried runs do not.
 func (sc *Schedule) queued() (n int) {
 	for i := range sc.Waiting {
 		switch sc.Waiting[i].Kind {
@@ -378,8 +377,8 @@ func (sc *Schedule) queued() (n int) {
 	return n
 }
 
-// WaitsFor returns the live run that blocks a queued run, or the run itself if
-// there is none. ok is false if the run is not queued.
+// WaitsFor returns the run that the given run is queued behind, or the given run
+// itself if nothing blocks it. ok is false if the schedule has not queued it.
 func (sc *Schedule) WaitsFor(run RunID) (before RunID, ok bool) {
 	if !slices.ContainsFunc(sc.Waiting, func(w Wait) bool { return w.Run == run }) {
 		return RunID{}, false
@@ -390,7 +389,7 @@ func (sc *Schedule) WaitsFor(run RunID) (before RunID, ok bool) {
 	return run, true
 }
 
-// A Span is an inclusive range of nominal times, in ns.
+// A Span is an inclusive time range, in ns.
 type Span struct {
 	From int64 `msg:"f"`
 	To   int64 `msg:"t"`
@@ -423,8 +422,7 @@ func (o TickOutcome) String() string {
 	return "unknown"
 }
 
-// A Tick is a ledger row: the outcome of one tick, or of a span of ticks with the
-// same outcome.
+// A Tick records the outcome of one schedule tick, or of a range with the same outcome.
 type Tick struct {
 	Schedule uint64      `msg:"s"` // the schedule's Number
 	Version  uint64      `msg:"v"`
@@ -476,8 +474,8 @@ type Kept struct {
 	Result Result `msg:"r"`
 }
 
-// Segment is a part of the history on disk: final runs by the hour in their ID,
-// or ticks by their day. Retention drops whole segments.
+// Segment is the unit of history that retention deletes. It holds finished runs
+// whose IDs fall in one hour, or the schedule ticks of one day.
 type Segment struct {
 	Kind  SegmentKind `msg:"k"`
 	Time  uint32      `msg:"t"` // hours (runs) or days (ticks) since the Unix epoch

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// decided reports whether any instant in [from, to] has an outcome.
+// decided reports whether any part of [from, to] has already been processed for ticks.
 func (sc *Schedule) decided(from, to int64) bool {
 	for _, d := range sc.Decided {
 		if d.From <= to && from <= d.To {
@@ -15,7 +15,7 @@ func (sc *Schedule) decided(from, to int64) bool {
 	return false
 }
 
-// undecided returns the parts of [from, to] that have no outcome, in order.
+// undecided returns the parts of [from, to] whose ticks are unprocessed, in order.
 func (sc *Schedule) undecided(from, to int64) []Span {
 	var left []Span
 	for from <= to {
@@ -46,7 +46,7 @@ func (sc *Schedule) undecided(from, to int64) []Span {
 	return left
 }
 
-// DecidedAt returns the decided span that contains t.
+// DecidedAt returns the range of already processed ticks that contains t, if any.
 func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 	for _, d := range sc.Decided {
 		if d.From <= t && t <= d.To {
@@ -56,7 +56,7 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 	return Span{}, false
 }
 
-// maxDecided limits a schedule's decided spans and loose rows.
+// maxDecided limits the lengths of [Schedule].Decided and [Schedule].Loose.
 const maxDecided = 16
 
 // decideFrom starts a new range of processed ticks in sc.Decided at time now. If
@@ -93,8 +93,8 @@ func joinNearest(spans []Span, n int) []Span {
 }
 
 // addLoose records provisional outcomes for ticks that may still fire if the clock
-// is set back. If there are too many, the shortest range becomes final: after a
-// clock error, a long one may span years of the future and would stall the schedule.
+// is set back. If there are too many, the shortest range becomes final. Finalizing
+// a long one could stall the schedule: after a clock error, it may extend years ahead.
 func (sc *Schedule) addLoose(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
@@ -160,8 +160,8 @@ func (sc *Schedule) cover(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// growFrom makes the range that contains now the last in sc.Decided, creating it if
-// needed, so that new ticks extend it without covering unprocessed ones.
+// growFrom makes new ticks extend the processed range that contains now, creating
+// it if needed. Extending another range could mark unprocessed ticks as done.
 func (sc *Schedule) growFrom(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

@@ -40,7 +40,6 @@ func (sc *Schedule) definition() *Schedule {
 	}
 }
 
-// canaryDefinition returns the definition of sc with its canary applied.
 func (sc *Schedule) canaryDefinition() *Schedule {
 	def, c := sc.definition(), sc.Canary
 	def.Spec, def.Input, def.Meta = c.Spec, c.Input, c.Meta
@@ -52,13 +51,14 @@ func (sc *Schedule) Stands(def *Schedule) bool {
 	return SameDefinition(sc, def) || sc.Canary != nil && SameDefinition(sc.canaryDefinition(), def)
 }
 
-// Again reports whether p repeats the last declaration of old, which may be nil.
+// Again reports whether p declares the same definition that was last declared for
+// the stored schedule, old, which may be nil.
 func (p *PutSchedule) Again(old *Schedule) bool {
 	return old != nil && p.Declared != 0 && p.Declared == old.Declared
 }
 
-// Idle reports whether p has no effect, because the same release repeats the last
-// declaration of old, which may be nil.
+// Idle reports whether p is a no-op: the same application generation has already
+// declared this definition for the stored schedule, old, which may be nil.
 func (p *PutSchedule) Idle(old *Schedule) bool {
 	return p.Again(old) && p.Schedule.App == old.App && p.Schedule.Gen == old.Gen
 }
@@ -84,7 +84,6 @@ func (sc *Schedule) keepTrigger() {
 	}
 }
 
-// dropUnusedTriggers removes the triggers in sc.Earlier that no queued tick uses.
 func (sc *Schedule) dropUnusedTriggers() {
 	if len(sc.Earlier) == 0 {
 		return
@@ -98,8 +97,8 @@ func (sc *Schedule) dropUnusedTriggers() {
 	sc.Earlier = kept
 }
 
-// declaredBy records the declaring application and the declaration's hash, so that
-// older generations cannot revert it. An empty app or a zero sum is ignored.
+// declaredBy records the application, generation and hash of a declaration, so that
+// older generations cannot overwrite it. An empty app or a zero sum is ignored.
 func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 	if app != "" {
 		sc.App, sc.Gen = app, gen
@@ -112,5 +111,4 @@ func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 // fixedDelay reports whether each tick is timed from the end of the previous run.
 func (sc *Schedule) fixedDelay() bool { return sc.Trigger.Kind == TriggerDelay }
 
-// exhausted reports whether the schedule has reached MaxRuns.
 func (sc *Schedule) exhausted() bool { return sc.MaxRuns > 0 && sc.Fired >= sc.MaxRuns }

@@ -10,14 +10,12 @@ import (
 // ID has the same timestamp as its parent's, so the rows of a workflow are adjacent
 // in the history.
 //
-// A run may depend on other runs, and the entry that finishes the last of them
-// releases it. This one mechanism covers three waits:
+// A run that depends on other runs is Scheduled and due [Never] until the log entry
+// that finishes the last of them. There are three cases:
 //
-//   - A step is released once all its needs have succeeded, and skipped if one does not.
+//   - A step starts once all its Needs have succeeded, and is skipped if one does not.
 //   - A suspended handler resumes once [Steps.Awaits] have finished.
-//   - A run whose handler has returned finishes once it has no live steps ([Steps.Ending]).
-//
-// A run in any of these waits is Scheduled and due [Never].
+//   - A run whose handler has returned finishes after its last step ([Steps.Ending]).
 type Step struct {
 	Parent   RunID    `msg:"r"`
 	Name     string   `msg:"n"` // unique within the parent
@@ -42,8 +40,8 @@ type Step struct {
 	node *stepGraphNode // nil unless the step is live
 }
 
-// An Adoption records that a [StepUndo] step outlives its parent, which
-// succeeded, and is now part of the cleanup of an ancestor.
+// An Adoption records that a compensation step ([StepUndo]) moved to an ancestor
+// workflow when its parent succeeded, so that it runs if the ancestor fails.
 type Adoption struct {
 	Owner RunID    `msg:"o"` // the ancestor
 	Path  []uint32 `msg:"p"` // step numbers from the ancestor down to the step
@@ -134,8 +132,8 @@ type Signal struct {
 	Key    string `msg:"wk,omitempty"` // idempotency key; only set in commands
 	Direct bool   `msg:"wd,omitempty"` // addressed to a step rather than to its run; set by the state
 
-	// CheckedFor is the wait whose shape the value matched after a node had
-	// decoded it with the codec; see [State.CheckSignal].
+	// CheckedFor is the step against whose signal type a node validated the decoded
+	// value; see [State.CheckSignal].
 	CheckedFor RunID `msg:"wc,omitzero"`
 }
 
@@ -152,8 +150,8 @@ const (
 	maxCancelBatch = 4096     // steps that one entry cancels after their run failed or was canceled
 )
 
-// AddSteps atomically adds steps to a run. It is rejected if the fence has moved.
-// [CodeOutdated] means that a needed step has finished in the meantime: the caller
+// AddSteps atomically adds steps to a run. It is rejected if Fence is stale.
+// [CodeOutdated] means that a dependency has finished in the meantime: the caller
 // reads its outcome and retries.
 type AddSteps struct {
 	Run    RunID  `msg:"i"`
@@ -220,8 +218,8 @@ func (r *Run) Steps() *Steps {
 	return r.More.Steps
 }
 
-// Becomes returns the pending final state of a run that only waits for its steps,
-// and otherwise the current state.
+// Becomes returns the state in which the run will finish, if that is already
+// decided and it is only waiting for its steps. Otherwise it returns the current state.
 func (r *Run) Becomes() RunState {
 	if st := r.Steps(); st != nil && st.Ending != 0 {
 		return st.Ending

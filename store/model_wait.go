@@ -4,17 +4,17 @@ import "slices"
 
 // The records in this file require format level 2.
 
-// Waits records what a run's handler did with the outcomes of its steps, and
-// what became of its signals. It is immutable and survives a retry of the run.
+// Waits records which step outcomes and signals a workflow's handler has consumed.
+// It is immutable and survives a retry of the run.
 //
-// A handler that tracks outcomes sends an update, if only an empty one, with its
-// first steps. A workflow without Waits therefore predates level 2.
+// From [Level2] on, a handler creates it with its first steps, even if it is empty,
+// so a workflow without Waits started at an earlier format level.
 type Waits struct {
 	// Handled holds the steps whose outcome the handler has moved past:
 	// failures that a retry must not repeat, and signals that were decoded.
 	Handled StepSet `msg:"h,omitempty"`
-	// Causes holds the handled failures that ended the last attempt after all.
-	// Retrying the finished run moves them to Repeat.
+	// Causes holds the failed steps in Handled that nevertheless made the last
+	// attempt fail. Retrying the finished run moves them to Repeat, so that they run again.
 	Causes []RunID `msg:"c,omitempty"`
 	Repeat []RunID `msg:"r,omitempty"`
 	// Forced holds the descendants that a retry was told to repeat. It applies
@@ -51,8 +51,8 @@ type WaitUpdate struct {
 	// Resume lists unsuccessful child workflows that continue where they
 	// stopped, because their parent was retried.
 	Resume []RunCommand `msg:"r,omitempty"`
-	// ResumeAfter replaces the needs of resumed children, where the retry repeats
-	// some of them. Only Run.ID, Step.Needs, Met and Skipped apply.
+	// ResumeAfter replaces the dependencies of the children in Resume when the
+	// retry repeats some of them. Only Run.ID, Step.Needs, Met and Skipped apply.
 	ResumeAfter []NewStep `msg:"a,omitempty"`
 
 	Guard   *WaitGuard     `msg:"g,omitempty"`
@@ -60,9 +60,9 @@ type WaitUpdate struct {
 	Inline  bool           `msg:"i,omitempty"` // sets [Waits].Inline
 }
 
-// A SignalGuard specifies what it takes to prove that a signal decodes, before it
-// releases the steps that depend on its wait. Without that proof, the signal is
-// held until the handler sends a [SignalVerdict].
+// A SignalGuard specifies how a signal is validated before it unblocks the steps
+// that depend on it. If that check cannot prove that the signal decodes, the signal
+// is held until the workflow's handler sends a [SignalVerdict].
 type SignalGuard uint8
 
 // The guards of a signal wait.
@@ -74,14 +74,14 @@ const (
 	GuardReplay                     // like GuardHandler, and the only guard that applies after the handler has returned
 )
 
-// A WaitGuard sets the guard of an existing signal wait.
+// A WaitGuard sets the [SignalGuard] of an existing step that waits for a signal.
 type WaitGuard struct {
 	Step  RunID       `msg:"i"`
 	Guard SignalGuard `msg:"g"`
 }
 
-// A HeldSignal identifies a signal that the handler has yet to validate. The
-// signal itself is the [Run.Answer] of its wait.
+// A HeldSignal identifies a signal that the workflow's handler has yet to validate.
+// The signal itself is stored on the receiving step; see [Run.Answer].
 type HeldSignal struct {
 	Number   uint64 `msg:"#"` // unique within the run
 	Step     RunID  `msg:"i"`
@@ -104,8 +104,8 @@ type Withdrawal struct {
 	Rejected bool    `msg:"x,omitempty"` // Signal is undecodable
 }
 
-// A Continuation describes the run that replaces its predecessor if the attempt
-// with the given fence succeeds.
+// A Continuation is a continue-as-new request. It describes the run to create if
+// the attempt with the given fencing token succeeds.
 type Continuation struct {
 	Run   RunID  `msg:"i"`
 	Fence uint64 `msg:"g"`
@@ -123,7 +123,7 @@ type StepMore struct {
 	// ExpireAt is the expiry, in ns elapsed, that a [StepSignal] inherits from
 	// the withdrawn wait that it replaces.
 	ExpireAt int64 `msg:"x,omitempty"`
-	// Replaces is the first step of the wait that a [StepSignal] continues.
+	// Replaces is the original [StepSignal] that was abandoned and that this one continues.
 	Replaces RunID `msg:"o,omitzero"`
 	// Positions counts the unnamed waits made inside a [StepValue], which a
 	// replay skips.
@@ -145,8 +145,8 @@ func (m *StepMore) Clone() *StepMore {
 	return new(*m)
 }
 
-// A Position is the number of unnamed waits, such as for one signal, that a handler
-// has made. Such waits are identified by call order on replay.
+// A Position counts a handler's unnamed wait calls of one kind, such as those for
+// one signal. A replay matches these calls to their recorded results by call order.
 type Position struct {
 	Sequence string `msg:"s"`
 	Count    uint32 `msg:"n"`
@@ -181,8 +181,8 @@ func (s StepSet) without(number uint32) StepSet {
 	return s
 }
 
-// OriginalWait returns the ID of the signal wait that a step replaces, or else
-// the step's own.
+// OriginalWait returns the ID of the abandoned signal step that this step
+// continues, or r.ID if there is none.
 func (r *Run) OriginalWait() RunID {
 	if m := r.Step.More; m != nil && !m.Replaces.IsZero() {
 		return m.Replaces
@@ -193,7 +193,7 @@ func (r *Run) OriginalWait() RunID {
 // noWaits is shared by the runs that have nothing to record.
 var noWaits Waits
 
-// Waits returns the run's wait state. It is never nil and must not be modified.
+// Waits returns the run's [Waits]. It is never nil and must not be modified.
 func (r *Run) Waits() *Waits {
 	if st := r.Steps(); st != nil && st.Waits != nil {
 		return st.Waits
@@ -201,8 +201,7 @@ func (r *Run) Waits() *Waits {
 	return &noWaits
 }
 
-// waits replaces st.Waits with a copy that may be modified until the run is
-// published.
+// waits replaces st.Waits with a copy that may be modified until the run is stored.
 func (st *Steps) waits() *Waits {
 	w := new(Waits)
 	if st.Waits != nil {

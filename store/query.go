@@ -93,9 +93,9 @@ func (q *Query) Chosen() (by Field) {
 	return by
 }
 
-// Records reports whether the query must decode each run's full record, rather than
-// only its ID, options and summary. A Cause filter does so only for failed runs and
-// is not considered.
+// Records reports whether the query needs each run's full record, rather than only
+// its ID, options and [Brief]. It ignores Cause, which needs only the records of
+// failed runs.
 func (q *Query) Records() bool {
 	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
 }
@@ -134,7 +134,6 @@ func (q *Query) matchesWorker(last string, attempts []Attempt) bool {
 		slices.ContainsFunc(attempts, func(a Attempt) bool { return slices.Contains(q.Workers, a.Worker) })
 }
 
-// finishedSince applies the FinishedSince filter.
 func (q *Query) finishedSince(r *Run) bool {
 	if !r.State.Final() {
 		return q.Retrying && r.Brief().Retrying()

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// changeRate converts a meter's state from one rate limit to another. The state is
-// discarded if either is unlimited, and always at [Level1].
+// changeRate converts a rate limiter's state when its limit changes. It resets the
+// state instead if either rate is unlimited, or before [Level2].
 func (s *limitUsageTable) changeRate(id KeyID, from, to Rate) {
 	switch m := s.byKey.Get(id); {
 	case m == nil || from == to:
@@ -20,10 +20,10 @@ func (s *limitUsageTable) changeRate(id KeyID, from, to Rate) {
 	}
 }
 
-// carryOver preserves, in token bucket terms, the tokens available in m, which then
-// refill at the new rate. A lower Burst caps them. A higher Burst adds tokens, except
-// those that were spent under an earlier high Burst and have not refilled yet, so
-// alternating between two settings gains nothing.
+// carryOver keeps the tokens left in m's bucket when its rate limit changes.
+// Lowering Burst caps them. Raising it adds tokens, minus any that were spent under
+// an earlier high Burst and have not refilled, so alternating between two settings
+// gains nothing.
 func (s *limitUsageTable) carryOver(m *limitUsage, from, to Rate) {
 	now := s.meta.Elapsed
 	if m.paidOffAt() <= now {

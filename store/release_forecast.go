@@ -2,9 +2,9 @@ package store
 
 import "iter"
 
-// A readyRunPredictor predicts the runs that unapplied reports will unblock, so
-// the leader can lease them in the same entry. It is read-only. If another command
-// invalidates the prediction, Apply rejects the lease.
+// An readyRunPredictor predicts which runs a batch of completions will unblock, so
+// the leader can lease them in the same log entry. It does not change the state. If
+// another command invalidates the prediction, Apply rejects the lease.
 type readyRunPredictor struct {
 	s       *stepIndex
 	yield   func(*Run) bool
@@ -13,8 +13,8 @@ type readyRunPredictor struct {
 	stopped bool                     // yield returned false
 }
 
-// SetFree yields the runs that the reports are expected to unblock, in release
-// order. Cost: O(reports and their dependents).
+// SetFree yields the runs that applying the reports is expected to unblock, in
+// order. It does not change the state. Cost: O(reports and their dependents).
 func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		if len(s.byParent) == 0 {
@@ -68,7 +68,6 @@ func (o *readyRunPredictor) succeeds(step *Run) {
 	}
 }
 
-// increment adds one to a counter in a lazily allocated map and returns it.
 func increment[K comparable](n *map[K]int, of K) int {
 	if *n == nil {
 		*n = make(map[K]int)

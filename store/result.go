@@ -42,7 +42,6 @@ type Result struct {
 	Runs []RunID `msg:"rs,omitempty"`
 }
 
-// setItem records the code for item i of n.
 func (r *Result) setItem(i, n int, code Code) {
 	if code == OK {
 		return

@@ -35,8 +35,8 @@ func (s *State) Pinned(key SegmentKey) bool {
 	return steps > 0 && 2*steps >= seg.Rows
 }
 
-// dropSegment removes a segment's rows from the pending flush, which would
-// otherwise recreate it. Retained rows are moved.
+// dropSegment removes a pruned segment's rows from f, which would otherwise
+// recreate the segment. The rows that keep selects move to keep.To.
 func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 	for i := range f.Runs {
 		c := &f.Runs[i]

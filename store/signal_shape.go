@@ -18,9 +18,9 @@ func (s *Step) accepts(value []byte) bool {
 	return matchesShape(parseJSON(value), parseJSON([]byte(s.More.Shape)))
 }
 
-// shapeDecides reports whether matching an exact shape proves that a value
-// decodes. It does not if the value is encoded, has numbers beyond 64 bits, or has
-// duplicate keys, of which parseJSON retains only the last.
+// shapeDecides reports whether checking value against [StepMore].Shape can prove
+// that it decodes. It cannot if a codec has encoded the value, or if the JSON has
+// numbers beyond 64 bits or duplicate keys, of which parseJSON retains only the last.
 func shapeDecides(value []byte) bool {
 	if bytes.HasPrefix(value, []byte(encodedPrefix)) {
 		return false

@@ -5,21 +5,21 @@ import (
 	"slices"
 )
 
-// admissionTable enforces [Queue].Ordered, MaxActive and KeyMaxActive. Unlike the
-// limits on attempts, these decide once whether a run may begin:
+// admissionTable enforces [Queue].Ordered, MaxActive and KeyMaxActive. Unlike
+// concurrency limits, these are checked only before a run's first attempt:
 //
 //	waiting ── first lease ──▶ active ── final state ──▶ removed
 //
 // An active run is never blocked again, so retries and resumed workflows cannot
-// deadlock. The table is derived from the live runs and the queue settings.
+// deadlock. The table is derived from the unfinished runs and the queue settings.
 type admissionTable struct {
 	queues  *queueTable
 	keys    keyIndex
 	changes []AdmissionChange // made by the current entry
 }
 
-// An AdmissionChange reports that the counts of [State.Admission] or
-// [State.KeyActive] changed. Key is empty for a run without one.
+// An AdmissionChange identifies a queue and key whose [State.Admission] or
+// [State.KeyActive] counts changed. Key is empty if the run has no concurrency key.
 type AdmissionChange struct {
 	KeyID
 	Next RunID // the run of an ordered key that may have been unblocked, or zero
@@ -32,7 +32,7 @@ type AdmissionCounts struct {
 	Behind int // not the first of their key in an ordered queue
 }
 
-// An admissionEntry is a run's contribution to the table.
+// An admissionEntry describes how one run is counted in the [admissionTable].
 type admissionEntry struct {
 	queue  *queueState // nil if the run is exempt
 	key    KeyID
@@ -46,30 +46,29 @@ func (q *Queue) ControlsAdmission() bool { return q.Ordered || q.LimitsActive() 
 // LimitsActive reports whether MaxActive or KeyMaxActive is set.
 func (q *Queue) LimitsActive() bool { return q.MaxActive > 0 || q.KeyMaxActive > 0 }
 
-// SameAdmission reports whether the same of Ordered, MaxActive and KeyMaxActive are
-// set in both queues, regardless of the limits' values.
+// SameAdmission reports whether q and o agree on which of Ordered, MaxActive and
+// KeyMaxActive are enabled. The limits' values may differ.
 func (q *Queue) SameAdmission(o *Queue) bool {
 	return q.Ordered == o.Ordered && (q.MaxActive > 0) == (o.MaxActive > 0) && (q.KeyMaxActive > 0) == (o.KeyMaxActive > 0)
 }
 
-// NeedsAdmission reports whether its queue's Ordered, MaxActive and KeyMaxActive
-// settings, if any, apply to the next lease of a pending run.
+// NeedsAdmission reports whether the pending run must still pass its queue's
+// Ordered, MaxActive and KeyMaxActive checks, if any, before it is leased.
 func (r *Run) NeedsAdmission() bool { return !r.exemptStep() && !r.active() }
 
 func (r *Run) exemptStep() bool { return r.Step != nil && (r.More == nil || !r.More.OwnAdmission) }
 
-// active reports whether a live run has been admitted. A continue-as-new run
-// inherits its predecessor's admission.
+// active reports whether an unfinished run has started and so counts against
+// MaxActive. A continue-as-new run is active from its creation.
 func (r *Run) active() bool {
 	return (r.begun() || !r.Waits().Origin.IsZero()) && (r.More == nil || r.Fence >= r.More.ActiveFrom)
 }
 
-// queued reports whether r has entered its queue, which it has not while blocked
-// by its dependencies or overlap policy. Otherwise it could be ordered ahead of a
-// run that it waits for.
+// queued reports whether r is no longer blocked by dependencies or an overlap
+// policy. Only then does it get a queue position, so it is never ahead of a run it
+// waits for.
 func (r *Run) queued() bool { return r.released() || r.Asked }
 
-// entryOf returns the entry of a live run. It is zero if r is nil or exempt.
 func (s *admissionTable) entryOf(r *Run) admissionEntry {
 	if r == nil || r.exemptStep() || !r.queued() {
 		return admissionEntry{}
@@ -83,8 +82,8 @@ func (s *admissionTable) entryOf(r *Run) admissionEntry {
 
 func (e *admissionEntry) ordered() bool { return e.key.Key != "" && e.queue.Ordered }
 
-// updateAdmission follows the replacement of the live run r by n. r is nil for a
-// new run and n for a finished one. It sets the admission fields of n in place.
+// updateAdmission updates the [admissionTable] when the record r is replaced by n,
+// and sets n's admission fields. r is nil for a new run, and n for a finished one.
 func (s *runTable) updateAdmission(r, n *Run) {
 	if n != nil && n.Step != nil && n.queued() && (r == nil || !r.queued() || r.Spec.Queue != n.Spec.Queue) {
 		if own := n.Step.Kind == StepTask && s.StepNeedsAdmission(n.Step.Owner(), n.Spec); own == n.exemptStep() {
@@ -120,7 +119,7 @@ func (s *runTable) updateAdmission(r, n *Run) {
 	}
 }
 
-// add inserts e, raising its position if necessary to make it the last of its key.
+// add counts a run and, in an ordered queue, places it last among the runs of its key.
 func (s *admissionTable) add(e *admissionEntry) {
 	if e.active {
 		e.queue.admission.Active++
@@ -141,7 +140,7 @@ func (s *admissionTable) add(e *admissionEntry) {
 	s.keys.put(&k)
 }
 
-// setActive counts a run that became active, or whose first lease was returned.
+// setActive updates the counts when a run gets its first lease or returns it unstarted.
 func (s *admissionTable) setActive(e *admissionEntry) {
 	by := -1
 	if e.active {
@@ -185,8 +184,8 @@ func (s *admissionTable) remove(e *admissionEntry) {
 	s.changes = append(s.changes, change)
 }
 
-// rebuildIfStale indexes all runs after a load, or after a setting was switched on
-// or off for a queue that has runs. It does not modify them.
+// rebuildIfStale rebuilds the table from runs, without modifying them, if the state
+// was just loaded or a setting was enabled or disabled on a nonempty queue.
 func (s *admissionTable) rebuildIfStale(runs iter.Seq[*Run]) {
 	if !s.queues.admissionStale {
 		return
@@ -228,9 +227,8 @@ func (s *admissionTable) admits(r *Run) bool {
 }
 
 // StepNeedsAdmission reports whether Ordered, MaxActive or KeyMaxActive applies to
-// a step of parent with the given spec. A step is exempt if an ancestor's queue
-// has one of them: an active run then never waits for a blocked step, which rules
-// out deadlocks, even across queues.
+// a step with the given parent and spec. The step is exempt if any of them is set
+// on an ancestor's queue, because blocking a step of an admitted run could deadlock.
 func (s *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
 	if s.queues.admissionQueues == 0 || !s.queues.peek(spec.Queue).ControlsAdmission() {
 		return false
@@ -246,8 +244,8 @@ func (s *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
 	return true
 }
 
-// AwaitsTurn reports whether another run of its key blocks a pending run in an
-// ordered queue.
+// AwaitsTurn reports whether the pending run r, in an ordered queue, must wait for
+// another run with the same key.
 func (s *runTable) AwaitsTurn(r *Run) bool {
 	return s.queues.admissionQueues > 0 && r.Key != "" && s.queues.peek(r.Spec.Queue).Ordered &&
 		r.queued() && r.NeedsAdmission() && !s.admission.keys.isNext(r.KeyID(), r.ID)
@@ -281,14 +279,15 @@ func (s *runTable) OrderedRuns(key KeyID) int { return int(s.admission.keys.get(
 // KeyActive returns the number of runs that count against a key's KeyMaxActive.
 func (s *runTable) KeyActive(key KeyID) int { return int(s.admission.keys.get(key).active) }
 
-// AdmissionChanges returns the changes made by the last entry, except those caused
-// by a queue's settings. They are valid until the next entry.
+// AdmissionChanges returns the changes made by the last log entry, except those
+// from reconfiguring a queue. They are valid until the next entry is applied.
 func (s *runTable) AdmissionChanges() []AdmissionChange { return s.admission.changes }
 
 // Admission returns a queue's counts, which are zero unless [Queue.ControlsAdmission].
 func (s *queueTable) Admission(queue string) AdmissionCounts { return s.peek(queue).admission }
 
-// configureAdmission prepares for the replacement of a queue's settings by rec.
+// configureAdmission tracks whether the new settings, rec, enable or disable a
+// queue's Ordered, MaxActive or KeyMaxActive. Call it before storing them.
 func (s *queueTable) configureAdmission(have *queueState, rec *Queue) {
 	if have.ControlsAdmission() {
 		s.admissionQueues--

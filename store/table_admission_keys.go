@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// A keyIndex holds each key's number of active runs and, in ordered queues, its
-// runs in order. There may be a key per pending run, so a key with one run has no
-// pointer for the garbage collector to follow.
+// A keyIndex tracks each concurrency key's active run count and, in ordered queues,
+// its run order. Keys may be as numerous as runs, so a key with a single run is
+// stored without pointers to spare the garbage collector.
 type keyIndex struct {
 	seeds [2]maphash.Seed
 	heads map[keyHash]keyStateHeader
@@ -19,7 +19,7 @@ type keyIndex struct {
 // likely than one between run IDs.
 type keyHash [2]uint64
 
-// A keyStateHeader is the fixed-size part of a key's state.
+// A keyStateHeader holds a concurrency key's run counts and its first run.
 type keyStateHeader struct {
 	first  runSortKey // zero if length is 0
 	length int32      // ordered runs, including active ones
@@ -32,7 +32,7 @@ type keyIndexEntry struct {
 	hash keyHash
 }
 
-// A runSortKey is a run's sort key among the runs of an ordered key.
+// An runSortKey is a run's position among those with its key in an ordered queue.
 type runSortKey struct {
 	position int64
 	id       RunID
@@ -42,8 +42,8 @@ func (e runSortKey) compare(o runSortKey) int {
 	return cmp.Or(cmp.Compare(e.position, o.position), e.id.Compare(o.id))
 }
 
-// orderOf returns a run's sort key. Creation time and ID nearly always follow the
-// log order, so a position is stored only where they do not.
+// orderOf returns a run's position in an ordered queue: its creation time and ID,
+// plus a stored offset in the rare case that these disagree with the log order.
 func orderOf(r *Run) runSortKey {
 	if r.More != nil {
 		return runSortKey{r.Created + r.More.OrderOffset, r.ID}
@@ -51,7 +51,7 @@ func orderOf(r *Run) runSortKey {
 	return runSortKey{r.Created, r.ID}
 }
 
-// setPosition modifies r in place.
+// setPosition sets r's position in its ordered queue, modifying r in place.
 func (r *Run) setPosition(position int64) {
 	if orderOf(r).position != position {
 		r.More = r.more()
@@ -82,7 +82,7 @@ func (x *keyIndex) isNext(key KeyID, run RunID) bool {
 	return k.active == 0 && k.first.id == run
 }
 
-// push appends e and returns it, with a higher position if it did not sort last.
+// push appends e to the key's runs and returns it, adjusted if needed to sort last.
 func (x *keyIndex) push(k *keyIndexEntry, e runSortKey) runSortKey {
 	if k.length++; k.length == 1 {
 		k.first = e

@@ -31,7 +31,6 @@ const (
 	bulkLookback = 64
 )
 
-// auditLog records who changed what.
 type auditLog struct {
 	*sharedState
 	rows [len(auditSpaces)][]*Record // by class, oldest first, at most MaxChanges each
@@ -54,8 +53,8 @@ func (s *auditLog) sort() {
 	}
 }
 
-// applyAudited applies a command that has an author, and records it if it changed
-// something, which is the case if it emitted an event.
+// applyAudited applies c and adds it to the audit log if it changed anything, which
+// is detected by whether it emitted an event.
 func (s *State) applyAudited(c *Command) Result {
 	var queue Queue
 	var recipient *Run
@@ -96,8 +95,8 @@ func (s *State) applyAudited(c *Command) Result {
 	return res
 }
 
-// isRoutine reports whether c acts on single runs and shows no sign of an operator:
-// no note, client address or bulk operation.
+// isRoutine reports whether c looks like an application's call on individual runs
+// rather than an operator's: it has no note, client address or bulk operation ID.
 func (c *Command) isRoutine() bool {
 	onRuns := c.Run != nil || c.Enqueue != nil || c.Signal != nil || c.RunNow != nil || c.Reschedule != nil
 	return onRuns && *c.By == Author{Name: c.By.Name}
@@ -114,8 +113,8 @@ func (n *Change) setSignal(signal *Signal, to *Run) {
 	}
 }
 
-// add records a change. Only the changes of one bulk operation, and repeated
-// denials for one target, share a row. The journal gets each change unmerged.
+// add appends a change to the audit log. It merges the rows of one bulk operation,
+// and repeated denials for one target. Each change still emits its own event.
 func (s *auditLog) add(n Change, routine bool) {
 	s.emit(Event{Kind: EventChanged, Change: &n})
 	if routine {

@@ -7,7 +7,6 @@ import (
 	"slices"
 )
 
-// calendarTable holds the named sets of times that triggers exclude.
 type calendarTable struct {
 	*sharedState
 	byName map[string]*Calendar
@@ -71,8 +70,8 @@ func (s *calendarTable) drop(name string, users iter.Seq[*Schedule]) Result {
 	return Result{}
 }
 
-// CalendarsOf returns the sum of the versions of the calendars that sc excludes.
-// For a given trigger, it changes whenever one of them does.
+// CalendarsOf returns a value that changes whenever a calendar used by the
+// schedule's trigger does: the sum of their versions.
 func (s *calendarTable) CalendarsOf(sc *Schedule) (sum uint64) {
 	for i := range sc.Trigger.Except {
 		if c := s.byName[sc.Trigger.Except[i].Calendar]; c != nil {

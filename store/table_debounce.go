@@ -16,14 +16,15 @@ type debounceIndex struct {
 // 128 randomly seeded bits, collisions are negligible.
 type debounceKeyHash [2]uint64
 
-// debouncedRuns are the live runs of a debounce key. Absent ones are zero.
+// debouncedRuns holds a debounce key's current run and the one queued behind it, if any.
 type debouncedRuns struct{ current, followUp RunID }
 
 func newDebounceIndex() debounceIndex {
 	return debounceIndex{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, make(map[debounceKeyHash]debouncedRuns)}
 }
 
-// appendDebounceKey appends the fully scoped form of key, which equals no [uniqueKey].
+// appendDebounceKey appends key, scoped to its task, queue and tenant, to b. The
+// result never collides with a [uniqueKey].
 func appendDebounceKey(b []byte, spec *Spec, key string) []byte {
 	b = append(append(b, spec.Task...), 2)
 	b = append(append(b, spec.Queue...), 0)
@@ -49,8 +50,7 @@ func (x *debounceIndex) load(r *Run) {
 	}
 }
 
-// add adds a run to a key that has no follow-up, and returns the run that it is
-// behind, if any.
+// add adds a run to a debounce key that has at most one, and returns that one, if any.
 func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	h := x.hash(spec, key)
 	if behind = x.byKey[h].current; behind.IsZero() {
@@ -61,8 +61,8 @@ func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	return behind
 }
 
-// remove removes r, and returns the follow-up that was behind it, if any. heir, if
-// not zero, replaces r as the current run.
+// remove removes r and returns the run that was queued behind it, if any. A nonzero
+// heir takes r's place as the key's current run.
 func (x *debounceIndex) remove(r *Run, heir RunID) (followUp RunID) {
 	h := x.hash(r.Spec, r.More.Debounce.Key)
 	runs := x.byKey[h]
@@ -91,20 +91,21 @@ const (
 	maxCallSkew = int64(time.Minute)
 )
 
-// watermarkOf clears an ID's version bits. The result sorts like id but matches no
-// run, so the unique key expires on time.
+// watermarkOf clears id's UUID version bits. The result sorts like id but is not
+// the ID of any run, which would keep the watermark from expiring while it is unfinished.
 func watermarkOf(id RunID) RunID {
 	id[6] &= 0x0f
 	return id
 }
 
-// belowWatermark reports whether the relayed call n, or a later one, was applied.
+// belowWatermark reports whether the outbox has already delivered n, or a newer
+// request with the same debounce key.
 func (s *uniqueKeyTable) belowWatermark(spec *Spec, n *NewRun) bool {
 	u := s.byKey[string(appendDebounceKey(nil, spec, n.Debounce.Key))]
 	return u != nil && watermarkOf(n.ID).Compare(u.Holder) <= 0
 }
 
-// raiseWatermark records that the relayed call n was applied.
+// raiseWatermark records n as the newest outbox request applied for its debounce key.
 func (s *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
 	if s.belowWatermark(spec, n) || n.ID.Time().After(time.Unix(0, s.meta.Wall+maxCallSkew)) {
 		return

@@ -16,8 +16,8 @@ const (
 	maxIncompatibleDelay = int64(600e9)
 )
 
-// incompatibleDelay returns a backoff that doubles with each consecutive attempt
-// that had the latest outcome.
+// incompatibleDelay returns the retry delay, in ns, for a run that no worker could
+// decode or replay. It doubles with each consecutive attempt that ends the same way.
 func incompatibleDelay(attempts []Attempt) int64 {
 	delay := minIncompatibleDelay
 	last := len(attempts) - 1
@@ -27,8 +27,8 @@ func incompatibleDelay(attempts []Attempt) int64 {
 	return min(delay, maxIncompatibleDelay)
 }
 
-// incompatibility returns [OutcomeMisfit] or [OutcomeUnreadable] if the run is
-// waiting for compatible code, or else 0.
+// incompatibility returns [OutcomeUnreadable] or [OutcomeMisfit] if the run is
+// pending because a worker could not decode its input or replay its steps, and otherwise 0.
 func (r *Run) incompatibility() Outcome {
 	last := r.lastAttempt()
 	if r.State != Scheduled || last == nil || last.Fence != r.Fence { // a later attempt did not fail

@@ -41,7 +41,6 @@ func (q *queueState) trip(key KeyID, state Shut) {
 	q.trippedKeys[key] = state
 }
 
-// keyBreaker returns the state of the breaker of r's key.
 func (q *queueState) keyBreaker(r *Run) Shut {
 	if len(q.trippedKeys) == 0 {
 		return Shut{}
@@ -73,7 +72,6 @@ func keyBreakerRecord(key KeyID, state Shut) *Record {
 	return &Record{Space: KeyBreakerSpace, Key: key.Name(), Data: data}
 }
 
-// keyBreakerRecords returns the records of all tripped keys, in no order.
 func (s *queueTable) keyBreakerRecords() (all []*Record) {
 	for _, q := range s.byName { // order does not matter
 		for key, state := range q.trippedKeys { // order does not matter

@@ -7,8 +7,8 @@ import (
 
 // limitUsageTable tracks usage against per-key concurrency limits and rate limits.
 //
-// An idle meter is equivalent to none. A key's meter is evicted when its last run
-// ends, if possible; the rest are swept whenever the table has doubled.
+// Idle counters can be deleted without effect. A key's are deleted when its last
+// run ends, if they are idle by then; the rest are swept whenever the table has doubled.
 type limitUsageTable struct {
 	*sharedState
 	byKey   KeyMap[limitUsage, *limitUsage] // queues, tenants and call quotas set only KeyID.Queue
@@ -31,7 +31,7 @@ type limitUsage struct {
 	stored     bool   // may have a stored row
 }
 
-// paidOffAt returns when past starts stop counting under any Burst, in ns elapsed.
+// paidOffAt returns the monotonic time at which m's token bucket is full for any Burst.
 func (m *limitUsage) paidOffAt() int64 { return saturatingAdd(m.next, m.excess) }
 
 func (m *limitUsage) row() *Rated { return &Rated{m.Name(), m.next, m.excess} }
@@ -51,7 +51,6 @@ func (s *limitUsageTable) ofRun(r *Run) *limitUsage {
 	return s.last.byKey
 }
 
-// acquire takes a concurrency permit for r's key.
 func (s *limitUsageTable) acquire(r *Run) { s.ofRun(r).busy++ }
 
 // release returns the permit for r's key and evicts the meter if it is idle.
@@ -62,8 +61,8 @@ func (s *limitUsageTable) release(r *Run) {
 	}
 }
 
-// idle reports whether m holds no permits and no pending rate limit state. State
-// that expired only through an unconfirmed clock jump still counts as pending.
+// idle reports whether m holds no concurrency permits and its rate limit has fully
+// recovered. Unverified downtime (see [Leap]) does not count toward recovery.
 func (s *limitUsageTable) idle(m *limitUsage) bool { return m.busy == 0 && s.rateExpired(m) }
 
 func (s *limitUsageTable) rateExpired(m *limitUsage) bool {
@@ -91,7 +90,6 @@ func (s *limitUsageTable) allows(r Rate, m *limitUsage, cost uint32) bool {
 	return m.next <= s.meta.Elapsed || r.OpensFor(m.next, cost) <= s.meta.Elapsed
 }
 
-// charge counts one start against the rate limit r.
 func (s *limitUsageTable) charge(r Rate, m *limitUsage) {
 	if unused := s.meta.Elapsed - m.next; unused > 0 {
 		m.excess = max(m.excess-unused, 0)
@@ -99,8 +97,8 @@ func (s *limitUsageTable) charge(r Rate, m *limitUsage) {
 	s.set(m, r.After(m.next, s.meta.Elapsed))
 }
 
-// refund undoes one charge, unless m's rate state has expired, in which case other
-// nodes may already have evicted the meter.
+// refund returns one start's tokens to m. It does nothing if the bucket has already
+// refilled, because other nodes may have deleted m by then.
 func (s *limitUsageTable) refund(r Rate, m *limitUsage) {
 	if !s.passed(m.next) {
 		s.set(m, r.Undo(m.next))
@@ -178,8 +176,8 @@ func (s *queueTable) NextStart(of KeyID) int64 {
 	return 0
 }
 
-// StartsAhead returns the rate states of all keys, queues and tenants whose
-// theoretical next start is in the future.
+// StartsAhead returns the state of every key, queue and tenant rate limiter whose
+// token bucket is not full.
 func (s *queueTable) StartsAhead() []*Rated {
 	return slices.DeleteFunc(s.meters.ahead(), func(r *Rated) bool {
 		return r.Next <= s.meta.Elapsed || r.Key[0] == 1 // omit call quotas

@@ -27,17 +27,16 @@ type queueTable struct {
 	hasDefaults bool            // AnyTenant may have limits
 	templates   map[string]bool // tenants that others may inherit from
 	revision    int             // incremented by every configuration change
-	last        struct {        // caches the last result of of
+	last        struct {        // cache for [queueTable.of]
 		spec     *Spec
 		revision int
 		of       queueAndTenant
 	}
 }
 
-// A queueAndTenant is a run's own queue and its tenant's queue.
+// A queueAndTenant holds the states of a run's queue and tenant, in that order.
 type queueAndTenant [2]*queueState
 
-// queueState is a queue's configuration and run counts.
 type queueState struct {
 	Queue
 	effective *Queue      // a tenant's cached [queueTable.limits]
@@ -94,11 +93,11 @@ func (s *queueTable) limits(q *queueState) *Queue {
 	return &all
 }
 
-// hasCapacity reports whether a queue's limit admits another handler.
+// hasCapacity reports whether q's concurrency limit allows another run to be leased.
 //
-// Workers prefetch short runs, so leases overstate concurrency. A limit that all
-// worker slots together cannot exceed is therefore ignored. Critical runs have
-// extra slots and always count.
+// Workers prefetch short runs, so leases overstate concurrency. The limit is
+// therefore ignored if the workers have too few slots to exceed it. It always
+// applies to Critical runs, which have extra slots.
 func (s *queueTable) hasCapacity(q *queueState, class Priority) bool {
 	limit := s.limits(q).Limit
 	return limit == 0 || q.leased-q.yielded < int(limit) || class < Critical && s.slots+uint64(q.critical) <= uint64(limit)
@@ -114,7 +113,6 @@ func (s *queueTable) fits(in queueAndTenant, r *Run) bool {
 	return s.hasCapacity(own, class) && s.hasCapacity(in[1], class) && (own.KeyLimit == 0 || r.Key == "" || s.meters.ofRun(r).busy < own.KeyLimit)
 }
 
-// meter returns the cached rate meter of a queue or tenant.
 func (s *queueTable) meter(q *queueState) *limitUsage {
 	if id := (KeyID{Queue: q.Name}); q.starts == nil || q.starts.KeyID != id { // evicted
 		q.starts = s.meters.ensure(id)
@@ -139,7 +137,8 @@ func (s *queueTable) mayStart(r *Run) Code {
 	return OK
 }
 
-// chargeStart counts a start against rate limits and a tripped breaker.
+// chargeStart counts a start against r's rate limits. If a circuit breaker has
+// tripped, it also delays the next probe.
 func (s *queueTable) chargeStart(r *Run) {
 	own := s.of(r.Spec)[0]
 	if state := own.keyBreaker(r); state.Pause > 0 {
@@ -153,12 +152,10 @@ func (s *queueTable) chargeStart(r *Run) {
 	s.eachRate(r, s.meters.charge)
 }
 
-// refundStart undoes the rate limit charges for starting r.
 func (s *queueTable) refundStart(r *Run) { s.eachRate(r, s.meters.refund) }
 
-// costsOf returns the units that starting r consumes in each element of a
-// queueAndTenant. A tenant's rate counts starts, because its queues may use
-// different units.
+// costsOf returns the rate limit tokens that starting r takes from its queue and
+// its tenant. A tenant is always charged one, because its queues may use different units.
 func costsOf(r *Run) [2]uint32 { return [2]uint32{r.Spec.Cost, 1} }
 
 // eachRate calls f for each rate limit that applies to r, scaled by its cost.
@@ -283,8 +280,9 @@ func (s *queueTable) set(have *queueState, rec Queue) {
 	s.emit(Event{Kind: kind, Queue: &rec})
 }
 
-// affectedMeters yields the meters whose rates may depend on q. It avoids a full
-// scan for a tenant that no other inherits from, since thousands may be set in a row.
+// affectedMeters yields the rate limiters that reconfiguring q may affect. That is
+// all of them, unless q is a tenant that no other inherits from (shared is false).
+// That case must be fast, since thousands of tenants may be configured in a row.
 func (s *queueTable) affectedMeters(q *queueState, shared bool) iter.Seq[KeyID] {
 	if _, is := q.OfTenant(); is && !shared {
 		return slices.Values([]KeyID{{Queue: q.Name}, callsOf(q)})
@@ -309,7 +307,6 @@ func (s *queueTable) setConfig(have *queueState, rec Queue) {
 	}
 }
 
-// rateOf returns the rate limit that applies to a meter.
 func (s *queueTable) rateOf(of KeyID) Rate {
 	if tenant, calls := strings.CutPrefix(of.Queue, "\x01"); calls {
 		return s.limits(s.ensure(TenantQueue(tenant))).Calls
@@ -320,7 +317,6 @@ func (s *queueTable) rateOf(of KeyID) Rate {
 	return s.limits(s.ensure(of.Queue)).Rate
 }
 
-// ensure returns a queue, creating it if necessary.
 func (s *queueTable) ensure(name string) *queueState {
 	q := s.byName[name]
 	if q == nil {
@@ -374,7 +370,6 @@ func (s *queueTable) countPermit(q *queueState, r *Run, n int) {
 		s.freed = append(s.freed, q)
 	}
 
-	// Resuming runs are ordered by fence.
 	if r.Place != PlaceResuming {
 		return
 	}

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// recentRuns records the runs that recently became live.
+// recentRuns records the IDs of recently enqueued or retried runs, to detect stale reads.
 //
-// Apply never reads the history, so a command that depends on it (an ID is unused,
-// a run has finished) carries the log index of its read. The read is still valid
-// unless the run has become live since. Generated IDs are recorded too, because a
-// caller may retry any call with the ID it returned.
+// Apply never reads the history. A command that relies on it, for example to show
+// that an ID is unused, carries the log index of its read, and is valid unless the
+// run was recorded here since. Generated IDs are recorded too, because a caller may
+// retry an enqueue with the ID that it returned.
 //
-// Runs are stored in pages, oldest first, so a flush writes only the newest. A
+// IDs are stored in pages, oldest first, so a flush writes only the newest. A
 // lookup visits the pages newer than the command's index, usually one.
 type recentRuns struct {
 	*sharedState
@@ -34,7 +34,6 @@ const (
 	maxPages = 2048 // 262,144 runs in 5 MiB
 )
 
-// add records that a run became live.
 func (l *recentRuns) add(id RunID) {
 	n := len(l.pages)
 	if n == 0 || len(l.pages[n-1].Runs) == pageRuns {
@@ -59,8 +58,8 @@ func (l *recentRuns) add(id RunID) {
 	}
 }
 
-// arrivedAfter reports whether a run has become live after the entry at an index.
-// It may miss a run if index is below Meta.Forgotten.
+// arrivedAfter reports whether the run was enqueued or retried after the given log
+// index. It may miss a run if index is below Meta.Forgotten.
 func (l *recentRuns) arrivedAfter(id RunID, index uint64) bool {
 	for _, p := range slices.Backward(l.pages) {
 		if p.last() <= index || p.newest < idPrefix(id) {
@@ -73,7 +72,6 @@ func (l *recentRuns) arrivedAfter(id RunID, index uint64) bool {
 	return false
 }
 
-// addToFlush adds the changed pages to a flush.
 func (l *recentRuns) addToFlush(f *Flush) {
 	for _, p := range slices.Backward(l.pages) {
 		if p.flushed == len(p.Runs) {
@@ -109,10 +107,8 @@ func (p *recentRunPage) add(id RunID, index uint64) {
 // idPrefix returns the first half of an ID, which increases with its creation time.
 func idPrefix(id RunID) uint64 { return binary.BigEndian.Uint64(id[:8]) }
 
-// last returns the index of the page's newest entry.
 func (p *recentRunPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
 
-// has reports whether the page recorded the run after index.
 func (p *recentRunPage) has(id RunID, index uint64) bool {
 	end := len(p.Runs)
 	for _, e := range slices.Backward(p.Entries) {

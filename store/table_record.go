@@ -9,7 +9,6 @@ import (
 	"unicode"
 )
 
-// documentTable holds the small documents that tools store in the cluster.
 type documentTable struct {
 	*sharedState
 	byID  map[string]*Record // tool records

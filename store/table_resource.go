@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Labeled reports whether the worker matches at least one wanted label per key.
+// Labeled reports whether the worker has, for each key in wanted, one of its values.
 func (ses *Session) Labeled(wanted []Pair) bool {
 	for i := 0; i < len(wanted); {
 		key, has := wanted[i].Key, false

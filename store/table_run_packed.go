@@ -46,8 +46,8 @@ type packedRun struct {
 // zeroRunBytes is the encoded length of a run that has no optional fields.
 var zeroRunBytes = len(appendRun(nil, new(Run)))
 
-// packable reports whether a pending run survives encoding. Workflows and steps do
-// not, because they are linked to the [stepIndex].
+// packable reports whether a pending run can be held in encoded form. Workflows and
+// steps cannot, because encoding would lose their links to the [stepIndex].
 func (r *Run) packable() bool { return r.Step == nil && r.Steps() == nil }
 
 // search returns the position of a run, or where to insert it.
@@ -135,7 +135,6 @@ func (t *packedRuns) encodeExtra(r *Run) []byte {
 	return nil
 }
 
-// remove removes a run if it is present.
 func (t *packedRuns) remove(id RunID) {
 	if page, at, found := t.search(id); found {
 		p := t.pages[page]
@@ -144,8 +143,8 @@ func (t *packedRuns) remove(id RunID) {
 	}
 }
 
-// collect counts a removed or overwritten run, and frees the page's unused memory
-// once that is most of it.
+// collect notes that a run in the page was removed or overwritten, and compacts the
+// page once such runs outnumber the remaining ones.
 func (t *packedRuns) collect(page int) {
 	p := t.pages[page]
 	switch p.garbage++; {
@@ -228,7 +227,6 @@ func (p *packedRunPage) unpack(at int, r *Run) {
 	}
 }
 
-// decodeExtra is the inverse of [packedRuns.encodeExtra].
 func decodeExtra(b []byte, r *Run) {
 	input, b, err := msgp.ReadBytesZC(b)
 	checkPacking(err)

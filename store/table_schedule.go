@@ -51,7 +51,6 @@ func (s *scheduleTable) put(sc *Schedule) {
 	}
 }
 
-// remove replaces a schedule with its tombstone.
 func (s *scheduleTable) remove(tombstone *Schedule) {
 	s.countOwned(s.byID[tombstone.ID], -1)
 	delete(s.byID, tombstone.ID)
@@ -83,8 +82,7 @@ type ScheduleRef struct {
 	*scheduleEntry
 }
 
-// Schedule returns the schedule, decoding it if it is packed. It does not need the
-// state's lock.
+// Schedule returns the schedule, decoding it if needed. It does not need the state's lock.
 func (r ScheduleRef) Schedule() *Schedule { return r.record(r.id) }
 
 // Declared reports, without decoding, whether an application declared the schedule.
@@ -120,8 +118,8 @@ func (s *scheduleTable) DeletedSchedules() []*Schedule {
 	})
 }
 
-// Awake yields, in no order, the schedules that are held decoded in memory. For
-// idle schedules, see [State.Armed].
+// Awake yields, in no order, the schedules that are held decoded in memory. Idle
+// ones are kept encoded to save space; see [State.Armed].
 func (s *scheduleTable) Awake() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for _, c := range s.byID {
@@ -140,8 +138,8 @@ type Armed struct {
 	Clock  Clock
 }
 
-// Armed yields, in no order, the next ticks of the unpaused schedules that
-// [State.Awake] omits.
+// Armed yields, in no order, the next tick of each unpaused schedule that is idle
+// and so omitted by [State.Awake].
 func (s *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
 		var buf []byte
@@ -167,8 +165,9 @@ func (s *scheduleTable) Armed() iter.Seq[Armed] {
 	}
 }
 
-// SchedulesWithout yields, in no order, the schedules whose trigger or queued ticks
-// exclude the named calendar.
+// SchedulesWithout yields, in no order, the schedules that skip the times in the
+// named calendar, in their current trigger or in an earlier one that still has
+// queued ticks.
 func (s *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.uses(calendar) })
 }
@@ -178,8 +177,8 @@ func (s *scheduleTable) Limited() iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.Trigger.limited() })
 }
 
-// rearmable yields the matching schedules among those whose next tick a calendar or
-// clock change can move. It does not decode the others.
+// rearmable yields the schedules that pass the filter and whose next tick can move
+// when a calendar or the wall clock changes. Other schedules are not decoded.
 func (s *scheduleTable) rearmable(which func(*Schedule) bool) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id, c := range s.byID {
@@ -219,7 +218,7 @@ func (s *scheduleTable) installPacked(f *Flush) {
 	}
 }
 
-// load adds a stored row. Idle schedules stay packed and are not decoded.
+// load adds a schedule read from disk, leaving it encoded if it is idle.
 func (s *scheduleTable) load(row []byte, p *scheduleEncoder) error {
 	id, raw, n, fields, err := splitScheduleRow(row)
 	var o scheduleSummary

@@ -51,7 +51,6 @@ func (c *scheduleGraph) set(id string, after []string) (cycle []string) {
 	return cycle
 }
 
-// dropIsolated removes those of the schedules that have no edges.
 func (c *scheduleGraph) dropIsolated(ids []string) {
 	for _, id := range ids {
 		if isEmpty(c.graph.Needs(id)) && isEmpty(c.graph.NeededBy(id)) {
@@ -131,9 +130,9 @@ func (s *scheduleTable) Lacks() iter.Seq[Lack] {
 	return slices.Values(lacks)
 }
 
-// notifyDependents records a schedule's success in its dependents and arms those
-// whose dependencies have all succeeded. The leader then decides the tick like any
-// other, subject to pauses, overlap and catch-up.
+// notifyDependents records that schedule id succeeded in the schedules that depend
+// on it. Those whose dependencies have all succeeded get a tick, which is subject
+// to pauses and the overlap and catch-up policies like any other.
 func (s *scheduleCommandHandler) notifyDependents(id string) {
 	for _, next := range s.schedules.graph.dependents(id) {
 		old := s.schedules.Schedule(next)
@@ -155,8 +154,8 @@ func (s *scheduleCommandHandler) notifyDependents(id string) {
 	}
 }
 
-// inheritSuccesses copies from old the successes of the schedules that n still
-// depends on, and sets n's next tick if all have succeeded.
+// inheritSuccesses carries over, from the schedule's previous version, which of n's
+// dependencies have already succeeded. If all have, it sets n's next tick.
 func (s *scheduleCommandHandler) inheritSuccesses(n, old *Schedule) {
 	for _, id := range old.Succeeded {
 		if slices.Contains(n.Trigger.After, id) {

@@ -49,8 +49,8 @@ func (c *scheduleEntry) tenant() string {
 	return c.spec.Tenant
 }
 
-// mayRearm reports whether a calendar change, or a wall clock step under an
-// interval trigger, can move the next tick.
+// mayRearm reports whether changing a calendar or, for an interval trigger, the
+// wall clock can move the schedule's next tick.
 func (c *scheduleEntry) mayRearm() bool {
 	if c.sc != nil {
 		return c.sc.mayRearm()
@@ -62,10 +62,9 @@ func (sc *Schedule) mayRearm() bool {
 	return len(sc.Trigger.Except) > 0 || len(sc.Earlier) > 0 || sc.Trigger.limited()
 }
 
-// limited reports whether an elapsed-clock trigger has wall-clock bounds.
+// limited reports whether t uses the monotonic clock but has a wall-clock start or end.
 func (t *Trigger) limited() bool { return t.TickClock() == Elapsed && (t.From != 0 || t.Until != 0) }
 
-// scheduleEncoder packs schedules, reusing its buffers.
 type scheduleEncoder struct{ buf, row []byte }
 
 func (p *scheduleEncoder) pack(sc *Schedule) *scheduleEntry {
@@ -125,7 +124,6 @@ type scheduleSummary struct {
 	needsDecode bool // has fields that require full decoding
 }
 
-// read extracts the summary from n encoded fields.
 func (o *scheduleSummary) read(n uint32, b []byte) error {
 	for range n {
 		key, rest, err := msgp.ReadMapKeyZC(b)
@@ -189,17 +187,17 @@ func (o *scheduleSummary) dormant(m *Meta) bool {
 	return o.paused || o.next == 0 || o.next-now > packHorizon
 }
 
-// idle reports whether the schedule can be packed. Custom triggers are excluded
-// because they may be evaluated at any time, and iCalendar exclusions because their
-// parsed form is cached by address.
+// idle reports whether the schedule is inactive enough to be kept encoded in
+// memory. That excludes custom triggers, which may be evaluated at any time, and
+// iCalendar exclusions, whose parsed form is cached by pointer.
 func (sc *Schedule) idle(m *Meta) bool {
 	o := scheduleSummary{next: sc.Next, clock: sc.Trigger.TickClock(), paused: sc.Paused}
 	return o.dormant(m) && len(sc.Live) == 0 && len(sc.Waiting) == 0 && sc.Canary == nil && sc.Trigger.Kind != TriggerCustom &&
 		!slices.ContainsFunc(sc.Trigger.Except, func(x Exclusion) bool { return len(x.ICS) > 0 })
 }
 
-// Rest encodes the flush's idle schedules compactly, for [State.Flushed] to replace
-// their decoded forms. It does not need the state's lock.
+// Rest encodes the flush's idle schedules, so that [State.Flushed] can save memory
+// by dropping their decoded forms. It does not need the state's lock.
 func (f *Flush) Rest() {
 	f.packed = make(map[string]*scheduleEntry)
 	var p scheduleEncoder

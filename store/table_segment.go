@@ -8,11 +8,9 @@ import (
 	"slices"
 )
 
-// historySegmentTable accounts for the history: finished runs by the hour in their ID, and
-// ticks by day. The rows are in the backend; the counts are replicated so that all
-// nodes prune the same segments.
-//
-// A busy hour or day has several parts, and only the last receives rows.
+// historySegmentTable tracks the size of each history [Segment]. The rows are in
+// the backend; the sizes are replicated so that all nodes prune the same segments.
+// A busy hour or day has several segments ("parts"), and only the last receives rows.
 type historySegmentTable struct {
 	*sharedState
 	segments      map[SegmentKey]*Segment
@@ -60,7 +58,6 @@ func (s *historySegmentTable) count(seg *Segment, rows, bytes int64) {
 	s.bytes += bytes
 }
 
-// addToFlush adds the segments that have changed to a flush.
 func (s *historySegmentTable) addToFlush(f *Flush) {
 	for key := range s.dirtySegments {
 		seg := *s.segments[key]
@@ -108,7 +105,7 @@ func (s *historySegmentTable) addRun(r *Run) SegmentKey {
 	return key
 }
 
-// dropRow subtracts the history row of a revived run.
+// dropRow subtracts a row from a segment's totals when its run is retried or rewritten.
 func (s *historySegmentTable) dropRow(key SegmentKey, bytes int64) {
 	if seg := s.segments[key]; seg != nil {
 		bytes = min(bytes, seg.Bytes)
@@ -126,8 +123,8 @@ func (s *historySegmentTable) dropStep(key SegmentKey, bytes int64) {
 	}
 }
 
-// drop deletes a segment, moving the steps of the workflows in parents to a new
-// one. steps counts those steps across all segments of the hour.
+// drop deletes a history segment, but moves the steps of the given workflows to a
+// new one. steps is how many finished steps they have in all segments of that hour.
 func (s *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {
@@ -169,10 +166,8 @@ func (s *historySegmentTable) markTorn(gone *Segment) {
 }
 
 // retainSteps creates a history segment for the steps that must outlive the pruned
-// segment seg.
-//
-// If the hour has several parts, the count is an upper bound, capped at the dropped
-// segment's own. The error disappears when the new part is dropped.
+// segment seg. If the hour has several segments, its row count may be too high,
+// though never above seg's, until it is pruned too.
 func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	at := segmentPeriodKey{seg.Kind, seg.Time}
 	s.parts[at]++
@@ -187,8 +182,8 @@ func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey 
 	return left.Key()
 }
 
-// resetPart directs new rows for key's hour or day to its last remaining segment,
-// matching a state loaded from disk.
+// resetPart is called after pruning a segment. It directs new rows for that hour or
+// day to the last remaining segment, as a state loaded from disk would.
 func (s *historySegmentTable) resetPart(key SegmentKey) {
 	at := segmentPeriodKey{key.Kind, key.Time}
 	delete(s.parts, at)

@@ -20,7 +20,6 @@ type sessionTable struct {
 	tasks         map[string]struct{}
 }
 
-// sessionState is a Session with its results indexed by sequence number.
 type sessionState struct {
 	Session
 	results map[uint64]Result
@@ -43,7 +42,6 @@ func (s *sessionTable) load(rec *Session) {
 	s.queues.slots += ses.capacity()
 }
 
-// addToFlush adds the sessions that have changed to a flush.
 func (s *sessionTable) addToFlush(f *Flush) {
 	for id := range s.dirtySessions {
 		f.Sessions[id] = s.byID[id].record()
@@ -72,7 +70,6 @@ func (s *sessionTable) deduplicate(c *Command) (*sessionState, Result) {
 	return ses, Result{}
 }
 
-// open opens a session for a node, and ends the earlier ones of that node.
 func (s *sessionTable) open(o *OpenSession) Result {
 	if o.Below != 0 {
 		for id, ses := range s.byID { // order does not matter
@@ -112,7 +109,6 @@ func (s *sessionTable) open(o *OpenSession) Result {
 	return Result{N: id}
 }
 
-// stop excludes the session of a stopping worker from new leases.
 func (s *sessionTable) stop(e *EndSession) Result {
 	ses := s.byID[e.ID]
 	if ses == nil {
@@ -135,7 +131,6 @@ func (s *sessionTable) end(e *EndSession) Result {
 	return Result{}
 }
 
-// endAll marks all sessions of a node or remote worker as ended.
 func (s *sessionTable) endAll(name string, worker bool) {
 	for id, ses := range s.byID { // order does not matter
 		if ses.Node == name && ses.Worker == worker && !ses.Ended {
@@ -145,8 +140,8 @@ func (s *sessionTable) endAll(name string, worker bool) {
 	}
 }
 
-// capacity returns the worker's maximum concurrency below Critical priority. It is
-// unbounded for batch handlers and unspecified Slots.
+// capacity returns how many non-Critical runs the worker can execute at once. It is
+// unbounded if the worker has batch handlers or did not report Slots.
 func (ses *Session) capacity() uint64 {
 	if ses.Packs || ses.Slots == 0 && len(ses.Tasks) > 0 {
 		return math.MaxUint32 + 1 // more than any limit
@@ -154,7 +149,6 @@ func (ses *Session) capacity() uint64 {
 	return uint64(ses.Slots)
 }
 
-// record returns the session's row.
 func (ses *sessionState) record() *Session {
 	if ses == nil {
 		return nil
@@ -168,7 +162,6 @@ func (ses *sessionState) record() *Session {
 	return &rec
 }
 
-// acknowledge drops the results below ack.
 func (ses *sessionState) acknowledge(ack uint64) {
 	if ack-ses.Acked <= uint64(len(ses.results)) {
 		for seq := ses.Acked; seq < ack; seq++ {

@@ -102,7 +102,6 @@ func newStepIndex(r *runTable) *stepIndex {
 	}
 }
 
-// ensure returns a run's step group, creating it if necessary.
 func (s *stepIndex) ensure(parent RunID) *workflowStepSet {
 	f := s.byParent[parent]
 	if f == nil {
@@ -115,8 +114,8 @@ func (s *stepIndex) ensure(parent RunID) *workflowStepSet {
 	return f
 }
 
-// liveStep returns the live step with the given ID, or nil. Lists of steps retain
-// the IDs of finished ones, which an unrelated run may have taken since.
+// liveStep returns the unfinished step with the given ID, or nil. It ignores runs
+// that are not steps, since one may have reused a finished step's ID.
 func (s *stepIndex) liveStep(id RunID) *Run {
 	if r := s.runs.LiveRun(id); r != nil && r.Step != nil {
 		return r
@@ -124,7 +123,7 @@ func (s *stepIndex) liveStep(id RunID) *Run {
 	return nil
 }
 
-// waitFor registers t as a dependent of the live steps and returns their number.
+// waitFor makes t wait for those of steps that are unfinished, and returns their number.
 func (s *stepIndex) waitFor(t *stepGraphNode, steps []RunID) (n int) {
 	for _, id := range steps {
 		if step := s.liveStep(id); step != nil {
@@ -197,9 +196,9 @@ func (s *stepIndex) needed(step *Run) bool {
 	})
 }
 
-// hasBlanketUndo reports whether a failed or canceled run, or such an ancestor, has
-// an Undo step without dependencies. That step may compensate any work, so all work
-// must stop before it starts.
+// hasBlanketUndo reports whether a failed or canceled workflow, or an ancestor in
+// that state, has an Undo step with no dependencies. Such a step may compensate for
+// any work, so all work must stop before it starts.
 func (s *stepIndex) hasBlanketUndo(f *workflowStepSet) bool {
 	for ; f != nil; f = f.parent.group {
 		if r := s.runs.LiveRun(f.parent.run); r == nil || r.Steps().Ending <= Succeeded {
@@ -215,8 +214,9 @@ func (s *stepIndex) hasBlanketUndo(f *workflowStepSet) bool {
 	return false
 }
 
-// workflows returns the live runs of an hour that have finished steps, and the
-// number of those steps. Cost: O(live workflows and their cleanup steps).
+// workflows returns the workflows with IDs in the given hour that still need their
+// finished steps, and the number of those steps. Cost: O(unfinished workflows and
+// their cleanup steps).
 func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps int64) {
 	retain := func(parent RunID, n int) {
 		if n <= 0 {
@@ -254,7 +254,7 @@ func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps in
 // entry cancels one batch, so the leader must append another entry.
 func (s *stepIndex) Cutting() bool { return len(s.canceling) > 0 }
 
-// Asks reports whether a run has live signal waits.
+// Asks reports whether any of the run's steps is waiting for a signal.
 func (s *stepIndex) Asks(id RunID) bool {
 	f := s.byParent[id]
 	return f != nil && f.signals > 0
@@ -275,9 +275,9 @@ func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 	}
 }
 
-// OpenSteps returns the first live step that r waits for and the number of others.
-// For a running handler all live steps count. Cleanup steps come last, in execution
-// order. Cost: O(awaited steps).
+// OpenSteps returns the first unfinished step that r waits for, and how many more
+// there are. A running handler counts as waiting for all its steps. Cleanup steps
+// come last, in execution order. Cost: O(awaited steps).
 func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	var ids []RunID
 	switch st, f := r.Steps(), s.byParent[r.ID]; {

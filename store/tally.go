@@ -40,7 +40,7 @@ func (by Field) GroupOf(r *Run, wall, elapsed int64) (g Group) {
 	return g
 }
 
-// Of projects g onto the dimensions in by.
+// Of returns g with the dimensions that are not selected set to zero.
 func (by Field) Of(g Group) Group {
 	g.Time = by.Time(g.Time)
 	if by&ByTask == 0 {
@@ -65,8 +65,8 @@ func (by Field) ofSpec(s *Spec) Group {
 	return by.Of(Group{Task: s.Task, Queue: s.Queue, Tenant: s.Tenant})
 }
 
-// Time truncates a Unix time in ms to its group's minute or hour. It returns 0 if
-// by has neither.
+// Time truncates a Unix time in ms to the minute for [ByMinute] or the hour for
+// [ByHour]. It returns 0 if neither is selected.
 func (by Field) Time(ms int64) int64 {
 	switch {
 	case by&ByMinute != 0:
@@ -114,7 +114,7 @@ func (c *Counted) Merge(o *Counted) {
 	c.Took.Merge(o.Took)
 }
 
-// Add adds n runs that each lasted took ns, or 0 if unfinished. A negative n removes runs.
+// Add counts n runs with the given duration in ns (0 if unfinished). n may be negative.
 func (c *Counted) Add(n int64, took int64) {
 	c.N += n
 	if took > 0 {
@@ -199,7 +199,6 @@ func (h *Histogram) Merge(other Histogram) {
 	*h = merged
 }
 
-// covers reports whether h has every bin of another histogram.
 func (h Histogram) covers(other Histogram) bool {
 	i := 0
 	for _, b := range other {

@@ -72,8 +72,9 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// openChecked opens, locks and validates a bbolt file. Falling back to the previous
-// transaction counts as corruption, since the last one may have been acknowledged.
+// openChecked opens, locks and validates a bbolt file. A file that bbolt would roll
+// back by one transaction is rejected as corrupt, because that transaction may have
+// been acknowledged.
 func openChecked(path string, flag int, perm os.FileMode) (*os.File, error) {
 	f, err := os.OpenFile(path, flag, perm)
 	if err != nil {

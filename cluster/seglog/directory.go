@@ -15,7 +15,6 @@ import (
 type logDirectory interface {
 	// Lock takes an exclusive lock or returns ErrInUse.
 	Lock() (io.Closer, error)
-	// List returns the names of all files.
 	List() ([]string, error)
 	// Create creates or truncates a file.
 	Create(name string) (fileHandle, error)

@@ -69,7 +69,6 @@ func (e *VersionError) Error() string {
 
 func (e *VersionError) Unwrap() error { return ErrVersion }
 
-// stickyWriteError wraps the first write failure.
 type stickyWriteError struct{ cause error }
 
 func (e *stickyWriteError) Error() string { return fmt.Sprintf("%v: %v", ErrPoisoned, e.cause) }

@@ -53,8 +53,8 @@ func (f *batchFrame) put(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b, headerSum(b, salt, off))
 }
 
-// parseFrame parses and validates the header at the start of b, which holds the
-// segment from off on.
+// parseFrame parses and validates the frame header at the start of b, which holds
+// the rest of the segment from offset off.
 func parseFrame(b []byte, salt uint64, off int64) (f batchFrame, ok bool) {
 	if len(b) < frameHeader || binary.LittleEndian.Uint32(b[28:]) != uint32(salt>>32) ||
 		binary.LittleEndian.Uint32(b) != headerSum(b, salt, off) {

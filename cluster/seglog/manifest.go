@@ -17,7 +17,6 @@ type manifest struct {
 	values map[string][]byte
 }
 
-// manifestSegment is a segment's entry in the manifest.
 type manifestSegment struct {
 	id    uint64
 	limit uint64 // entries after it are deleted; 0 if none are

@@ -1,6 +1,5 @@
 package seglog
 
-// segmentSizes holds the initial and maximum segment size in bytes.
 type segmentSizes struct{ first, max int64 }
 
 // An Option configures a Log. Options may differ between nodes and between calls to Open.

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// segmentPreallocator creates zero-filled segments in the background, because writing to
-// unwritten space costs a file system journal commit. When appends outpace it, it
-// only reserves the space: such appends are large, so the journal commit costs
-// less than writing every byte twice.
+// segmentPreallocator creates zero-filled segments in the background, because
+// writing to unwritten space costs a file system journal commit. If it falls
+// behind, it reserves space without filling it: appends are then large, and the
+// journal commit costs less than writing every byte twice.
 type segmentPreallocator struct {
 	dir    logDirectory
 	sizes  segmentSizes
@@ -100,8 +100,8 @@ func (p *segmentPreallocator) request(size, minSize int64) {
 	p.requests <- preallocRequest{size, min(size, minSize)}
 }
 
-// take waits for a segment that fits need bytes, and also returns those skipped as
-// too small. It can be retried after an error.
+// take waits for a segment with space for the given number of bytes. It also
+// returns the segments it skipped as too small. It can be retried after an error.
 func (p *segmentPreallocator) take(need int64) (next *segment, skipped []*segment, err error) {
 	fresh := false // this call made the outstanding request
 	for i := 0; ; {
@@ -139,7 +139,7 @@ func (p *segmentPreallocator) take(need int64) (next *segment, skipped []*segmen
 	}
 }
 
-// expedite disables throttling for the segment in progress.
+// expedite makes the segment that is being preallocated finish without pauses.
 func (p *segmentPreallocator) expedite() {
 	select {
 	case p.urgent <- struct{}{}:

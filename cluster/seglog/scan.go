@@ -25,9 +25,9 @@ func (c *segmentScanner) corrupt(off int64, format string, args ...any) error {
 	return &CorruptError{c.s.name, off, fmt.Sprintf(format, args...)}
 }
 
-// load reads and scans the segment, and returns buf or a larger replacement. A
-// blank segment is checked through a small window, which is faster than faulting in
-// a full buffer.
+// load reads the segment into buf, growing it if needed, scans it and returns the
+// buffer. It first checks for an empty segment with small reads, which avoids the
+// page faults of a full-size buffer.
 func (c *segmentScanner) load(buf []byte) ([]byte, error) {
 	buf, err := c.mem.atLeast(buf, windowSize)
 	if err != nil {
@@ -194,8 +194,8 @@ func (c *segmentScanner) tail(off int64) error {
 	return nil
 }
 
-// frameAfter finds a frame header at or after off, which proves that all earlier
-// frames were durable.
+// frameAfter returns the offset of the first valid frame header at or after off.
+// Finding one proves that all earlier frames were synced.
 func (c *segmentScanner) frameAfter(off int64) (int64, bool) {
 	for ; off+frameHeader <= c.s.size; off += frameHeader {
 		if _, ok := parseFrame(c.b[off:], c.s.salt, off); ok {

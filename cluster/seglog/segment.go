@@ -62,7 +62,6 @@ func (s *segment) header() []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// openSegment opens a segment and validates its header.
 func openSegment(in logDirectory, id uint64) (*segment, error) {
 	f, err := in.Open(segmentName(id))
 	if err != nil {
@@ -118,7 +117,6 @@ func (s *segment) bytes(index uint64) int64 {
 	return int64(to.off) + int64(to.n) - int64(from.off)
 }
 
-// read reads one entry and verifies its checksum.
 func (s *segment) read(at entryLocation, index uint64, l *raft.Log) error {
 	b := make([]byte, at.n)
 	if _, err := s.f.ReadAt(b, int64(at.off)); err != nil {

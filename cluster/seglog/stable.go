@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 )
 
-// manifestStore persists the manifest.
 type manifestStore struct {
 	current atomic.Pointer[manifest]
 

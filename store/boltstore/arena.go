@@ -65,7 +65,7 @@ func (a *rowArena) encode(key []byte, rec sizedMarshaler) ([]byte, error) {
 	return row, nil
 }
 
-// raw returns the row of a body that is encoded already.
+// raw returns a checksummed row that holds the already encoded body.
 func (a *rowArena) raw(key, body []byte) []byte {
 	row := a.end(append(a.begin(len(body)), body...))
 	seal(key, row)

@@ -28,9 +28,10 @@ const (
 	trailerSize  = len(trailerMagic) + 8
 )
 
-// Backup writes a consistent snapshot and returns its Meta and configuration. It is
-// staged in the data directory, so a slow w pins no transaction. Commits continue
-// concurrently, and [Store.Close] aborts the staging.
+// Backup writes a consistent snapshot and returns its Meta and configuration. It
+// first copies the database to a temporary file in the data directory, so that a
+// slow w holds no transaction open. Commits continue meanwhile; [Store.Close]
+// aborts the copy.
 //
 // Backup fails with ENOSPC if it would take more than three quarters of the free
 // space, because the log usually shares the disk. It fails with [ErrCorrupt] if a

@@ -108,8 +108,8 @@ type blockWriter struct {
 	block []byte
 }
 
-// pack returns a block body that is valid until the next call. If any run was read
-// from a block, that block's filter, old, is merged into the new one.
+// pack encodes runs as a block, valid until the next call. old is the filter of the
+// block being rewritten; it is merged into the new filter if any of its runs remain.
 func (w *blockWriter) pack(runs []encodedRun, old *blockFilter) []byte {
 	w.specs, w.runs = w.specs[:0], w.runs[:0]
 	var m blockFilter
@@ -155,8 +155,8 @@ func (w *blockWriter) spec(spec []byte) (number int, added bool) {
 	return len(w.specs) - 1, true
 }
 
-// openBlock appends the runs of the block with the given key and row. They alias
-// row. Errors: [ErrCorrupt], [ErrNewer].
+// openBlock verifies the block stored in row and appends its runs, which alias row,
+// to runs. Errors: [ErrCorrupt], [ErrNewer].
 func openBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, error) {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
@@ -195,7 +195,6 @@ func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
 	return nil, nil
 }
 
-// unpack appends the runs in the body of a block.
 func unpack(runs []encodedRun, body []byte) ([]encodedRun, error) {
 	r, err := readBlock(body)
 	for more := err == nil; more; {
@@ -207,7 +206,6 @@ func unpack(runs []encodedRun, body []byte) ([]encodedRun, error) {
 	return runs, err
 }
 
-// A blockReader reads the runs of a block one after another.
 type blockReader struct {
 	specs [][]byte
 	left  uint64 // runs
@@ -237,7 +235,6 @@ func readBlock(b []byte) (r blockReader, err error) {
 	return r, err
 }
 
-// next reads one run. It returns false at the end of the block.
 func (r *blockReader) next(run *encodedRun) (more bool, err error) {
 	if r.left == 0 {
 		if len(r.b) > 0 {

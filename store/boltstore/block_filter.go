@@ -48,19 +48,17 @@ const (
 	causeName
 )
 
-// nameHash hashes a name within its domain.
+// nameHash hashes a name with its kind, so that a task and a queue of one name differ.
 func nameHash[T ~string | ~[]byte](kind uint64, name T) uint64 {
 	return (xxhash.Sum64String(string(name)) + kind) * 0x9e3779b97f4a7c15
 }
 
-// causeHash returns the Bloom filter hash of a failure cause.
 func causeHash(c store.Cause) uint64 { return uint64(c) ^ causeName }
 
 func pairHash(p store.Pair) uint64 {
 	return xxhash.Sum64String(p.Key)*0x9e3779b97f4a7c15 + xxhash.Sum64String(p.Value)
 }
 
-// bloomAdd sets the two bits of a hash.
 func bloomAdd(filter []byte, hash uint64) {
 	bits := uint32(len(filter)) * 8
 	a, b := uint32(hash)%bits, uint32(hash>>32)%bits
@@ -68,14 +66,13 @@ func bloomAdd(filter []byte, hash uint64) {
 	filter[b/8] |= 1 << (b % 8)
 }
 
-// bloomHas reports whether a hash may be in a Bloom filter.
 func bloomHas(filter []byte, hash uint64) bool {
 	bits := uint32(len(filter)) * 8
 	a, b := uint32(hash)%bits, uint32(hash>>32)%bits
 	return filter[a/8]&(1<<(a%8)) != 0 && filter[b/8]&(1<<(b%8)) != 0
 }
 
-// add adds a newly encoded run, except for its spec.
+// add adds a run to the filter. Its task, queue and tenant are added by addSpec.
 func (m *blockFilter) add(p *encodedRun) {
 	m.states |= p.brief.Phases()
 	if p.brief.State.Final() {
@@ -111,7 +108,6 @@ func (m *blockFilter) addSpec(s *store.Spec) {
 	bloomAdd(m.names[:], nameHash(tenantName, s.Tenant))
 }
 
-// merge makes m the union of m and o.
 func (m *blockFilter) merge(o *blockFilter) {
 	m.states |= o.states
 	m.longest = max(m.longest, o.longest)
@@ -211,8 +207,8 @@ func newFilterQuery(q *store.Query) *filterQuery {
 	return s
 }
 
-// passes reports whether a block must be opened, reading only its filter. A corrupt
-// filter passes, so that opening the block reports the error.
+// passes reports whether the block in row may contain matches, judging by its
+// filter. It is true for a corrupt filter, so that reading the block reports the error.
 func (s *filterQuery) passes(key, row []byte) bool {
 	m := filterOf(row)
 	return m == nil || s.admits(m[filterSumSize:]) || binary.LittleEndian.Uint32(m) != filterSum(key, m)

@@ -13,7 +13,6 @@ import (
 //	the bucket's sum       32 bytes
 //	blocks, newest first   key, then filter without its checksum
 
-// filterIndexKey returns the key of a history bucket's filter index.
 func filterIndexKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
 
 // buildFilterIndex encodes a bucket's filter index, or returns nil if a filter is corrupt.
@@ -30,7 +29,8 @@ func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
 	return body
 }
 
-// readFilterIndex returns a part's filter index, or nil if it is missing or stale.
+// readFilterIndex returns the row that collects all block filters of a history
+// bucket, or nil if it is missing or stale.
 func readFilterIndex(tx *bbolt.Tx, p *segmentBucketCursor) []byte {
 	_, name := split(p.path)
 	key := filterIndexKey([]byte(name))
@@ -55,7 +55,7 @@ func cutIndexEntry(index []byte) (key, filter, rest []byte, ok bool) {
 	return index[:len(lastRunKey)], index[len(lastRunKey):end], index[end:], true
 }
 
-// seekIndexed moves a cursor to the next block that its filter index admits.
+// seekIndexed uses the filter index to move p to the next block that may have matches.
 func (w *runScanner) seekIndexed(p *blockCursor) {
 	for len(p.index) > 0 {
 		key, filter, rest, ok := cutIndexEntry(p.index)

@@ -35,8 +35,8 @@ func floor(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	return k, row
 }
 
-// findRun returns a run, valid for the transaction, or nil. Before reporting it
-// absent, it verifies the blocks on both sides; see checkNeighbors.
+// findRun returns the run with the given ID, valid for the transaction, or nil.
+// Before returning nil, it checks the adjacent blocks for corruption; see checkNeighbors.
 func findRun(b *bbolt.Bucket, path string, id []byte) (*encodedRun, error) {
 	c := b.Cursor()
 	k, row := floor(c, id)
@@ -58,7 +58,6 @@ func findRun(b *bbolt.Bucket, path string, id []byte) (*encodedRun, error) {
 	return nil, nil
 }
 
-// searchRun returns a run's index or insertion point.
 func searchRun(runs []encodedRun, id []byte) (int, bool) {
 	return slices.BinarySearchFunc(runs, id, func(r encodedRun, id []byte) int { return bytes.Compare(r.id, id) })
 }
@@ -93,8 +92,8 @@ func (p *blockUpdater) apply(t *checksummedBucket, path string, changes []runCha
 	return nil
 }
 
-// group applies the leading changes that fall into one block or gap, up to about
-// groupBytes, and returns their number.
+// group applies as many of the first changes as belong to one existing or new
+// block, up to about groupBytes, and returns how many it applied.
 func (p *blockUpdater) group(t *checksummedBucket, path string, changes []runChange) (n int, err error) {
 	first := changes[0].id[:]
 	c := t.b.Cursor()
@@ -131,9 +130,9 @@ func (p *blockUpdater) group(t *checksummedBucket, path string, changes []runCha
 	return n, p.put(t)
 }
 
-// merge applies the changes with IDs below next to the current block's runs,
-// storing the result in p.merged. It returns how many it consumed and whether any
-// had an effect.
+// merge combines the current block's runs with the changes before next, the
+// following block's key, into p.merged. It returns how many changes it consumed and
+// whether any had an effect.
 func (p *blockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
 	p.merged, p.scratch = p.merged[:0], p.scratch[:0]
 	old := p.old
@@ -162,7 +161,6 @@ func (p *blockUpdater) merge(next []byte, changes []runChange) (n int, changed b
 	return n, changed, nil
 }
 
-// encode encodes r and appends it to p.merged.
 func (p *blockUpdater) encode(r *store.Run) error {
 	spec := p.specs[r.Spec]
 	if spec == nil {

@@ -44,8 +44,7 @@ type runCounter struct {
 	groups map[runCountGroupKey]*store.Counted // caches lookups in tally, whose string keys are slow
 }
 
-// runCountGroupKey identifies runs that are counted in the same group, provided that they
-// have not failed.
+// runCountGroupKey identifies the group in which a run without failures is counted.
 type runCountGroupKey struct {
 	spec  *store.Spec
 	state store.RunState
@@ -66,7 +65,7 @@ func (c *runCounter) skips(id []byte) bool {
 	return false
 }
 
-// add counts a candidate run, or returns false if it must be decoded.
+// add counts a run from its summary. It returns false if the full record is needed.
 func (c *runCounter) add(r *encodedRun) bool {
 	spec := r.shared
 	if spec == nil || c.q.Records() || r.brief.EverFailed || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {

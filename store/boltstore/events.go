@@ -41,7 +41,8 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	}
 }
 
-// trimmed reports whether rows between next and the chunk may have been dropped.
+// trimmed reports whether retention may have deleted journal rows between the
+// expected index, next, and the first row of chunk.
 func trimmed(tx *bbolt.Tx, chunk []eventScanResult, next uint64) bool {
 	if len(chunk) == 0 || chunk[0].err != nil || chunk[0].Index == next {
 		return false

@@ -17,7 +17,7 @@ func guard(fn func() error) (err error) {
 	return fn()
 }
 
-// readFaultError is a CorruptError recovered by guard.
+// readFaultError reports a panic or memory fault while reading the database.
 type readFaultError struct{ CorruptError }
 
 func (e *readFaultError) Unwrap() error { return &e.CorruptError }

@@ -141,7 +141,6 @@ func removeTempFiles(dir string) {
 	}
 }
 
-// makeDir creates dir and syncs its parent.
 func makeDir(dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil

@@ -25,7 +25,6 @@ type databaseHeader struct {
 	totals bucketChecksum            // sum of the sums bucket
 }
 
-// initLayout creates the buckets of an empty database.
 func initLayout(tx *bbolt.Tx) error {
 	for _, name := range topBuckets() {
 		if _, err := tx.CreateBucket([]byte(name)); err != nil {
@@ -40,7 +39,6 @@ func initLayout(tx *bbolt.Tx) error {
 	return new(databaseHeader).write(tx, &rows)
 }
 
-// write writes the rows of the meta and config buckets.
 func (h *databaseHeader) write(tx *bbolt.Tx, rows *rowArena) error {
 	if h.config != nil {
 		if err := tx.Bucket([]byte(configBucket)).Put(configKey, rows.raw(configKey, h.config)); err != nil {
@@ -135,7 +133,6 @@ func readMetaRow(tx *bbolt.Tx) (m store.Meta, err error) {
 	return m, err
 }
 
-// readSums reads and verifies the bucket sums and the configuration.
 func (h *databaseHeader) readSums(tx *bbolt.Tx) error {
 	h.sums = make(map[string]bucketChecksum)
 	var got bucketChecksum

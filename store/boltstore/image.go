@@ -15,9 +15,9 @@ const (
 	chunkBytes = 1 << 20
 )
 
-// Image returns the live state as of the last commit, with a zero Meta if there was
-// none. Its functions read lazily, verify every row and bucket, and fail after a
-// later commit. Errors, including theirs: [ErrCorrupt], [ErrClosed].
+// Image returns the last committed state without its history; Meta is zero if there
+// is none. The image's iterators read lazily, verify every row and bucket, and fail
+// after a later commit. They and Image can return [ErrCorrupt] and [ErrClosed].
 func (s *Store) Image() (*store.Image, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -50,7 +50,8 @@ func recordsOf[T any, P recordPointer[T]](s *Store, index uint64, bucket string)
 	return rowsOf(s, index, bucket, func(key, row []byte) (*T, error) { return read[T, P](bucket, key, row) })
 }
 
-// bodiesOf returns a function that yields the encoded records. They are valid during the call.
+// bodiesOf returns an iterator over a bucket's encoded records. Each is valid only
+// until yield returns.
 func bodiesOf(s *Store, index uint64, bucket string) func(func([]byte) error) error {
 	var buf []byte // holds one chunk
 	rows := rowsOf(s, index, bucket, func(key, row []byte) ([]byte, error) {
@@ -67,7 +68,6 @@ func bodiesOf(s *Store, index uint64, bucket string) func(func([]byte) error) er
 	}
 }
 
-// runsOf returns a function that yields all live runs.
 func runsOf(s *Store, index uint64) func(func(*store.Run) error) error {
 	return func(yield func(*store.Run) error) error {
 		return scanRunsOf(s, index)(func(r *store.Run) error {
@@ -78,7 +78,7 @@ func runsOf(s *Store, index uint64) func(func(*store.Run) error) error {
 	}
 }
 
-// rowsOf returns a function that decodes and yields the rows of a live bucket.
+// rowsOf returns an iterator over a bucket's decoded rows as of the given log index.
 func rowsOf[T any](s *Store, index uint64, bucket string, decode func(key, row []byte) (T, error)) func(func(T) error) error {
 	return func(yield func(T) error) error {
 		r := rowReader[T]{decode: decode}
@@ -113,7 +113,6 @@ func rowsOf[T any](s *Store, index uint64, bucket string, decode func(key, row [
 	}
 }
 
-// A rowReader reads the rows of a bucket, a chunk at a time.
 type rowReader[T any] struct {
 	decode func(key, row []byte) (T, error)
 	chunk  []T

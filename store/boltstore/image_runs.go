@@ -16,8 +16,8 @@ type runDecodeBuffer struct {
 
 var errScanStopped = errors.New("scan stopped")
 
-// scanRunsOf returns [store.Image].ScanRuns. Decoding dominates a restart with a
-// large backlog, so it runs one batch ahead of the caller and reuses its memory.
+// scanRunsOf implements [store.Image].ScanRuns. Decoding dominates a restart with a
+// large backlog, so a goroutine decodes one batch ahead, reusing its buffers.
 func scanRunsOf(s *Store, index uint64) func(func(*store.Run) error) error {
 	return func(yield func(*store.Run) error) error {
 		batches, stop := make(chan *runDecodeBuffer), make(chan struct{})
@@ -69,7 +69,6 @@ func decodeRuns(s *Store, index uint64, out chan<- *runDecodeBuffer, stop <-chan
 	})
 }
 
-// add decodes a block into the batch.
 func (b *runDecodeBuffer) add(reader *runReader, block []encodedRun) error {
 	reader.shareSpecs(block)
 	for i := range block {

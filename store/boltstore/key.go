@@ -64,7 +64,6 @@ func split(path string) (parent, child string) {
 	return parent, child
 }
 
-// pathText formats a path for error messages.
 func pathText(path string) string {
 	parent, child := split(path)
 	switch {
@@ -122,7 +121,7 @@ func segmentKey(k store.SegmentKey) []byte {
 	return binary.BigEndian.AppendUint32(b, k.Part)
 }
 
-// tickKey orders ledger rows by schedule, then nominal time, with backfills last.
+// tickKey orders tick outcomes by schedule, then scheduled time, with backfills last.
 func tickKey(schedule uint64, to int64, backfill bool) (key [17]byte) {
 	binary.BigEndian.PutUint64(key[:], schedule)
 	binary.BigEndian.PutUint64(key[8:], uint64(to)^1<<63)
@@ -145,7 +144,6 @@ var lastRunKey = [16]byte(bytes.Repeat([]byte{0xff}, 16))
 // keyTime returns the time (ms) in the key of a run.
 func keyTime(key []byte) int64 { return int64(binary.BigEndian.Uint64(key) >> 16) }
 
-// keyText formats a key for error messages.
 func keyText(key []byte) string {
 	for _, b := range key {
 		if b < ' ' || b > '~' {

@@ -25,8 +25,8 @@ func isLegacy(tx *bbolt.Tx) bool {
 	return true
 }
 
-// decodeLegacyMeta decodes the Meta row, moving the two keys that have since
-// been reused into Meta.Legacy.
+// decodeLegacyMeta decodes the first release's Meta row. Two of its field tags now
+// mean something else, so their values go into Meta.Legacy.
 func decodeLegacyMeta(body []byte) (store.Meta, error) {
 	m := store.Meta{Legacy: new(store.Legacy)}
 	if _, err := m.Legacy.UnmarshalMsg(body); err != nil {

@@ -12,10 +12,9 @@ func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 	return nil, checkNeighbors(b, path, key, key)
 }
 
-// checkNeighbors verifies the rows on both sides of [low, high). A nil high is unbounded.
-//
-// Open verifies key order, so a row with a corrupt key is still at its original
-// position. If both neighbors are intact, no row has left the range.
+// checkNeighbors verifies the rows just outside [low, high), to detect a row that
+// key corruption has moved out of the range. A nil high is unbounded. Open verifies
+// key order, so such a row can only be next to the range.
 func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 	c := b.Cursor()
 	var row []byte

@@ -24,20 +24,20 @@ const (
 
 	maxCachedTasks = 1 << 16
 
-	// prunedTask is the task of journal events whose run retention has dropped.
-	// The journal cannot encode an empty one.
+	// prunedTask is the task name for events of runs that retention has deleted.
+	// The journal cannot encode an empty name.
 	prunedTask = "(unknown)"
 )
 
-// errLegacy reports that a file has the layout of commit a39920b.
+// errLegacy reports that a file has the first release's layout.
 var errLegacy = errors.New("database has the legacy layout")
 
-// A migration rewrites a database of commit a39920b in the current layout. This
-// is the first phase described at [store.Legacy].
+// A migration converts a database from the first release's layout (commit a39920b).
+// This is the first phase described at [store.Legacy].
 //
-// The old file is only read. The result is written to a temporary file, synced
-// and renamed over it, so after a crash or a full disk the directory holds one
-// complete database, old or new.
+// The old file is only read. The result is written to a temporary file, synced and
+// renamed over it, so after a crash or a full disk the directory holds one complete
+// database, old or new.
 type migration struct {
 	batchBytes int
 	progress   func() // called between steps that write; may be nil
@@ -50,8 +50,8 @@ type migration struct {
 	tasks     map[store.RunID]string // cache of taskOf
 }
 
-// readOrMigrate returns the header of f, which was opened from path, and the file
-// to use from now on. It closes f if it fails or replaces it.
+// readOrMigrate reads the header of the database f at path, migrating a legacy file
+// first. It returns the file to use from now on, and closes f on error or migration.
 func readOrMigrate(f *databaseFile, path string) (*databaseFile, databaseHeader, error) {
 	h, err := readHeader(f)
 	if errors.Is(err, errLegacy) {
@@ -70,7 +70,7 @@ func readOrMigrate(f *databaseFile, path string) (*databaseFile, databaseHeader,
 	return f, h, nil
 }
 
-// replace migrates old, which was opened from path, and closes it.
+// replace overwrites the database at path with a migrated copy, and closes old.
 func (m *migration) replace(old *databaseFile, path string) error {
 	defer old.close(false) //nolint:errcheck // it was only read
 
@@ -113,7 +113,6 @@ func (m *migration) report() {
 	}
 }
 
-// write fills, syncs and closes the new file.
 func (m *migration) write(to *os.File, old *databaseFile) (err error) {
 	if m.db, err = openBolt(to, 0); err != nil {
 		_ = to.Close() // bbolt may have closed it
@@ -162,7 +161,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 	return m.commit(func(*flushWriter) error { return nil }) // an empty database needs its header too
 }
 
-// copyBucket converts the rows of a bucket and verifies their checksums and sum.
+// copyBucket converts a bucket's rows, verifying the row and bucket checksums.
 func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 	want := m.old.sums[path]
 	if want.rows == 0 {
@@ -197,7 +196,7 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 	return nil
 }
 
-// commit runs fill in one transaction on the new file and updates the sums.
+// commit runs fill in one transaction on the new file and updates the checksums.
 func (m *migration) commit(fill func(*flushWriter) error) error {
 	w := &flushWriter{
 		rows: &rowArena{pool: &m.chunks}, known: m.next.sums, next: &m.next,

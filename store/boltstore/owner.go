@@ -17,7 +17,7 @@ func writeOwner(dir string) {
 	_ = os.WriteFile(filepath.Join(dir, ownerName), fmt.Appendf(nil, "%d %s\n", os.Getpid(), host), 0o600) // best effort
 }
 
-// Owner describes the user of a locked directory, such as "process 4711".
+// Owner describes the process that has locked dir, such as "process 4711".
 func Owner(dir string) string {
 	kept, _ := os.ReadFile(filepath.Join(dir, ownerName))
 	pid, host, _ := strings.Cut(strings.TrimSpace(string(kept)), " ")

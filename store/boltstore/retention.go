@@ -7,8 +7,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// retainSteps collects in w.moved the rows that outlive a dropped segment. Steps
-// share their parent's ID timestamp, so only the blocks at those times are read.
+// retainSteps collects in w.moved the workflow steps that must survive the pruning
+// of a history segment. Steps share their parent's ID timestamp, so it reads only
+// the blocks with those timestamps.
 func (w *flushWriter) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 	// Rows moved here by an earlier drop in this flush move again.
 	var left []store.ChangedRun

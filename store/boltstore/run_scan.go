@@ -36,9 +36,9 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 }
 
 // A runScanner visits the runs that may match a query by descending ID, merging
-// cursors over the live bucket and the history buckets. It uses several short
-// transactions, because an open one prevents page reuse. Within each, a run is in
-// exactly one bucket.
+// cursors over the buckets of unfinished and finished runs. It uses several short
+// transactions, because an open one prevents page reuse. Each transaction sees a
+// run in one bucket only.
 type runScanner struct {
 	q      *store.Query
 	filter *filterQuery
@@ -104,8 +104,8 @@ type blockCursor struct {
 	ahead    filePrefetcher
 }
 
-// next returns the next run's ID and true or, between blocks, an exclusive upper
-// bound on it.
+// next returns the ID of the cursor's next run and true. If the next block has not
+// been read yet, it returns an exclusive upper bound on that ID and false.
 func (p *blockCursor) next() (id []byte, open bool) {
 	if n := len(p.runs); n > 0 {
 		return p.runs[n-1].id, true
@@ -113,7 +113,7 @@ func (p *blockCursor) next() (id []byte, open bool) {
 	return p.bound, false
 }
 
-// above reports whether cursor p may yield a higher run ID next than cursor o.
+// above reports whether p's next run ID may be higher than o's.
 func (p *blockCursor) above(o *blockCursor) bool {
 	a, open := p.next()
 	b, _ := o.next()
@@ -166,8 +166,8 @@ func (w *runScanner) chunk(tx *bbolt.Tx) error {
 	}
 }
 
-// hourBefore returns the latest hour up to upTo that has finished runs or, when
-// counting, live runs.
+// hourBefore returns the latest hour, no later than upTo, that has finished runs. A
+// scan that only counts runs also considers unfinished ones.
 func (w *runScanner) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool) {
 	if w.q.Wants(store.Final) {
 		hour, left = nextPeriod(tx.Bucket([]byte(historyBucket)), upTo, true)
@@ -215,7 +215,7 @@ func (w *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentBucketC
 }
 
 // full reports whether the read transaction has reached its limits and the scan
-// should resume at p in a new one. It is false until the scan has advanced.
+// should resume at p in a new one. Every transaction makes some progress first.
 func (w *runScanner) full(p *blockCursor) bool {
 	enough := len(w.found) >= w.limit || w.bytes >= chunkBytes || w.blocks >= scanBlocks
 	return enough && bytes.Compare(p.position(), w.from) < 0
@@ -272,9 +272,9 @@ func (w *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *bloc
 	return p
 }
 
-// addHistoryCursor adds a history bucket, using its filter index if the query is
-// selective. With dense matches, rereading the index in each transaction would cost
-// more than it saves.
+// addHistoryCursor adds a history bucket to the scan. It skips blocks using the
+// bucket's filter index, unless matches are so frequent that rereading the index in
+// each transaction would cost more than it saves.
 func (w *runScanner) addHistoryCursor(tx *bbolt.Tx, part *segmentBucketCursor, bound []byte) {
 	if w.filter.selective() && !w.dense {
 		if index := readFilterIndex(tx, part); index != nil {
@@ -340,7 +340,7 @@ func (w *runScanner) step(p *blockCursor) {
 	}
 }
 
-// open advances a cursor by one block, and unpacks it if its filter passes.
+// open moves p to its next block and reads it, unless the block's filter rules it out.
 func (w *runScanner) open(p *blockCursor) {
 	w.blocks++
 	key, row := p.key, p.row

@@ -11,8 +11,8 @@ import (
 // A period is an hour of finished runs or a day of ticks, stored as one bucket per
 // part. If several parts have the same ledger key, the newest wins.
 
-// nextPeriod returns the first period at or after from (reverse: at or before)
-// that has a bucket in the group.
+// nextPeriod returns the first hour or day, starting at from, for which group has a
+// nested bucket. With reverse, it searches backward.
 func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	c := group.Cursor()
 	seek := segmentName(from, 0)
@@ -59,7 +59,7 @@ func partsOf(group *bbolt.Bucket, parent string, period uint32) []*segmentBucket
 	return parts
 }
 
-// seek moves to the first row at or after low, or to the last row before high.
+// seek moves to the first row in [low, high) or, with reverse, to the last.
 func (p *segmentBucketCursor) seek(low, high []byte, reverse bool) {
 	if !reverse {
 		p.k, p.row = p.c.Seek(low)
@@ -82,13 +82,12 @@ func (p *segmentBucketCursor) move(reverse bool) {
 	}
 }
 
-// outside reports whether the cursor has left [low, high).
 func (p *segmentBucketCursor) outside(low, high []byte, reverse bool) bool {
 	return p.k == nil || reverse && bytes.Compare(p.k, low) < 0 || !reverse && high != nil && bytes.Compare(p.k, high) >= 0
 }
 
-// merge calls fn once per key in [low, high), in order, until it returns false. A
-// nil high is unbounded.
+// merge calls fn for each distinct key that the cursors have in [low, high), in
+// order, until fn returns false. A nil high is unbounded.
 func merge(parts []*segmentBucketCursor, low, high []byte, reverse bool, fn func(p *segmentBucketCursor) bool) {
 	for _, p := range parts {
 		p.seek(low, high, reverse)

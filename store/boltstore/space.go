@@ -1,6 +1,6 @@
 package boltstore
 
-// Space describes how much a [Store] holds and how much more fits.
+// Space describes a [Store]'s disk usage and remaining capacity.
 type Space struct {
 	Free         int64 // bytes available on the file system; see [Free]
 	Reusable     int64 // bytes of free pages in the database file

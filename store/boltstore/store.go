@@ -150,7 +150,6 @@ func (s *Store) Stats() store.Stats {
 	return st
 }
 
-// view runs fn in a read transaction.
 func (s *Store) view(fn func(*bbolt.Tx) error) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -6,7 +6,6 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// A checksummedBucket is a bucket in a transaction, with its checksum.
 type checksummedBucket struct {
 	b    *bbolt.Bucket
 	sum  bucketChecksum

@@ -6,9 +6,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runCountsBuilder counts finished runs, grouped in each of the ways in
-// baseGroupings. Consecutive runs usually share their options and minute, so it
-// caches their counters.
+// A runCountsBuilder counts finished runs for each of baseGroupings. It caches
+// counter lookups, since consecutive runs usually have the same options and
+// creation minute.
 type runCountsBuilder struct {
 	tallies [len(baseGroupings)]store.Tally // nil if there are too many groups
 	specs   map[*store.Spec]*runCountersByState
@@ -49,7 +49,6 @@ func (all *runCountsBuilder) part(now bucketChecksum) *bucketRunCounts {
 	return &bucketRunCounts{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}
 }
 
-// dropOversized discards the groupings that exceed maxGroups.
 func (all *runCountsBuilder) dropOversized() {
 	for i, t := range all.tallies {
 		if len(t) > maxGroups {

@@ -11,13 +11,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// runCountsCache caches run counts per hour. It is filled on demand and cleared after
-// tallyTTL without queries.
+// runCountsCache caches run counts per hour. It is filled on demand and cleared
+// after tallyTTL without queries.
 //
-// The tally of a history bucket is valid while the bucket's sum is unchanged. A
-// commit that only adds runs updates it; any other change evicts it. Live runs
-// share one bucket, so their tallies are validated by transaction ID instead.
-// Settled hours are also stored; see persistTallies.
+// A history bucket's counts are valid while its checksum is unchanged. A commit
+// that only adds runs updates them; any other change evicts them. Unfinished runs
+// share one bucket, so their counts are validated by transaction ID instead. Counts
+// of idle buckets are also saved to disk; see persistTallies.
 type runCountsCache struct {
 	mu       sync.Mutex // guards the fields below
 	parts    map[string]*bucketRunCounts
@@ -83,7 +83,6 @@ func (t *runCountsCache) get(path string, now bucketChecksum, by store.Field) (t
 	return tally, true
 }
 
-// putLocked caches the run counts of the history bucket at path.
 func (t *runCountsCache) putLocked(path string, p *bucketRunCounts) {
 	if t.parts == nil {
 		t.parts = make(map[string]*bucketRunCounts)
@@ -109,7 +108,6 @@ func (t *runCountsCache) dropLocked(path string) {
 	}
 }
 
-// putStored caches a tally that was read from the database.
 func (t *runCountsCache) putStored(path string, now bucketChecksum, by store.Field, tally store.Tally) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -121,8 +119,8 @@ func (t *runCountsCache) putStored(path string, now bucketChecksum, by store.Fie
 	t.putRollupLocked(path, p, by, tally)
 }
 
-// trimLocked evicts the oldest buckets until the cache holds at most maxAllGroups
-// groups. It never evicts the bucket at the path newest.
+// trimLocked evicts the oldest buckets' counts until the cache is within
+// maxAllGroups. It spares the bucket that was just added, whose path is newest.
 func (t *runCountsCache) trimLocked(newest string) {
 	for t.groups > maxAllGroups && len(t.parts) > 1 {
 		oldest := ""
@@ -145,7 +143,6 @@ func (p *bucketRunCounts) groups() (n int) {
 	return n
 }
 
-// applyCommit updates the cache after a commit.
 func (t *runCountsCache) applyCommit(w *flushWriter) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -221,8 +218,9 @@ func (w *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucket
 	return true
 }
 
-// hourTallies returns an hour's run counts, and the stored versions of the
-// unflushed runs, which the caller must subtract. ok is false on errors or too many groups.
+// hourTallies returns an hour's stored run counts. It also returns the outdated
+// records of the runs in newer, which the caller must subtract from the counts. ok
+// is false after an error or if there are too many groups.
 func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := w.tally(tx, p, by)
@@ -254,7 +252,6 @@ func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBuck
 	return all, older, true
 }
 
-// storedRun returns the run with the given ID from a history bucket, or nil.
 func (w *runScanner) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.Run, error) {
 	packed, err := findRun(p.b, p.path, id[:])
 	if err != nil || packed == nil {

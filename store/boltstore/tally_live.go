@@ -29,8 +29,7 @@ type liveRunCounter struct {
 	later []int64 // sorted due times of the others
 }
 
-// at returns the run counts for baseGroupings[base], with each run's state derived
-// from the given clock readings.
+// at returns the counts for baseGroupings[base], with run states as of the given time.
 func (t *liveRunCounts) at(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
 	add := func(g liveRunGroupKey, when int64, n int) {
@@ -53,8 +52,8 @@ func (t *liveRunCounts) at(base int, wall, elapsed int64) store.Tally {
 	return all
 }
 
-// invalidateLive records that a transaction is about to change the live runs of the
-// hours. Tallies built by earlier transactions become invalid.
+// invalidateLive invalidates the cached counts of unfinished runs for the given
+// hours, which transaction tx is about to change.
 func (t *runCountsCache) invalidateLive(tx int, hours []uint32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -67,7 +66,7 @@ func (t *runCountsCache) invalidateLive(tx int, hours []uint32) {
 	}
 }
 
-// getLive returns an hour's live tally if it is valid for the transaction, or nil.
+// getLive returns an hour's cached counts of unfinished runs, or nil if stale or absent.
 func (t *runCountsCache) getLive(tx int, hour uint32, q *store.Query) *liveRunCounts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -134,7 +133,7 @@ func (w *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*liveRunCounts, error
 	return t, nil
 }
 
-// liveSpecCounters caches the counters for a spec's live runs, by clock and state.
+// liveSpecCounters caches the counters of unfinished runs that have the same options.
 type liveSpecCounters struct {
 	minute int64
 	counts [2][briefStates + 1][len(baseGroupings)]*liveRunCounter

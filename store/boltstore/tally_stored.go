@@ -19,14 +19,14 @@ var settleTime = 10 * time.Minute // lowered by tests
 // maxTallyChecks limits the buckets that persistTallies visits per commit.
 const maxTallyChecks = 16
 
-// persistTallies stores the tallies and filter indexes of settled buckets, so the
-// first query after a restart need not scan the history.
+// persistTallies saves the run counts and filter indexes of history buckets with no
+// recent writes, so that the first query after a restart need not scan them.
 //
-// Each commit counts about as many runs as it wrote, or one whole bucket.
-// Buckets are visited round-robin, so changed ones are eventually recounted.
+// To limit its cost, a commit counts about as many runs as it wrote, or one whole
+// bucket. Buckets are visited round-robin, so changed ones are eventually recounted.
 //
-// The rows are only a cache. Each records its bucket's sum, and readers fall back
-// to scanning if a row is stale, missing or corrupt.
+// The rows are only a cache. Each records its bucket's checksum, and readers fall
+// back to scanning if a row is stale, missing or corrupt.
 func (s *Store) persistTallies(w *flushWriter, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
 	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
@@ -85,8 +85,7 @@ func (w *flushWriter) settled(name []byte) bool {
 	return err == nil && w.next.meta.Elapsed-seg.Last >= int64(settleTime)
 }
 
-// complete returns a bucket's cached tallies if they are current and include the
-// base groupings, or else nil.
+// complete returns a bucket's cached run counts, or nil if they are stale or partial.
 func (t *runCountsCache) complete(path string, now bucketChecksum) *bucketRunCounts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -130,7 +129,6 @@ var storedGroupings = [...]store.Field{
 	baseGroupings[0],
 }
 
-// rollUp aggregates a tally by a subset of its fields.
 func rollUp(all store.Tally, by store.Field) store.Tally {
 	t := make(store.Tally)
 	for g, n := range all {
@@ -187,8 +185,8 @@ func storedSum(row []byte) (s bucketChecksum) {
 	return parseSum(row[rowHeader:])
 }
 
-// storedTally reads a bucket's persisted counts if its checksum still equals now.
-// It returns nil, true if there are too many groups.
+// storedTally reads a bucket's saved run counts if they match its current checksum.
+// It returns nil, true if the bucket had too many groups to save.
 func storedTally(tx *bbolt.Tx, path string, now bucketChecksum, by store.Field) (t store.Tally, known bool) {
 	_, name := split(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))

@@ -16,9 +16,9 @@ const nsPerDay = 86_400_000_000_000
 
 func dayOf(ns int64) uint32 { return uint32(max(ns, 0) / nsPerDay) }
 
-// Ticks yields the rows of a schedule's ledger that overlap [from, to), in ns of
-// nominal time, ordered by their last tick. It may also yield later backfill rows.
-// A corrupt row yields an error, and the listing continues. Cost: O(rows yielded).
+// Ticks yields a schedule's tick outcomes whose scheduled times overlap [from, to),
+// in ns, ordered by their last tick. It may also yield later backfill rows. A
+// corrupt row yields an error, and the listing continues. Cost: O(rows yielded).
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		if from >= to {
@@ -53,7 +53,7 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 	}
 }
 
-// A tickScanner reads ledger rows in order of period and key.
+// A tickScanner reads a schedule's tick outcomes in key order, one day at a time.
 type tickScanner struct {
 	s         *Store
 	reverse   bool
@@ -89,7 +89,7 @@ func (l *tickScanner) each(yield func(*store.Tick, error) bool) {
 	}
 }
 
-// chunk reads until the chunk is full or the scan is done.
+// chunk reads one transaction's share of the rows into l.found.
 func (l *tickScanner) chunk(tx *bbolt.Tx) error {
 	group := tx.Bucket([]byte(ticksBucket))
 	for !l.done {
@@ -120,7 +120,7 @@ func (l *tickScanner) chunk(tx *bbolt.Tx) error {
 	return nil
 }
 
-// read reads rows of a period until the chunk is full.
+// read reads one day's rows and reports whether it reached the transaction's limit.
 func (l *tickScanner) read(parts []*segmentBucketCursor) (full bool) {
 	low, high := l.rest()
 	bytesRead := 0
@@ -151,7 +151,8 @@ func (l *tickScanner) begin(parts []*segmentBucketCursor) {
 	}
 }
 
-// end verifies the row at each cursor, which a corrupt key may have moved past the range.
+// end verifies the first unread row of each bucket, in case a corrupt key has moved
+// it out of the scanned range.
 func (l *tickScanner) end(parts []*segmentBucketCursor) {
 	for _, p := range parts {
 		if p.k == nil {
@@ -163,7 +164,7 @@ func (l *tickScanner) end(parts []*segmentBucketCursor) {
 	}
 }
 
-// rest returns the period's unread key range.
+// rest returns the key range that is still unread in the current day.
 func (l *tickScanner) rest() (low, high []byte) {
 	switch {
 	case l.at == nil:

@@ -28,8 +28,8 @@ func (s *Store) Verify(ctx context.Context) error {
 	})
 }
 
-// verifyStaged checks the parts of a copy of the database that a node reads at
-// startup. [Store.Close] interrupts it.
+// verifyStaged checks that a node could start from the database copy at path. It
+// skips the history. [Store.Close] interrupts it.
 func (s *Store) verifyStaged(path string) (err error) {
 	f, err := openFile(path)
 	if err != nil {

@@ -16,8 +16,7 @@ const (
 	randomFill = 0.5
 )
 
-// runs writes the runs in the order of their IDs, live ones to their bucket and
-// final ones to their segments.
+// runs writes the changed runs in ID order. Finished ones go to the history.
 func (w *flushWriter) runs(f *store.Flush) error {
 	changes := bucketChanges{byPath: make(map[string]*runChanges)}
 	live := changes.of(runsBucket)
@@ -66,7 +65,6 @@ func (w *flushWriter) runs(f *store.Flush) error {
 	return nil
 }
 
-// runChanges are the changes of a bucket, in the order of IDs.
 type runChanges struct {
 	path string
 	list []runChange
@@ -104,7 +102,6 @@ func (b *bucketChanges) ofSegment(k store.SegmentKey) *runChanges {
 	return b.recent
 }
 
-// sortedRuns returns the changes stably sorted by ID.
 func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
 	type sortKey struct { // integers compare faster and without indirection
 		high, low uint64
@@ -256,8 +253,7 @@ func (w *flushWriter) ticks(f *store.Flush) error {
 // whole buckets.
 const journalChunks = 16
 
-// events appends to the journal, and drops its oldest buckets while it is above
-// its bound.
+// events appends to the journal and drops its oldest buckets to stay within its limit.
 func (w *flushWriter) events(f *store.Flush) error {
 	if len(f.Events) == 0 {
 		return nil

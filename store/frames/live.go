@@ -74,7 +74,7 @@ func section[T any, P recordPointer[T]](l *liveStateWriter, kind byte, all func(
 	return all(func(rec *T) error { return l.record(kind, P(rec)) })
 }
 
-// ReadLive loads a live state and leaves f after its LiveEnd frame.
+// ReadLive loads a state written by [WriteLive], consuming its final LiveEnd frame.
 func ReadLive(f *Reader) (*store.State, error) {
 	return ReadEvicting(f, nil)
 }
@@ -95,8 +95,8 @@ func ReadEvicting(f *Reader, e *store.Eviction) (*store.State, error) {
 	return state, nil
 }
 
-// ReadImage returns a single-use image that streams from f. Its functions must be
-// called in frame order.
+// ReadImage returns a single-use image that streams from f. Its iterators must be
+// called in the order in which [WriteLive] writes the records.
 func ReadImage(f *Reader) (*store.Image, error) {
 	meta, err := ReadMeta(f)
 	if err != nil {
@@ -120,7 +120,7 @@ func ReadImage(f *Reader) (*store.Image, error) {
 	}, nil
 }
 
-// ReadMeta reads the Meta frame that starts a live state.
+// ReadMeta reads the first frame that [WriteLive] wrote, the state's metadata.
 func ReadMeta(f *Reader) (*store.Meta, error) {
 	body, ok, err := f.Take(Meta)
 	if err != nil || !ok {
@@ -136,7 +136,8 @@ func ReadMeta(f *Reader) (*store.Meta, error) {
 	return &meta, nil
 }
 
-// bodies returns a function that yields the bodies of the frames of a kind, which are valid during the call.
+// bodies returns an iterator over the bodies of the next frames of the given kind.
+// Each is valid only until yield returns.
 func bodies(f *Reader, kind byte) func(func([]byte) error) error {
 	return func(yield func([]byte) error) error {
 		for n := 1; ; n++ {

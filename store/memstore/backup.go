@@ -119,7 +119,6 @@ func decodeDatabase(b []byte) (*database, error) {
 	return k, nil
 }
 
-// decodeLive reads the configuration and the live state.
 func (k *database) decodeLive(f *frames.Reader) error {
 	config, ok, err := f.Take(frames.Config)
 	if err == nil && ok {
@@ -164,7 +163,6 @@ func (k *database) decodeLive(f *frames.Reader) error {
 	return err
 }
 
-// into returns a function that puts records into a map.
 func into[K comparable, T any](to map[K]*T, key func(*T) K) func(*T) error {
 	return func(rec *T) error {
 		to[key(rec)] = rec
@@ -246,7 +244,6 @@ func decode[T any, P recordPointer[T]](body []byte) (P, error) {
 	return rec, nil
 }
 
-// clone returns a deep copy.
 func clone[T any, P recordPointer[T]](rec P) (*T, error) {
 	b, err := rec.MarshalMsg(nil)
 	if err != nil {

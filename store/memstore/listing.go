@@ -17,9 +17,9 @@ const (
 
 func hourOf(ms int64) uint32 { return uint32(min(max(ms, 0)/msPerHour, math.MaxUint32)) }
 
-// FinalRun returns a run's latest history row and its segment, or nil. A revived
-// run keeps its row until the next flush, so callers check the state first. Errors:
-// [store.ErrClosed].
+// FinalRun returns a finished run and the history segment that holds it, or nil. A
+// retried run stays in the history until the next flush, so check the state first.
+// Errors: [store.ErrClosed].
 func (s *Store) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -86,8 +86,8 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 	return tally, nil
 }
 
-// Ticks yields the rows of a schedule's ledger that overlap [from, to), in ns of
-// nominal time, ordered by their last tick. It may also yield later backfill rows.
+// Ticks yields a schedule's tick outcomes whose scheduled times overlap [from, to),
+// in ns, ordered by their last tick. It may also yield later backfill rows.
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		rows, err := s.ticks(schedule, from, to)

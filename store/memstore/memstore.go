@@ -176,7 +176,7 @@ func (k *database) putHistory(f *store.Flush) {
 	}
 }
 
-// retainSteps moves the rows that outlive their segment.
+// retainSteps moves the workflow steps that keep selects out of a segment being pruned.
 func (k *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
 	seg := k.history.segments[key]
 	if seg == nil || keep == nil {
@@ -223,7 +223,6 @@ func putAll[K comparable, R any](have, changed map[K]*R) {
 	}
 }
 
-// eventBytes returns the accounted size of a journal row.
 func eventBytes(e store.PackedEvents) int64 { return int64(len(e.Data)) + 8 }
 
 func (k *database) trimJournal(bound int64) {
@@ -274,7 +273,6 @@ func (s *Store) Image() (*store.Image, error) {
 	return s.db.image(true), nil
 }
 
-// image returns the live state, with cloned records if deepCopy is set.
 func (k *database) image(deepCopy bool) *store.Image {
 	tasks := slices.Sorted(maps.Keys(k.tasks))
 	return &store.Image{
@@ -300,7 +298,6 @@ func (k *database) image(deepCopy bool) *store.Image {
 	}
 }
 
-// encoded returns a function that yields each record encoded.
 func encoded[K comparable, T any, P recordPointer[T]](recs map[K]P) func(func([]byte) error) error {
 	all := slices.Collect(maps.Values(recs)) // later commits modify the map
 	return func(yield func([]byte) error) error {
@@ -318,7 +315,6 @@ func encoded[K comparable, T any, P recordPointer[T]](recs map[K]P) func(func([]
 	}
 }
 
-// records returns a function that yields each record, or a deep copy of it.
 func records[K comparable, T any, P recordPointer[T]](recs map[K]P, deepCopy bool) func(func(*T) error) error {
 	all := slices.Collect(maps.Values(recs)) // later commits modify the map
 	return func(yield func(*T) error) error {

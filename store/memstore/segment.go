@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// tickKey orders ledger rows by schedule, then nominal time, with backfills last.
+// tickKey orders tick outcomes by schedule, then scheduled time, with backfills last.
 type tickKey struct {
 	schedule uint64
 	to       int64
@@ -28,8 +28,8 @@ func (k tickKey) compare(other tickKey) int {
 	return cmp.Or(cmp.Compare(k.schedule, other.schedule), cmp.Compare(k.to, other.to), cmp.Compare(k.backfill, other.backfill))
 }
 
-// A historySegmentSet holds the segments of one kind. A period is an hour of runs or a day
-// of ticks. If several of its parts have the same key, the newest wins.
+// A historySegmentSet holds finished runs by hour or ticks by day. Such a period
+// may have several segments; if they share a key, the newest segment wins.
 type historySegmentSet[K comparable, V any] struct {
 	compare  func(a, b K) int
 	segments map[store.SegmentKey]*historySegment[K, V]
@@ -110,14 +110,13 @@ func (g *historySegmentSet[K, V]) trim(limit int) {
 	}
 }
 
-// keys returns the segments' keys, oldest first.
 func (g *historySegmentSet[K, V]) keys() []store.SegmentKey {
 	return slices.SortedFunc(maps.Keys(g.segments), func(a, b store.SegmentKey) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
 	})
 }
 
-// periods returns the periods that have segments, oldest first.
+// periods returns the hours or days that have segments, oldest first.
 func (g *historySegmentSet[K, V]) periods() []uint32 {
 	var all []uint32
 	for _, at := range g.keys() {
@@ -128,7 +127,7 @@ func (g *historySegmentSet[K, V]) periods() []uint32 {
 	return all
 }
 
-// newest returns the row of a key in a period and its segment.
+// newest returns the latest row with key in the given hour or day, and its segment.
 func (g *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
 	for k, seg := range g.segments { // order does not matter: the highest part wins
 		if k.Kind != kind || k.Time != period || ok && k.Part < at.Part {

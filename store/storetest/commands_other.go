@@ -17,7 +17,7 @@ func (g *Generator) now(c store.Clock) int64 {
 	return g.elapsed
 }
 
-// after returns the first undecided tick after t.
+// after returns the first unprocessed tick after t.
 func after(sc *store.Schedule, t int64) int64 {
 	next := t - t%sc.Trigger.Every + sc.Trigger.Every
 	for {

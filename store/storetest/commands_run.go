@@ -217,7 +217,7 @@ func (g *Generator) yield(s *store.State) store.Command {
 	return store.Command{Kind: store.KindYield, Yield: y}
 }
 
-// runCommand targets a live run, or a finished one with or without its row.
+// runCommand picks a run to act on. A finished run's record is sometimes left out.
 func (g *Generator) runCommand(kind store.Kind) store.Command {
 	c := &store.RunCommand{ID: g.run()}
 	if row, ok := g.rows[c.ID]; ok && !g.oneIn(8) {

@@ -80,7 +80,7 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	return n
 }
 
-// deferToSteps randomly turns a success into a suspension or a delegated result.
+// deferToSteps randomly makes a successful report wait for steps or return a step's result.
 func (g *Generator) deferToSteps(s *store.State, r *store.Run, rep *store.Report) {
 	steps := stepsOf(s, r.ID)
 	if len(steps) == 0 || rep.Outcome != store.OutcomeSucceeded || g.oneIn(3) {

@@ -6,7 +6,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// encode returns a record's stored form.
 func encode(rec msgp.Marshaler) string {
 	b, err := rec.MarshalMsg(nil)
 	if err != nil {
@@ -15,7 +14,6 @@ func encode(rec msgp.Marshaler) string {
 	return string(b)
 }
 
-// reread returns r after an encoding round trip.
 func reread(r *store.Run) *store.Run {
 	n := new(store.Run)
 	if _, err := n.UnmarshalMsg([]byte(encode(r))); err != nil {

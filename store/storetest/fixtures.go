@@ -67,7 +67,6 @@ func addLive(f *store.Flush, r *store.Run) {
 	f.Runs = append(f.Runs, store.ChangedRun{ID: r.ID, Run: r})
 }
 
-// changed returns the record of a run in the flush.
 func changed(f *store.Flush, id store.RunID) *store.Run {
 	for _, c := range f.Runs {
 		if c.ID == id {
@@ -197,7 +196,6 @@ func closeBackend(tb testing.TB, b Backend) {
 	}
 }
 
-// reopened closes b and opens it again.
 func reopened(tb testing.TB, p Place, b Backend) Backend {
 	tb.Helper()
 	closeBackend(tb, b)

@@ -47,7 +47,6 @@ type finishedRunRow struct {
 	asOf uint64
 }
 
-// clientSession is a session with its sequence numbers.
 type clientSession struct {
 	id, seq, acked uint64
 	last           *store.Command
@@ -124,7 +123,7 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	}
 }
 
-// leap occasionally simulates a long outage, and settles it some entries later.
+// leap occasionally simulates a long cluster outage, and verifies its length later.
 func (g *Generator) leap(b *store.Batch) {
 	switch {
 	case g.leapt == 0 && g.oneIn(60):
@@ -160,7 +159,6 @@ func (g *Generator) advance() {
 	g.stepped = true
 }
 
-// oneIn returns true with probability 1/n.
 func (g *Generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
 func pick[T any](g *Generator, from []T) (T, bool) {
@@ -197,7 +195,6 @@ func (g *Generator) sequence(s *store.State) store.Command {
 	return cmd
 }
 
-// command generates a command of a random kind.
 func (g *Generator) command(s *store.State) store.Command {
 	if g.Steps && g.oneIn(6) {
 		return g.addSteps(s)

@@ -200,7 +200,6 @@ func testRestarts(t *testing.T, p Place) {
 	}
 }
 
-// load returns the state stored in a backend.
 func load(tb testing.TB, b Backend) *store.State {
 	tb.Helper()
 	img, err := b.Image()

@@ -38,7 +38,7 @@ func newRunReferenceModel(seed uint64, n int) *runReferenceModel {
 	return c
 }
 
-// spec returns one of few specs, or one that no other run has.
+// spec returns either one of a few shared specs or a unique one.
 func (c *runReferenceModel) spec() *store.Spec {
 	spec := *someSpec
 	switch c.rng.IntN(10) {
@@ -185,7 +185,6 @@ func testRandomChanges(t *testing.T, p Place) {
 	closeBackend(t, b)
 }
 
-// check compares the backend with the model.
 func (c *runReferenceModel) check(t *testing.T, b Backend) {
 	if got := b.Stats(); got.LiveRuns != int64(len(c.live)) || got.FinalRuns != int64(len(c.final)) {
 		t.Fatalf("Stats() = %+v, want %d live and %d final runs", got, len(c.live), len(c.final))

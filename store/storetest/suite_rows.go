@@ -131,8 +131,7 @@ func testRevival(t *testing.T, p Place) {
 	}
 }
 
-// revived marks r as a retried run whose earlier record is in the given history
-// segment part.
+// revived marks r as a retried run whose earlier record is in the given Segment.Part.
 func revived(r *store.Run, part uint32) *store.Run {
 	if r.More == nil {
 		r.More = new(store.RunMore)
