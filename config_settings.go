@@ -12,7 +12,7 @@ import (
 )
 
 // settings describes the options for display in the console, omitting secrets.
-func (c *schedulerConfig) settings() []bridge.EffectiveOption {
+func (c *schedulerConfig) settings() []bridge.Setting {
 	defaults, _ := newSchedulerConfig(nil) // the defaults are valid
 	all := c.describe()
 	for i, s := range defaults.describe() {
@@ -21,7 +21,7 @@ func (c *schedulerConfig) settings() []bridge.EffectiveOption {
 	return all
 }
 
-func (c *schedulerConfig) describe() []bridge.EffectiveOption {
+func (c *schedulerConfig) describe() []bridge.Setting {
 	given := func(yes bool, format string, args ...any) string {
 		if !yes {
 			return ""
@@ -41,7 +41,7 @@ func (c *schedulerConfig) describe() []bridge.EffectiveOption {
 		resources = append(resources, fmt.Sprintf("%d %s", r.N, r.Name))
 	}
 	keep := c.Retention
-	return []bridge.EffectiveOption{
+	return []bridge.Setting{
 		{Name: "WithApp", Value: given(c.App != "", "%s, generation %d", c.App, c.Generation)},
 		{Name: "WithDataDir", Value: c.Dir},
 		{Name: "WithNodeID", Value: c.ID},

@@ -296,7 +296,7 @@ var _ = bridge.Register(bridge.TypeConverters[*Scheduler, Option, Call, RunFilte
 		return err
 	},
 	Replay:   replay,
-	Settings: func(s *Scheduler) []bridge.EffectiveOption { return componentsOf(s).cfg.settings() },
+	Settings: func(s *Scheduler) []bridge.Setting { return componentsOf(s).cfg.settings() },
 })
 
 // check returns an error if the scheduler is nil or not accepting calls.

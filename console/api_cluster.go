@@ -39,5 +39,5 @@ type nodePathParams struct {
 
 // Settings lists the options configured on the serving node.
 type Settings struct {
-	Settings []bridge.EffectiveOption `json:"settings"`
+	Settings []bridge.Setting `json:"settings"`
 }

@@ -82,7 +82,7 @@ func listFeatures(s *scheduler.Scheduler, routes []apiRoute, advisor bool) (feat
 	if advisor {
 		features = append(features, "advisor")
 	}
-	if slices.ContainsFunc(internals.Settings(s), func(o bridge.EffectiveOption) bool { return o.Name == "WithBackups" && !o.Usual }) {
+	if slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithBackups" && !o.Usual }) {
 		features = append(features, "past") // as_of is supported
 	}
 	slices.Sort(features)
@@ -108,7 +108,7 @@ func (h *metadataHandler) settings(q *apiRequest, _ noContent) (Settings, error)
 		{"AllowBackup", h.config.AllowBackup},
 		{"Path", h.config.Path != ""},
 	} {
-		s := bridge.EffectiveOption{Name: "console.Config." + own.name, Usual: !own.set}
+		s := bridge.Setting{Name: "console.Config." + own.name, Usual: !own.set}
 		if own.set {
 			s.Value = "on"
 		}

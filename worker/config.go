@@ -57,7 +57,7 @@ type Config struct {
 	// block. Default: Logger.
 	HandlerLogger *slog.Logger
 	// Log, if set, receives run logs from [Execution.Logger] and [Execution.Output].
-	Log *runlog.BufferedSender
+	Log *runlog.Sender
 
 	MaxResult     int // bytes of a handler's result; default 256 KiB
 	MaxCheckpoint int // bytes of an encoded checkpoint; default 256 KiB

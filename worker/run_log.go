@@ -13,7 +13,7 @@ import (
 )
 
 type attemptLog struct {
-	writer *runlog.AttemptWriter
+	writer *runlog.Voice
 	output *runlog.LineWriter
 }
 

@@ -19,7 +19,7 @@ import (
 // parameters stand for its types, which cannot be imported here without a cycle.
 type TypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Node     func(Scheduler) *node.Node
-	Settings func(Scheduler) []EffectiveOption
+	Settings func(Scheduler) []Setting
 
 	// Task returns the named Task[json.RawMessage, json.RawMessage] and its run
 	// defaults, which are nil unless this node has the handler.
@@ -52,8 +52,8 @@ type TypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Error func(err error, format string, args ...any) error
 }
 
-// An EffectiveOption is the effective value of an option.
-type EffectiveOption struct {
+// A Setting is the effective value of an option.
+type Setting struct {
 	Name  string `json:"name"`            // for example "WithZone"
 	Value string `json:"value,omitempty"` // empty if unset
 	Usual bool   `json:"usual,omitempty"` // Value is the default

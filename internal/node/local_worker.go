@@ -32,7 +32,7 @@ type localWorker struct {
 	tel       *telemetry.Telemetry
 	log       *slog.Logger
 	permits   *concurrencyPermitTracker
-	logSender *runlog.BufferedSender
+	logSender *runlog.Sender
 	stalls    *stall.Tracker
 	dispatch  *dispatch.Dispatcher
 	client    *session.Client // to a remote leader; nil on a single node

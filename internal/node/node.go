@@ -79,7 +79,7 @@ func New(cfg Config) (*Node, error) {
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
 	stalls := new(stall.Tracker)
 	storing := stalls.Loop("storing run logs")
-	sender := runlog.NewBufferedSender(func(_ context.Context, chunks []runlog.Chunk) error {
+	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
 		return storing.Try(func() error { return logStore.Put(chunks) })
 	})
 	n.worker = &localWorker{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}

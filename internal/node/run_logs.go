@@ -21,7 +21,7 @@ type runLogService struct {
 	peers   *PeerClient
 	waiters *runWaiters
 	store   *runlog.Store
-	sender  *runlog.BufferedSender // used by the local pool
+	sender  *runlog.Sender // used by the local pool
 }
 
 // close flushes buffered lines and closes the store.

@@ -1,7 +1,7 @@
 // Package runlog collects, stores and merges the log output of runs.
 //
-// Each attempt has a writer ([AttemptWriter]), which numbers lines from 1 and never blocks.
-// A [BufferedSender] batches a process's lines to a local or remote [Store]. A [PageMerger]
+// Each attempt has a writer ([Voice]), which numbers lines from 1 and never blocks.
+// A [Sender] batches a process's lines to a local or remote [Store]. A [PageMerger]
 // combines the stores of several nodes into one log.
 //
 // Run logs are not replicated, and every stage may drop lines to stay bounded. Line

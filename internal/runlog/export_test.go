@@ -3,5 +3,5 @@ package runlog
 // SetMaxBytes overrides the store's size limit.
 func (s *Store) SetMaxBytes(bytes int64) { s.maxBytes = bytes }
 
-// MaxBuffered is the size of a BufferedSender's buffer in bytes.
+// MaxBuffered is the size of a Sender's buffer in bytes.
 const MaxBuffered = maxBuffered

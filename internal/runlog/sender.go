@@ -9,10 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A BufferedSender buffers the log lines of a process's attempts and flushes them a few
+// A Sender buffers the log lines of a process's attempts and flushes them a few
 // times per second. It drops lines when the buffer is full, so handlers never block
 // and memory is bounded.
-type BufferedSender struct {
+type Sender struct {
 	put  func(ctx context.Context, chunks []Chunk) error
 	wake chan struct{} // capacity 1; signals buffered lines
 
@@ -20,8 +20,8 @@ type BufferedSender struct {
 	taken   []Chunk  // collected but not yet stored; guarded by sending
 
 	mu       sync.Mutex
-	writers  []*AttemptWriter // writers with buffered lines
-	buffered int64            // bytes buffered, including taken
+	writers  []*Voice // writers with buffered lines
+	buffered int64    // bytes buffered, including taken
 }
 
 const (
@@ -31,18 +31,18 @@ const (
 	maxChunk      = 64 << 10               // bytes, or a single line
 )
 
-// NewBufferedSender returns a BufferedSender that passes chunks to put. A failed batch is retried
+// NewSender returns a Sender that passes chunks to put. A failed batch is retried
 // unchanged, so put must be idempotent.
-func NewBufferedSender(put func(ctx context.Context, chunks []Chunk) error) *BufferedSender {
-	return &BufferedSender{put: put, wake: make(chan struct{}, 1), sending: make(ctxMutex, 1)}
+func NewSender(put func(ctx context.Context, chunks []Chunk) error) *Sender {
+	return &Sender{put: put, wake: make(chan struct{}, 1), sending: make(ctxMutex, 1)}
 }
 
 // Voice returns the log writer for an attempt.
-func (s *BufferedSender) Voice(run store.RunID, fence uint64, attempt int) *AttemptWriter {
-	return &AttemptWriter{sender: s, run: run, fence: fence, attempt: attempt}
+func (s *Sender) Voice(run store.RunID, fence uint64, attempt int) *Voice {
+	return &Voice{sender: s, run: run, fence: fence, attempt: attempt}
 }
 
-func (s *BufferedSender) add(v *AttemptWriter, l Line) {
+func (s *Sender) add(v *Voice, l Line) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(v.lines) == 0 && v.droppedAt == 0 {
@@ -61,8 +61,8 @@ func (s *BufferedSender) add(v *AttemptWriter, l Line) {
 	s.buffered += l.size()
 }
 
-// Run flushes periodically until ctx is done. Later lines need [BufferedSender.Flush].
-func (s *BufferedSender) Run(ctx context.Context) {
+// Run flushes periodically until ctx is done. Later lines need [Sender.Flush].
+func (s *Sender) Run(ctx context.Context) {
 	for pause := flushInterval; ; {
 		select {
 		case <-s.wake:
@@ -82,7 +82,7 @@ func (s *BufferedSender) Run(ctx context.Context) {
 	}
 }
 
-func (s *BufferedSender) notify() {
+func (s *Sender) notify() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
@@ -90,7 +90,7 @@ func (s *BufferedSender) notify() {
 }
 
 // Flush stores all lines logged so far. It returns the error of ctx or put.
-func (s *BufferedSender) Flush(ctx context.Context) error {
+func (s *Sender) Flush(ctx context.Context) error {
 	if s.idle() {
 		return nil
 	}
@@ -122,13 +122,13 @@ func (s *BufferedSender) Flush(ctx context.Context) error {
 	return nil
 }
 
-func (s *BufferedSender) idle() bool {
+func (s *Sender) idle() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.buffered == 0 && len(s.writers) == 0
 }
 
-func (s *BufferedSender) take() (chunks []Chunk) {
+func (s *Sender) take() (chunks []Chunk) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, v := range s.writers {
@@ -144,7 +144,7 @@ func (s *BufferedSender) take() (chunks []Chunk) {
 	return chunks
 }
 
-func (v *AttemptWriter) appendChunks(chunks []Chunk) []Chunk {
+func (v *Voice) appendChunks(chunks []Chunk) []Chunk {
 	for rest := v.lines; len(rest) > 0; {
 		size, n := int64(0), 0
 		for n < len(rest) && (n == 0 || size+rest[n].size() <= maxChunk) {

@@ -17,7 +17,7 @@ import (
 func TestSender_FlushesPeriodically(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var batches []int
-		s := runlog.NewBufferedSender(func(_ context.Context, chunks []runlog.Chunk) error {
+		s := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
 			batches = append(batches, len(chunks))
 			return nil
 		})
@@ -41,7 +41,7 @@ func TestSender_FlushesPeriodically(t *testing.T) {
 func TestSender_RecordsDroppedLines(t *testing.T) {
 	s := runlog.NewStore("", quiet)
 	offline := true
-	sender := runlog.NewBufferedSender(func(_ context.Context, chunks []runlog.Chunk) error {
+	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
 		if offline {
 			return errors.New("no connection")
 		}

@@ -44,7 +44,7 @@ func forEachStore(t *testing.T, f func(t *testing.T, s *runlog.Store)) {
 // writer returns a function that logs and flushes lines of one attempt.
 func writer(t *testing.T, s *runlog.Store, id store.RunID, fence uint64, attempt int) func(lines ...string) {
 	t.Helper()
-	sender := runlog.NewBufferedSender(func(_ context.Context, chunks []runlog.Chunk) error { return s.Put(chunks) })
+	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error { return s.Put(chunks) })
 	w := sender.Voice(id, fence, attempt)
 	return func(lines ...string) {
 		t.Helper()

@@ -12,10 +12,10 @@ import (
 // maxLine is the length in bytes at which a line is split.
 const maxLine = 16 << 10
 
-// An AttemptWriter is the log writer of one attempt. It is safe for concurrent use.
+// A Voice is the log writer of one attempt. It is safe for concurrent use.
 // Its name and methods are part of the public API through worker.Config.Log.
-type AttemptWriter struct {
-	sender  *BufferedSender
+type Voice struct {
+	sender  *Sender
 	run     store.RunID
 	fence   uint64
 	attempt int
@@ -28,7 +28,7 @@ type AttemptWriter struct {
 }
 
 // Say adds a line, splitting it if it is too long. It never blocks.
-func (v *AttemptWriter) Say(l Line) {
+func (v *Voice) Say(l Line) {
 	l.Text = strings.ToValidUTF8(l.Text, "\uFFFD")
 	for rest := l.Text; ; {
 		l.Text, rest = split(rest, maxLine)

@@ -33,17 +33,17 @@ var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, sch
 // Shut down the scheduler before the server, so that workers move to other nodes.
 // Otherwise a graceful stop waits for their streams.
 func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOption) {
-	svc := &sharedServerState{s: s, node: root.Node(s), tails: make(chan struct{}, maxTails)}
+	svc := &service{s: s, node: root.Node(s), tails: make(chan struct{}, maxTails)}
 	for _, o := range opts {
 		o(svc)
 	}
-	pb.RegisterWorkersServer(to, workersServer{sharedServerState: svc})
-	pb.RegisterRunsServer(to, runsServer{sharedServerState: svc})
-	pb.RegisterRunUpdatesServer(to, runUpdatesServer{sharedServerState: svc})
+	pb.RegisterWorkersServer(to, workersServer{service: svc})
+	pb.RegisterRunsServer(to, runsServer{service: svc})
+	pb.RegisterRunUpdatesServer(to, runUpdatesServer{service: svc})
 }
 
 // A ServerOption configures access control for [Register].
-type ServerOption func(*sharedServerState)
+type ServerOption func(*service)
 
 // An Access describes a request to authorize.
 type Access struct {
@@ -57,15 +57,15 @@ type Access struct {
 // is, and anything else as [codes.PermissionDenied]. Requests in a session are
 // authorized under the name of the worker that opened it. Default: allow all.
 func Authorize(f func(ctx context.Context, a Access) error) ServerOption {
-	return func(s *sharedServerState) { s.authorize = f }
+	return func(s *service) { s.authorize = f }
 }
 
 // Insecure accepts plaintext connections from other machines. Eavesdroppers can
 // then read inputs and results, and anyone who reaches the server can execute runs.
-func Insecure() ServerOption { return func(s *sharedServerState) { s.insecure = true } }
+func Insecure() ServerOption { return func(s *service) { s.insecure = true } }
 
-// sharedServerState is the state shared by the gRPC services.
-type sharedServerState struct {
+// service is the state shared by the gRPC services.
+type service struct {
 	s         *scheduler.Scheduler
 	node      *node.Node
 	authorize func(ctx context.Context, a Access) error // nil allows all
@@ -80,7 +80,7 @@ const serverTimeout = 5 * time.Second
 
 // checkConn verifies that the node is running, the transport is allowed and the
 // caller has a valid token.
-func (s *sharedServerState) checkConn(ctx context.Context) error {
+func (s *service) checkConn(ctx context.Context) error {
 	if err := s.node.Check(); err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (s *sharedServerState) checkConn(ctx context.Context) error {
 }
 
 // admit checks the connection and authorizes the request.
-func (s *sharedServerState) admit(ctx context.Context, worker string, tasks ...string) error {
+func (s *service) admit(ctx context.Context, worker string, tasks ...string) error {
 	if err := s.checkConn(ctx); err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (s *sharedServerState) admit(ctx context.Context, worker string, tasks ...s
 // admitWorker authorizes a request from the remote worker with session id. It
 // returns [scheduler.ErrNotFound] if there is no such worker. The caller must then
 // not use id, which may belong to a cluster node.
-func (s *sharedServerState) admitWorker(ctx context.Context, id uint64) (store.Session, error) {
+func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, error) {
 	if err := s.checkConn(ctx); err != nil {
 		return store.Session{}, err
 	}
@@ -123,7 +123,7 @@ func (s *sharedServerState) admitWorker(ctx context.Context, id uint64) (store.S
 }
 
 // admitHolder authorizes a worker's request and verifies that it holds the lease.
-func (s *sharedServerState) admitHolder(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
+func (s *service) admitHolder(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	_, err := s.admitWorker(ctx, session)
 	if err == nil {
 		err = s.node.RemoteWorkers.CheckLease(ctx, session, run, fence)

@@ -37,7 +37,7 @@ func (c *Client) Reschedule(ctx context.Context, id scheduler.RunID, opts ...sch
 
 type runUpdatesServer struct {
 	pb.UnimplementedRunUpdatesServer
-	*sharedServerState
+	*service
 }
 
 func (r runUpdatesServer) Reschedule(ctx context.Context, q *pb.RescheduleRequest) (*pb.RescheduleResponse, error) {

@@ -19,7 +19,7 @@ import (
 // client's previous call may have gone to another node.
 type runsServer struct {
 	pb.UnimplementedRunsServer
-	*sharedServerState
+	*service
 }
 
 // traceparent is the W3C trace context key.

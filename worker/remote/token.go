@@ -21,7 +21,7 @@ import (
 // To rotate a token, list both on the nodes, update the workers and clients, and
 // then remove the old one.
 func RequireToken(tokens ...string) ServerOption {
-	return func(s *sharedServerState) {
+	return func(s *service) {
 		s.tokens.required = true
 		for _, token := range tokens {
 			if token != "" {

@@ -36,7 +36,7 @@ type Worker struct {
 	patience time.Duration
 	pool     *worker.Pool // set by Run
 	spool    *durableReportQueue
-	logs     *runlog.BufferedSender
+	logs     *runlog.Sender
 	opts     node.Config
 	client   *Client
 	tel      *telemetry.Telemetry
@@ -87,7 +87,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
 		streamLoop: nodes.stalls.Loop("receiving runs"), reportLoop: nodes.stalls.Loop("reporting results"), logLoop: nodes.stalls.Loop("uploading logs"),
 	}
-	w.logs = runlog.NewBufferedSender(w.sendLogs)
+	w.logs = runlog.NewSender(w.sendLogs)
 	return w, nil
 }
 

@@ -24,7 +24,7 @@ import (
 
 type workersServer struct {
 	pb.UnimplementedWorkersServer
-	*sharedServerState
+	*service
 }
 
 func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenResponse, error) {
