@@ -252,7 +252,9 @@ func (x *Execution) Since() time.Time {
 }
 
 // Run returns the run as of the start of this attempt, with current progress.
-func (x *Execution) Run() Run {
+func (x *Execution) Run() Run { return withOptions(x.runWithoutOptions(), x.attempt.Run()) }
+
+func (x *Execution) runWithoutOptions() Run {
 	r := x.attempt.Run()
 
 	// Derive the offset between the two clocks from the attempt's due time.

@@ -116,10 +116,15 @@ type Run struct {
 	Task     string        `json:"task"`
 	Queue    string        `json:"queue,omitzero"`
 	Tenant   string        `json:"tenant,omitzero"`
-	Key      string        `json:"key,omitzero"`  // see [Key]
-	Cost     int           `json:"cost,omitzero"` // see [Cost]; 0 if it was not set
+	Key      string        `json:"key,omitzero"` // see [Key]
 	Priority PriorityClass `json:"priority"`
 	State    RunState      `json:"state"`
+
+	// Options holds the run options that differ from the built-in defaults, by their
+	// names in the HTTP API: {"timeout": "30s", "cost": 5, "at_most_once": true}. In
+	// Go, the numbers are float64. Options with their own field, such as Queue, are
+	// omitted.
+	Options map[string]any `json:"options,omitempty"`
 
 	Due      time.Time `json:"due,omitzero"` // estimated for delays and retries; zero while waiting for steps or an earlier scheduled run
 	Created  time.Time `json:"created,omitzero"`
@@ -185,11 +190,9 @@ type Run struct {
 	UnreadSignals []UnreadSignal `json:"unread_signals,omitempty"`
 	ContinuedAs   RunID          `json:"continued_as,omitzero"` // see [Task.ContinueAsNew]
 
-	DebounceKey     string `json:"debounce_key,omitzero"`      // see [Debounce]
-	DebouncedCalls  int    `json:"debounced_calls,omitzero"`   // calls merged into the run, including the first
-	UniquePerTenant bool   `json:"unique_per_tenant,omitzero"` // UniqueKey is scoped to the tenant
-	AtMostOnce      bool   `json:"at_most_once,omitzero"`      // see [AtMostOnce]
-	OutcomeUnknown  bool   `json:"outcome_unknown,omitzero"`   // an at-most-once run failed because it was interrupted
+	DebounceKey    string `json:"debounce_key,omitzero"`    // see [Debounce]
+	DebouncedCalls int    `json:"debounced_calls,omitzero"` // calls merged into the run, including the first
+	OutcomeUnknown bool   `json:"outcome_unknown,omitzero"` // an at-most-once run failed because it was interrupted
 
 	UniqueKey string            `json:"unique_key,omitzero"`
 	Meta      map[string]string `json:"meta,omitempty"`
@@ -234,7 +237,9 @@ func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnFailed: nil function: %w", ErrInvalid))
 		}
-		c.Failed = func(ctx context.Context, r *store.Run, wall, elapsed int64) { f(ctx, view(r, wall, elapsed)) }
+		c.Failed = func(ctx context.Context, r *store.Run, wall, elapsed int64) {
+			f(ctx, withOptions(view(r, wall, elapsed), r))
+		}
 	})
 }
 
@@ -246,7 +251,9 @@ func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnRecovered: nil function: %w", ErrInvalid))
 		}
-		c.Recovered = func(ctx context.Context, r *store.Run, wall, elapsed int64) { f(ctx, view(r, wall, elapsed)) }
+		c.Recovered = func(ctx context.Context, r *store.Run, wall, elapsed int64) {
+			f(ctx, withOptions(view(r, wall, elapsed), r))
+		}
 	})
 }
 
@@ -268,7 +275,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		State: RunState(r.Phase(wall, elapsed)), Due: instantOn(r.Clock, r.Due, wall, elapsed), Created: instant(r.Created),
 		Started: instant(r.Started), Finished: instant(r.Finished),
 		Attempt: int(r.Attempt), Fence: r.Fence, Failures: int(r.Failures), Crashes: int(r.Crashes),
-		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, AtMostOnce: r.Spec.AtMostOnce, Key: r.Key, Cost: int(r.Spec.Cost), Worker: r.Worker,
+		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Worker: r.Worker,
 	}
 
 	v.Broadcast = BroadcastPolicy(runspec.BroadcastPolicy(r.Spec))
@@ -309,7 +316,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	}
 	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, m.Result, m.Error, m.Panicked
 	v.Meta = metaOf(m.Meta)
-	v.UniquePerTenant, v.OutcomeUnknown = r.Spec.UniquePerTenant && m.Unique != "", r.OutcomeUnknown()
+	v.OutcomeUnknown = r.OutcomeUnknown()
 	if d := m.Debounce; d != nil {
 		if v.DebounceKey, v.DebouncedCalls = d.Key, int(d.Calls); !d.Behind.IsZero() {
 			v.Due = time.Time{}
@@ -324,6 +331,15 @@ func view(r *store.Run, wall, elapsed int64) Run {
 			Number: int(a.Number), Fence: a.Fence, Started: instant(a.Started), Finished: instant(a.Finished),
 			Outcome: a.Outcome.String(), Error: a.Error, Worker: a.Worker,
 		})
+	}
+	return v
+}
+
+// withOptions returns v with the Options of r. It is separate from [view] so that
+// executing a run and reading its result do not pay for building the map.
+func withOptions(v Run, r *store.Run) Run {
+	if v.StepKind == "" { // inline, signal and timer steps do not run a task
+		v.Options = runspec.Describe(r.Spec)
 	}
 	return v
 }

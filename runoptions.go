@@ -68,7 +68,18 @@ func (s *runSettings) apply(opts []RunOption) {
 		o.applyRun(s)
 	}
 	s.check(s.checkDebounce(s.debounce))
-	s.check(runspec.ResolveAtMostOnce(&s.spec, s.attempts))
+	_, err := runspec.Resolve(&s.spec, s.attempts)
+	s.check(err)
+}
+
+// parsedOptions returns a RunOption that sets options parsed from their text form.
+func parsedOptions(values runspec.OptionValues) RunOption {
+	return runOption(func(s *runSettings) {
+		current := runspec.RunTemplate{Spec: &s.spec, Meta: s.meta}
+		t, _, err := values.Apply(&current, current)
+		s.check(err)
+		s.spec, s.meta = *t.Spec, t.Meta
+	})
 }
 
 // due returns when the run is due, in ns: a wall-clock time, or else a delay.

@@ -23,6 +23,11 @@ import (
 // Errors: [ErrNotFound], [ErrClosed], the context's cause, or [ErrParked] if this
 // node halts first, in which case another node can be queried.
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
+	return s.await(ctx, id, true)
+}
+
+// await implements Await. It sets [Run].Options only if options is true.
+func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, error) {
 	err := s.checkAndSync(ctx)
 	var r *store.Run
 	if err == nil {
@@ -30,6 +35,9 @@ func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	}
 	if err != nil {
 		return Run{}, opError(err, "wait for run %v", id)
+	}
+	if options {
+		return withOptions(s.view(r), r), nil
 	}
 	return s.view(r), nil
 }
@@ -242,7 +250,7 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 		return Run{}, opError(err, "get run %v", id)
 	}
 
-	run := s.view(r)
+	run := withOptions(s.view(r), r)
 	if run.State == Running {
 		handler, _ := componentsOf(s).node.Runs.Progress(ctx, r)
 		run.mergeProgress(handler)
@@ -369,7 +377,7 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 				yield(Run{}, opError(err, "runs"))
 				return
 			}
-			run := view(r, wall, elapsed)
+			run := withOptions(view(r, wall, elapsed), r)
 			run.Worker = worker(r)
 			run.FailedCleanup = s.unresolved(r.Steps())
 			if run.State == Running {

@@ -269,9 +269,10 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 
 // Expose internals to sibling packages without adding them to the public API.
 var _ = bridge.Register(bridge.TypeConverters[*Scheduler, Option, Call, RunFilter, Run]{
-	Node:  func(s *Scheduler) *node.Node { return componentsOf(s).node },
-	Calls: newEnqueue,
-	Call:  callOf,
+	Node:      func(s *Scheduler) *node.Node { return componentsOf(s).node },
+	Calls:     newEnqueue,
+	Call:      callOf,
+	RunOption: func(values map[string]any) any { return parsedOptions(values) },
 	Reschedule: func(id store.RunID, opts any) (*store.Reschedule, error) {
 		return newReschedule(RunID(id), opts.([]RunOption))
 	},

@@ -133,7 +133,7 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 		return Explanation{}, err
 	}
 
-	e = Explanation{Run: s.view(why.Run), Reason: why.Reason, Ahead: why.Ahead, Question: RunID(why.SignalWait)}
+	e = Explanation{Run: withOptions(s.view(why.Run), why.Run), Reason: why.Reason, Ahead: why.Ahead, Question: RunID(why.SignalWait)}
 	e.Run.mergeProgress(why.Handler)
 
 	wall, elapsed := componentsOf(s).node.Replica.Now()

@@ -226,8 +226,12 @@ func (f Future[Out]) resolved() (bool, error) { return f.given != nil, f.err }
 
 // awaitKnown waits for a run that is known to exist. If this node has not
 // replicated the run yet, it retries with a linearizable read.
-func awaitKnown(ctx context.Context, client Client, id RunID) (Run, error) {
-	run, err := client.Await(ctx, id)
+func awaitKnown(ctx context.Context, client Client, id RunID) (run Run, err error) {
+	if s, local := client.(*Scheduler); local {
+		run, err = s.await(ctx, id, false)
+	} else {
+		run, err = client.Await(ctx, id)
+	}
 	if errors.Is(err, ErrNotFound) {
 		run, err = client.Await(Linearizable(ctx), id)
 	}

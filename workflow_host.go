@@ -119,6 +119,7 @@ func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o
 		return n, nil, err
 	}
 	set := call.mergedSettings()
+	level, feature := set.spec.RequiredLevel()
 	switch {
 	case set.unique != "" || !set.id.IsZero():
 		return n, nil, fmt.Errorf("Unique and WithID do not apply to steps, which are identified by name: %w", ErrInvalid)
@@ -130,12 +131,8 @@ func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o
 		return n, nil, fmt.Errorf("UndoWithParent cannot be combined with Undo or Finally: %w", ErrInvalid)
 	case !set.at.IsZero():
 		o.step.At, err = set.at.UnixNano(), f.RequireLevel2(ctx, "At for a step")
-	case set.spec.AtMostOnce:
-		err = f.RequireLevel2(ctx, "AtMostOnce")
-	case set.spec.Cost > 0:
-		err = f.RequireLevel2(ctx, "Cost")
-	case runspec.BroadcastPolicy(&set.spec) != "":
-		err = f.RequireLevel2(ctx, "Broadcast")
+	case level > store.Level1:
+		err = f.RequireLevel2(ctx, feature)
 	case o.step.UndoWithParent:
 		err = f.RequireLevel2(ctx, "UndoWithParent")
 	}
@@ -177,7 +174,7 @@ func (f *workflowAdapter) EncodeResult(ctx context.Context, value []byte) ([]byt
 	if f.client.Codec() == nil {
 		return value, nil
 	}
-	return f.encode(ctx, Current(ctx).Run(), value)
+	return f.encode(ctx, Current(ctx).runWithoutOptions(), value)
 }
 
 // encode applies the codec. A handler that has timed out or was canceled may

@@ -95,7 +95,6 @@ type enqueueRequest struct {
 	Queue     string            `json:"queue,omitempty"`        // overrides the task's queue
 	Tenant    string            `json:"tenant,omitempty"`       // overrides the task's tenant
 	Key       string            `json:"key,omitempty"`          // key for the queue's ordering and per-key limits
-	Cost      int               `json:"cost,omitempty"`         // units of the queue's rate limits per start; default 1
 	Priority  string            `json:"priority,omitempty"`     // low, normal, high, critical
 	Attempts  int               `json:"attempts,omitempty"`     // maximum attempts, including the first
 	Unique    string            `json:"unique,omitempty"`       // allows one unfinished run of the task per key
@@ -103,15 +102,12 @@ type enqueueRequest struct {
 	Meta      map[string]string `json:"meta,omitempty"`         // searchable key-value pairs
 	ID        scheduler.RunID   `json:"id,omitzero"`            // a UUIDv7; takes precedence over Idempotency-Key
 
-	Broadcast string `json:"broadcast,omitempty"` // run on every matching worker: fail_if_lost, skip_if_lost or reassign_if_lost
-
-	UniquePerTenant  bool   `json:"unique_per_tenant,omitempty"`  // scope the unique key to the tenant
-	AtMostOnce       bool   `json:"at_most_once,omitempty"`       // never repeat the run automatically, even if it is interrupted
 	Debounce         string `json:"debounce,omitempty"`           // merge requests with this key into one run with the last input
 	DebounceDelay    string `json:"debounce_delay,omitempty"`     // time from the last debounced request to the run; default 0s
 	DebounceMaxDelay string `json:"debounce_max_delay,omitempty"` // maximum time from the first debounced request to the run
 
-	task scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
+	fields Fields                                           // the whole JSON object, for [tableOptions]
+	task   scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
 }
 
 type enqueueManyRequest struct {

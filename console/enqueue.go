@@ -243,9 +243,6 @@ func (s *enqueueRequest) call(scope Scope) (scheduler.Call, error) {
 	if err != nil {
 		return scheduler.Call{}, err
 	}
-	if s.Broadcast != "" {
-		return scheduler.Broadcast(s.task, scheduler.BroadcastPolicy(s.Broadcast)).With(firstJSON(s.Input, s.Payload), opts...), nil
-	}
 	return s.task.With(firstJSON(s.Input, s.Payload), opts...), nil
 }
 
@@ -297,17 +294,19 @@ func (s *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 	add(s.Queue != "", scheduler.InQueue(s.Queue))
 	add(s.Tenant != "", scheduler.ForTenant(s.Tenant))
 	add(s.Key != "", scheduler.Key(s.Key))
-	add(s.Cost != 0, scheduler.Cost(s.Cost))
 	add(s.Attempts > 0, scheduler.Retry(scheduler.Backoff{Attempts: uint32(s.Attempts)}))
 	add(s.Unique != "", scheduler.Unique(s.Unique))
-	add(s.UniquePerTenant, scheduler.UniquePerTenant())
-	add(s.AtMostOnce, scheduler.AtMostOnce())
 	add(s.Debounce != "" && s.DebounceDelay == "", scheduler.Debounce(s.Debounce, 0))
 	add(!s.ID.IsZero(), scheduler.WithID(s.ID))
 	for key, value := range s.Meta {
 		opts = append(opts, scheduler.Meta(key, value))
 	}
-	return opts, nil
+
+	values, err := s.parseTableOptions("")
+	if len(values) > 0 {
+		opts = append(opts, internals.RunOption(values).(scheduler.RunOption))
+	}
+	return opts, err
 }
 
 func (h *enqueueHandler) runSchedule(q *apiRequest, in schedulePathParams) (Run, error) {

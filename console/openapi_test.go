@@ -264,7 +264,7 @@ func (d *document) schema(t reflect.Type) object {
 	switch {
 	case t == reflect.TypeFor[time.Time]():
 		return object{"type": "string", "format": "date-time"}
-	case t == reflect.TypeFor[json.RawMessage]():
+	case t == reflect.TypeFor[json.RawMessage](), t == reflect.TypeFor[any]():
 		return object{}
 	case t == reflect.TypeFor[Fields]():
 		return d.scheduleFields()
@@ -361,6 +361,11 @@ func (d *document) named(t reflect.Type) string {
 	}
 	properties, required := object{}, []string{}
 	d.fields(t, properties, &required)
+	if t == reflect.TypeFor[enqueueRequest]() {
+		for _, f := range tableOptions {
+			properties[f.Name] = f.Schema()
+		}
+	}
 	schema["properties"] = properties
 	if len(required) > 0 {
 		schema["required"] = required

@@ -43,7 +43,8 @@ func (s *enqueueRequest) validate(prefix string) error {
 	case s.Attempts < 0 || int64(s.Attempts) > math.MaxUint32:
 		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), s.Attempts)
 	}
-	return nil
+	_, err := s.parseTableOptions(prefix)
+	return err
 }
 
 // checkNewNames rejects surrounding whitespace in the name of a queue or tenant

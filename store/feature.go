@@ -50,7 +50,7 @@ type versionGatedFeature struct {
 // features lists what must stay out of the log until its level is active. An
 // older node would stop at an unknown kind, and would skip an unknown field and
 // diverge.
-var features = []versionGatedFeature{
+var features = append([]versionGatedFeature{
 	{"auditing a bulk operation", Level2, func(c *Command) bool { return c.By != nil && (c.By.Operation != 0 || c.By.Filter != "") }},
 	{"WorkingDays", Level2, storesExclusion(func(x Exclusion) bool { return x.WorkingDays })},
 	{"a recurring iCalendar event in a VTIMEZONE", Level2, storesExclusion(func(x Exclusion) bool { return x.DefinesZones })},
@@ -65,8 +65,6 @@ var features = []versionGatedFeature{
 	{"Debounce", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.debounces() }},
 	{"skipping duplicates", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.SkipDuplicates }},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},
-	{"AtMostOnce", Level2, usesSpec("ao", func(s *Spec) bool { return s.AtMostOnce })},
-	{"UniquePerTenant", Level2, usesSpec("ut", func(s *Spec) bool { return s.UniquePerTenant })},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
 	{"Queue.StrictRate", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.StrictRate }},
 	{"Queue.Ordered", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.Ordered }},
@@ -74,10 +72,14 @@ var features = []versionGatedFeature{
 	{"Queue.KeyBreaker", Level2, func(c *Command) bool {
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
 	}},
-	{"Cost", Level2, usesSpec("co", func(s *Spec) bool { return s.Cost > 0 })},
-	{"Broadcast", Level2, usesSpec(BroadcastLabel, func(s *Spec) bool {
-		return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
-	})},
+}, specCommandFeatures()...)
+
+// specCommandFeatures converts [specFeatures] to the form that checks commands.
+func specCommandFeatures() (all []versionGatedFeature) {
+	for _, f := range specFeatures {
+		all = append(all, versionGatedFeature{f.name, f.level, usesSpec(f.tag, f.usedBy)})
+	}
+	return all
 }
 
 // usesSpec returns a predicate for commands that contain a matching spec. It
@@ -116,6 +118,17 @@ func (c *Command) RequiredLevel() (level uint16, name string) {
 	level = Level1
 	for _, f := range features {
 		if f.level > level && f.usedBy(c) {
+			level, name = f.level, f.name
+		}
+	}
+	return level, name
+}
+
+// RequiredLevel is like [Command.RequiredLevel], for the options in s.
+func (s *Spec) RequiredLevel() (level uint16, name string) {
+	level = Level1
+	for _, f := range specFeatures {
+		if f.level > level && f.usedBy(s) {
 			level, name = f.level, f.name
 		}
 	}

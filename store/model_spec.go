@@ -5,6 +5,7 @@ package store
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/tinylib/msgp/msgp"
 )
@@ -100,6 +101,22 @@ type encodedSpec struct {
 	Uses            []Use    `msg:"us,omitempty"`
 	Zone            string   `msg:"z,omitempty"`
 	raw             []byte
+}
+
+// specFeatures lists the run options added after [Level1]. A run, step or schedule
+// that uses one is rejected until its format level is active.
+var specFeatures = []struct {
+	name   string // as shown in a [LevelError]
+	level  uint16
+	tag    string // the msg tag or label that the encoded spec then contains
+	usedBy func(*Spec) bool
+}{
+	{"AtMostOnce", Level2, "ao", func(s *Spec) bool { return s.AtMostOnce }},
+	{"UniquePerTenant", Level2, "ut", func(s *Spec) bool { return s.UniquePerTenant }},
+	{"Cost", Level2, "co", func(s *Spec) bool { return s.Cost > 0 }},
+	{"Broadcast", Level2, BroadcastLabel, func(s *Spec) bool {
+		return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
+	}},
 }
 
 // Pair is a key-value pair. Lists are sorted by key wherever order is observable.

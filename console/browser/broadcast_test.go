@@ -22,7 +22,7 @@ func TestRun_BroadcastWithKeyAndCost(t *testing.T) {
 	p.waitForText("SkipIfLost")
 	p.press("Enqueue")
 	p.press("View run")
-	for _, text := range []string{`"worker": "a"`, "skip_if_lost", "site 7", "Rate limit cost"} {
+	for _, text := range []string{`"worker": "a"`, "skip_if_lost", "site 7", "Options", "cost"} {
 		p.waitForText(text)
 	}
 }

@@ -41,6 +41,9 @@ type TypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Calls func(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
 	Call  func(*store.Spec, *store.NewRun) Call
 
+	// RunOption converts runspec.OptionValues to a scheduler.RunOption.
+	RunOption func(values map[string]any) any
+
 	// Reschedule builds the command for a run and its []RunOption.
 	Reschedule func(id store.RunID, opts any) (*store.Reschedule, error)
 

@@ -199,8 +199,16 @@ func checkLeaf(data []byte, t reflect.Type) error {
 	return err
 }
 
+// An Extensible is a struct whose UnmarshalJSON accepts JSON fields in addition to
+// those it declares. Its declared fields are checked like those of any struct.
+type Extensible interface {
+	json.Unmarshaler
+	AcceptsField(name string) bool
+}
+
 func decodesItself(t reflect.Type) bool {
-	return reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
+	return !reflect.PointerTo(t).Implements(reflect.TypeFor[Extensible]()) &&
+		reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
 }
 
 // memberType returns the type that key decodes into, or nil if t has no such field.
@@ -221,6 +229,9 @@ func memberType(t reflect.Type, key string) reflect.Type {
 		case f.IsExported() && name != "-" && strings.EqualFold(cmp.Or(name, f.Name), key):
 			return f.Type
 		}
+	}
+	if e, ok := reflect.TypeAssert[Extensible](reflect.New(t)); ok && e.AcceptsField(key) {
+		return rawType
 	}
 	return promoted
 }

@@ -5,9 +5,9 @@ import "github.com/escapement-go/scheduler/store"
 // ErrAtMostOnceWorkflow rejects the use of steps by an at-most-once run.
 var ErrAtMostOnceWorkflow error = &OptionConflictError{"AtMostOnce", "Step", "workflow handlers are replayed, so set the option on a step instead"}
 
-// ResolveAtMostOnce limits an at-most-once spec to one attempt, and rejects options
+// resolveAtMostOnce limits an at-most-once spec to one attempt, and rejects options
 // that would repeat the run. attempts is the explicitly requested number, or 0.
-func ResolveAtMostOnce(spec *store.Spec, attempts uint32) error {
+func resolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 	switch {
 	case !spec.AtMostOnce:
 		return nil
@@ -35,5 +35,5 @@ func atMostOnceCodec() optionCodec {
 		}
 		return nil
 	}
-	return c
+	return withRule(c, resolveAtMostOnce)
 }

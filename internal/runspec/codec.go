@@ -28,6 +28,17 @@ type optionCodec struct {
 	parse  func(Decoder) any
 	apply  func(t, defaults *RunTemplate, value any) error // value is from parse, or nil
 	render func(t *RunTemplate) (value any, present bool)
+
+	equal func(a, b *RunTemplate) bool                  // optional; compares the option without rendering it
+	rule  func(spec *store.Spec, attempts uint32) error // optional; see withRule
+}
+
+// withRule adds validation that runs after all options are set, whether in Go or
+// as text, and even if this option is unset. The rule may adjust spec. attempts is
+// the explicitly requested number of attempts, or 0.
+func withRule(c optionCodec, rule func(spec *store.Spec, attempts uint32) error) optionCodec {
+	c.rule = rule
+	return c
 }
 
 // scalarCodec returns a codec for a plain value. Null decodes to the zero value,
@@ -42,6 +53,7 @@ func scalarCodec[T comparable](jsonType any, field func(*RunTemplate) *T, parse 
 			return nil
 		},
 		render: func(t *RunTemplate) (any, bool) { return *field(t), *field(t) != zero },
+		equal:  func(a, b *RunTemplate) bool { return *field(a) == *field(b) },
 	}
 }
 

@@ -1,6 +1,9 @@
 package runspec
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // An OptionField is a run option as it appears in schedule files and the HTTP API.
 type OptionField struct {
@@ -10,8 +13,12 @@ type OptionField struct {
 	description string
 }
 
-// Fields lists the run options. To keep the hashes of declared schedules stable,
-// do not reorder it, and omit a new option from the output when it is unset.
+// AllFields lists the run options that have a text form.
+var AllFields = slices.Concat(Fields, enqueueOnlyFields)
+
+// Fields lists the options that apply to both scheduled and enqueued runs. To keep
+// the hashes of declared schedules stable, do not reorder it, and omit a new option
+// from the output when it is unset.
 var Fields = []OptionField{
 	{
 		"queue", "reports", nameCodec("queue name", func(t *RunTemplate) *string { return &t.Queue }),
@@ -82,6 +89,18 @@ var Fields = []OptionField{
 	{
 		"broadcast", SkipIfLost, broadcastCodec(),
 		"Runs the task once on every matching worker. The value specifies what happens to the shard of a lost worker.",
+	},
+}
+
+// enqueueOnlyFields lists the options that schedules do not accept.
+var enqueueOnlyFields = []OptionField{
+	{
+		"unique_for", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.UniqueFor }),
+		"Minimum time to hold the unique key.",
+	},
+	{
+		"unique_per_tenant", true, boolCodec(func(t *RunTemplate) *bool { return &t.UniquePerTenant }),
+		"Scopes the unique key to the tenant.",
 	},
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -57,5 +58,29 @@ func TestApply_ReportsInvalidField(t *testing.T) {
 		if _, field, err := apply(t, nil, map[string]any{name: value}); field != name || !errors.Is(err, store.ErrInvalid) {
 			t.Errorf("Apply = %q, %v, want %q, ErrInvalid", field, err, name)
 		}
+	}
+}
+
+func TestFields_RequireTheirFormatLevel(t *testing.T) {
+	level1 := []string{ // frozen
+		"queue", "tenant", "key", "priority", "timeout", "total_timeout", "expire_after", "exclusive",
+		"attempts", "backoff", "max_backoff", "backoff_factor", "backoff_jitter", "meta", "unique_for",
+	}
+	for _, f := range runspec.AllFields {
+		t.Run(f.Name, func(t *testing.T) {
+			example, encodeErr := json.Marshal(f.Schema()["examples"].([]any)[0])
+			value, parseErr := schedfile.ParseOption(f, example)
+			set, _, err := runspec.OptionValues{f.Name: value}.Apply(nil, runspec.RunTemplate{Spec: new(runspec.Default("task"))})
+			if err := errors.Join(encodeErr, parseErr, err); err != nil {
+				t.Fatal(err)
+			}
+
+			enqueue := store.Command{Enqueue: &store.Enqueue{Specs: [][]byte{set.Encode()}}}
+			level, _ := enqueue.RequiredLevel()
+			specLevel, _ := set.RequiredLevel()
+			if level != specLevel || (level == store.Level1) != slices.Contains(level1, f.Name) {
+				t.Errorf("the command requires level %d and its spec level %d; check specFeatures in package store", level, specLevel)
+			}
+		})
 	}
 }

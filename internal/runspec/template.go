@@ -1,13 +1,14 @@
 // Package runspec defines the defaults, validation and text form of run options.
 // It is shared by the scheduler, schedule files and remote clients.
 //
-// The [Fields] table drives parsing, validation, rendering and the JSON Schema
-// for the options of schedules and their steps.
+// The [AllFields] table drives parsing, validation, rendering and the JSON Schema
+// for the options of runs, schedules and their steps.
 package runspec
 
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -45,7 +46,7 @@ func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTempla
 	if old == nil {
 		t.Retry = store.Retry{}
 	}
-	for _, f := range Fields {
+	for _, f := range AllFields {
 		if value, ok := v[f.Name]; ok {
 			if err := f.apply(&t, &defaults, value); err != nil {
 				return t, f.Name, err
@@ -62,10 +63,21 @@ func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTempla
 		return t, "backoff", err
 	}
 	attempts, _ := v["attempts"].(uint32)
-	if err := ResolveAtMostOnce(t.Spec, attempts); err != nil {
-		return t, "at_most_once", err
+	field, err = Resolve(t.Spec, attempts)
+	return t, field, err
+}
+
+var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f OptionField) bool { return f.rule == nil })
+
+// Resolve applies every option's rule to spec; see [withRule]. On an error it also
+// returns the name of the invalid field.
+func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
+	for i := range fieldsWithRules {
+		if err := fieldsWithRules[i].rule(spec, attempts); err != nil {
+			return fieldsWithRules[i].Name, err
+		}
 	}
-	return t, "", nil
+	return "", nil
 }
 
 // MarshalJSON renders the task, the input and the options in table order. The

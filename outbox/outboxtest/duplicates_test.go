@@ -50,7 +50,7 @@ func TestRelay_KeepsKeyOrderAndCost(t *testing.T) {
 			t.Errorf("costs in execution order: got %v, want [5 7]", costs)
 		}
 	}, scheduler.WithQueue("ledger", scheduler.Queue{Ordered: true}), scheduler.WithFunc(post, func(ctx context.Context, _ int) error {
-		costs = append(costs, scheduler.Current(ctx).Run().Cost)
+		costs = append(costs, int(scheduler.Current(ctx).Run().Options["cost"].(float64)))
 		return nil
 	}))
 }

@@ -38,7 +38,7 @@ func TestClient(t *testing.T) {
 			t.Errorf("result: got %q", got)
 		}
 		run, err := c.Get(ctx, f.ID())
-		if err != nil || run.State != scheduler.Succeeded || run.Meta["k"] != "v" || run.Cost != 7 {
+		if err != nil || run.State != scheduler.Succeeded || run.Meta["k"] != "v" || run.Options["cost"] != 7.0 {
 			t.Errorf("get: got %+v, %v", run, err)
 		}
 

@@ -118,7 +118,8 @@ func readSpecs(encoded [][]byte) ([]string, error) {
 	for i, raw := range encoded {
 		spec, err := specs.Intern(raw)
 		if err == nil {
-			err = errors.Join(runspec.CheckUnreservedName("task name", spec.Task), runspec.CheckUnreservedName("queue name", spec.Queue), checkOptionalName("tenant", spec.Tenant), runspec.CheckRequirements(spec))
+			_, err = runspec.Resolve(spec, 0)
+			err = errors.Join(err, runspec.CheckUnreservedName("task name", spec.Task), runspec.CheckUnreservedName("queue name", spec.Queue), checkOptionalName("tenant", spec.Tenant), runspec.CheckRequirements(spec))
 		}
 		if err != nil {
 			return nil, err

@@ -627,14 +627,12 @@ export type Rollback = {
 };
 
 export type Run = {
-  at_most_once?: boolean;
   attempt?: number;
   attempts?: Array<Attempt>;
   broadcast?: string;
   canceled?: boolean;
   cause?: string;
   continued_as?: string;
-  cost?: number;
   crashes?: number;
   created?: string;
   debounce_key?: string;
@@ -657,6 +655,7 @@ export type Run = {
   needs?: Array<string>;
   nominal?: string;
   note?: string;
+  options?: Record<string, unknown>;
   outcome_unknown?: boolean;
   panicked?: boolean;
   parent?: string;
@@ -683,7 +682,6 @@ export type Run = {
   undo_with_parent?: boolean;
   undone?: boolean;
   unique_key?: string;
-  unique_per_tenant?: boolean;
   unread_signals?: Array<UnreadSignal>;
   worker?: string;
 };
@@ -750,7 +748,6 @@ export type Stats = {
 
 export type Step = {
   after?: Array<string>;
-  at_most_once?: boolean;
   attempt?: number;
   attempts?: Array<Attempt>;
   broadcast?: string;
@@ -758,7 +755,6 @@ export type Step = {
   cause?: string;
   column: number;
   continued_as?: string;
-  cost?: number;
   crashes?: number;
   created?: string;
   debounce_key?: string;
@@ -782,6 +778,7 @@ export type Step = {
   needs?: Array<string>;
   nominal?: string;
   note?: string;
+  options?: Record<string, unknown>;
   outcome_unknown?: boolean;
   panicked?: boolean;
   parent?: string;
@@ -809,7 +806,6 @@ export type Step = {
   undo_with_parent?: boolean;
   undone?: boolean;
   unique_key?: string;
-  unique_per_tenant?: boolean;
   unread_signals?: Array<UnreadSignal>;
   worker?: string;
 };
@@ -848,16 +844,21 @@ export type Submission = {
   at?: string;
   at_most_once?: boolean;
   attempts?: number;
-  broadcast?: string;
+  backoff?: string;
+  backoff_factor?: number;
+  backoff_jitter?: number;
+  broadcast?: "fail_if_lost" | "skip_if_lost" | "reassign_if_lost";
   cost?: number;
   debounce?: string;
   debounce_delay?: string;
   debounce_max_delay?: string;
+  exclusive?: boolean;
   expire_after?: string;
   id?: string;
   in?: string;
   input?: unknown;
   key?: string;
+  max_backoff?: string;
   meta?: Record<string, string>;
   name?: string;
   payload?: unknown;
@@ -866,6 +867,7 @@ export type Submission = {
   task?: string;
   tenant?: string;
   timeout?: string;
+  total_timeout?: string;
   unique?: string;
   unique_for?: string;
   unique_per_tenant?: boolean;

@@ -7,6 +7,8 @@ import (
 	"fmt"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
 // ParseFields parses a partial schedule from a JSON object. A null field is present
@@ -133,4 +135,18 @@ func (t *jsonNodeBuilder) value(path string, depth int) *yaml.Node {
 		n.Value = fmt.Sprint(v)
 	}
 	return n
+}
+
+// ParseOption parses the value of one run option from well-formed JSON.
+func ParseOption(f runspec.OptionField, data []byte) (any, error) {
+	p := &parser{name: f.Name}
+	root, err := p.jsonDocument(data, false)
+	if err != nil {
+		return nil, err
+	}
+	value := f.Parse(yamlNodeDecoder{p, root})
+	if len(p.errs) > 0 {
+		return nil, errors.Unwrap(p.errs[0]) // omit the position
+	}
+	return value, nil
 }

@@ -263,7 +263,6 @@ const details = (r: Answer) =>
       !!r.tenant && ['Tenant', link(to('runs', { tenant: r.tenant }), r.tenant)],
       ['Priority', word(r.priority)],
       !!r.key && ['Concurrency key', h('span.id.break', r.key)],
-      !!r.cost && ['Rate limit cost', num(r.cost)],
       !!r.broadcast && ['Broadcast', h('span.id', r.broadcast)],
       ['Created', when(ms(r.created), true)],
       !!r.due && r.due !== r.created && ['Due', when(ms(r.due), true)],
@@ -275,11 +274,12 @@ const details = (r: Answer) =>
       !!r.snoozes && ['Snoozes', num(r.snoozes)],
       !!r.worker && ['Worker', link(to('runs', { worker: r.worker }), r.worker, 'id break')],
       !!r.fence && ['Fencing token', h('span.id', num(r.fence))],
-      !!r.unique_key && [r.unique_per_tenant ? 'Tenant’s unique key' : 'Unique key', h('span.id', r.unique_key)],
+      !!r.unique_key && ['Unique key', h('span.id', r.unique_key)],
       !!r.debounce_key && ['Debounce key', h('span.id', r.debounce_key)],
       !!r.debounced_calls && ['Merged calls', num(r.debounced_calls)],
-      !!r.at_most_once && ['Execution', t('At most once')],
     ),
     r.meta && h('dl.facts.gap-above', Object.entries(r.meta).flatMap(([k, v]) => [h('dt.id', { key: k }, k), h('dd', { key: `${k}=` }, link(to('runs', { [`meta.${k}`]: v }), v))])),
+    r.options && h('h2.h3.gap-above.gap-below', t('Options')),
+    r.options && h('dl.facts', Object.entries(r.options).flatMap(([k, v]) => [h('dt.id', { key: k }, k), h('dd.id.break', { key: `${k}=` }, typeof v === 'string' ? v : JSON.stringify(v))])),
   );
 

@@ -1,0 +1,51 @@
+package console
+
+import (
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+)
+
+// tableOptions lists the run options that an [enqueueRequest] accepts without
+// declaring a field for them. The declared ones keep their released types and rules.
+var tableOptions = slices.DeleteFunc(slices.Clone(runspec.AllFields), func(option runspec.OptionField) bool {
+	return slices.ContainsFunc(reflect.VisibleFields(reflect.TypeFor[enqueueRequest]()), func(f reflect.StructField) bool {
+		return strings.HasPrefix(f.Tag.Get("json")+",", option.Name+",")
+	})
+})
+
+// AcceptsField implements httpbind.Extensible.
+func (*enqueueRequest) AcceptsField(name string) bool {
+	return slices.ContainsFunc(tableOptions, func(f runspec.OptionField) bool { return f.Name == name })
+}
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (s *enqueueRequest) UnmarshalJSON(data []byte) error {
+	type declaredFields enqueueRequest // without this method
+	return errors.Join(json.Unmarshal(data, (*declaredFields)(s)), json.Unmarshal(data, &s.fields))
+}
+
+// parseTableOptions parses the request's [tableOptions]. Null and false keep the
+// task's default. prefix is the request's path in the body.
+func (s *enqueueRequest) parseTableOptions(prefix string) (runspec.OptionValues, error) {
+	values := runspec.OptionValues{}
+	for _, f := range tableOptions {
+		data := s.fields[f.Name]
+		if data == nil || string(data) == "null" {
+			continue
+		}
+		value, err := schedfile.ParseOption(f, data)
+		if err != nil {
+			return nil, invalidField(prefix+f.Name, "%w", err)
+		}
+		if value != false {
+			values[f.Name] = value
+		}
+	}
+	return values, nil
+}
