@@ -96,6 +96,11 @@ func (m *membershipManager) removeLocked(ctx context.Context, id string) error {
 		return fmt.Errorf("remove node %q: quorum would be lost: %d voters would remain, %d of them reachable", id, left, alive)
 	}
 
+	// A leader that has removed itself cannot write the audit record, so it leaves an
+	// audited removal to its successor.
+	if id == n.cfg.ID && AuthorOf(ctx) != nil && n.StepAside(ctx) == nil {
+		return ErrNotLeader
+	}
 	if err := inst.remove(ctx, id); err != nil {
 		return err
 	}
@@ -144,6 +149,10 @@ func (inst *raftInstance) remove(ctx context.Context, id string) error {
 // It returns [ErrNotMember] for an unknown node. When ctx is done it returns the
 // last obstacle, such as [ErrNotLeader]; the removal may still have taken effect.
 func (n *Node) Remove(ctx context.Context, id string) error {
+	if err := AuthorOf(ctx).Check(); err != nil {
+		return err
+	}
+
 	_, known := n.replica.meta().Node(id)
 	for again := false; ; again = true {
 		changed := n.changes.wait()
@@ -179,7 +188,7 @@ func (n *Node) remove(ctx context.Context, id string) error {
 	}
 	defer conn.Close() //nolint:errcheck // no writes are pending
 
-	reply, err := requestMembership(ctx, conn, &joinRequest{Remove: id})
+	reply, err := requestMembership(ctx, conn, &joinRequest{Remove: id, By: AuthorOf(ctx)})
 	switch {
 	case err != nil:
 		return err
@@ -220,7 +229,7 @@ func (m *membershipManager) serve(conn net.Conn, h *handshakeRequest) {
 	case req.Remove != "" && (!m.isCurrentMember(meta, h) || m.removed(meta, h)):
 		err = fmt.Errorf("node %q is not a member and cannot remove nodes", h.From)
 	case req.Remove != "":
-		err = m.remove(ctx, req.Remove)
+		err = m.remove(By(ctx, req.By), req.Remove)
 	default:
 		err = m.admit(ctx, store.NodeRecord{
 			ID: h.From, Incarnation: h.Incarnation, Address: h.Address, Level: req.Level, Observer: req.Observer,

@@ -145,9 +145,10 @@ type statusReply struct {
 
 // joinRequest adds the sender to the cluster or, if Remove is set, removes that node.
 type joinRequest struct {
-	Level    uint16 `msg:"l"`
-	Observer bool   `msg:"o"`
-	Remove   string `msg:"r,omitempty"`
+	Level    uint16        `msg:"l"`
+	Observer bool          `msg:"o"`
+	Remove   string        `msg:"r,omitempty"`
+	By       *store.Author `msg:"b,omitempty"` // who requested the removal, for the audit log
 }
 
 type joinReply struct {

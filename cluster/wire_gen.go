@@ -8,21 +8,17 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
-func (z *forwardedCommandResult) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *forwardRequest) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
 	zb0001Len := uint32(4)
 	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
-	if z.Failure == 0 {
+	if z.Read == false {
 		zb0001Len--
 		zb0001Mask |= 0x2
 	}
-	if z.Text == "" {
-		zb0001Len--
-		zb0001Mask |= 0x4
-	}
-	if z.Retry == 0 {
+	if z.Query == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
@@ -31,37 +27,31 @@ func (z *forwardedCommandResult) MarshalMsg(b []byte) (o []byte, err error) {
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
-		// string "r"
-		o = append(o, 0xa1, 0x72)
-		o = msgp.AppendArrayHeader(o, uint32(len(z.Results)))
-		for za0001 := range z.Results {
-			o, err = z.Results[za0001].MarshalMsg(o)
-			if err != nil {
-				err = msgp.WrapError(err, "Results", za0001)
-				return
-			}
-		}
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o = msgp.AppendUint64(o, z.ID)
 		if (zb0001Mask & 0x2) == 0 { // if not omitted
-			// string "f"
-			o = append(o, 0xa1, 0x66)
-			o = msgp.AppendUint8(o, z.Failure)
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendBool(o, z.Read)
 		}
-		if (zb0001Mask & 0x4) == 0 { // if not omitted
-			// string "t"
-			o = append(o, 0xa1, 0x74)
-			o = msgp.AppendString(o, z.Text)
+		// string "c"
+		o = append(o, 0xa1, 0x63)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Calls)))
+		for za0001 := range z.Calls {
+			o = msgp.AppendBytes(o, z.Calls[za0001])
 		}
 		if (zb0001Mask & 0x8) == 0 { // if not omitted
-			// string "d"
-			o = append(o, 0xa1, 0x64)
-			o = msgp.AppendInt64(o, z.Retry)
+			// string "q"
+			o = append(o, 0xa1, 0x71)
+			o = msgp.AppendBytes(o, z.Query)
 		}
 	}
 	return
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *forwardedCommandResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *forwardRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -78,41 +68,41 @@ func (z *forwardedCommandResult) UnmarshalMsg(bts []byte) (o []byte, err error) 
 			return
 		}
 		switch msgp.UnsafeString(field) {
+		case "i":
+			z.ID, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ID")
+				return
+			}
 		case "r":
+			z.Read, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Read")
+				return
+			}
+		case "c":
 			var zb0002 uint32
 			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Results")
+				err = msgp.WrapError(err, "Calls")
 				return
 			}
-			if cap(z.Results) >= int(zb0002) {
-				z.Results = (z.Results)[:zb0002]
+			if cap(z.Calls) >= int(zb0002) {
+				z.Calls = (z.Calls)[:zb0002]
 			} else {
-				z.Results = make([]store.Result, zb0002)
+				z.Calls = make([][]byte, zb0002)
 			}
-			for za0001 := range z.Results {
-				bts, err = z.Results[za0001].UnmarshalMsg(bts)
+			for za0001 := range z.Calls {
+				z.Calls[za0001], bts, err = msgp.ReadBytesZC(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Results", za0001)
+					err = msgp.WrapError(err, "Calls", za0001)
 					return
 				}
 			}
-		case "f":
-			z.Failure, bts, err = msgp.ReadUint8Bytes(bts)
+		case "q":
+			z.Query, bts, err = msgp.ReadBytesBytes(bts, z.Query)
 			if err != nil {
-				err = msgp.WrapError(err, "Failure")
-				return
-			}
-		case "t":
-			z.Text, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Text")
-				return
-			}
-		case "d":
-			z.Retry, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Retry")
+				err = msgp.WrapError(err, "Query")
 				return
 			}
 		default:
@@ -128,12 +118,12 @@ func (z *forwardedCommandResult) UnmarshalMsg(bts []byte) (o []byte, err error) 
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *forwardedCommandResult) Msgsize() (s int) {
-	s = 1 + 2 + msgp.ArrayHeaderSize
-	for za0001 := range z.Results {
-		s += z.Results[za0001].Msgsize()
+func (z *forwardRequest) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Calls {
+		s += msgp.BytesPrefixSize + len(z.Calls[za0001])
 	}
-	s += 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Text) + 2 + msgp.Int64Size
+	s += 2 + msgp.BytesPrefixSize + len(z.Query)
 	return
 }
 
@@ -271,17 +261,21 @@ func (z *forwardResponse) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *forwardRequest) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *forwardedCommandResult) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
 	zb0001Len := uint32(4)
 	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
-	if z.Read == false {
+	if z.Failure == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2
 	}
-	if z.Query == nil {
+	if z.Text == "" {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Retry == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
@@ -290,31 +284,37 @@ func (z *forwardRequest) MarshalMsg(b []byte) (o []byte, err error) {
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
-		// string "i"
-		o = append(o, 0xa1, 0x69)
-		o = msgp.AppendUint64(o, z.ID)
-		if (zb0001Mask & 0x2) == 0 { // if not omitted
-			// string "r"
-			o = append(o, 0xa1, 0x72)
-			o = msgp.AppendBool(o, z.Read)
+		// string "r"
+		o = append(o, 0xa1, 0x72)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Results)))
+		for za0001 := range z.Results {
+			o, err = z.Results[za0001].MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Results", za0001)
+				return
+			}
 		}
-		// string "c"
-		o = append(o, 0xa1, 0x63)
-		o = msgp.AppendArrayHeader(o, uint32(len(z.Calls)))
-		for za0001 := range z.Calls {
-			o = msgp.AppendBytes(o, z.Calls[za0001])
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			o = msgp.AppendUint8(o, z.Failure)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendString(o, z.Text)
 		}
 		if (zb0001Mask & 0x8) == 0 { // if not omitted
-			// string "q"
-			o = append(o, 0xa1, 0x71)
-			o = msgp.AppendBytes(o, z.Query)
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			o = msgp.AppendInt64(o, z.Retry)
 		}
 	}
 	return
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *forwardRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *forwardedCommandResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -331,41 +331,41 @@ func (z *forwardRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			return
 		}
 		switch msgp.UnsafeString(field) {
-		case "i":
-			z.ID, bts, err = msgp.ReadUint64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "ID")
-				return
-			}
 		case "r":
-			z.Read, bts, err = msgp.ReadBoolBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Read")
-				return
-			}
-		case "c":
 			var zb0002 uint32
 			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Calls")
+				err = msgp.WrapError(err, "Results")
 				return
 			}
-			if cap(z.Calls) >= int(zb0002) {
-				z.Calls = (z.Calls)[:zb0002]
+			if cap(z.Results) >= int(zb0002) {
+				z.Results = (z.Results)[:zb0002]
 			} else {
-				z.Calls = make([][]byte, zb0002)
+				z.Results = make([]store.Result, zb0002)
 			}
-			for za0001 := range z.Calls {
-				z.Calls[za0001], bts, err = msgp.ReadBytesZC(bts)
+			for za0001 := range z.Results {
+				bts, err = z.Results[za0001].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Calls", za0001)
+					err = msgp.WrapError(err, "Results", za0001)
 					return
 				}
 			}
-		case "q":
-			z.Query, bts, err = msgp.ReadBytesBytes(bts, z.Query)
+		case "f":
+			z.Failure, bts, err = msgp.ReadUint8Bytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Query")
+				err = msgp.WrapError(err, "Failure")
+				return
+			}
+		case "t":
+			z.Text, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Text")
+				return
+			}
+		case "d":
+			z.Retry, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Retry")
 				return
 			}
 		default:
@@ -381,12 +381,12 @@ func (z *forwardRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *forwardRequest) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
-	for za0001 := range z.Calls {
-		s += msgp.BytesPrefixSize + len(z.Calls[za0001])
+func (z *forwardedCommandResult) Msgsize() (s int) {
+	s = 1 + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Results {
+		s += z.Results[za0001].Msgsize()
 	}
-	s += 2 + msgp.BytesPrefixSize + len(z.Query)
+	s += 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Text) + 2 + msgp.Int64Size
 	return
 }
 
@@ -525,6 +525,196 @@ func (z *handshakeRequest) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *handshakeResponse) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(14)
+	var zb0001Mask uint16 /* 14 bits */
+	_ = zb0001Mask
+	if z.NonMember == false {
+		zb0001Len--
+		zb0001Mask |= 0x200
+	}
+	if z.Elapsed == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2000
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "r"
+		o = append(o, 0xa1, 0x72)
+		o = msgp.AppendUint8(o, z.Rejection)
+		// string "x"
+		o = append(o, 0xa1, 0x78)
+		o = msgp.AppendString(o, z.Text)
+		// string "c"
+		o = append(o, 0xa1, 0x63)
+		o = msgp.AppendString(o, z.Cluster)
+		// string "f"
+		o = append(o, 0xa1, 0x66)
+		o = msgp.AppendString(o, z.From)
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o = msgp.AppendString(o, z.Incarnation)
+		// string "p"
+		o = append(o, 0xa1, 0x70)
+		o = msgp.AppendString(o, z.Process)
+		// string "v"
+		o = append(o, 0xa1, 0x76)
+		o = msgp.AppendUint16(o, z.Level)
+		// string "o"
+		o = append(o, 0xa1, 0x6f)
+		o = msgp.AppendBool(o, z.Bootstrapped)
+		// string "m"
+		o = append(o, 0xa1, 0x6d)
+		o = msgp.AppendBool(o, z.Member)
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendBool(o, z.NonMember)
+		}
+		// string "l"
+		o = append(o, 0xa1, 0x6c)
+		o = msgp.AppendString(o, z.Leader)
+		// string "a"
+		o = append(o, 0xa1, 0x61)
+		o = msgp.AppendString(o, z.LeaderAddress)
+		// string "w"
+		o = append(o, 0xa1, 0x77)
+		o = msgp.AppendInt64(o, z.Now)
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendInt64(o, z.Elapsed)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *handshakeResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "r":
+			z.Rejection, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Rejection")
+				return
+			}
+		case "x":
+			z.Text, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Text")
+				return
+			}
+		case "c":
+			z.Cluster, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Cluster")
+				return
+			}
+		case "f":
+			z.From, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "From")
+				return
+			}
+		case "i":
+			z.Incarnation, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Incarnation")
+				return
+			}
+		case "p":
+			z.Process, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Process")
+				return
+			}
+		case "v":
+			z.Level, bts, err = msgp.ReadUint16Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Level")
+				return
+			}
+		case "o":
+			z.Bootstrapped, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Bootstrapped")
+				return
+			}
+		case "m":
+			z.Member, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Member")
+				return
+			}
+		case "n":
+			z.NonMember, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "NonMember")
+				return
+			}
+		case "l":
+			z.Leader, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Leader")
+				return
+			}
+		case "a":
+			z.LeaderAddress, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LeaderAddress")
+				return
+			}
+		case "w":
+			z.Now, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Now")
+				return
+			}
+		case "e":
+			z.Elapsed, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Elapsed")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *handshakeResponse) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Text) + 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.StringPrefixSize + len(z.From) + 2 + msgp.StringPrefixSize + len(z.Incarnation) + 2 + msgp.StringPrefixSize + len(z.Process) + 2 + msgp.Uint16Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Leader) + 2 + msgp.StringPrefixSize + len(z.LeaderAddress) + 2 + msgp.Int64Size + 2 + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z joinReply) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -610,15 +800,19 @@ func (z joinReply) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z joinRequest) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *joinRequest) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
 	if z.Remove == "" {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.By == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -635,6 +829,19 @@ func (z joinRequest) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendString(o, z.Remove)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "b"
+			o = append(o, 0xa1, 0x62)
+			if z.By == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.By.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "By")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -676,6 +883,23 @@ func (z *joinRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Remove")
 				return
 			}
+		case "b":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.By = nil
+			} else {
+				if z.By == nil {
+					z.By = new(store.Author)
+				}
+				bts, err = z.By.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "By")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -689,8 +913,13 @@ func (z *joinRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z joinRequest) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint16Size + 2 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Remove)
+func (z *joinRequest) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint16Size + 2 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Remove) + 2
+	if z.By == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.By.Msgsize()
+	}
 	return
 }
 
@@ -973,195 +1202,5 @@ func (z *streamKind) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z streamKind) Msgsize() (s int) {
 	s = msgp.Uint8Size
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z *handshakeResponse) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// check for omitted fields
-	zb0001Len := uint32(14)
-	var zb0001Mask uint16 /* 14 bits */
-	_ = zb0001Mask
-	if z.NonMember == false {
-		zb0001Len--
-		zb0001Mask |= 0x200
-	}
-	if z.Elapsed == 0 {
-		zb0001Len--
-		zb0001Mask |= 0x2000
-	}
-	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
-
-	// skip if no fields are to be emitted
-	if zb0001Len != 0 {
-		// string "r"
-		o = append(o, 0xa1, 0x72)
-		o = msgp.AppendUint8(o, z.Rejection)
-		// string "x"
-		o = append(o, 0xa1, 0x78)
-		o = msgp.AppendString(o, z.Text)
-		// string "c"
-		o = append(o, 0xa1, 0x63)
-		o = msgp.AppendString(o, z.Cluster)
-		// string "f"
-		o = append(o, 0xa1, 0x66)
-		o = msgp.AppendString(o, z.From)
-		// string "i"
-		o = append(o, 0xa1, 0x69)
-		o = msgp.AppendString(o, z.Incarnation)
-		// string "p"
-		o = append(o, 0xa1, 0x70)
-		o = msgp.AppendString(o, z.Process)
-		// string "v"
-		o = append(o, 0xa1, 0x76)
-		o = msgp.AppendUint16(o, z.Level)
-		// string "o"
-		o = append(o, 0xa1, 0x6f)
-		o = msgp.AppendBool(o, z.Bootstrapped)
-		// string "m"
-		o = append(o, 0xa1, 0x6d)
-		o = msgp.AppendBool(o, z.Member)
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
-			// string "n"
-			o = append(o, 0xa1, 0x6e)
-			o = msgp.AppendBool(o, z.NonMember)
-		}
-		// string "l"
-		o = append(o, 0xa1, 0x6c)
-		o = msgp.AppendString(o, z.Leader)
-		// string "a"
-		o = append(o, 0xa1, 0x61)
-		o = msgp.AppendString(o, z.LeaderAddress)
-		// string "w"
-		o = append(o, 0xa1, 0x77)
-		o = msgp.AppendInt64(o, z.Now)
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
-			// string "e"
-			o = append(o, 0xa1, 0x65)
-			o = msgp.AppendInt64(o, z.Elapsed)
-		}
-	}
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *handshakeResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var field []byte
-	_ = field
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	for zb0001 > 0 {
-		zb0001--
-		field, bts, err = msgp.ReadMapKeyZC(bts)
-		if err != nil {
-			err = msgp.WrapError(err)
-			return
-		}
-		switch msgp.UnsafeString(field) {
-		case "r":
-			z.Rejection, bts, err = msgp.ReadUint8Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Rejection")
-				return
-			}
-		case "x":
-			z.Text, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Text")
-				return
-			}
-		case "c":
-			z.Cluster, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Cluster")
-				return
-			}
-		case "f":
-			z.From, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "From")
-				return
-			}
-		case "i":
-			z.Incarnation, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Incarnation")
-				return
-			}
-		case "p":
-			z.Process, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Process")
-				return
-			}
-		case "v":
-			z.Level, bts, err = msgp.ReadUint16Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Level")
-				return
-			}
-		case "o":
-			z.Bootstrapped, bts, err = msgp.ReadBoolBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Bootstrapped")
-				return
-			}
-		case "m":
-			z.Member, bts, err = msgp.ReadBoolBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Member")
-				return
-			}
-		case "n":
-			z.NonMember, bts, err = msgp.ReadBoolBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "NonMember")
-				return
-			}
-		case "l":
-			z.Leader, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Leader")
-				return
-			}
-		case "a":
-			z.LeaderAddress, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "LeaderAddress")
-				return
-			}
-		case "w":
-			z.Now, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Now")
-				return
-			}
-		case "e":
-			z.Elapsed, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Elapsed")
-				return
-			}
-		default:
-			bts, err = msgp.Skip(bts)
-			if err != nil {
-				err = msgp.WrapError(err)
-				return
-			}
-		}
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *handshakeResponse) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Text) + 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.StringPrefixSize + len(z.From) + 2 + msgp.StringPrefixSize + len(z.Incarnation) + 2 + msgp.StringPrefixSize + len(z.Process) + 2 + msgp.Uint16Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Leader) + 2 + msgp.StringPrefixSize + len(z.LeaderAddress) + 2 + msgp.Int64Size + 2 + msgp.Int64Size
 	return
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"testing"
 	"time"
 
@@ -69,6 +70,34 @@ func TestRemoveNode_SucceedsDespiteLostResponse(t *testing.T) {
 				t.Errorf("connection lost after %v: %v", after, err)
 			}
 		})
+	}
+}
+
+func TestRemoveNode_AuditedFromAnyNode(t *testing.T) {
+	for caller := range 2 {
+		for removed := range 2 {
+			apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
+				t := w.T
+				time.Sleep(3 * time.Second) // let all nodes connect
+				ids := append([]string{w.Leader()}, w.Followers()...)
+				ctx := scheduler.By(w.Timeout(time.Minute), "operator", "disk replaced")
+				if err := w.Nodes[ids[caller]].RemoveNode(ctx, ids[removed]); err != nil {
+					t.Fatal(err)
+				}
+
+				var got []string
+				filter := scheduler.EventFilter{Kinds: []string{"changed"}}
+				for e, err := range w.Nodes[ids[2]].Events(scheduler.Linearizable(t.Context()), filter) {
+					if err != nil {
+						t.Fatal(err)
+					}
+					got = append(got, e.Author, e.Action, e.Target)
+				}
+				if want := []string{"operator", "remove node", ids[removed]}; !slices.Equal(got, want) {
+					t.Errorf("leader %s, called on %s: audit log = %q, want %q", ids[0], ids[caller], got, want)
+				}
+			})
+		}
 	}
 }
 
