@@ -5,42 +5,43 @@
 //
 // Counters are cumulative since [New]. Histograms lag by up to 100 ms.
 //
-//	name                             kind       unit       attributes      meaning
-//	escapement.runs.enqueued         counter    {run}      task            runs added, by a call or by a schedule
-//	escapement.runs.started          counter    {run}      task            attempts whose handler was started
-//	escapement.runs.finished         counter    {run}      task, state     runs that reached a final state
-//	escapement.run.wait              histogram  s          task            from a run's due time to its lease; from the leader
-//	escapement.run.start_lateness    histogram  s          task            from a run's due time to its start
-//	escapement.attempts.finished     counter    {attempt}  task, outcome   attempts that ended
-//	escapement.attempt.duration      histogram  s          task, outcome   from start to end of an attempt
-//	escapement.report.delay          histogram  s                          from the end of an attempt until that is on disk
-//	escapement.leases.ended          counter    {lease}    outcome         leases that ended, by outcome
-//	escapement.ticks                 counter    {tick}     outcome         rows of the tick ledger
-//	escapement.commit.duration       histogram  s                          from a batch's encoding to its responses
-//	escapement.commit.batch_size     histogram  {command}                  commands in a batch
-//	escapement.commit.entry_size     histogram  By                         encoded size of a batch
-//	escapement.flush.duration        histogram  s                          writing a flush to disk
-//	escapement.flush.rows            histogram  {row}                      rows written by a flush
-//	escapement.flush.errors          counter    {error}                    flushes that failed
-//	escapement.outbox.duplicates     counter    {row}      task            outbox rows dropped as duplicates
-//	escapement.leader                updown     {leader}                   1 while this process leads, else 0
-//	escapement.leader.changes        counter    {change}                   times this process won or lost leadership
-//	escapement.queue.depth           updown     {run}      queue, state    live runs of a queue; from the leader
-//	escapement.queue.oldest_age      gauge      s          queue           wait of a queue's oldest ready run; from the leader
-//	escapement.worker.slots          updown     {slot}     state           slots of this process for handlers, used and free
-//	escapement.worker.unreported     updown     {attempt}                  finished attempts not yet committed
-//	escapement.worker.contact_age    gauge      s                          since a remote worker disconnected, or 0
-//	escapement.node.contact_age      gauge      s          node            since another node's last heartbeat; from the leader
-//	escapement.node.clock_offset     gauge      s          node            another node's wall clock minus the leader's; from the leader
-//	escapement.node.clock_drift      gauge      s/s        node            rate of change of the offset; from the leader
-//	escapement.attempts.failed       counter    {attempt}  task            failed attempts, whether or not they are retried
-//	escapement.node.ready            gauge      {node}                     1 while this node is ready, otherwise 0
-//	escapement.disk.free             gauge      By                         space available in the data directory
-//	escapement.backup.age            gauge      s          destination     time since the latest backup, or since startup if there is none
-//	escapement.backup.failing        gauge      {backup}   destination     1 if the latest backup attempt failed, otherwise 0
-//	escapement.schedule.success_age  gauge      s          schedule        time since the last successful tick, or since creation; from the leader
-//	escapement.schedule.failures     gauge      {run}      schedule        failed runs since the last success; from the leader
-//	escapement.schedule.skips        gauge      {tick}     schedule        consecutive ticks skipped for an unfinished run; from the leader
+//	name                                kind       unit       attributes      meaning
+//	escapement.runs.enqueued            counter    {run}      task            runs added, by a call or by a schedule
+//	escapement.runs.started             counter    {run}      task            attempts whose handler was started
+//	escapement.runs.finished            counter    {run}      task, state     runs that reached a final state
+//	escapement.run.wait                 histogram  s          task            from a run's due time to its lease; from the leader
+//	escapement.run.start_lateness       histogram  s          task            from a run's due time to its start
+//	escapement.attempts.finished        counter    {attempt}  task, outcome   attempts that ended
+//	escapement.attempt.duration         histogram  s          task, outcome   from start to end of an attempt
+//	escapement.report.delay             histogram  s                          from the end of an attempt until that is on disk
+//	escapement.leases.ended             counter    {lease}    outcome         leases that ended, by outcome
+//	escapement.ticks                    counter    {tick}     outcome         rows of the tick ledger
+//	escapement.commit.duration          histogram  s                          from a batch's encoding to its responses
+//	escapement.commit.batch_size        histogram  {command}                  commands in a batch
+//	escapement.commit.entry_size        histogram  By                         encoded size of a batch
+//	escapement.flush.duration           histogram  s                          writing a flush to disk
+//	escapement.flush.rows               histogram  {row}                      rows written by a flush
+//	escapement.flush.errors             counter    {error}                    flushes that failed
+//	escapement.outbox.duplicates        counter    {row}      task            outbox rows dropped as duplicates
+//	escapement.leader                   updown     {leader}                   1 while this process leads, else 0
+//	escapement.leader.changes           counter    {change}                   times this process won or lost leadership
+//	escapement.queue.depth              updown     {run}      queue, state    live runs of a queue; from the leader
+//	escapement.queue.oldest_age         gauge      s          queue           wait of a queue's oldest ready run; from the leader
+//	escapement.worker.slots             updown     {slot}     state           slots of this process for handlers, used and free
+//	escapement.worker.unreported        updown     {attempt}                  finished attempts not yet committed
+//	escapement.worker.contact_age       gauge      s                          since a remote worker disconnected, or 0
+//	escapement.node.contact_age         gauge      s          node            since another node's last heartbeat; from the leader
+//	escapement.node.clock_offset        gauge      s          node            another node's wall clock minus the leader's; from the leader
+//	escapement.node.clock_drift         gauge      s/s        node            rate of change of the offset; from the leader
+//	escapement.attempts.failed          counter    {attempt}  task            failed attempts, whether or not they are retried
+//	escapement.node.ready               gauge      {node}                     1 while this node is ready, otherwise 0
+//	escapement.disk.free                gauge      By                         space available in the data directory
+//	escapement.backup.age               gauge      s          destination     time since the latest backup, or since startup if there is none
+//	escapement.backup.failing           gauge      {backup}   destination     1 if the latest backup attempt failed, otherwise 0
+//	escapement.schedule.success_age     gauge      s          schedule        time since the last successful tick, or since creation; from the leader
+//	escapement.schedule.failures        gauge      {run}      schedule        failed runs since the last success; from the leader
+//	escapement.schedule.skips           gauge      {tick}     schedule        consecutive ticks skipped for an unfinished run; from the leader
+//	escapement.schedule_files.rejected  updown     {node}                     1 while this node rejects its schedule files or sources, else 0
 //
 // Run IDs are never metric attributes. Tasks, queues and schedules beyond the first
 // 1,000 are reported as [Other]. With more than a few hundred tasks, also raise the SDK's limit

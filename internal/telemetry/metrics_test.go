@@ -152,6 +152,7 @@ func touchAll(tel *telemetry.Telemetry) {
 			Schedules: func(yield func(telemetry.ScheduleGauge) bool) { yield(telemetry.ScheduleGauge{Schedule: "nightly"}) },
 		}
 	})
+	tel.ObserveScheduleFiles(func() bool { return true })
 	tel.ObserveNodes(func() []telemetry.NodeGauge { return []telemetry.NodeGauge{{Node: "b", Clock: true}} })
 	tel.ObserveWorker(func() telemetry.WorkerGauge {
 		return telemetry.WorkerGauge{Slots: 2, Used: 1, Unreported: 1, Remote: true}
@@ -176,7 +177,7 @@ func TestMetrics_MatchPackageComment(t *testing.T) {
 			continue
 		}
 		column := func(from, to int) string { return strings.TrimSpace(row[from:to]) }
-		want[column(0, 22)] = documented{column(22, 33), column(33, 44), column(44, 60)}
+		want[column(0, 25)] = documented{column(25, 36), column(36, 47), column(47, 63)}
 	}
 
 	synctest.Test(t, func(t *testing.T) {
