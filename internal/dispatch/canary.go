@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -98,7 +99,7 @@ func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why s
 		return
 	}
 	c.Failed++
-	c.Error, c.dirty = why[:min(len(why), 500)], true
+	c.Error, c.dirty = strings.ToValidUTF8(why[:min(len(why), 500)], ""), true
 }
 
 // failure returns why an attempt counts against the canary, or "".
