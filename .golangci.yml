@@ -90,6 +90,7 @@ linters:
         - {pattern: '^context\.(Background|TODO)$', msg: "use the caller's context"}
         - {pattern: '^time\.(After|Tick)$', msg: "use a timer and stop it"}
         - {pattern: '^(fmt\.Print(|f|ln)|print|println)$', msg: "library code must not print"}
+        - {pattern: '^filepath\.Glob$', msg: "use disk.Glob; a directory name may contain wildcards"}
         - {pattern: '^os\.Exit$', msg: "library code must not exit"}
         - {pattern: '^log\.', msg: "log through the injected slog.Logger"}
         - {pattern: '^slog\.(SetDefault|SetLogLoggerLevel)$', msg: "library code must not change global defaults"}

@@ -130,11 +130,7 @@ func exists(path string) bool {
 // cleanAndSyncDir removes leftover temporary files and makes a new log's directory
 // entry durable. The caller must hold the directory lock.
 func cleanAndSyncDir(dir string) error {
-	left, err := filepath.Glob(filepath.Join(dir, tempFilePattern))
-	if err != nil {
-		return fmt.Errorf("list temporary files: %w", err)
-	}
-	for _, path := range append(left, filepath.Join(dir, probeName)) {
+	for _, path := range append(disk.Glob(dir, tempFilePattern), filepath.Join(dir, probeName)) {
 		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("remove temporary file: %w", err)
 		}

@@ -1,4 +1,4 @@
-// Package disk syncs directories, and locks and validates bbolt files.
+// Package disk lists and syncs directories, and locks and validates bbolt files.
 //
 // A corrupt page can crash bbolt in ways that recover cannot catch, so call [Lock]
 // and [CheckBolt] before opening a database.

@@ -135,8 +135,7 @@ func tempFile(dir string) (*os.File, error) {
 
 // removeTempFiles deletes leftover temporary files. The directory must be locked.
 func removeTempFiles(dir string) {
-	left, _ := filepath.Glob(filepath.Join(dir, newPattern))
-	for _, name := range left {
+	for _, name := range disk.Glob(dir, newPattern) {
 		_ = os.Remove(name)
 	}
 }

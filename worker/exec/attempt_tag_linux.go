@@ -13,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // An attemptTag identifies an attempt and its scheduler process, in the form
@@ -166,8 +168,7 @@ func killOnce(match func(attemptTag) bool) bool {
 
 // clearOrphanedDirs removes the working directories of crashed schedulers.
 func clearOrphanedDirs() {
-	dirs, _ := filepath.Glob(filepath.Join(os.TempDir(), ownPrefix+"*"))
-	for _, path := range dirs {
+	for _, path := range disk.Glob(os.TempDir(), ownPrefix+"*") {
 		if attemptTag(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
 			_ = os.RemoveAll(path) // the next scheduler retries
 		}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // A cgroup is the cgroup v2 that holds an attempt's processes. A nil cgroup means
@@ -213,8 +214,7 @@ func clearOrphanedCgroups(ctx context.Context) {
 		return
 	}
 	for _, parent := range []string{own, filepath.Dir(own)} {
-		groups, _ := filepath.Glob(filepath.Join(parent, ownPrefix+"*"))
-		for _, path := range groups {
+		for _, path := range disk.Glob(parent, ownPrefix+"*") {
 			if attemptTag(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
 				g := &cgroup{path: path}
 				g.kill(ctx)

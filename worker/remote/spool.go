@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
@@ -112,8 +111,7 @@ func (s *durableReportQueue) recovered() iter.Seq[*store.Complete] {
 		if s.dir == "" {
 			return
 		}
-		files, _ := filepath.Glob(filepath.Join(s.dir, spoolPattern)) // the pattern is valid
-		for _, file := range slices.Sorted(slices.Values(files)) {
+		for _, file := range disk.Glob(s.dir, spoolPattern) {
 			data, err := os.ReadFile(file)
 			var reports *store.Complete
 			if err == nil {

@@ -38,7 +38,7 @@ func Check(tb testing.TB, file, got string) {
 // and returns the function that executes commands, writing to out.
 func Play(t *testing.T, pattern string, begin func(t *testing.T, out *strings.Builder) (do func(words []string) error)) {
 	t.Helper()
-	files, err := filepath.Glob(pattern)
+	files, err := filepath.Glob(pattern) //nolint:forbidigo // the whole path is a pattern
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no script files match the pattern (error: %v)", err)
 	}
