@@ -67,7 +67,7 @@ func Calendars(calendars ...Calendar) (all Calendar) {
 	var errs []error
 	for _, c := range calendars {
 		if len(c.except) == 0 && c.err == nil {
-			c.err = fmt.Errorf("zero Calendar: %w", ErrInvalid)
+			c.err = fmt.Errorf("calendar must not be the zero value: %w", ErrInvalid)
 		}
 		all.except = append(all.except, c.except...)
 		all.icsFiles = append(all.icsFiles, c.icsFiles...)

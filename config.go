@@ -73,7 +73,7 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 
 	for _, o := range opts {
 		if o == nil {
-			c.addError(fmt.Errorf("nil option: %w", ErrInvalid))
+			c.addError(fmt.Errorf("option must not be nil: %w", ErrInvalid))
 			continue
 		}
 		o.applyScheduler(c)

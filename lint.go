@@ -88,7 +88,7 @@ func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Findi
 func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (sc Schedule, found []Finding, err error) {
 	defer annotate(&err, "preview schedule %q", id)
 	if version < 0 {
-		return Schedule{}, nil, fmt.Errorf("version %d is negative: %w", version, ErrInvalid)
+		return Schedule{}, nil, fmt.Errorf("schedule version %d is negative: %w", version, ErrInvalid)
 	}
 	if err := s.awaitReadable(ctx); err != nil {
 		return Schedule{}, nil, err
@@ -98,7 +98,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 		return Schedule{}, nil, err
 	}
 	if was != nil && d.Only != was.Version {
-		return Schedule{}, nil, fmt.Errorf("the current version is %d: %w", was.Version, ErrConflict)
+		return Schedule{}, nil, fmt.Errorf("version mismatch: the schedule's current version is %d: %w", was.Version, ErrConflict)
 	}
 	if err := d.CheckFires(); err != nil {
 		return Schedule{}, nil, err
@@ -172,7 +172,7 @@ func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Conf
 	own := len(all.schedules)
 	for _, o := range declared {
 		if o == nil {
-			all.addError(fmt.Errorf("nil declaration: %w", ErrInvalid))
+			all.addError(fmt.Errorf("schedule declaration must not be nil: %w", ErrInvalid))
 			continue
 		}
 		o.applyScheduler(all)

@@ -35,7 +35,7 @@ func errorOption(err error) Option { return optionFunc(func(c *schedulerConfig) 
 func WithLogger(l *slog.Logger) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if l == nil {
-			c.addError(fmt.Errorf("nil logger: %w", ErrInvalid))
+			c.addError(fmt.Errorf("logger must not be nil: %w", ErrInvalid))
 			return
 		}
 		c.HandlerLogger, c.LogHandler = l, l.Handler()

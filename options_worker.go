@@ -36,7 +36,7 @@ func handlerOption(name string, base *runSettings, h worker.Handler, decodes fun
 func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) {
 	switch {
 	case base == nil:
-		c.addError(fmt.Errorf("handler for a zero Task; use NewTask: %w", ErrInvalid))
+		c.addError(fmt.Errorf("handler for an uninitialized Task; use NewTask: %w", ErrInvalid))
 	case base.err != nil:
 		c.addError(fmt.Errorf("task %q: %w", name, base.err))
 	case c.Handlers[name] != nil || isBuiltinTask(name):

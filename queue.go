@@ -251,7 +251,7 @@ func (q Queue) checkLimits() error {
 		case limit.n < 0 || limit.n > math.MaxInt32:
 			return fmt.Errorf("%s must be between 0 and 2147483647, got %d: %w", limit.name, limit.n, ErrInvalid)
 		case q.Ordered && limit.perKey && limit.n > 1:
-			return &OptionConflictError{Option: "Ordered", Other: limit.name, Reason: fmt.Sprintf("an ordered key executes one run at a time, not %d", limit.n)}
+			return &OptionConflictError{Option: "Ordered", Other: limit.name, Reason: fmt.Sprintf("an ordered queue executes one run per key at a time, not %d", limit.n)}
 		}
 	}
 	return nil

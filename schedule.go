@@ -188,7 +188,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 	d.def.Schedule.ID = id
 	for _, o := range opts {
 		if o == nil {
-			return &d.def, fmt.Errorf("nil option: %w", ErrInvalid)
+			return &d.def, fmt.Errorf("option must not be nil: %w", ErrInvalid)
 		}
 		o.applySchedule(d)
 	}
@@ -300,7 +300,7 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 func (s *Scheduler) DefineSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (err error) {
 	defer annotate(&err, "define schedule %q", id)
 	if version < 0 {
-		return fmt.Errorf("version %d is negative: %w", version, ErrInvalid)
+		return fmt.Errorf("schedule version %d is negative: %w", version, ErrInvalid)
 	}
 	by, err := attributionOf(ctx)
 	if err != nil {

@@ -176,7 +176,7 @@ func (g Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) {
 	}
 	value, err := json.Marshal(v)
 	if err != nil {
-		return nil, fmt.Errorf("encode: %w: %w", ErrInvalid, err)
+		return nil, fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
 	}
 	return value, nil
 }
@@ -289,7 +289,7 @@ func (req *SignalRequest) validate(maxPayload int) error {
 	case len(req.Value) > maxPayload:
 		return fmt.Errorf("value has %d bytes, but WithMaxPayload allows %d: %w", len(req.Value), maxPayload, ErrPayloadTooLarge)
 	case len(req.Value) > 0 && !json.Valid(req.Value):
-		return fmt.Errorf("the value is not JSON: %w", ErrInvalid)
+		return fmt.Errorf("the signal value is not JSON: %w", ErrInvalid)
 	case req.Start != nil && !req.Run.IsZero():
 		return fmt.Errorf("only one of Run and Start may be set: %w", ErrInvalid)
 	case req.Start != nil && req.Start.storedDebounce() != nil:

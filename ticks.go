@@ -107,13 +107,13 @@ func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) it
 	return func(yield func(Tick, error) bool) {
 		book, err := openLedger(ctx, s, id)
 		if err != nil {
-			yield(Tick{}, opError(err, "ticks of schedule %q", id))
+			yield(Tick{}, opError(err, "list ticks of schedule %q", id))
 			return
 		}
 
 		for row, err := range book.Ticks(lo, hi) {
 			if err != nil {
-				yield(Tick{}, opError(err, "ticks of schedule %q", id))
+				yield(Tick{}, opError(err, "list ticks of schedule %q", id))
 				return
 			}
 			if !yield(viewTick(&row, book.Zone), nil) {
@@ -170,10 +170,10 @@ func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (t
 func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time, pace time.Duration) (n int, err error) {
 	defer annotate(&err, "backfill schedule %q", id)
 	if pace < 0 {
-		return 0, fmt.Errorf("pace %v is negative: %w", pace, ErrInvalid)
+		return 0, fmt.Errorf("backfill pace %v is negative: %w", pace, ErrInvalid)
 	}
 	if !from.Before(to) {
-		return 0, fmt.Errorf("the range is empty, from %v to %v: %w", from, to, ErrInvalid)
+		return 0, fmt.Errorf("the backfill range from %v to %v is empty: %w", from, to, ErrInvalid)
 	}
 
 	for {

@@ -97,7 +97,7 @@ func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[S
 			rows, err = componentsOf(s).reconciler.Versions(id)
 		}
 		if err != nil {
-			yield(ScheduleVersion{}, opError(err, "versions of schedule %q", id))
+			yield(ScheduleVersion{}, opError(err, "list versions of schedule %q", id))
 			return
 		}
 		for i, row := range rows {

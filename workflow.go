@@ -40,7 +40,7 @@ func newStepSettings(opts []StepOption) *stepSettings {
 	s := new(stepSettings)
 	for _, o := range opts {
 		if o == nil {
-			s.err = cmp.Or(s.err, fmt.Errorf("nil option: %w", ErrInvalid))
+			s.err = cmp.Or(s.err, fmt.Errorf("option must not be nil: %w", ErrInvalid))
 			continue
 		}
 		o.applyStep(s)
@@ -277,7 +277,7 @@ func Version(ctx context.Context, change string, latest int) (version int, err e
 		return 0, err
 	}
 	if latest < 1 {
-		return 0, fmt.Errorf("latest must be at least 1, got %d: %w", latest, ErrInvalid)
+		return 0, fmt.Errorf("latest version must be at least 1, got %d: %w", latest, ErrInvalid)
 	}
 	return f.Version(ctx, change, latest)
 }

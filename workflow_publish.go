@@ -27,7 +27,7 @@ func Publish(ctx context.Context, v any) (err error) {
 	}
 	value, err := json.Marshal(v)
 	if err != nil {
-		return fmt.Errorf("encode: %w: %w", ErrInvalid, err)
+		return fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
 	}
 	if value, err = f.attempt.Seal(ctx, value); err != nil {
 		return f.Check(ctx, err)

@@ -26,7 +26,7 @@ func (s *Scheduler) RetrySteps(ctx context.Context, run RunID, steps ...RunID) (
 		return err
 	}
 	if len(steps) == 0 || len(steps) > store.MaxNeeds {
-		return fmt.Errorf("need 1 to %d steps, got %d: %w", store.MaxNeeds, len(steps), ErrInvalid)
+		return fmt.Errorf("number of steps must be between 1 and %d, got %d: %w", store.MaxNeeds, len(steps), ErrInvalid)
 	}
 	ids := make([]store.RunID, len(steps))
 	for i, id := range steps {

@@ -212,7 +212,7 @@ func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int
 		return -1, err
 	}
 	if len(futures) == 0 || len(futures) > store.MaxNeeds {
-		return -1, fmt.Errorf("need 1 to %d futures, got %d: %w", store.MaxNeeds, len(futures), ErrInvalid)
+		return -1, fmt.Errorf("number of futures must be between 1 and %d, got %d: %w", store.MaxNeeds, len(futures), ErrInvalid)
 	}
 
 	winner = -1

@@ -44,7 +44,7 @@ func (pl *planner) planAction(ctx context.Context, p *Proposal) error {
 
 	case slices.Contains(scheduleActions, act.Do):
 		if len(act.Runs) > 0 || act.Do == "backfill" && !act.From.Before(act.To) {
-			return fmt.Errorf("%s requires a schedule and no runs; a backfill also requires from before to: %w", act.Do, scheduler.ErrInvalid)
+			return fmt.Errorf("action %s requires a schedule and no runs; a backfill also requires a non-empty time range: %w", act.Do, scheduler.ErrInvalid)
 		}
 		if act.Do == "backfill" {
 			p.Evidence = append(p.Evidence, Fact{"from", act.From.Format(time.RFC3339)}, Fact{"to", act.To.Format(time.RFC3339)})

@@ -127,7 +127,7 @@ func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	case l = <-a.last:
 		defer func() { a.last <- l }()
 	case <-ctx.Done():
-		return nil, fmt.Errorf("ai: findings: %w", context.Cause(ctx))
+		return nil, fmt.Errorf("ai: list findings: %w", context.Cause(ctx))
 	}
 
 	now := time.Now()
@@ -141,7 +141,7 @@ func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	l.ended = time.Now()
 	l.took += l.ended.Sub(now)
 	if err != nil {
-		return nil, fmt.Errorf("ai: findings: %w", err)
+		return nil, fmt.Errorf("ai: list findings: %w", err)
 	}
 	return slices.Clone(l.found), l.err
 }

@@ -42,7 +42,7 @@ func (ac *answerCache) put(ctx context.Context, key string, answer Step) {
 		_, err = ac.records.Put(ctx, key, cachedAnswer{answer.Text, answer.Doubts, time.Now().UTC().Round(0)}, r.Version)
 	}
 	if err != nil && !errors.Is(err, scheduler.ErrConflict) {
-		ac.log.WarnContext(ctx, "failed to cache answer", slog.Any(keyError, err))
+		ac.log.WarnContext(ctx, "failed to cache the model's answer", slog.Any(keyError, err))
 	}
 }
 

@@ -133,7 +133,7 @@ func (ca *changeApplier) setLimit(ctx context.Context, p *Proposal, from, to jso
 		return nil // already applied before a crash
 	}
 	if q.Limit != limitOf(from) {
-		return fmt.Errorf("ai: the limit of queue %q is now %d: %w", p.Queue, q.Limit, ErrStale)
+		return fmt.Errorf("ai: the concurrency limit of queue %q has since changed to %d: %w", p.Queue, q.Limit, ErrStale)
 	}
 	q.Limit = limitOf(to)
 	return ca.sched.SetQueue(scheduler.By(ctx, by, note), p.Queue, q)

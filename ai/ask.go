@@ -105,7 +105,7 @@ func (as *assistant) ask(ctx context.Context, q Question) iter.Seq2[Step, error]
 			ctx, cancel := detach(ctx)
 			defer cancel()
 			if err := as.spend(ctx, today, t.tokens-as.cfg.Budget.Tokens); err != nil && !errors.Is(err, ErrBudget) {
-				as.log.WarnContext(ctx, "failed to refund unused tokens", slog.Any(keyError, err))
+				as.log.WarnContext(ctx, "failed to return unused model tokens to the budget", slog.Any(keyError, err))
 			}
 		}()
 		if t.run(ctx); key != "" && t.answered.Text != "" && !t.answered.Truncated {

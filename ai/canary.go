@@ -23,7 +23,7 @@ const (
 func (p *Proposal) withCanary() json.RawMessage {
 	set := make(definitionFields)
 	if err := json.Unmarshal(p.Set, &set); err != nil {
-		panic(fmt.Sprintf("ai: fields of proposal %s: %v", p.ID, err)) // unreachable: validated when proposed
+		panic(fmt.Sprintf("ai: decode fields of proposal %s: %v", p.ID, err)) // unreachable: validated when proposed
 	}
 	set["canary"] = definitionFields{"share": canaryShare, "runs": canaryRuns, "failures": allowedFailures(p.Watch.Before.Lost)}
 	return set.json()

@@ -55,7 +55,7 @@ func (a *analyzer) analyzeFailures(ctx context.Context, filter scheduler.RunFilt
 
 	for r, err := range scanRuns(ctx, a.sched, filter) {
 		if err != nil {
-			return f, fmt.Errorf("ai: failures: %w", err)
+			return f, fmt.Errorf("ai: analyze failures: %w", err)
 		}
 		text := lastError(&r)
 		cases = append(cases, stat.Case{Failed: text != "", Traits: extractor.traits(ctx, &r)})

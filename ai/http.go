@@ -166,7 +166,7 @@ type decisionInput struct {
 
 func (h *httpAPI) serveDecision(ctx context.Context, c Caller, in decisionInput) (any, error) {
 	if in.Body.Why != "" && in.Decision != "reject" {
-		return nil, fmt.Errorf("field why applies only to reject: %w", scheduler.ErrInvalid)
+		return nil, fmt.Errorf("field \"why\" is allowed only when rejecting a proposal: %w", scheduler.ErrInvalid)
 	}
 	if in.Body.Digest != "" && (in.Decision == "reject" || in.Decision == "revert") { // optional here, but honored
 		if p, err := h.proposals.get(ctx, in.ID); err != nil || p.Digest != in.Body.Digest {
@@ -184,7 +184,7 @@ func (h *httpAPI) serveDecision(ctx context.Context, c Caller, in decisionInput)
 	case "revert":
 		return h.reviewer.revert(ctx, in.ID, c.Name)
 	default:
-		return nil, fmt.Errorf("%.40q: want approve, try, reject or revert: %w", in.Decision, scheduler.ErrNotFound)
+		return nil, fmt.Errorf("unknown decision %.40q: want approve, try, reject or revert: %w", in.Decision, scheduler.ErrNotFound)
 	}
 }
 
@@ -252,7 +252,7 @@ func (h *httpAPI) serveAsk(w http.ResponseWriter, r *http.Request, who func(r *h
 		err = bindRequest(r, &in)
 	}
 	if err == nil && in.Right != "" && in.Right != "read" {
-		err = fmt.Errorf("parameter right must be read, got %.40q: %w", in.Right, scheduler.ErrInvalid)
+		err = fmt.Errorf("parameter \"right\" must be \"read\", got %.40q: %w", in.Right, scheduler.ErrInvalid)
 	}
 	if err != nil {
 		h.reply(w, nil, err)

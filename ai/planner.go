@@ -33,7 +33,7 @@ func (pl *planner) propose(ctx context.Context, d Draft) (p Proposal, err error)
 	}
 	switch {
 	case d.By == "" || (d.Set == nil) == (d.Action == nil):
-		err = fmt.Errorf("draft requires By and exactly one of Set and Action: %w", scheduler.ErrInvalid)
+		err = fmt.Errorf("Draft.By and exactly one of Draft.Set and Draft.Action are required: %w", scheduler.ErrInvalid)
 	case d.Queue != "":
 		err = pl.planQueue(ctx, &p)
 	case d.Action != nil:
@@ -143,7 +143,7 @@ func (pl *planner) planChange(ctx context.Context, p *Proposal) error {
 func checkTunable(before, set map[string]json.RawMessage) error {
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		if !slices.Contains(tunableFields, name) {
-			return fmt.Errorf("%s cannot be proposed; allowed fields are %s: %w", name, strings.Join(tunableFields, ", "), scheduler.ErrInvalid)
+			return fmt.Errorf("a proposal cannot change field %s; allowed fields are %s: %w", name, strings.Join(tunableFields, ", "), scheduler.ErrInvalid)
 		}
 	}
 	var overlap, from, to string
@@ -284,7 +284,7 @@ func previousValues(before map[string]json.RawMessage, set map[string]json.RawMe
 	}
 	data, err := json.Marshal(old)
 	if err != nil {
-		panic(fmt.Sprintf("ai: fields %v: %v", old, err)) // unreachable: the values came from JSON
+		panic(fmt.Sprintf("ai: encode schedule fields %v: %v", old, err)) // unreachable: the values came from JSON
 	}
 	return data
 }

@@ -100,7 +100,7 @@ func (p *Proposal) digest() string {
 	shown.Digest, shown.State, shown.Log, shown.Watch = "", "", nil, nil
 	data, err := json.Marshal(shown)
 	if err != nil {
-		panic(fmt.Sprintf("ai: digest of proposal %s: %v", p.ID, err)) // unreachable: the raw fields were validated
+		panic(fmt.Sprintf("ai: compute digest of proposal %s: %v", p.ID, err)) // unreachable: the raw fields were validated
 	}
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])

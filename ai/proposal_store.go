@@ -55,7 +55,7 @@ func (ps *proposalStore) list(ctx context.Context, states ...State) iter.Seq2[Pr
 		var found []Proposal
 		for r, err := range ps.records.All(ctx) {
 			if err != nil {
-				yield(Proposal{}, fmt.Errorf("ai: proposals: %w", err))
+				yield(Proposal{}, fmt.Errorf("ai: list proposals: %w", err))
 				return
 			}
 			if len(states) == 0 || slices.Contains(states, r.Value.State) {

@@ -48,7 +48,7 @@ func (pl *planner) planQueue(ctx context.Context, p *Proposal) error {
 	}
 	to := limitOf(p.Set)
 	if p.Schedule != "" || p.Version != 0 || q.Limit == 0 || to == q.Limit || to < 1 || 2*to < q.Limit || to > 2*q.Limit {
-		return fmt.Errorf("queue %q: only its limit, now %d, can be changed, by at most a factor of two: %w", p.Queue, q.Limit, scheduler.ErrInvalid)
+		return fmt.Errorf("queue %q: a proposal can change only the concurrency limit (currently %d), by at most a factor of two: %w", p.Queue, q.Limit, scheduler.ErrInvalid)
 	}
 	p.Set, p.Back = limitChange(to), limitChange(q.Limit)
 	p.Changes = []Change{{"limit", strconv.Itoa(q.Limit), strconv.Itoa(to)}}

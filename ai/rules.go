@@ -71,7 +71,7 @@ type definitionFields map[string]any
 func (f definitionFields) json() json.RawMessage {
 	data, err := json.Marshal(f)
 	if err != nil {
-		panic(fmt.Sprintf("ai: fields %v: %v", f, err)) // unreachable: values are strings and numbers
+		panic(fmt.Sprintf("ai: encode schedule fields %v: %v", f, err)) // unreachable: values are strings and numbers
 	}
 	return data
 }

@@ -150,7 +150,7 @@ func schemaOf(t reflect.Type) json.RawMessage {
 	}
 	data, err := json.Marshal(schema)
 	if err != nil {
-		panic(fmt.Sprintf("ai: schema of %v: %v", t, err)) // unreachable: the schema holds only basic types
+		panic(fmt.Sprintf("ai: encode JSON schema of %v: %v", t, err)) // unreachable: the schema holds only basic types
 	}
 	return data
 }

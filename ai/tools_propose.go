@@ -58,7 +58,7 @@ func (ts *toolset) proposeSchedule(ctx context.Context, c Caller, in struct {
 },
 ) (any, error) {
 	if _, err := findSchedule(ctx, ts.sched, in.ID); err == nil {
-		return nil, fmt.Errorf("schedule ID %q is taken: %w", in.ID, scheduler.ErrConflict)
+		return nil, fmt.Errorf("schedule ID %q is already in use: %w", in.ID, scheduler.ErrConflict)
 	} else if !errors.Is(err, scheduler.ErrNotFound) {
 		return nil, err
 	}

@@ -444,7 +444,7 @@ func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
 	}
 	if err != nil && c.Tenant != "" {
 		if _, err := findSchedule(ctx, ts.sched, in.ID); err == nil {
-			return nil, fmt.Errorf("schedule ID %q is taken: %w", in.ID, scheduler.ErrConflict)
+			return nil, fmt.Errorf("schedule ID %q is already in use: %w", in.ID, scheduler.ErrConflict)
 		}
 	}
 

@@ -44,7 +44,7 @@ const (
 )
 
 var (
-	errSecret      = errors.New("the two nodes do not have the same Secret")
+	errSecret      = errors.New("peer authentication failed: the nodes do not have the same Secret")
 	errCertificate = errors.New("certificate does not match a known node")
 )
 

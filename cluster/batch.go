@@ -309,9 +309,9 @@ func (b *commandBatcher) overloadedLocked(w *pendingProposal) error {
 	delay := min(max(time.Duration(entries*b.commitLatency.Load()), 10*time.Millisecond), 5*time.Second)
 
 	if w.adds && b.node.flusher.full() {
-		return &OverloadedError{"too many calls waiting for storage", max(delay, flushInterval)}
+		return &OverloadedError{"too many requests are waiting for a storage flush", max(delay, flushInterval)}
 	}
-	return &OverloadedError{"too many calls waiting for the log", delay}
+	return &OverloadedError{"too many requests are waiting to be written to the Raft log", delay}
 }
 
 // load returns the number of queued calls and in-flight entries.

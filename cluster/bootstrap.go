@@ -79,7 +79,7 @@ func isEmpty(log LogStore) (bool, error) {
 	}
 	term, err := log.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
-		return false, corruptf("read term of the log: %v", err)
+		return false, corruptf("read the stored Raft term: %v", err)
 	}
 	return last == 0 && term == 0, nil // Raft stores a term before anything else
 }

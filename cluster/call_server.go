@@ -99,7 +99,7 @@ func (s *forwardingServer) commit(calls [][]byte) []forwardedCommandResult {
 	for i, call := range calls {
 		body, err := store.DecodeBatch(call)
 		if err == nil && len(body.Commands) != 1 {
-			err = fmt.Errorf("%w: call has %d commands, expected 1", errFrame, len(body.Commands))
+			err = fmt.Errorf("%w: forwarded request has %d commands, expected 1", errFrame, len(body.Commands))
 		}
 		if err == nil {
 			waiters[i], err = b.enqueue(body.Commands[0], true)

@@ -46,10 +46,10 @@ type faultHandlingLogStore struct {
 	tail       atomic.Uint64                           // old last index if a snapshot at or below it replaced the log, or 0
 }
 
-var errPoisoned = errors.New("log is disabled after a failed write")
+var errPoisoned = errors.New("Raft log is disabled after a failed write")
 
 // errStaleTail forces a restart of Raft when its cached last index is a deleted entry.
-var errStaleTail = errors.New("snapshot replaced a log of equal or greater length")
+var errStaleTail = errors.New("Raft must restart because an installed snapshot discarded the log's tail")
 
 func newFaultHandlingLogStore(inner LogStore, keep int64) (*faultHandlingLogStore, error) {
 	first, err := inner.FirstIndex()

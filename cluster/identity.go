@@ -31,7 +31,7 @@ func (l *connManager) authorize(h *handshakeRequest) handshakeResponse {
 	ofLeader := kind == streamCalls || kind == streamSession
 	switch {
 	case h.To != "" && h.To != n.cfg.ID:
-		reject(rejectedNode, "this is node %q, not %q", n.cfg.ID, h.To)
+		reject(rejectedNode, "node ID mismatch: this is node %q, not %q", n.cfg.ID, h.To)
 	case slices.Contains(n.replacedClusters, h.Cluster):
 		reject(rejectedReplaced, "cluster %s was replaced by the recovery of node %q", h.Cluster, n.cfg.ID)
 	case kind == streamProbe:

@@ -191,7 +191,7 @@ func (n *Node) bootstrap(g *faultHandlingLogStore) error {
 func (g *faultHandlingLogStore) bootstrap(members []string) error {
 	term, err := g.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
-		return corruptf("read term of the log: %v", err)
+		return corruptf("read the stored Raft term: %v", err)
 	}
 	if term == 0 {
 		term = 1

@@ -151,7 +151,7 @@ func (r *peerConn) handleFrame(kind frameKind, body []byte) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("%w: unexpected kind %d", errFrame, kind)
+	return fmt.Errorf("%w: unexpected frame type %d", errFrame, kind)
 }
 
 // statusInterval is the longest gap between status frames, well below

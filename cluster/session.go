@@ -169,7 +169,7 @@ func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (sto
 
 // noLeaderError explains why no leader was found before a context was done.
 func (n *Node) noLeaderError(ended error) error {
-	known := "the log is not open"
+	known := "the Raft log is not open"
 	if fault := n.health.fault(); fault != nil {
 		known = "this node cannot lead and has not found another leader"
 		ended = n.withDiskFault(ended)

@@ -55,7 +55,7 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 		fault := inst.guard.failed()
 		renew := errors.Is(fault, errStaleTail)
 		if fault != nil && !renew {
-			n.log.Error("log failed; will reopen once the disk is writable", keyError, fault)
+			n.log.Error("Raft log failed; will reopen once the disk is writable", keyError, fault)
 			n.health.failed(&StorageError{fault})
 		}
 		n.stepDown(s.rejection(inst))
@@ -66,7 +66,7 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 			n.batcher.abandon(outcomeUnknown(&StorageError{fault}))
 		}
 		if err := s.close(inst); err != nil { // blocks while the disk hangs
-			n.log.Error("failed to close log", keyError, err)
+			n.log.Error("failed to close the Raft log", keyError, err)
 		}
 
 		if fault == nil || n.stopping() {
@@ -87,14 +87,14 @@ func (s *raftSupervisor) next(fault error, renew bool) *raftInstance {
 		if err == nil {
 			return inst
 		}
-		n.log.Error("failed to reopen log", keyError, err)
+		n.log.Error("failed to reopen the Raft log", keyError, err)
 		n.health.failed(&StorageError{err})
 		n.stepDown(n.storageRejection(&StorageError{err}))
 	}
 
 	inst := s.reopen()
 	if inst != nil {
-		n.log.Info("log recovered")
+		n.log.Info("Raft log recovered")
 		n.health.recovered()
 		n.batcher.reject(ErrNotLeader) // replaces the storage error
 	}
@@ -130,7 +130,7 @@ func (s *raftSupervisor) reopen() *raftInstance {
 			n.stepDown(n.parking.park(err))
 			return nil
 		}
-		n.log.Debug("log is still failing", keyError, err)
+		n.log.Debug("Raft log is still failing", keyError, err)
 	}
 }
 

@@ -34,7 +34,7 @@ func (g *faultHandlingLogStore) checkTerm(term uint64) error {
 func (g *faultHandlingLogStore) checkStoredTerm(storage uint64) error {
 	now, err := g.inner.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
-		return corruptf("read term of the log: %v", err)
+		return corruptf("read the stored Raft term: %v", err)
 	}
 
 	last, err := g.inner.LastIndex()
@@ -89,7 +89,7 @@ func (g *faultHandlingLogStore) checkCommand(command any) error {
 	}
 
 	if last > term {
-		return rejectedf("peer in term %d claims an entry from term %d", term, last)
+		return rejectedf("peer in Raft term %d reported a log entry from the later term %d", term, last)
 	}
 	return g.checkTerm(term)
 }

@@ -42,7 +42,7 @@ type peerAck struct {
 	sent time.Time // when the request was sent
 }
 
-var errWithheld = errors.New("RPC withheld because the local log or the peer is unavailable")
+var errWithheld = errors.New("Raft RPC not sent because the local log or the peer is unavailable")
 
 func (t *raftTransport) withheld() bool {
 	return t.guard.latched.Load() || t.guard.stalled(t.lease)

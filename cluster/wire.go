@@ -188,7 +188,7 @@ func readFrame(r io.Reader, limit int) (frameKind, []byte, error) {
 
 	n := int(binary.BigEndian.Uint32(head[:]))
 	if n < 1 || n > limit {
-		return 0, nil, fmt.Errorf("%w: %d bytes, limit %d", errFrame, n, limit)
+		return 0, nil, fmt.Errorf("%w: invalid frame size of %d bytes, limit %d", errFrame, n, limit)
 	}
 
 	body := make([]byte, n-1)

@@ -169,7 +169,7 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 		return Operation{}, invalid("a bulk action requires at least one filter")
 	}
 	if action == "cancel" && in.Body.First > 0 {
-		return Operation{}, invalid("field first applies only to retry")
+		return Operation{}, invalid("field \"first\" is allowed only in a bulk retry")
 	}
 	id, err := h.keys.resolve(q)
 	if err != nil {
@@ -192,7 +192,7 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 	}
 	switch expected := in.Body.Count; {
 	case expected == 0 && action == "cancel" && preview.Will > confirmThreshold:
-		return Operation{}, invalid("set count to confirm canceling %d runs", preview.Will)
+		return Operation{}, invalid("set field \"count\" to confirm canceling %d runs", preview.Will)
 	case expected > 0 && preview.Will > expected+expected/10+10:
 		return Operation{}, fmt.Errorf("%w: %d runs now match, expected %d", scheduler.ErrConflict, preview.Will, expected)
 	}

@@ -89,7 +89,7 @@ func (t *topicSubscription) matches(e *scheduler.Event) bool {
 func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topicSubscription, seen uint64) (*feedSubscriber, error) {
 	release, err := f.limiter.acquire(user)
 	if err != nil {
-		return nil, fmt.Errorf("%w: poll instead", err)
+		return nil, fmt.Errorf("%w: poll the API instead of streaming events", err)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -37,7 +37,7 @@ var logFormats = map[string]struct {
 func (h *logHandler) get(q *apiRequest, in logQuery) (*streamResponse, error) {
 	form, known := logFormats[in.As]
 	if !known {
-		return nil, invalid("parameter as must be text or events, got %q", in.As)
+		return nil, invalid("parameter \"as\" must be text or events, got %q", in.As)
 	}
 	out, live := &streamResponse{media: form.media}, in.As == "events"
 	if in.As == "text" {

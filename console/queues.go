@@ -204,7 +204,7 @@ func (h *queueHandler) demand(q *apiRequest, in workerDemandQuery) (Demands, err
 		return Demands{}, err
 	}
 	if within <= 0 {
-		return Demands{}, invalid("parameter within must be a positive duration such as 1m, got %.40q", in.Within)
+		return Demands{}, invalid("parameter \"within\" must be a positive duration such as 1m, got %.40q", in.Within)
 	}
 	all, err := h.sched.Demand(q.ctx())
 	if err != nil {

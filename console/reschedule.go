@@ -29,7 +29,7 @@ func (in *rescheduleInput) validate() error {
 
 func (h *runHandler) reschedule(q *apiRequest, in rescheduleInput) (Run, error) {
 	if in.Body == (rescheduleRequest{}) {
-		return Run{}, invalid("set at least one of at, in, priority and queue")
+		return Run{}, invalid("set at least one of the fields \"at\", \"in\", \"priority\" and \"queue\"")
 	}
 	change := in.Body.asEnqueue()
 	opts, err := change.options()

@@ -45,7 +45,7 @@ func (f runsFilter) matcher(q *apiRequest) (runMatcher, error) {
 			return c, err
 		}
 		if took <= 0 { // 0 would pass as a filter yet match every run
-			return c, invalid("parameter took must be a positive duration such as 10s, got %q", f.Took)
+			return c, invalid("parameter \"took\" must be a positive duration such as 10s, got %q", f.Took)
 		}
 		c.took = took
 	}
@@ -68,7 +68,7 @@ func (c *runMatcher) parseStates(words []string) error {
 		if word == "retrying" {
 			state = scheduler.Scheduled
 		} else if err := state.UnmarshalText([]byte(word)); err != nil {
-			return invalid("unknown state %q", word)
+			return invalid("unknown run state %q", word)
 		}
 		if !slices.Contains(c.States, state) {
 			c.States = append(c.States, state)

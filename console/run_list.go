@@ -127,7 +127,7 @@ func lowestID(t time.Time) (id scheduler.RunID) {
 // listByID returns the runs with the given IDs or ID suffixes, skipping unknown ones.
 func (h *runHandler) listByID(q *apiRequest, ids []string) (RunPage, error) {
 	if len(ids) > defaultPageSize {
-		return RunPage{}, invalid("got %d IDs; the maximum is %d", len(ids), defaultPageSize)
+		return RunPage{}, invalid("got %d run IDs; the maximum is %d", len(ids), defaultPageSize)
 	}
 	page := RunPage{Runs: []Run{}}
 	for _, text := range ids {
@@ -198,7 +198,7 @@ func decodeCursor(text string, f runsFilter) (id scheduler.RunID, err error) {
 	}
 	run, hash, _ := strings.Cut(text, ".")
 	if hash != f.hash() {
-		return id, invalid("parameter after is a cursor for a different filter; start from the first page")
+		return id, invalid("parameter \"after\" is a cursor for a different filter; start from the first page")
 	}
 	return scheduler.ParseRunID(run)
 }

@@ -176,7 +176,7 @@ func (h *scheduleEditor) checkVersion(q *apiRequest, s *scheduler.Schedule) erro
 		return nil
 	}
 
-	p := problemOf(fmt.Errorf("%w: the current version is %d", errChanged, s.Version))
+	p := problemOf(fmt.Errorf("%w: the schedule's current version is %d", errChanged, s.Version))
 	p.Version = s.Version
 	read, _ := strconv.Atoi(q.ifMatch())
 	all, _ := h.schedules.versions(q, schedulePathParams{ID: s.ID, schedule: *s}) // the details are optional

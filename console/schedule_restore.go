@@ -26,7 +26,7 @@ type restoreScheduleRequest struct {
 func (in *restoreInput) target(v *handlerSet, q *apiRequest) (Target, error) {
 	on := Target{Schedule: in.ID}
 	if in.Body.At.IsZero() {
-		return on, fmt.Errorf("%w: field at is required", scheduler.ErrNotFound)
+		return on, fmt.Errorf("%w: field \"at\" is required", scheduler.ErrNotFound)
 	}
 	if err := q.authorize(Read, Target{}); err != nil { // loading a view is expensive
 		return on, err

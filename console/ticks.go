@@ -215,7 +215,7 @@ func (h *tickHandler) tickNear(q *apiRequest, id string, at time.Time) (time.Tim
 
 func (h *tickHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, error) {
 	if in.At.IsZero() {
-		return TickAnswer{}, invalid("parameter at is required")
+		return TickAnswer{}, invalid("parameter \"at\" is required")
 	}
 
 	at, err := h.tickNear(q, in.ID, in.At)

@@ -79,7 +79,7 @@ func (t *triggerFields) build() (scheduler.Trigger, error) {
 	case len(t.Times) > 0:
 		when = scheduler.Times(t.Times...)
 	default:
-		return when, invalid("one of cron, every, after or times is required")
+		return when, invalid("a trigger requires one of the fields cron, every, after or times")
 	}
 	return t.applyOptions(when, durations["jitter"])
 }

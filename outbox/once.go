@@ -44,7 +44,7 @@ func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f
 	}
 	failed := func(err error) error { return fmt.Errorf("outbox: once %q: %w", name, err) }
 	if scheduler.CurrentBatch(ctx) != nil {
-		return none, failed(fmt.Errorf("not supported in a batch handler; use WithHandler: %w", scheduler.ErrInvalid))
+		return none, failed(fmt.Errorf("Once is not supported in a batch handler; use WithHandler: %w", scheduler.ErrInvalid))
 	}
 
 	tx, err := b.begin(ctx, db, nil)
@@ -102,7 +102,7 @@ func (b *Box) loadResult(ctx context.Context, from sqlQuerier, run scheduler.Run
 	for found.Next() {
 		var result []byte
 		if err = errors.Join(found.Scan(&result), json.Unmarshal(result, out)); err != nil {
-			return true, fmt.Errorf("outbox: once %q: stored result: %w", name, err)
+			return true, fmt.Errorf("outbox: once %q: decode stored result: %w", name, err)
 		}
 		known = true
 	}

@@ -105,7 +105,7 @@ func (s *stateRebuilder) loadBase(ctx context.Context) error {
 	if err == nil && s.log != nil {
 		// A node recreates a deleted state.db, so it can be intact but too old.
 		if first, _ := s.log.FirstIndex(); first > s.db.Stats().Index+1 {
-			imported, err = false, &store.CorruptError{Reason: fmt.Sprintf("it ends at index %d, but the log begins at %d", s.db.Stats().Index, first)}
+			imported, err = false, &store.CorruptError{Reason: fmt.Sprintf("the stored state ends at index %d, but the log begins at %d", s.db.Stats().Index, first)}
 		}
 	}
 	if !node.IsCorruption(err) {

@@ -125,7 +125,7 @@ func (r *resultReporter) deliver(ctx context.Context, batch []store.Report) (too
 		err := r.cfg.Report(ctx, batch)
 		if err == nil {
 			if wait > firstBackoff {
-				r.cfg.Logger.LogAttrs(ctx, slog.LevelInfo, "report delivery recovered", slog.Int(keyReports, len(batch)))
+				r.cfg.Logger.LogAttrs(ctx, slog.LevelInfo, "delivery of attempt results recovered", slog.Int(keyReports, len(batch)))
 			}
 			return int64(time.Since(begin)), true
 		}
@@ -135,7 +135,7 @@ func (r *resultReporter) deliver(ctx context.Context, batch []store.Report) (too
 		}
 
 		if wait == firstBackoff {
-			r.cfg.Logger.LogAttrs(ctx, slog.LevelWarn, "cannot deliver reports; retrying",
+			r.cfg.Logger.LogAttrs(ctx, slog.LevelWarn, "cannot deliver attempt results; retrying",
 				slog.Int(keyReports, len(batch)), slog.Any(keyError, err))
 		}
 		if !clock.Sleep(ctx, wait) {

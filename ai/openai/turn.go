@@ -41,7 +41,7 @@ func (t *chatAttempt) send(ctx context.Context, m *Model) (ai.Reply, error) {
 		for _, tool := range t.request.Tools {
 			var schema shared.FunctionParameters
 			if err := json.Unmarshal(tool.Input, &schema); err != nil {
-				return ai.Reply{}, fmt.Errorf("schema of tool %s: %w", tool.Name, err)
+				return ai.Reply{}, fmt.Errorf("decode schema of tool %s: %w", tool.Name, err)
 			}
 			p.Tools = append(p.Tools, openai.ChatCompletionFunctionTool(shared.FunctionDefinitionParam{
 				Name: tool.Name, Description: param.NewOpt(tool.About), Parameters: schema,

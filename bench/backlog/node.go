@@ -179,7 +179,7 @@ func (n *node) fill(ctx context.Context) error {
 			batch[0] += needle
 		}
 		if _, err := work.EnqueueMany(ctx, n.s, batch, scheduler.In(n.Delay)); err != nil {
-			return fmt.Errorf("after %d runs: %w", done, err)
+			return fmt.Errorf("enqueue failed after %d runs: %w", done, err)
 		}
 	}
 	return internals.Node(n.s).Replica.Raft().Flush(ctx)

@@ -155,7 +155,7 @@ func at(ctx context.Context, p *program.Program) error {
 		}
 		ahead := time.Until(times[0])
 		if ahead < time.Second {
-			return fmt.Errorf("enqueueing took so long that the first run is due in %v", ahead)
+			return fmt.Errorf("enqueueing was too slow: only %v left until the first run is due", ahead)
 		}
 		if err := program.Pause(ctx, time.Until(times[len(times)-1])); err != nil {
 			return err
@@ -239,7 +239,7 @@ func every(ctx context.Context, p *program.Program) error {
 		ran := r.ran
 		r.mu.Unlock()
 		if len(ran) == 0 {
-			return fmt.Errorf("no tick has run")
+			return fmt.Errorf("no scheduled run started during the measurement")
 		}
 
 		// Nominal times use the elapsed clock, and Due uses the wall clock.
@@ -286,7 +286,7 @@ func together(ctx context.Context, p *program.Program) error {
 			return err
 		}
 		if ahead := time.Until(due); ahead < time.Second {
-			return fmt.Errorf("enqueueing took so long that the runs are due in %v", ahead)
+			return fmt.Errorf("enqueueing was too slow: only %v left until the runs are due", ahead)
 		}
 		if err := program.Pause(ctx, time.Until(due)); err != nil {
 			return err

@@ -152,7 +152,7 @@ func runPart(ctx context.Context, began time.Time, watch conditions.Watch) error
 
 	do := parts[*part]
 	if do == nil {
-		return fmt.Errorf("unknown part %q", *part)
+		return fmt.Errorf("unknown -part value %q", *part)
 	}
 	return program.NodeIn(ctx, *in, do, scheduler.WithMeterProvider(m), scheduler.WithFunc(task,
 		func(context.Context, string) error { executed.Add(1); return nil }))

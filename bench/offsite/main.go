@@ -87,7 +87,7 @@ type cuttableTransport struct {
 
 func (t *cuttableTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.cut.Load() {
-		return nil, errors.New("cut off by the benchmark")
+		return nil, errors.New("simulated network outage")
 	}
 	return t.Transport.RoundTrip(r)
 }

@@ -56,7 +56,7 @@ func run(ctx context.Context, p *program.Program) error {
 		}
 	}
 	if !known {
-		return fmt.Errorf("unknown part %q", *only)
+		return fmt.Errorf("unknown -part value %q", *only)
 	}
 	return nil
 }

@@ -232,7 +232,7 @@ func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
 		need += int64(len(e.Data)) + int64(len(e.Extensions)) + maxEntryOverhead
 	}
 	if pageSize+need+frameHeader > maxSegment {
-		return batchFrame{}, fmt.Errorf("%w: %d bytes in one call, limit %d", ErrTooLarge, need, maxFrame)
+		return batchFrame{}, fmt.Errorf("%w: batch of log entries is %d bytes, limit %d", ErrTooLarge, need, maxFrame)
 	}
 
 	l.spans = l.spans[:0]

@@ -184,7 +184,7 @@ func (l *Log) append(s *segment) {
 func (l *Log) recoverTail(tail, torn *segmentScanner) error {
 	now := l.meta.current.Load()
 	if now.first != 0 && l.first > now.first {
-		return &CorruptError{l.segments[0].name, pageSize, fmt.Sprintf("entries from %d on are missing", now.first)}
+		return &CorruptError{l.segments[0].name, pageSize, fmt.Sprintf("log entries from index %d onward are missing", now.first)}
 	}
 
 	if need := max(now.floor, now.first); l.last < need {

@@ -161,7 +161,7 @@ func (c *segmentScanner) frame(f *batchFrame, off int64) (whole bool, err error)
 	}
 
 	if len(body) > 0 {
-		return false, c.corrupt(end-int64(len(body)), "frame is longer than its entries")
+		return false, c.corrupt(end-int64(len(body)), "frame has trailing bytes after its last log entry")
 	}
 	return true, nil
 }

@@ -96,7 +96,7 @@ func readSegment(f fileHandle, id uint64) (*segment, error) {
 		return nil, &VersionError{name, v}
 	}
 	if got := binary.LittleEndian.Uint64(b[16:]); got != id {
-		return nil, &CorruptError{name, 16, fmt.Sprintf("header belongs to segment %d", got)}
+		return nil, &CorruptError{name, 16, fmt.Sprintf("segment header has unexpected segment ID %d", got)}
 	}
 	if want := int64(binary.LittleEndian.Uint64(b[32:])); want != size {
 		return nil, &CorruptError{name, min(size, want), fmt.Sprintf("file has %d bytes, expected %d", size, want)}

@@ -71,7 +71,7 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, fmt.Errorf("value of %q has %d bytes, expected 8", key, len(value))
+		return 0, fmt.Errorf("stable store value %q has %d bytes, expected 8", key, len(value))
 	}
 	return binary.BigEndian.Uint64(value), nil
 }

@@ -215,9 +215,9 @@ func (o Options) validate() error {
 	case d.Version() > DialectVersion:
 		return &OptionError{Option: "dialect", Msg: fmt.Sprintf("version %d is newer than the latest supported version, %d", d.Version(), DialectVersion)}
 	case d&flagMask >= flagsEnd:
-		return &OptionError{Option: "dialect", Msg: fmt.Sprintf("unknown flags %#x", uint32(d&flagMask&^(flagsEnd-1)))}
+		return &OptionError{Option: "dialect", Msg: fmt.Sprintf("unknown dialect flags %#x", uint32(d&flagMask&^(flagsEnd-1)))}
 	case o.DST >= policiesEnd:
-		return &OptionError{Option: "dst", Msg: fmt.Sprintf("unknown policy %d", o.DST)}
+		return &OptionError{Option: "dst", Msg: fmt.Sprintf("unknown DST policy %d", o.DST)}
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func ledger(ctx context.Context, s *scheduler.Scheduler) error {
 		at := tick.Nominal.Local()
 		printLine("ledger %s  %-7v %s", at.Format("15:04:05.0"), tick.Outcome, tick.Reason)
 		if !last.IsZero() && !at.Equal(last.Add(time.Second)) {
-			return fmt.Errorf("no outcome between %v and %v", last, at)
+			return fmt.Errorf("schedule history has a gap between %v and %v", last, at)
 		}
 		last = at
 	}

@@ -389,7 +389,7 @@ func (a *logArchiver) catchUpTo(ctx context.Context, t time.Time) error {
 	if a.w != nil && t.Before(a.w.Until()) {
 		return nil
 	}
-	return fmt.Errorf("the archive does not extend to that time: %w", err)
+	return fmt.Errorf("the log archive does not extend to the requested time: %w", err)
 }
 
 func (a *logArchiver) requestBackup() {

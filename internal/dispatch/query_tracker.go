@@ -97,7 +97,7 @@ func (q *triggerQueryTracker) deliver(query *TriggerQuery, result *TriggerQueryR
 	}
 
 	if a.failures > 0 {
-		q.cfg.Logger.Info("trigger recovered", keySchedule, sc.ID, keyTrigger, sc.Trigger.Name)
+		q.cfg.Logger.Info("custom trigger recovered", keySchedule, sc.ID, keyTrigger, sc.Trigger.Name)
 	}
 	a.result, a.recovered, a.failures, a.err = result, a.failures > 0, 0, nil
 	awaited, a.awaited = a.awaited, false

@@ -24,7 +24,7 @@ func (a *timerQueue) followClock(e *logEntryBuilder) (back bool) {
 	if !stepped(offset, before) {
 		return false
 	}
-	a.cfg.Logger.Warn("wall clock stepped", keyBy, time.Duration(offset-before))
+	a.cfg.Logger.Warn("system clock jumped", keyBy, time.Duration(offset-before))
 
 	back = offset < before
 	if back {

@@ -48,6 +48,6 @@ const (
 // Reasons why a bulk operation stopped.
 const (
 	BulkStopped      = "stopped by a user"
-	BulkSampleFailed = "the initial batch did not succeed"
+	BulkSampleFailed = "bulk retry stopped because its initial batch did not succeed"
 	BulkNodeLost     = "the node running this operation stopped: start it again for the remaining runs"
 )

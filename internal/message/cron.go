@@ -49,7 +49,7 @@ const (
 	CronStarMixed        = "* cannot be combined with other text"
 	CronRangeEnds        = "range must have one start and one end"
 	CronRangeReversed    = "range start is after its end"
-	CronTwoSlashes       = "more than one slash"
+	CronTwoSlashes       = "list item has more than one slash"
 	CronStepNotInteger   = "step %q is not an integer"
 	CronStepZero         = "step must not be zero"
 	CronStepTooLarge     = "step too large"
@@ -69,7 +69,7 @@ const (
 	CronQuartzNth        = "Quartz allows only a single # item"
 	CronNthWeekday       = "# requires a single weekday"
 	CronNthNoNumber      = "# requires a number"
-	CronNthRange         = "occurrence must be 1-5"
+	CronNthRange         = "weekday occurrence after # must be 1-5"
 	CronLWeekday         = "L requires a single weekday"
 	CronQuartzL          = "Quartz does not allow L with other weekdays"
 	CronTooLong          = "expression is %d bytes, the maximum is %d"
@@ -90,8 +90,8 @@ const (
 	CronBadName          = "%q is not a valid name for this field"
 	CronOutOfRange       = "%s is outside %d-%d"
 	ZoneUnknown          = "unknown zone"
-	ZoneMachineDependent = "depends on the machine's configuration"
-	ZoneNotPortable      = "counts leap seconds or is not available on every machine"
+	ZoneMachineDependent = "time zone depends on the machine's configuration"
+	ZoneNotPortable      = "time zone counts leap seconds or is not available on every machine"
 )
 
 // Hints attached to cron syntax and time zone errors.

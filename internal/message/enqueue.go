@@ -2,11 +2,11 @@ package message
 
 // Status of a run that is debounced, rescheduled, unique or at-most-once.
 const (
-	Debouncing      = "waiting for calls with debounce key %q to stop (%d so far)"
+	Debouncing      = "waiting for enqueue calls with debounce key %q to stop (%d so far)"
 	DebouncedBehind = "waiting for run %v with the same debounce key to finish"
 	Rescheduled     = "run was rescheduled at %v and is not due yet"
-	HoldsTenantKey  = "holds unique key %q within its tenant"
-	RunsAtMostOnce  = "will not be repeated if it is interrupted"
+	HoldsTenantKey  = "run holds unique key %q within its tenant"
+	RunsAtMostOnce  = "run will not be repeated if it is interrupted"
 )
 
 // Strings that State.Apply produces for those runs. They are listed for translation only.

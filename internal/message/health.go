@@ -77,7 +77,7 @@ const (
 	BackgroundFailed        = "a WithBackground function failed: %s"
 	ScheduleFilesRejected   = "schedule files were not applied: %s"
 	SchedulesUnchanged      = "keeping the previous schedules: %s"
-	DeclarationPending      = "declaration not applied yet: %s"
+	DeclarationPending      = "schedule declaration not applied yet: %s"
 )
 
 // Summaries that end a truncated list of health reasons.

@@ -32,19 +32,19 @@ var rejectionForms = []struct{ stored, display string }{
 		"a call for %s runs, and %s takes those of class Low only up to %s waiting: split it",
 		"batch has %s runs, but %s allows only %s pending at Low priority: split it",
 	},
-	{"tenant %s is not configured, or is like another one itself", "Like names tenant %s, which is not configured or sets Like itself"},
+	{"tenant %s is not configured, or is like another one itself", "Tenant.Like refers to tenant %s, which is not configured or itself inherits from another tenant"},
 	{"records take too much room", "total size of records exceeds the limit"},
 
 	// Runs and workflows.
 	{"run has moved on", "run was modified concurrently"},
 	{"it is a step: retry its run, or ask for a new one if that has succeeded", "run is a step: retry its workflow, or enqueue a new one if it succeeded"},
-	{"steps of it were undone, so it cannot go on: RunAgain begins a new run like it", "its steps were compensated: use RunAgain to start a new run"},
+	{"steps of it were undone, so it cannot go on: RunAgain begins a new run like it", "the run's steps were compensated: use RunAgain to start a new run"},
 	{
 		"the history of its steps is gone, so they would all run again: RunAgain begins a new run like it",
-		"its step history is no longer retained, so every step would repeat: use RunAgain to start a new run",
+		"the run's step history is no longer retained, so every step would repeat: use RunAgain to start a new run",
 	},
 	{"it has ended already, and its steps clean up", "run already finished and is running its cleanup steps"},
-	{"it was answered before", "the wait already received a signal"},
+	{"it was answered before", "the waiting step already received a signal"},
 	{"%s signals wait to be read", "run has reached its limit of %s unread signals"},
 	{"the signals that wait to be read would take more than %s", "unread signals would exceed %s"},
 	{
@@ -57,14 +57,14 @@ var rejectionForms = []struct{ stored, display string }{
 	{"the run has fewer steps", "command refers to steps that the run does not have"},
 	{"the ID of a step has the time of its run", "a step's ID must have the same timestamp as its run's ID"},
 	{"no step: %s", "step has an invalid ID, name or options: %s"},
-	{"more needs are met than it has", "step has more finished dependencies than dependencies"},
+	{"more needs are met than it has", "step's count of finished dependencies exceeds its total"},
 	{"a need is said to be met, and has not ended", "a dependency is marked as finished, but is still active"},
 
 	// Schedules and calendars.
 	{"a version on trial changes what runs, not when", "a canary can change only the task, input and run options"},
 	{"no version is on trial", "schedule has no active canary"},
 	{"the schedule is of another version", "schedule version does not match"},
-	{"%s starts of its schedule wait for their turn already", "its schedule already has %s queued starts"},
+	{"%s starts of its schedule wait for their turn already", "the run's schedule already has %s queued starts"},
 	{"%s spans of ticks wait for their turn already", "schedule already has %s queued tick ranges"},
 	{"the schedule has no tick to keep", "schedule was deleted concurrently"},
 	{"the schedule does not keep its tick", "schedule was modified concurrently"},

@@ -32,7 +32,7 @@ const (
 	NoTickUntilRunEnds     = "no tick is scheduled yet: the delay is measured from the end of the previous run"
 	NoTick                 = "no tick at this time"
 	NoTickNextAt           = "no tick at this time: the next one is at %s"
-	CalendarExcludes       = "excluded by a calendar until %s"
+	CalendarExcludes       = "this time is excluded by a calendar until %s"
 	ClockMovesForward      = "%s; clocks in %v move forward by %v at %s"
 	ClockMovesBack         = "%s; clocks in %v move back by %v at %s"
 )

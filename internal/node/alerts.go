@@ -73,7 +73,7 @@ func (a *alertQueue) withInput(r *store.Run) *store.Run {
 	if whole, err := a.runs.load(r); err == nil {
 		n.Input = whole.Input
 	} else {
-		a.log.Error("alert lacks the run's input", keyRun, r.ID, keyError, err)
+		a.log.Error("cannot load the run's input for an alert callback", keyRun, r.ID, keyError, err)
 		n.Input = nil
 	}
 	return &n

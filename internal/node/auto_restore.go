@@ -143,7 +143,7 @@ func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
 	for _, h := range histories {
 		if h.Current && !h.To.IsZero() && !strings.HasPrefix(meta.Cluster, h.ID) {
 			reason := fmt.Sprintf(message.BackupsIgnored, n.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))
-			n.log.Error("started empty although backups exist", keyReason, reason)
+			n.log.Error("node started with an empty data directory although backups exist", keyReason, reason)
 			n.AddHealthCheck(func() []string { return []string{reason} })
 		}
 	}

@@ -122,7 +122,7 @@ func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 			n.Exists = true
 			continue
 		case err == nil:
-			return nil, fmt.Errorf("run %v exists: %w", n.ID, store.ErrConflict)
+			return nil, fmt.Errorf("run %v already exists: %w", n.ID, store.ErrConflict)
 		case !errors.Is(err, store.ErrNotFound):
 			return nil, err
 		}

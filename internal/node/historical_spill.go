@@ -50,7 +50,7 @@ func (s *spillFile) put(r *store.Run) (err error) {
 		return nil
 	}
 	if err := s.flush(); err != nil {
-		return fmt.Errorf("write the view's inputs to a temporary file: %w", err)
+		return fmt.Errorf("write run inputs of a historical view to a temporary file: %w", err)
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, 
 		return nil, fmt.Errorf("historical views require WithBackups: %w", store.ErrNotFound)
 	}
 	if now := n.Replica.clock.Now(); t.After(now) {
-		return nil, fmt.Errorf("%v is in the future: %w", t.UTC().Format(time.RFC3339), store.ErrInvalid)
+		return nil, fmt.Errorf("requested time %v is in the future: %w", t.UTC().Format(time.RFC3339), store.ErrInvalid)
 	}
 	return n.backups.OpenArchive(ctx, t)
 }

@@ -220,7 +220,7 @@ func (h *localWorker) logUnreachableLimits() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(h.cfg.Queues)) {
 		if limit := h.cfg.Queues[name].Limit; limit > uint32(h.cfg.Slots) {
-			h.log.Warn("queue cannot reach its limit: raise WithConcurrency", keyQueue, name, keyLimit, limit, keySlots, h.cfg.Slots)
+			h.log.Warn("queue concurrency limit exceeds this node's worker concurrency: raise WithConcurrency", keyQueue, name, keyLimit, limit, keySlots, h.cfg.Slots)
 		}
 	}
 }

@@ -152,9 +152,9 @@ func (r WorkerScoreFunc) score(ctx context.Context, task string, candidates []Ca
 	case err != nil || len(scores) == 0:
 		return nil, err
 	case len(scores) != len(candidates):
-		return nil, fmt.Errorf("got %d scores for %d workers", len(scores), len(candidates))
+		return nil, fmt.Errorf("router returned %d scores for %d workers", len(scores), len(candidates))
 	case slices.ContainsFunc(scores, math.IsNaN):
-		return nil, errors.New("a score is NaN")
+		return nil, errors.New("router returned a NaN score")
 	}
 
 	bySession = make(map[uint64]float64, len(scores))

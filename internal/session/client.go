@@ -228,7 +228,7 @@ func (c *Client) Retire(ctx context.Context) error {
 	case <-c.retired:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("retire: %w", context.Cause(ctx))
+		return fmt.Errorf("drain worker session: %w", context.Cause(ctx))
 	}
 }
 

@@ -56,13 +56,13 @@ func (k *clientConn) attach() error {
 		}
 		k.cancelLeases(f.Ended) // before starts are allowed again
 		k.extendDeadlines(sent)
-		k.cfg.Logger.Info("attached to the leader", keySession, k.session, keyTerm, f.Term,
+		k.cfg.Logger.Info("worker connected to the leader", keySession, k.session, keyTerm, f.Term,
 			keyHeld, len(held), keyEnded, len(f.Ended))
 		return nil
 	case *RejectionFrame:
 		return k.refused(f)
 	default:
-		return fmt.Errorf("%w: unexpected frame %d during handshake", ErrProtocol, f.kind())
+		return fmt.Errorf("%w: unexpected frame type %d during handshake", ErrProtocol, f.kind())
 	}
 }
 
@@ -159,7 +159,7 @@ func (k *clientConn) read() error {
 		case *RejectionFrame:
 			err = k.refused(f)
 		default:
-			err = fmt.Errorf("%w: unexpected frame %d from leader", ErrProtocol, f.kind())
+			err = fmt.Errorf("%w: unexpected frame type %d from leader", ErrProtocol, f.kind())
 		}
 
 		if err != nil {

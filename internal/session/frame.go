@@ -93,7 +93,7 @@ func (c *LeaseRevocation) check() error { return checkEnded(c.Ended) }
 func checkEnded(list []RevokedLease) error {
 	for i := range list {
 		if w := list[i].Reason; w < CauseLost || w > CausePreempted {
-			return fmt.Errorf("ended lease has unknown cause %d", w)
+			return fmt.Errorf("lease revocation has unknown reason %d", w)
 		}
 	}
 	return nil
@@ -147,7 +147,7 @@ func (a *encodedAssignment) unpack(known *store.Specs) (*AssignmentFrame, error)
 	for i, raw := range a.Specs {
 		var err error
 		if specs[i], err = known.Intern(raw); err != nil {
-			return nil, fmt.Errorf("%w: spec: %w", ErrProtocol, err)
+			return nil, fmt.Errorf("%w: decode run options: %w", ErrProtocol, err)
 		}
 	}
 
@@ -219,7 +219,7 @@ func (r *frameReader) next() (wireFrame, error) {
 func decode(k frameKind, body []byte) (wireFrame, error) {
 	f := newFrame(k)
 	if f == nil {
-		return nil, fmt.Errorf("%w: unknown frame %d", ErrProtocol, k)
+		return nil, fmt.Errorf("%w: unknown frame type %d", ErrProtocol, k)
 	}
 
 	// Skip detects corrupt lengths before anything is allocated for them.

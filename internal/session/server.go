@@ -107,7 +107,7 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 
 	hello, ok := f.(*AttachRequest)
 	if !ok {
-		return fmt.Errorf("%w: unexpected frame %d during handshake", ErrProtocol, f.kind())
+		return fmt.Errorf("%w: unexpected frame type %d during handshake", ErrProtocol, f.kind())
 	}
 
 	greeting, reason := s.attach(l, hello)
@@ -147,7 +147,7 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 			retiring = true
 			wg.Go(func() { s.retire(ctx, l) }) // bounded by ctx
 		default:
-			return fmt.Errorf("%w: unexpected frame %d from worker", ErrProtocol, f.kind())
+			return fmt.Errorf("%w: unexpected frame type %d from worker", ErrProtocol, f.kind())
 		}
 	}
 }
@@ -238,7 +238,7 @@ func endedLeases(st *store.State, session uint64, held []Lease) []RevokedLease {
 // retire stops assigning runs to the worker and confirms with a DrainResponse.
 func (s *Server) retire(ctx context.Context, l *serverConn) {
 	if err := s.cfg.Retire(ctx, l.session); err != nil {
-		l.fail(fmt.Errorf("retire: %w", err)) // the worker retries with the next leader
+		l.fail(fmt.Errorf("drain worker session: %w", err)) // the worker retries with the next leader
 		return
 	}
 	l.push(queuedMessage{frame: new(DrainResponse)})

@@ -97,7 +97,7 @@ func (f *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		return found, err
 	}
 	if needs := len(n.Step.Needs); needs > store.MaxNeeds {
-		return found, fmt.Errorf("a step may need at most %d others, got %d: declare it after WaitAll: %w", store.MaxNeeds, needs, store.ErrInvalid)
+		return found, fmt.Errorf("a step can depend on at most %d others, got %d: declare it after WaitAll: %w", store.MaxNeeds, needs, store.ErrInvalid)
 	}
 	if err := f.bindNeedsLocked(ctx, &n); err != nil {
 		return found, err
@@ -153,7 +153,7 @@ func (f *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 func (f *StepTracker) claimLocked(ctx context.Context, name string, order stepOrdering) (stepLookupResult, error) {
 	id := f.history.id(name)
 	if _, twice := f.declared[id]; twice {
-		return stepLookupResult{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
+		return stepLookupResult{}, fmt.Errorf("step name is already in use: %w", store.ErrDuplicate)
 	}
 	if len(f.declared) >= store.MaxSteps {
 		return stepLookupResult{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)

@@ -28,7 +28,7 @@ func (c contract) brokenBy(current contract) (breaks []string) {
 func compareContracts(extract func(fs.FS) (contract, error), released, current fs.FS) ([]string, error) {
 	was, err := extract(released)
 	if err != nil {
-		return nil, fmt.Errorf("baseline: %w", err)
+		return nil, fmt.Errorf("read baseline API: %w", err)
 	}
 	if len(was) == 0 {
 		return nil, errors.New("baseline contains no API elements to compare")

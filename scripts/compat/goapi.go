@@ -30,7 +30,7 @@ var (
 func compareGoAPI(ctx context.Context, releasedDir, currentDir string) ([]string, error) {
 	was, err := loadLibrary(ctx, releasedDir)
 	if err != nil {
-		return nil, fmt.Errorf("baseline: %w", err)
+		return nil, fmt.Errorf("read baseline API: %w", err)
 	}
 	now, err := loadLibrary(ctx, currentDir)
 	if err != nil {

@@ -14,7 +14,7 @@ type runDecodeBuffer struct {
 	inputs []byte // backs the runs' inputs
 }
 
-var errScanStopped = errors.New("scan stopped")
+var errScanStopped = errors.New("run scan stopped early")
 
 // scanRunsOf implements [store.Image].ScanRuns. Decoding dominates a restart with a
 // large backlog, so a goroutine decodes one batch ahead, reusing its buffers.

@@ -40,7 +40,7 @@ func newCgroup(parent string, m attemptTag, l Limits) (*cgroup, error) {
 	}
 	if err != nil {
 		g.remove()
-		return nil, fmt.Errorf("limits: %w", err)
+		return nil, fmt.Errorf("set cgroup limits: %w", err)
 	}
 	return g, nil
 }

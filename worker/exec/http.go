@@ -151,7 +151,7 @@ func checkURL(text string) error {
 		return fmt.Errorf("URL must start with http:// or https:// and a host without user info or parameters: %w", scheduler.ErrInvalid)
 	}
 	if _, err := url.Parse(text); err != nil {
-		return fmt.Errorf("URL: %w: %w", scheduler.ErrInvalid, err)
+		return fmt.Errorf("parse endpoint URL: %w: %w", scheduler.ErrInvalid, err)
 	}
 	return nil
 }

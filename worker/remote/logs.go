@@ -35,7 +35,7 @@ func (c *Client) Logs(ctx context.Context, id scheduler.RunID, f scheduler.LogFi
 			err = fmt.Errorf("filter Attempt and Last must not be negative, got %d and %d: %w", f.Attempt, f.Last, scheduler.ErrInvalid)
 		}
 		if err != nil {
-			yield(scheduler.LogLine{}, callError(err, "log of run %v", id))
+			yield(scheduler.LogLine{}, callError(err, "read log of run %v", id))
 			return
 		}
 
@@ -51,7 +51,7 @@ func (c *Client) Logs(ctx context.Context, id scheduler.RunID, f scheduler.LogFi
 				if ctx.Err() != nil {
 					err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
 				}
-				yield(scheduler.LogLine{}, callError(err, "log of run %v", id))
+				yield(scheduler.LogLine{}, callError(err, "read log of run %v", id))
 				return
 			}
 		}

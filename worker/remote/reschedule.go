@@ -46,7 +46,7 @@ func (r runUpdatesServer) Reschedule(ctx context.Context, q *pb.RescheduleReques
 	}
 	entry, err := store.DecodeBatch(q.Command)
 	if err != nil || len(entry.Commands) != 1 || entry.Commands[0].Reschedule == nil {
-		return nil, statusOf(fmt.Errorf("expected one command that reschedules a run: %w", scheduler.ErrInvalid))
+		return nil, statusOf(fmt.Errorf("request must contain exactly one reschedule command: %w", scheduler.ErrInvalid))
 	}
 	change := entry.Commands[0].Reschedule
 	if err := checkOptionalName("queue name", change.Queue); err != nil {

@@ -60,7 +60,7 @@ func decodeReports(data []byte) (*store.Complete, error) {
 		return nil, err
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Complete == nil {
-		return nil, errors.New("expected one command with reports")
+		return nil, errors.New("spooled batch must contain exactly one report command")
 	}
 	return entry.Commands[0].Complete, nil
 }

@@ -85,7 +85,7 @@ func stepOf(res *pb.StepsResponse) (*store.Run, error) {
 func (l workflowStepClient) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
 	data, err := store.EncodeCommand(store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
-		return false, fmt.Errorf("remote: steps: %w", err)
+		return false, fmt.Errorf("remote: workflow step request: %w", err)
 	}
 	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Add{Add: data}})
 	return res.Missed, err
@@ -219,7 +219,7 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 		return invalid(err)
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Steps == nil {
-		return invalid(errors.New("expected one command that adds steps"))
+		return invalid(errors.New("request must contain exactly one command that adds workflow steps"))
 	}
 	add := entry.Commands[0].Steps
 	if add.Run != runID(q.Run) || add.Fence != q.Fence {

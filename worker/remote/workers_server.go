@@ -176,7 +176,7 @@ func (w workersServer) reports(q *pb.ReportRequest) ([]store.Report, error) {
 	if len(q.Records) > 0 {
 		all, err := decodeReports(q.Records)
 		if err != nil {
-			return nil, fmt.Errorf("reports: %w: %w", scheduler.ErrInvalid, err)
+			return nil, fmt.Errorf("decode attempt reports: %w: %w", scheduler.ErrInvalid, err)
 		}
 		reports = all.Reports
 	}
@@ -201,7 +201,7 @@ func reportOf(r *pb.Report) store.Report {
 // check validates and sanitizes a report before it enters the log.
 func (w workersServer) check(r *store.Report) error {
 	if _, ok := pb.Report_Outcome_name[int32(r.Outcome)]; !ok || r.Outcome == 0 {
-		return fmt.Errorf("unknown outcome %d: %w", r.Outcome, scheduler.ErrInvalid)
+		return fmt.Errorf("unknown attempt outcome %d: %w", r.Outcome, scheduler.ErrInvalid)
 	}
 	if limit := w.node.RemoteWorkers.MaxPayload(); len(r.Result) > limit {
 		return runspec.PayloadTooLarge("result", len(r.Result), limit)

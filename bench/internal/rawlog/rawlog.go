@@ -34,7 +34,7 @@ func Open(dir string, nodes int) (l *Log, err error) {
 	l = new(Log)
 	defer func() {
 		if err != nil {
-			err = errors.Join(fmt.Errorf("raw log: %w", err), l.Close())
+			err = errors.Join(fmt.Errorf("benchmark the raw Raft log: %w", err), l.Close())
 		}
 	}()
 
@@ -111,7 +111,7 @@ func (l *Log) Close() error {
 // Append returns once data is durable and applied. It takes ownership of data.
 func (l *Log) Append(data []byte) error {
 	if err := l.leader.Apply(data, 0).Error(); err != nil {
-		return fmt.Errorf("raw log: %w", err)
+		return fmt.Errorf("benchmark the raw Raft log: %w", err)
 	}
 	return nil
 }

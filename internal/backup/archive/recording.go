@@ -40,7 +40,7 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 		return err
 	}
 	if after, _ := a.Covering(to); after.Dir != at.Dir { // the two logs are not contiguous
-		return fmt.Errorf("the range spans a restore; start at %s or end before it: %w", after.Segments[0].From.Format(time.RFC3339Nano), store.ErrInvalid)
+		return fmt.Errorf("the time range spans a restore from backup; start at %s or end before it: %w", after.Segments[0].From.Format(time.RFC3339Nano), store.ErrInvalid)
 	}
 
 	compressed := gzip.NewWriter(w)
@@ -202,7 +202,7 @@ func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 		return nil, err
 	}
 	if h.To == 0 {
-		return nil, &store.CorruptError{Reason: "not a recording"}
+		return nil, &store.CorruptError{Reason: "file is not a recording"}
 	}
 	rec.From, rec.To = time.Unix(0, h.From).UTC(), time.Unix(0, h.To).UTC()
 

@@ -73,7 +73,7 @@ func (s *backupStream) loadManifest(ctx context.Context, b Bucket) error {
 	case m.Version > formatVersion:
 		s.manifestErr = fmt.Errorf("%w: %s has version %d, this build reads up to %d", store.ErrNewer, key, m.Version, formatVersion)
 	case err != nil || m.Version < 1:
-		s.manifestErr = corruptObject(key, cmp.Or(err, errors.New("version is missing")))
+		s.manifestErr = corruptObject(key, cmp.Or(err, errors.New("manifest version is missing")))
 	default:
 		s.streamManifest = m
 	}

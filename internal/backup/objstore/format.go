@@ -198,7 +198,7 @@ func (c logChunk) read(ctx context.Context, b Bucket) (entries []store.Entry, er
 		e.Term, data, errs[1] = msgp.ReadUint64Bytes(data)
 		e.Data, data, errs[2] = msgp.ReadBytesZC(data)
 		if errors.Join(errs[:]...) != nil || e.Index != index {
-			return nil, corruptObject(c.key(), fmt.Errorf("entry %d is missing", index))
+			return nil, corruptObject(c.key(), fmt.Errorf("log entry %d is missing", index))
 		}
 		entries = append(entries, e)
 	}

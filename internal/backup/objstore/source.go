@@ -117,11 +117,11 @@ func (c backupCatalog) choose(id string) (*backupStream, error) {
 	current := c.current()
 	switch s := c.find(id); {
 	case len(current) == 0:
-		return nil, fmt.Errorf("the location has no backups: %w", store.ErrNotFound)
+		return nil, fmt.Errorf("the storage location has no backups: %w", store.ErrNotFound)
 	case s != nil && s.restorable:
 		return s, nil
 	case id != "":
-		return nil, fmt.Errorf("history %q is not one of %s: %w", id, c.describe(), store.ErrNotFound)
+		return nil, fmt.Errorf("backup history %q is not one of %s: %w", id, c.describe(), store.ErrNotFound)
 	case len(current) > 1:
 		return nil, fmt.Errorf("several instances wrote backups; run `escapement restore` with --history and one of %s: %w", current.describe(), store.ErrInvalid)
 	}

@@ -42,7 +42,7 @@ type encodedChunk struct {
 	data []byte
 }
 
-var errStreamLost = errors.New("uploaded objects were deleted")
+var errStreamLost = errors.New("uploaded backup objects were deleted from the bucket")
 
 // startStream writes a new stream's manifest. It returns nil unless the node is
 // the leader of an initialized cluster.

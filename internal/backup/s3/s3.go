@@ -149,11 +149,11 @@ func invalidURL(cause error) error {
 func parseLocation(rawURL string) (loc bucketLocation, err error) {
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Scheme != "s3" || u.Fragment != "" {
-		return loc, errors.New("it is malformed")
+		return loc, errors.New("malformed URL")
 	}
 	query, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
-		return loc, errors.New("its query is malformed")
+		return loc, errors.New("malformed query string")
 	}
 	for name, values := range query {
 		if name != "endpoint" && name != "region" || len(values) > 1 {
@@ -166,7 +166,7 @@ func parseLocation(rawURL string) (loc bucketLocation, err error) {
 	case err != nil, endpoint.Host == "", endpoint.Scheme != "http" && endpoint.Scheme != "https", strings.Trim(endpoint.Path, "/") != "", endpoint.RawQuery != "":
 		return loc, errors.New("endpoint is missing or is not an HTTP URL without a path")
 	case u.User != nil || endpoint.User != nil:
-		return loc, errors.New("it must not contain credentials")
+		return loc, errors.New("URL must not contain credentials")
 	}
 
 	loc = bucketLocation{url: rawURL, bucket: u.Host, host: endpoint.Host, region: query.Get("region"), secure: endpoint.Scheme == "https"}

@@ -41,7 +41,7 @@ func parsePatterns(patterns []string) (propertyPatterns, *Error) {
 			name, text = strings.ToUpper(m[1]), text[len(m[0]):]
 		}
 		if text = strings.TrimSpace(text); text == "" || len(patterns) > maxPatterns {
-			return nil, &Error{Msg: "match and skip each take up to 100 patterns, which must not be empty"}
+			return nil, &Error{Msg: "the match and skip filters each take up to 100 patterns, which must not be empty"}
 		}
 		set[name] = append(set[name], strings.ToLower(text))
 	}

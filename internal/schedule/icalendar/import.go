@@ -28,7 +28,7 @@ func Import(file []byte, filter EventFilter) (ImportResult, error) {
 	}
 	data := m.out.bytes()
 	if len(data) > MaxStored {
-		return ImportResult{}, &Error{Msg: fmt.Sprintf("the times of the events exceed the limit of %d bytes: select fewer events", MaxStored)}
+		return ImportResult{}, &Error{Msg: fmt.Sprintf("the encoded event times exceed the limit of %d bytes: select fewer events", MaxStored)}
 	}
 	if _, err := parseStored(data, time.UTC); err != nil {
 		return ImportResult{}, err

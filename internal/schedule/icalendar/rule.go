@@ -22,7 +22,7 @@ type recurrenceRule struct {
 // parseRule parses an RRULE and adds its cost to cost.
 func parseRule(p property, start dateTime, cost *recurrenceExpansionCost) (*recurrenceRule, *Error) {
 	if len(p.value) > maxRuleLength {
-		return nil, p.invalid(fmt.Sprintf("it exceeds the limit of %d bytes", maxRuleLength))
+		return nil, p.invalid(fmt.Sprintf("recurrence rule exceeds the limit of %d bytes", maxRuleLength))
 	}
 	r := &recurrenceRule{start: start}
 	clock := map[string]int{"BYHOUR": start.Hour(), "BYMINUTE": start.Minute(), "BYSECOND": start.Second()}

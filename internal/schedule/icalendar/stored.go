@@ -38,7 +38,7 @@ type storedEvent struct {
 func parseStored(data []byte, zone *time.Location) (events []storedEvent, icsErr *Error) {
 	defer func() {
 		if p := recover(); p != nil {
-			events, icsErr = nil, &Error{Msg: "malformed data", Cause: fmt.Errorf("%v", p)}
+			events, icsErr = nil, &Error{Msg: "malformed calendar data", Cause: fmt.Errorf("%v", p)}
 		}
 	}()
 
@@ -67,7 +67,7 @@ func parseStored(data []byte, zone *time.Location) (events []storedEvent, icsErr
 				return nil, icsErr
 			}
 			if events = append(events, ev); len(events) > maxEvents {
-				return nil, &Error{Msg: fmt.Sprintf("more than %d events", maxEvents)}
+				return nil, &Error{Msg: fmt.Sprintf("calendar has more than %d events", maxEvents)}
 			}
 		}
 	}
@@ -126,9 +126,9 @@ func newEvent(e ical.Event, zone *time.Location, all *recurrenceExpansionCost) (
 	switch {
 	case zone != time.UTC:
 	case !ev.to.After(ev.from):
-		return ev, &Error{Msg: "end must be after start"}
+		return ev, &Error{Msg: "event end must be after start"}
 	case ev.from.Year() < 1970 || ev.to.Year() > 2199:
-		return ev, &Error{Msg: "must be within the years 1970 to 2199"}
+		return ev, &Error{Msg: "event must be within the years 1970 to 2199"}
 	}
 	if ev.excluded, ev.added, icsErr = otherDates(e, zone); icsErr != nil {
 		return ev, icsErr

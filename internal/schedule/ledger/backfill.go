@@ -62,7 +62,7 @@ func (v *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() i
 		open = true
 
 		if n > maxBackfill || len(missing.Spans) > maxBackfillSpans {
-			return nil, 0, fmt.Errorf("a backfill is limited to %d ticks and %d spans: %w", maxBackfill, maxBackfillSpans, store.ErrInvalid)
+			return nil, 0, fmt.Errorf("a backfill is limited to %d ticks and %d time ranges: %w", maxBackfill, maxBackfillSpans, store.ErrInvalid)
 		}
 	}
 	return missing, n, rule.Err()

@@ -172,7 +172,7 @@ func (e *schedulePatch) applyTrigger(sc *store.Schedule) error {
 		policies := []cron.DSTPolicy{cron.RunOnce, cron.Skip, cron.Shift, cron.Both}
 		p := slices.IndexFunc(policies, func(p cron.DSTPolicy) bool { return p.String() == cmp.Or(e.DST, cron.RunOnce.String()) })
 		if p < 0 {
-			return e.FieldError("dst", fmt.Errorf("policy %q: want run-once, skip, shift or both: %w", e.DST, store.ErrInvalid))
+			return e.FieldError("dst", fmt.Errorf("unknown DST policy %q: want run-once, skip, shift or both: %w", e.DST, store.ErrInvalid))
 		}
 		t.DST = uint8(policies[p])
 	}
@@ -309,7 +309,7 @@ func (e *schedulePatch) exclusion(x *schedfile.Exclusion) (out store.Exclusion, 
 	})
 
 	if x.ICS == "" && len(x.Match)+len(x.Skip) > 0 {
-		return out, fmt.Errorf("match and skip require ics: %w", store.ErrInvalid)
+		return out, fmt.Errorf("calendar fields match and skip require ics: %w", store.ErrInvalid)
 	}
 	if forms != 1 || x.Length != 0 && x.Window == "" {
 		return out, fmt.Errorf("exactly one of days, calendar, window and length, from and to, or ics is required: %w", store.ErrInvalid)

@@ -167,7 +167,7 @@ func (p *Plan) TriggerErrors() error {
 	if n == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d schedules were omitted: %w", n, errors.Join(errs...))
+	return fmt.Errorf("%d schedules were omitted because of errors: %w", n, errors.Join(errs...))
 }
 
 // A candidateSchedule is a definition that has been checked but not applied.
@@ -230,7 +230,7 @@ func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Schedule
 
 			fromFile := d.At.File != ""
 			if fromFile && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
-				p.errs = append(p.errs, fmt.Errorf("already declared by %q: %w", p.old.App, store.ErrConflict))
+				p.errs = append(p.errs, fmt.Errorf("schedule is already declared by %q: %w", p.old.App, store.ErrConflict))
 			}
 			if fromFile && inCode[d.Schedule.ID] {
 				p.errs = append(p.errs, fmt.Errorf("%w: also declared in code; remove one declaration, or use the console to override its trigger", store.ErrDuplicate))

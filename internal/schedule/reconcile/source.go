@@ -65,7 +65,7 @@ func refreshSources(ctx context.Context, all []*cachedSource) error {
 		case got = <-v.inFlight:
 			v.inFlight = nil
 		case <-ctx.Done():
-			got.err = fmt.Errorf("did not return in time: %w", ctx.Err())
+			got.err = fmt.Errorf("source function did not return in time: %w", ctx.Err())
 		}
 		if got.err != nil {
 			errs = append(errs, fmt.Errorf("schedule source %q: %w", v.Name, got.err))

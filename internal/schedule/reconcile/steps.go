@@ -67,7 +67,7 @@ func (c *Config) steps(e *schedfile.Schedule) (*WorkflowDefinition, error) {
 		}
 	}
 	if out.Result == "" {
-		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("at least one step must be neither undo nor finally: %w", store.ErrInvalid)}
+		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("a workflow needs at least one step that is not a cleanup step (undo or finally): %w", store.ErrInvalid)}
 	}
 
 	for _, written := range e.Steps {
@@ -119,7 +119,7 @@ func (c *Config) step(written *schedfile.WorkflowStep) (*WorkflowStep, error) {
 		s.When = store.StepFinally
 	}
 	if s.From != "" && written.Input != nil {
-		return nil, written.FieldError("input", fmt.Errorf("step %q: from and input are mutually exclusive: %w", s.Name, store.ErrInvalid))
+		return nil, written.FieldError("input", fmt.Errorf("step %q: fields \"from\" and \"input\" are mutually exclusive: %w", s.Name, store.ErrInvalid))
 	}
 
 	known := c.task(written.Task)

@@ -264,7 +264,7 @@ func (p *parser) except(n *yaml.Node) Exclusion {
 func (p *parser) items(n *yaml.Node) iter.Seq[*yaml.Node] {
 	return func(yield func(*yaml.Node) bool) {
 		if n = resolveAlias(n); n.Kind != yaml.SequenceNode {
-			p.fail(n, errors.New("want a list"))
+			p.fail(n, errors.New("value must be a list"))
 			return
 		}
 		for _, item := range n.Content {
@@ -290,7 +290,7 @@ func (p *parser) text(n *yaml.Node) string {
 	if isBlank(n) {
 		p.fail(n, errors.New("the value is missing: supply one or remove the field"))
 	} else {
-		p.fail(n, errors.New("want a string"))
+		p.fail(n, errors.New("value must be a string"))
 	}
 	return ""
 }
@@ -331,7 +331,7 @@ func (p *parser) number(n *yaml.Node, low, high float64) float64 {
 func (p *parser) share(n *yaml.Node) float64 {
 	v, err := strconv.ParseFloat(p.text(n), 64)
 	if err != nil || !(v >= 0.001 && v <= 1) {
-		p.fail(n, fmt.Errorf("%.64q is not a share from 0.001 to 1", resolveAlias(n).Value))
+		p.fail(n, fmt.Errorf("canary share %.64q must be between 0.001 and 1", resolveAlias(n).Value))
 	}
 	return v
 }
@@ -339,7 +339,7 @@ func (p *parser) share(n *yaml.Node) float64 {
 func (p *parser) flag(n *yaml.Node) bool {
 	var v bool
 	if at := resolveAlias(n); at.Kind != yaml.ScalarNode || at.Decode(&v) != nil {
-		p.fail(n, errors.New("want true or false"))
+		p.fail(n, errors.New("value must be true or false"))
 	}
 	return v
 }

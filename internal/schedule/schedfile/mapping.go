@@ -19,7 +19,7 @@ type yamlMappingEntry struct{ key, value *yaml.Node }
 // duplicate is called for each repeated key.
 func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []yamlMappingEntry {
 	if n = resolveAlias(n); n.Kind != yaml.MappingNode {
-		p.fail(n, errors.New("want a mapping"))
+		p.fail(n, errors.New("value must be a mapping"))
 		return nil
 	}
 

@@ -53,7 +53,7 @@ func checkTrueTime(s *Trace) (b Violations) {
 			continue
 		}
 		if early := from.Add(delays[f.Run]).Sub(f.At); early > clockTolerance {
-			b.add("run %v was started by %s %v early by true time", f.Run, f.Node, early)
+			b.add("run %v was started by %s %v early according to the reference clock", f.Run, f.Node, early)
 		}
 	}
 	return b

@@ -40,7 +40,7 @@ func checkGates(s *Trace) (b Violations) {
 			switch {
 			case w.blocks(s, &c):
 			case a.At.Sub(c.At) > maxStartDelay:
-				b.add("run %v was reported blocked by %q at %v, but the gate was open", c.Run, c.Gate, c.At.Format(clockFormat))
+				b.add("run %v was reported blocked by %q at %v, but that limit was not reached", c.Run, c.Gate, c.At.Format(clockFormat))
 			default:
 				still = append(still, c)
 			}

@@ -164,7 +164,7 @@ func checkPermits(s *Trace) (b Violations) {
 			}
 		}
 		if place != store.PlaceHeld {
-			b.add("run %v resumed at %v on %s without its permit", f.Run, f.At.Format(clockFormat), f.Node)
+			b.add("run %v resumed at %v on %s without its concurrency permit", f.Run, f.At.Format(clockFormat), f.Node)
 		}
 	}
 	return b

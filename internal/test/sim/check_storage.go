@@ -19,7 +19,7 @@ func (w RunInput) encode() string {
 
 func decodeWork(input []byte) (w RunInput, err error) {
 	if err := json.Unmarshal(input, &w); err != nil {
-		return w, fmt.Errorf("sim: decode work: %w", err)
+		return w, fmt.Errorf("sim: decode run input: %w", err)
 	}
 	return w, nil
 }

@@ -193,7 +193,7 @@ func checkPreempted(s *Trace) (b Violations) {
 				b.add("entry %d: run %v was preempted after %v; preemptible: %v", a.Index, e.Run.ID, worked, was.Spec.Preemptible)
 			}
 			if e.Run.Failures > was.Failures || e.Run.Crashes > was.Crashes || e.Outcome != store.OutcomeInterrupted {
-				b.add("entry %d: preemption cost run %v an attempt: %v", a.Index, e.Run.ID, e.Outcome)
+				b.add("entry %d: preemption of run %v was counted as a failed attempt: %v", a.Index, e.Run.ID, e.Outcome)
 			}
 		}
 	}

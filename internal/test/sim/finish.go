@@ -25,21 +25,21 @@ func (w *simulation) finish(ctx context.Context, stable, end time.Time) {
 	for _, n := range w.nodes {
 		l := n.current()
 		if l == nil {
-			w.rec.failf(n.id, "not running after faults ended")
+			w.rec.failf(n.id, "node is not running after fault injection ended")
 			continue
 		}
 		w.stopClients(l)
 	}
 
 	if leader := w.leader(); leader == nil {
-		w.rec.failf("", "no leader after faults ended")
+		w.rec.failf("", "no leader after fault injection ended")
 	} else {
 		w.drain(ctx, leader.current())
 	}
 
 	for _, n := range w.nodes {
 		if w.impaired(n) || len(w.nodes) > 1 && !w.votes(n) {
-			w.rec.failf(n.id, "not a voter after faults ended")
+			w.rec.failf(n.id, "node is not a voter after fault injection ended")
 		}
 	}
 
@@ -49,7 +49,7 @@ func (w *simulation) finish(ctx context.Context, stable, end time.Time) {
 	for _, n := range w.nodes {
 		took, err := w.shutdown(n, time.Minute) //nolint:contextcheck // a process has its own context
 		if took > shutdownTimeout {
-			w.rec.failf(n.id, "took %v to shut down", took)
+			w.rec.failf(n.id, "node took %v to shut down", took)
 		}
 		if err != nil {
 			w.rec.failf(n.id, "shutdown while idle: %v", err)

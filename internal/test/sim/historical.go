@@ -98,7 +98,7 @@ func (w *simulation) restore(ctx context.Context, at time.Time, then, now *sched
 		if l := n.current(); l != nil {
 			w.o.ClusterNode(l.s).View(func(st *store.State) {
 				if given := st.Meta().Fence; fence.Load() <= given {
-					failf("fence = %d, want more than %d", fence.Load(), given)
+					failf("fencing token after restore = %d, want more than %d", fence.Load(), given)
 				}
 			})
 		}

@@ -43,7 +43,7 @@ func (w *simulation) awaitReady(ctx context.Context, n *node, sleepUntil func(ti
 	for !n.live.s.Health(ctx).OK {
 		sleepUntil(time.Now().Add(5 * time.Millisecond))
 		if ctx.Err() != nil {
-			w.rec.failf(n.id, "not ready after %v: %q", readyTimeout, n.live.s.Health(ctx).Reasons)
+			w.rec.failf(n.id, "node is not ready after %v: %q", readyTimeout, n.live.s.Health(ctx).Reasons)
 			return false
 		}
 	}

@@ -32,7 +32,7 @@ func (w *simulation) watchStalledRuns(ctx context.Context, stable time.Duration)
 			}
 		}
 		for id := range free {
-			w.rec.failf(leader.id, "run %v is stalled: it is due and no gate blocks it", id)
+			w.rec.failf(leader.id, "run %v is stalled: it is due and no limit blocks it", id)
 		}
 	}
 }
