@@ -26,7 +26,7 @@ var (
 )
 
 // planAction validates a proposed action and lists the affected runs for the reviewer.
-func (pl *planner) planAction(ctx context.Context, p *Proposal) error {
+func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 	act := p.Action
 	switch {
 	case slices.Contains(runActions, act.Do):

@@ -46,15 +46,15 @@ type Advisor struct {
 
 	history   *statsHistory
 	proposals *proposalStore
-	analyzer  *analyzer
+	analyzer  *ruleAnalyzer
 	reports   *reportBuilder
-	planner   *planner
-	monitor   *changeMonitor
-	reviewer  *reviewer
-	suggester *suggester
+	planner   *proposalPlanner
+	monitor   *regressionMonitor
+	reviewer  *proposalReviewer
+	suggester *fixSuggester
 	tools     *toolset
 	answers   *answerCache
-	assistant *assistant
+	assistant *llmAssistant
 	api       *httpAPI
 }
 
@@ -82,25 +82,25 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a.history.hours = newRollupStore(s, "advisor.hours", hourRetention, 0, a.history.computeHour)
 	a.history.days = newRollupStore(s, "advisor.days", dayRetention, dayFinalAfter, a.history.computeDay)
 	a.proposals = &proposalStore{sched: s, log: c.Logger, records: records.Open[Proposal](s, "advisor.proposals")}
-	a.analyzer = &analyzer{
+	a.analyzer = &ruleAnalyzer{
 		sched: s, log: c.Logger, budget: a.budget, redact: redact, history: a.history, proposals: a.proposals,
 		last: make(chan ruleEvaluation, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
 	}
 	a.analyzer.last <- ruleEvaluation{}
 	a.reports = &reportBuilder{sched: s, budget: a.budget, redact: redact, history: a.history, analyzer: a.analyzer}
 
-	a.planner = &planner{sched: s, budget: a.budget, redact: redact, proposals: a.proposals}
-	applier := &changeApplier{sched: s, redact: redact, proposals: a.proposals}
-	a.monitor = &changeMonitor{sched: s, proposals: a.proposals, applier: applier}
-	a.reviewer = &reviewer{sched: s, budget: a.budget, redact: redact, proposals: a.proposals, applier: applier, monitor: a.monitor}
-	a.suggester = &suggester{cfg: c, proposals: a.proposals, analyzer: a.analyzer, planner: a.planner, reviewer: a.reviewer}
+	a.planner = &proposalPlanner{sched: s, budget: a.budget, redact: redact, proposals: a.proposals}
+	applier := &proposalApplier{sched: s, redact: redact, proposals: a.proposals}
+	a.monitor = &regressionMonitor{sched: s, proposals: a.proposals, applier: applier}
+	a.reviewer = &proposalReviewer{sched: s, budget: a.budget, redact: redact, proposals: a.proposals, applier: applier, monitor: a.monitor}
+	a.suggester = &fixSuggester{cfg: c, proposals: a.proposals, analyzer: a.analyzer, planner: a.planner, reviewer: a.reviewer}
 
 	a.tools = &toolset{
 		sched: s, cfg: c, log: c.Logger, budget: a.budget, redact: redact,
 		history: a.history, proposals: a.proposals, analyzer: a.analyzer, planner: a.planner, reviewer: a.reviewer,
 	}
 	a.answers = &answerCache{log: c.Logger, records: records.Open[cachedAnswer](s, "advisor.answers")}
-	a.assistant = &assistant{
+	a.assistant = &llmAssistant{
 		sched: s, cfg: c, log: c.Logger, redact: redact, analyzer: a.analyzer,
 		reports: a.reports, tools: a.tools, answers: a.answers,
 		spent: records.Open[int](s, "advisor.tokens"), inFlight: make(chan struct{}, c.Budget.AtOnce),

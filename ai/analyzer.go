@@ -39,28 +39,28 @@ var severities = []string{"fault", "warning", "note"}
 type ruleInput struct {
 	now       time.Time
 	schedules []scheduler.Schedule
-	days      []dayRollup // oldest first, ending with today
+	days      []dailyStatsRollup // oldest first, ending with today
 }
 
 type analysisRule struct {
 	name string
-	find func(a *analyzer, ctx context.Context, s *ruleInput) ([]Finding, error)
+	find func(a *ruleAnalyzer, ctx context.Context, s *ruleInput) ([]Finding, error)
 }
 
 var rules = []analysisRule{
-	{"lint", (*analyzer).checkLint},
-	{"failing", (*analyzer).checkFailureRates},
-	{"slower", (*analyzer).checkDurations},
-	{"skipped", (*analyzer).checkSkippedTicks},
-	{"stuck", (*analyzer).checkStuckRuns},
-	{"lately", (*analyzer).checkRecentRuns},
-	{"full", (*analyzer).checkCapacity},
-	{"growing", (*analyzer).checkGrowth},
-	{"narrow", (*analyzer).checkQueueLimits},
+	{"lint", (*ruleAnalyzer).checkLint},
+	{"failing", (*ruleAnalyzer).checkFailureRates},
+	{"slower", (*ruleAnalyzer).checkDurations},
+	{"skipped", (*ruleAnalyzer).checkSkippedTicks},
+	{"stuck", (*ruleAnalyzer).checkStuckRuns},
+	{"lately", (*ruleAnalyzer).checkRecentRuns},
+	{"full", (*ruleAnalyzer).checkCapacity},
+	{"growing", (*ruleAnalyzer).checkGrowth},
+	{"narrow", (*ruleAnalyzer).checkQueueLimits},
 }
 
-// analyzer evaluates the rules and forecasts load. It never changes the scheduler.
-type analyzer struct {
+// ruleAnalyzer evaluates the rules and forecasts load. It never changes the scheduler.
+type ruleAnalyzer struct {
 	sched     *scheduler.Scheduler
 	log       *slog.Logger
 	budget    *cpubudget.Budget
@@ -75,7 +75,7 @@ type analyzer struct {
 	skipping      map[string]bool      // schedules that recently skipped ticks
 }
 
-func (a *analyzer) findings(ctx context.Context) (found []Finding, err error) {
+func (a *ruleAnalyzer) findings(ctx context.Context) (found []Finding, err error) {
 	found, err = a.evaluate(ctx)
 	if len(found) == 0 {
 		return found, err
@@ -98,7 +98,7 @@ func (a *analyzer) findings(ctx context.Context) (found []Finding, err error) {
 
 // partialFindings returns the findings of the analysis rules. If only some rules
 // fail, their error is returned as a warning.
-func (a *analyzer) partialFindings(ctx context.Context) (found []Finding, warning string, err error) {
+func (a *ruleAnalyzer) partialFindings(ctx context.Context) (found []Finding, warning string, err error) {
 	found, err = a.findings(ctx)
 	if err != nil && len(found) > 0 {
 		return found, a.redact.clean("some rules failed: " + err.Error()), nil
@@ -120,7 +120,7 @@ type ruleEvaluation struct {
 func (l *ruleEvaluation) done() bool { return l.input != nil && l.next == len(rules) }
 
 // evaluate returns cached findings or runs the rules, one caller at a time.
-func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
+func (a *ruleAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	const cacheFactor, maxResumeAge = 9, time.Hour
 	var l ruleEvaluation
 	select {
@@ -148,7 +148,7 @@ func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
 
 // resume evaluates the analysis rules that have not run yet and collects their
 // errors. It fails only if their input cannot be loaded or ctx is done.
-func (a *analyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
+func (a *ruleAnalyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
 	if l.input == nil {
 		if l.input, err = a.loadInput(ctx); err != nil {
 			return err
@@ -171,7 +171,7 @@ func (a *analyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
 	return nil
 }
 
-func (a *analyzer) loadInput(ctx context.Context) (*ruleInput, error) {
+func (a *ruleAnalyzer) loadInput(ctx context.Context) (*ruleInput, error) {
 	s := &ruleInput{now: time.Now()}
 	for sc, err := range a.sched.Schedules(ctx) {
 		if err != nil {
@@ -187,7 +187,7 @@ func (a *analyzer) loadInput(ctx context.Context) (*ruleInput, error) {
 }
 
 // runRule evaluates one rule. A rule that panics is disabled for a day.
-func (a *analyzer) runRule(ctx context.Context, r analysisRule, s *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) runRule(ctx context.Context, r analysisRule, s *ruleInput) (found []Finding, err error) {
 	a.mu.Lock()
 	disabled := s.now.Before(a.disabledUntil[r.name])
 	a.mu.Unlock()

@@ -10,16 +10,16 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// changeApplier applies and reverts approved proposals. It is the only part of the
+// proposalApplier applies and reverts approved proposals. It is the only part of the
 // advisor that changes schedules, queues or runs.
-type changeApplier struct {
+type proposalApplier struct {
 	sched     *scheduler.Scheduler
 	redact    *redactor
 	proposals *proposalStore
 }
 
 // activate applies an approved change to its schedule or queue. It is idempotent.
-func (ca *changeApplier) activate(ctx context.Context, r records.Record[Proposal]) (Proposal, error) {
+func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Proposal]) (Proposal, error) {
 	p := &r.Value
 	set, as := p.Set, "applied as version"
 	if p.Watch.Trial {
@@ -57,7 +57,7 @@ func (ca *changeApplier) activate(ctx context.Context, r records.Record[Proposal
 }
 
 // revert restores the previous values and closes the proposal.
-func (ca *changeApplier) revert(ctx context.Context, r records.Record[Proposal], by, why string) (Proposal, error) {
+func (ca *proposalApplier) revert(ctx context.Context, r records.Record[Proposal], by, why string) (Proposal, error) {
 	p := &r.Value
 	if p.Queue != "" {
 		if err := ca.setLimit(ctx, p, p.Set, p.Back, p.revertNote(), by); err != nil {
@@ -83,7 +83,7 @@ func (ca *changeApplier) revert(ctx context.Context, r records.Record[Proposal],
 
 // changeSchedule applies the fields in set to p's schedule, which must be at
 // version at, and returns the new version. The change note serves as an idempotency key.
-func (ca *changeApplier) changeSchedule(ctx context.Context, p *Proposal, at int, set json.RawMessage, note, by string) (version int, err error) {
+func (ca *proposalApplier) changeSchedule(ctx context.Context, p *Proposal, at int, set json.RawMessage, note, by string) (version int, err error) {
 	if version, err := ca.versionWithNote(ctx, p.Schedule, at, note); version > 0 || err != nil {
 		return version, err
 	}
@@ -107,7 +107,7 @@ func (ca *changeApplier) changeSchedule(ctx context.Context, p *Proposal, at int
 
 // versionWithNote returns the newest schedule version that is greater than after
 // and has the given change note, or 0 if there is none.
-func (ca *changeApplier) versionWithNote(ctx context.Context, id string, after int, note string) (version int, err error) {
+func (ca *proposalApplier) versionWithNote(ctx context.Context, id string, after int, note string) (version int, err error) {
 	for v, err := range ca.sched.ScheduleVersions(ctx, id) {
 		if errors.Is(err, scheduler.ErrNotFound) {
 			return 0, nil
@@ -124,7 +124,7 @@ func (ca *changeApplier) versionWithNote(ctx context.Context, id string, after i
 
 // setLimit changes the concurrency limit of p's queue from one value to another. It
 // returns [ErrStale] if the queue currently has neither value.
-func (ca *changeApplier) setLimit(ctx context.Context, p *Proposal, from, to json.RawMessage, note, by string) error {
+func (ca *proposalApplier) setLimit(ctx context.Context, p *Proposal, from, to json.RawMessage, note, by string) error {
 	q, err := findQueue(scheduler.Linearizable(ctx), ca.sched, p.Queue) // preserve other settings, even if just changed elsewhere
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func (ca *changeApplier) setLimit(ctx context.Context, p *Proposal, from, to jso
 }
 
 // checkUnchanged returns [ErrStale] if an action's schedule changed after it was proposed.
-func (ca *changeApplier) checkUnchanged(ctx context.Context, p *Proposal) error {
+func (ca *proposalApplier) checkUnchanged(ctx context.Context, p *Proposal) error {
 	if p.Schedule == "" {
 		return nil
 	}
@@ -153,7 +153,7 @@ func (ca *changeApplier) checkUnchanged(ctx context.Context, p *Proposal) error 
 
 // execute performs an action and returns the number of successes. A failure on one
 // run does not stop the others.
-func (ca *changeApplier) execute(ctx context.Context, p *Proposal) (done int, err error) {
+func (ca *proposalApplier) execute(ctx context.Context, p *Proposal) (done int, err error) {
 	s, id := ca.sched, p.Schedule
 	switch p.Action.Do {
 	case "retry", "cancel":

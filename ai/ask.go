@@ -46,13 +46,13 @@ type Step struct {
 	Truncated bool `json:"truncated,omitzero"`
 }
 
-// assistant runs model conversations within the token and concurrency budget.
-type assistant struct {
+// llmAssistant runs model conversations within the token and concurrency budget.
+type llmAssistant struct {
 	sched    *scheduler.Scheduler
 	cfg      *Config
 	log      *slog.Logger
 	redact   *redactor
-	analyzer *analyzer
+	analyzer *ruleAnalyzer
 	reports  *reportBuilder
 	tools    *toolset
 	answers  *answerCache
@@ -61,7 +61,7 @@ type assistant struct {
 	inFlight chan struct{}       // semaphore for [Budget.AtOnce]
 }
 
-func (as *assistant) ask(ctx context.Context, q Question) iter.Seq2[Step, error] {
+func (as *llmAssistant) ask(ctx context.Context, q Question) iter.Seq2[Step, error] {
 	return func(yield func(Step, error) bool) {
 		if as.cfg.Model == nil {
 			yield(Step{}, ErrNoModel)
@@ -117,7 +117,7 @@ func (as *assistant) ask(ctx context.Context, q Question) iter.Seq2[Step, error]
 }
 
 // spend adds tokens to a day's usage. A negative count is a refund.
-func (as *assistant) spend(ctx context.Context, day string, tokens int) error {
+func (as *llmAssistant) spend(ctx context.Context, day string, tokens int) error {
 	for {
 		r, err := as.spent.Get(ctx, day)
 		if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
@@ -134,7 +134,7 @@ func (as *assistant) spend(ctx context.Context, day string, tokens int) error {
 }
 
 // fallbackAnswer analyzes the subject, or lists the top findings, without a model.
-func (as *assistant) fallbackAnswer(ctx context.Context, c Caller, about Subject) string {
+func (as *llmAssistant) fallbackAnswer(ctx context.Context, c Caller, about Subject) string {
 	if c.Tenant != "" {
 		return "The model is unavailable, and rule findings cover all tenants. Try again later."
 	}
@@ -157,7 +157,7 @@ func (as *assistant) fallbackAnswer(ctx context.Context, c Caller, about Subject
 
 // failureQuestion sets q's text to ask why q.Run failed, and returns the cache key
 // for the answer. The key includes the tenant, because an answer may quote run logs.
-func (as *assistant) failureQuestion(ctx context.Context, q *Question) (key string, err error) {
+func (as *llmAssistant) failureQuestion(ctx context.Context, q *Question) (key string, err error) {
 	r, err := as.sched.Get(ctx, q.Run)
 	if err == nil && q.Tenant != "" && r.Tenant != q.Tenant {
 		err = fmt.Errorf("run %v: %w", q.Run, scheduler.ErrNotFound)

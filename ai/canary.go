@@ -43,7 +43,7 @@ func allowedFailures(before stat.Share) (n int) {
 
 // checkCanary updates a proposal once its canary has finished. It starts monitoring
 // the change if the canary was promoted, and otherwise marks it as reverted.
-func (m *changeMonitor) checkCanary(ctx context.Context, r records.Record[Proposal], sc *scheduler.Schedule, now time.Time) error {
+func (m *regressionMonitor) checkCanary(ctx context.Context, r records.Record[Proposal], sc *scheduler.Schedule, now time.Time) error {
 	p := &r.Value
 	if sc.Trial == p.Watch.Version {
 		return nil

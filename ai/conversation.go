@@ -52,7 +52,7 @@ type conversation struct {
 	sources  strings.Builder            // text that the answer may legitimately quote
 }
 
-func (as *assistant) newConversation(q Question, yield func(Step) bool) *conversation {
+func (as *llmAssistant) newConversation(q Question, yield func(Step) bool) *conversation {
 	t := &conversation{
 		model: as.cfg.Model, budget: as.cfg.Budget, toolset: as.tools, redact: as.redact, fallback: as.fallbackAnswer,
 		caller: Caller{Name: "model for " + q.By, Right: min(q.Right, Propose), Tenant: q.Tenant}, yield: yield,

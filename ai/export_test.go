@@ -24,17 +24,17 @@ func CachedHours(ctx context.Context, a *Advisor, days int) (hours int, err erro
 }
 
 // FullRollups returns the rollups for the whole retention period.
-func FullRollups(tasks int) (hours []hourRollup, days []dayRollup) {
+func FullRollups(tasks int) (hours []hourlyStatsRollup, days []dailyStatsRollup) {
 	name := func(i int) string { return fmt.Sprintf("a-task-with-a-name-%06d", i) }
 	for range hourRetention / time.Hour {
-		h := make(hourRollup)
+		h := make(hourlyStatsRollup)
 		for i := range tasks {
-			h[name(i)] = durationWindows{1000, 1000, int64(i), 1000}
+			h[name(i)] = windowedDurationStats{1000, 1000, int64(i), 1000}
 		}
-		hours = append(hours, busiest(h, func(w durationWindows) int64 { return w[2] }))
+		hours = append(hours, busiest(h, func(w windowedDurationStats) int64 { return w[2] }))
 	}
 	for range dayRetention / (24 * time.Hour) {
-		d := dayRollup{Tasks: make(map[string]taskStats)}
+		d := dailyStatsRollup{Tasks: make(map[string]taskStats)}
 		for i := range tasks {
 			d.Tasks[name(i)] = taskStats{Runs: i, Median: time.Second, P995: time.Second, Longest: time.Second}
 		}
@@ -62,9 +62,9 @@ func ControlGroup(ctx context.Context, a *Advisor, queue string, since time.Time
 func CheckGrowth(ctx context.Context, failed []int) ([]Finding, error) {
 	s := new(ruleInput)
 	for _, n := range failed {
-		s.days = append(s.days, dayRollup{Tasks: map[string]taskStats{"report": {Runs: 1000, Failed: n, Median: time.Second}}})
+		s.days = append(s.days, dailyStatsRollup{Tasks: map[string]taskStats{"report": {Runs: 1000, Failed: n, Median: time.Second}}})
 	}
-	return new(analyzer).checkGrowth(ctx, s)
+	return new(ruleAnalyzer).checkGrowth(ctx, s)
 }
 
 func Throttle(ctx context.Context, a *Advisor) context.Context { return throttle(ctx, a.budget) }

@@ -43,12 +43,12 @@ const maxSampledRuns = 2000
 
 // analyzeFailures groups the matching runs that had a failed attempt, even if they
 // later succeeded.
-func (a *analyzer) analyzeFailures(ctx context.Context, filter scheduler.RunFilter) (f Failures, err error) {
+func (a *ruleAnalyzer) analyzeFailures(ctx context.Context, filter scheduler.RunFilter) (f Failures, err error) {
 	var kinds stat.Groups
 	var cases []stat.Case
 	groups := make(map[int]*Failure)
 	filter.Limit = maxSampledRuns
-	extractor, err := newTraitExtractor(ctx, a.sched)
+	extractor, err := newRunAttributeExtractor(ctx, a.sched)
 	if err != nil {
 		return f, err
 	}
@@ -110,15 +110,15 @@ func lastError(r *scheduler.Run) string {
 	return cmp.Or(text, "no error recorded")
 }
 
-// A traitExtractor derives the attributes of runs that may correlate with failure.
-type traitExtractor struct {
+// A runAttributeExtractor derives the attributes of runs that may correlate with failure.
+type runAttributeExtractor struct {
 	sched     *scheduler.Scheduler
 	workers   map[string]scheduler.Worker
 	schedules map[string]scheduler.Schedule // loaded on demand
 }
 
-func newTraitExtractor(ctx context.Context, sched *scheduler.Scheduler) (traitExtractor, error) {
-	s := traitExtractor{sched, make(map[string]scheduler.Worker), make(map[string]scheduler.Schedule)}
+func newRunAttributeExtractor(ctx context.Context, sched *scheduler.Scheduler) (runAttributeExtractor, error) {
+	s := runAttributeExtractor{sched, make(map[string]scheduler.Worker), make(map[string]scheduler.Schedule)}
 	workers, err := sched.Workers(ctx)
 	for _, w := range workers {
 		s.workers[w.Node] = w
@@ -128,7 +128,7 @@ func newTraitExtractor(ctx context.Context, sched *scheduler.Scheduler) (traitEx
 
 // traits returns attributes of r, such as its queue and worker. It omits the
 // attempt number, which is an effect of failure rather than a cause.
-func (s *traitExtractor) traits(ctx context.Context, r *scheduler.Run) []string {
+func (s *runAttributeExtractor) traits(ctx context.Context, r *scheduler.Run) []string {
 	const young = 10 * time.Minute
 	list := []string{"queue " + r.Queue, fmt.Sprintf("the hour from %02d:00 UTC", r.ID.Time().UTC().Hour())}
 	// A run from before the worker's last restart belongs to another process.

@@ -25,7 +25,7 @@ type Load struct {
 	Slots int     `json:"slots"` // available concurrency
 }
 
-func (a *analyzer) forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
+func (a *ruleAnalyzer) forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
 	ctx = throttle(ctx, a.budget)
 	s := &ruleInput{now: time.Now()}
 	if !from.Before(to) || to.Sub(from) > 14*24*time.Hour || from.Before(s.now.Truncate(time.Hour)) {
@@ -39,7 +39,7 @@ func (a *analyzer) forecast(ctx context.Context, from, to time.Time) ([]Load, er
 	return a.predictLoad(ctx, s, from, to)
 }
 
-func (a *analyzer) predictLoad(ctx context.Context, s *ruleInput, from, to time.Time) ([]Load, error) {
+func (a *ruleAnalyzer) predictLoad(ctx context.Context, s *ruleInput, from, to time.Time) ([]Load, error) {
 	minutes, err := a.sched.Forecast(ctx, from, to)
 	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
 		return nil, fmt.Errorf("ai: forecast: %w", err)

@@ -15,8 +15,8 @@ import (
 type statsHistory struct {
 	sched *scheduler.Scheduler
 
-	hours *rollupStore[hourRollup]
-	days  *rollupStore[dayRollup]
+	hours *rollupStore[hourlyStatsRollup]
+	days  *rollupStore[dailyStatsRollup]
 }
 
 const (
@@ -25,15 +25,15 @@ const (
 	dayFinalAfter = 30 * time.Hour // by then, nearly all of a day's runs and retries have finished
 )
 
-// hourRollup maps each task to its run durations in the 6 and 24 hours before a given hour.
-type hourRollup map[string]durationWindows
+// hourlyStatsRollup maps each task to its run durations in the 6 and 24 hours before a given hour.
+type hourlyStatsRollup map[string]windowedDurationStats
 
-// durationWindows holds the run count and median duration (µs) of the last 6
+// windowedDurationStats holds the run count and median duration (µs) of the last 6
 // hours, followed by those of the last 24. An array keeps the stored record compact.
-type durationWindows [4]int64
+type windowedDurationStats [4]int64
 
-func (sh *statsHistory) computeHour(ctx context.Context, end time.Time) (hourRollup, error) {
-	h := make(hourRollup)
+func (sh *statsHistory) computeHour(ctx context.Context, end time.Time) (hourlyStatsRollup, error) {
+	h := make(hourlyStatsRollup)
 	for i, width := range []time.Duration{6 * time.Hour, 24 * time.Hour} {
 		counts, err := sh.sched.Count(ctx, scheduler.RunFilter{States: succeeded, From: end.Add(-width), To: end}, "task")
 		if err != nil {
@@ -45,13 +45,13 @@ func (sh *statsHistory) computeHour(ctx context.Context, end time.Time) (hourRol
 			h[c.Task] = w
 		}
 	}
-	return busiest(h, func(w durationWindows) int64 { return w[2] }), nil
+	return busiest(h, func(w windowedDurationStats) int64 { return w[2] }), nil
 }
 
 var succeeded = []scheduler.RunState{scheduler.Succeeded}
 
-// dayRollup holds the run statistics of one UTC day.
-type dayRollup struct {
+// dailyStatsRollup holds the run statistics of one UTC day.
+type dailyStatsRollup struct {
 	Tasks map[string]taskStats `json:"tasks"`
 
 	// AdHoc counts, by hour, the runs of tasks that have no schedule.
@@ -71,9 +71,9 @@ type taskStats struct {
 	FailedAttempts int `json:"a,omitzero"`
 }
 
-func (d *dayRollup) empty() bool { return len(d.Tasks) == 0 }
+func (d *dailyStatsRollup) empty() bool { return len(d.Tasks) == 0 }
 
-func (sh *statsHistory) computeDay(ctx context.Context, from time.Time) (d dayRollup, err error) {
+func (sh *statsHistory) computeDay(ctx context.Context, from time.Time) (d dailyStatsRollup, err error) {
 	scheduled := make(map[string]bool)
 	for sc, err := range sh.sched.Schedules(ctx) {
 		if err != nil {
@@ -162,7 +162,7 @@ func busiest[V any, N cmp.Ordered](tasks map[string]V, runs func(V) N) map[strin
 
 // lastDays returns the statistics of up to n complete days and today, oldest first,
 // omitting leading empty days.
-func (sh *statsHistory) lastDays(ctx context.Context, now time.Time, n int) (days []dayRollup, err error) {
+func (sh *statsHistory) lastDays(ctx context.Context, now time.Time, n int) (days []dailyStatsRollup, err error) {
 	today := now.UTC().Truncate(24 * time.Hour)
 	for i := n; i > 0; i-- {
 		d, err := sh.days.get(ctx, today.AddDate(0, 0, -i))

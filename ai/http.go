@@ -22,15 +22,15 @@ type httpAPI struct {
 	cfg       *Config
 	redact    *redactor
 	proposals *proposalStore
-	analyzer  *analyzer
+	analyzer  *ruleAnalyzer
 	reports   *reportBuilder
-	reviewer  *reviewer
-	assistant *assistant
+	reviewer  *proposalReviewer
+	assistant *llmAssistant
 }
 
 func (h *httpAPI) handler(who func(r *http.Request) (Caller, error)) http.Handler {
 	mux := http.NewServeMux()
-	route := func(pattern string, right Right, serve endpoint) {
+	route := func(pattern string, right Right, serve endpointFunc) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			c, err := authorize(r, who, right)
 			var out any
@@ -52,11 +52,11 @@ func (h *httpAPI) handler(who func(r *http.Request) (Caller, error)) http.Handle
 	return http.NewCrossOriginProtection().Handler(mux)
 }
 
-// An endpoint returns the JSON response to an authorized request.
-type endpoint func(*http.Request, Caller) (any, error)
+// An endpointFunc returns the JSON response to an authorized request.
+type endpointFunc func(*http.Request, Caller) (any, error)
 
 // withInput returns an endpoint that decodes the whole request before calling serve.
-func withInput[In any](serve func(context.Context, Caller, In) (any, error)) endpoint {
+func withInput[In any](serve func(context.Context, Caller, In) (any, error)) endpointFunc {
 	return func(r *http.Request, c Caller) (any, error) {
 		var in In
 		if err := bindRequest(r, &in); err != nil {
@@ -68,7 +68,7 @@ func withInput[In any](serve func(context.Context, Caller, In) (any, error)) end
 
 func (h *httpAPI) serveFindings(ctx context.Context, _ Caller, _ struct{}) (any, error) {
 	found, warning, err := h.analyzer.partialFindings(ctx)
-	return page[Finding]{List: append([]Finding{}, found...), Fault: warning}, err
+	return resultPage[Finding]{List: append([]Finding{}, found...), Fault: warning}, err
 }
 
 type forecastQuery struct {
@@ -82,7 +82,7 @@ func (h *httpAPI) serveForecast(ctx context.Context, _ Caller, in forecastQuery)
 	}
 	now := time.Now()
 	loads, err := h.analyzer.forecast(ctx, now, now.Add(time.Duration(days)*24*time.Hour))
-	return page[Load]{List: loads}, err
+	return resultPage[Load]{List: loads}, err
 }
 
 type analysisQuery struct {
@@ -118,7 +118,7 @@ func (h *httpAPI) serveProposals(ctx context.Context, _ Caller, in proposalsQuer
 	}
 
 	var out struct {
-		page[Proposal]
+		resultPage[Proposal]
 		Model bool `json:"model"` // whether a model is configured
 	}
 	out.List, out.Model = []Proposal{}, h.cfg.Model != nil
@@ -134,11 +134,11 @@ func (h *httpAPI) serveProposals(ctx context.Context, _ Caller, in proposalsQuer
 	return out, nil
 }
 
-type proposalPath struct {
+type proposalPathParams struct {
 	ID string `path:"id"`
 }
 
-func (h *httpAPI) serveProposal(ctx context.Context, _ Caller, in proposalPath) (any, error) {
+func (h *httpAPI) serveProposal(ctx context.Context, _ Caller, in proposalPathParams) (any, error) {
 	return h.proposals.get(ctx, in.ID)
 }
 
@@ -158,13 +158,13 @@ func authorize(r *http.Request, who func(r *http.Request) (Caller, error), right
 // A forbiddenError produces status 403.
 type forbiddenError struct{ error }
 
-type decisionInput struct {
-	proposalPath
+type reviewDecisionInput struct {
+	proposalPathParams
 	Decision string                       `path:"what"`
 	Body     struct{ Digest, Why string } `body:""`
 }
 
-func (h *httpAPI) serveDecision(ctx context.Context, c Caller, in decisionInput) (any, error) {
+func (h *httpAPI) serveDecision(ctx context.Context, c Caller, in reviewDecisionInput) (any, error) {
 	if in.Body.Why != "" && in.Decision != "reject" {
 		return nil, fmt.Errorf("field \"why\" is allowed only when rejecting a proposal: %w", scheduler.ErrInvalid)
 	}

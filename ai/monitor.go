@@ -36,14 +36,14 @@ const (
 	maxMonitorTime  = 7 * 24 * time.Hour
 )
 
-// changeMonitor compares applied changes with their baseline and reverts regressions.
-type changeMonitor struct {
+// regressionMonitor compares applied changes with their baseline and reverts regressions.
+type regressionMonitor struct {
 	sched     *scheduler.Scheduler
 	proposals *proposalStore
-	applier   *changeApplier
+	applier   *proposalApplier
 }
 
-func (m *changeMonitor) checkAll(ctx context.Context, now time.Time) (err error) {
+func (m *regressionMonitor) checkAll(ctx context.Context, now time.Time) (err error) {
 	for r, opErr := range m.proposals.records.All(ctx) {
 		if opErr != nil {
 			return errors.Join(err, opErr)
@@ -58,7 +58,7 @@ func (m *changeMonitor) checkAll(ctx context.Context, now time.Time) (err error)
 	return err
 }
 
-func (m *changeMonitor) check(ctx context.Context, r records.Record[Proposal], now time.Time) error {
+func (m *regressionMonitor) check(ctx context.Context, r records.Record[Proposal], now time.Time) error {
 	p := &r.Value
 	if p.Watch.Version == 0 {
 		_, err := m.applier.activate(ctx, r)
@@ -101,7 +101,7 @@ func (m *changeMonitor) check(ctx context.Context, r records.Record[Proposal], n
 // compare checks a change's failure rates against the baseline. It reverts the
 // change if they are worse, and marks it as kept when monitoring ends. To limit
 // false positives, it tests only when the run count has doubled and once at the end.
-func (m *changeMonitor) compare(ctx context.Context, r records.Record[Proposal], now time.Time) error {
+func (m *regressionMonitor) compare(ctx context.Context, r records.Record[Proposal], now time.Time) error {
 	p := &r.Value
 	is, err := m.health(ctx, p, p.Watch.Since, now)
 	if err != nil {
@@ -145,7 +145,7 @@ func (h Health) worseThan(before Health) string {
 }
 
 // health returns the failure and skip rates of p's schedule or queue in a time range.
-func (m *changeMonitor) health(ctx context.Context, p *Proposal, from, to time.Time) (h Health, err error) {
+func (m *regressionMonitor) health(ctx context.Context, p *Proposal, from, to time.Time) (h Health, err error) {
 	all := scheduler.RunFilter{From: from, To: to}
 	if p.Queue != "" {
 		all = scheduler.RunFilter{FinishedSince: from} // backlogged runs may have been enqueued much earlier
@@ -188,7 +188,7 @@ func (m *changeMonitor) health(ctx context.Context, p *Proposal, from, to time.T
 	return h, err
 }
 
-func (m *changeMonitor) skipRate(ctx context.Context, id string, from, to time.Time) (ticks stat.Share, err error) {
+func (m *regressionMonitor) skipRate(ctx context.Context, id string, from, to time.Time) (ticks stat.Share, err error) {
 	for t, err := range m.sched.Ticks(ctx, id, from, to) {
 		if err != nil {
 			return ticks, err

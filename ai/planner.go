@@ -16,15 +16,15 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// planner validates and dry-runs drafts, and stores them as proposals.
-type planner struct {
+// proposalPlanner validates and dry-runs drafts, and stores them as proposals.
+type proposalPlanner struct {
 	sched     *scheduler.Scheduler
 	budget    *cpubudget.Budget
 	redact    *redactor
 	proposals *proposalStore
 }
 
-func (pl *planner) propose(ctx context.Context, d Draft) (p Proposal, err error) {
+func (pl *proposalPlanner) propose(ctx context.Context, d Draft) (p Proposal, err error) {
 	ctx = throttle(ctx, pl.budget)
 	now := time.Now().UTC().Round(0)
 	p = Proposal{
@@ -74,7 +74,7 @@ var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "e
 var canaryFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after"}
 
 // planChange validates a schedule change and records its predicted effect in p.
-func (pl *planner) planChange(ctx context.Context, p *Proposal) error {
+func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	var set map[string]json.RawMessage
 	if err := json.Unmarshal(p.Set, &set); err != nil || len(set) == 0 {
 		return fmt.Errorf("fields to set must be a non-empty JSON object: %w", scheduler.ErrInvalid)
@@ -164,7 +164,7 @@ func checkTunable(before, set map[string]json.RawMessage) error {
 
 // checkMagnitude rejects a change that more than doubles or halves a numeric
 // schedule field, unless the field has its default value.
-func (pl *planner) checkMagnitude(ctx context.Context, p *Proposal, before map[string]json.RawMessage, definition json.RawMessage) error {
+func (pl *proposalPlanner) checkMagnitude(ctx context.Context, p *Proposal, before map[string]json.RawMessage, definition json.RawMessage) error {
 	var after, baseline map[string]json.RawMessage
 	if err := json.Unmarshal(definition, &after); err != nil {
 		return fmt.Errorf("decode schedule definition: %w", err)
@@ -258,7 +258,7 @@ func displayValue(value json.RawMessage) (s string) {
 
 // replay simulates last week's ticks under the proposed schedule, and returns an
 // error if the outcome is worse than under the current one.
-func (pl *planner) replay(ctx context.Context, p *Proposal, prev *scheduler.Schedule, is json.RawMessage) error {
+func (pl *proposalPlanner) replay(ctx context.Context, p *Proposal, prev *scheduler.Schedule, is json.RawMessage) error {
 	week, err := loadScheduleWeek(ctx, pl.sched, prev, time.Now())
 	if err != nil || len(week.ticks) == 0 {
 		return err

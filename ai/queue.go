@@ -41,7 +41,7 @@ func limitOf(set json.RawMessage) int {
 func limitChange(n int) json.RawMessage { return definitionFields{"limit": n}.json() }
 
 // planQueue validates a change to a queue's limit.
-func (pl *planner) planQueue(ctx context.Context, p *Proposal) error {
+func (pl *proposalPlanner) planQueue(ctx context.Context, p *Proposal) error {
 	q, err := findQueue(ctx, pl.sched, p.Queue)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (pl *planner) planQueue(ctx context.Context, p *Proposal) error {
 
 // checkQueueLimits finds queues whose limit has blocked runs for a while despite
 // idle workers.
-func (a *analyzer) checkQueueLimits(ctx context.Context, _ *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) checkQueueLimits(ctx context.Context, _ *ruleInput) (found []Finding, err error) {
 	const long = 10 * time.Minute
 	free, err := totalSlots(ctx, a.sched)
 	if err != nil {

@@ -12,17 +12,17 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// reviewer validates and records decisions on proposals.
-type reviewer struct {
+// proposalReviewer validates and records decisions on proposals.
+type proposalReviewer struct {
 	sched     *scheduler.Scheduler
 	budget    *cpubudget.Budget
 	redact    *redactor
 	proposals *proposalStore
-	applier   *changeApplier
-	monitor   *changeMonitor
+	applier   *proposalApplier
+	monitor   *regressionMonitor
 }
 
-func (rv *reviewer) approve(ctx context.Context, id, digest, by string, try bool) (Proposal, error) {
+func (rv *proposalReviewer) approve(ctx context.Context, id, digest, by string, try bool) (Proposal, error) {
 	r, err := rv.proposals.getOpen(ctx, id, by)
 	if err != nil {
 		return r.Value, err
@@ -45,7 +45,7 @@ func (rv *reviewer) approve(ctx context.Context, id, digest, by string, try bool
 
 // checkNoOtherChange returns [scheduler.ErrConflict] if another change to p's
 // schedule or queue is being monitored, since a regression could then be due to either.
-func (rv *reviewer) checkNoOtherChange(ctx context.Context, p *Proposal) error {
+func (rv *proposalReviewer) checkNoOtherChange(ctx context.Context, p *Proposal) error {
 	if p.Action != nil {
 		return nil
 	}
@@ -80,7 +80,7 @@ func (rv *reviewer) checkNoOtherChange(ctx context.Context, p *Proposal) error {
 	return err
 }
 
-func (rv *reviewer) reject(ctx context.Context, id, by, why string) (Proposal, error) {
+func (rv *proposalReviewer) reject(ctx context.Context, id, by, why string) (Proposal, error) {
 	r, err := rv.proposals.getOpen(ctx, id, by)
 	if err != nil {
 		return r.Value, err
@@ -95,7 +95,7 @@ func (rv *reviewer) reject(ctx context.Context, id, by, why string) (Proposal, e
 // apply records an approval and then carries it out. If the process crashes in
 // between, the next cycle completes the change. The schedule's version check
 // prevents applying it twice.
-func (rv *reviewer) apply(ctx context.Context, r records.Record[Proposal], by string, try bool) (Proposal, error) {
+func (rv *proposalReviewer) apply(ctx context.Context, r records.Record[Proposal], by string, try bool) (Proposal, error) {
 	p := &r.Value
 	if p.Action != nil {
 		if err := rv.applier.checkUnchanged(ctx, p); errors.Is(err, ErrStale) {
@@ -135,7 +135,7 @@ func (rv *reviewer) apply(ctx context.Context, r records.Record[Proposal], by st
 	return rv.applier.activate(ctx, r)
 }
 
-func (rv *reviewer) revert(ctx context.Context, id, by string) (Proposal, error) {
+func (rv *proposalReviewer) revert(ctx context.Context, id, by string) (Proposal, error) {
 	r, err := rv.proposals.records.Get(ctx, id)
 	if err != nil {
 		return r.Value, err

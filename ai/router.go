@@ -33,16 +33,16 @@ const (
 // It helps when workers differ in speed and have spare capacity, and a task's runs
 // do similar amounts of work.
 func FastestRouter() scheduler.Router {
-	r := &fastestRouter{byTask: make(map[string]map[string]workerSpeed)}
+	r := &fastestWorkerRouter{byTask: make(map[string]map[string]workerSpeed)}
 	return r.score
 }
 
-type fastestRouter struct {
+type fastestWorkerRouter struct {
 	mu     sync.Mutex
 	byTask map[string]map[string]workerSpeed // by task and worker name
 }
 
-func (r *fastestRouter) score(_ context.Context, task string, candidates []scheduler.RouteCandidate) ([]float64, error) {
+func (r *fastestWorkerRouter) score(_ context.Context, task string, candidates []scheduler.RouteCandidate) ([]float64, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 

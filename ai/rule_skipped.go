@@ -21,7 +21,7 @@ const (
 
 // checkSkippedTicks finds schedules that skip ticks because of overlap and suggests
 // a fix. It also checks timeouts, which need the same data.
-func (a *analyzer) checkSkippedTicks(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) checkSkippedTicks(ctx context.Context, s *ruleInput) (found []Finding, err error) {
 	scanned := 0
 	for i := range s.schedules {
 		sc := &s.schedules[i]
@@ -57,7 +57,7 @@ func (a *analyzer) checkSkippedTicks(ctx context.Context, s *ruleInput) (found [
 
 // hasSkipped reports whether the previous analysis found that the schedule skipped
 // ticks. Aggregated statistics cannot show this once a hung attempt has been retried.
-func (a *analyzer) hasSkipped(id string) bool {
+func (a *ruleAnalyzer) hasSkipped(id string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.skipping[id]
@@ -82,8 +82,8 @@ func (s *ruleInput) mayOverlap(sc *scheduler.Schedule) bool {
 	return false
 }
 
-// scheduleWeek holds a schedule's ticks and attempts over the last week.
-type scheduleWeek struct {
+// weeklyScheduleHistory holds a schedule's ticks and attempts over the last week.
+type weeklyScheduleHistory struct {
 	ticks    []stat.Start
 	skipped  int
 	attempts attemptStats
@@ -92,7 +92,7 @@ type scheduleWeek struct {
 // loadScheduleWeek loads a schedule's last week of ticks and attempts. A skipped
 // tick gets the duration of the previous successful run. Attempts from before the
 // last schedule change are ignored, as their timeout may have differed.
-func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule, now time.Time) (w scheduleWeek, err error) {
+func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule, now time.Time) (w weeklyScheduleHistory, err error) {
 	id, from := sc.ID, now.Add(-lastWeek)
 	runs := make(map[scheduler.RunID]stat.Start)
 	for r, err := range scanRuns(ctx, sched, scheduler.RunFilter{Schedule: id, From: from, Limit: maxTicks}) {
@@ -175,7 +175,7 @@ func policyOf(definition json.RawMessage) (p stat.Policy) {
 
 // draftOverlapFix drafts a change that reduces skipped ticks: a shorter timeout or
 // else overlap queue(1). It returns nil if neither helps enough.
-func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week scheduleWeek) *Draft {
+func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week weeklyScheduleHistory) *Draft {
 	before := policyOf(sc.Definition())
 	if before.Overlap != "" && before.Overlap != "skip" {
 		return nil

@@ -82,7 +82,7 @@ func (s *ruleInput) checkTimeout(sc *scheduler.Schedule, week attemptStats) *Fin
 
 // checkStuckRuns finds runs that have taken far longer than any successful run of
 // their task.
-func (a *analyzer) checkStuckRuns(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) checkStuckRuns(ctx context.Context, s *ruleInput) (found []Finding, err error) {
 	const limit = 10
 	executing := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}, Limit: maxSampledRuns}
 	for r, err := range scanRuns(ctx, a.sched, executing) {

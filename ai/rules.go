@@ -16,7 +16,7 @@ import (
 )
 
 // checkLint returns the schedule linter's findings, with fixes where possible.
-func (a *analyzer) checkLint(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) checkLint(ctx context.Context, s *ruleInput) (found []Finding, err error) {
 	all, err := a.sched.Lint(ctx)
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (a *analyzer) checkLint(ctx context.Context, s *ruleInput) (found []Finding
 
 // draftCatchUpPace drafts a change that paces a schedule's catch-up runs after an
 // outage, so that they use a fifth of the workers' total concurrency.
-func (a *analyzer) draftCatchUpPace(ctx context.Context, s *ruleInput, id string) (*Draft, error) {
+func (a *ruleAnalyzer) draftCatchUpPace(ctx context.Context, s *ruleInput, id string) (*Draft, error) {
 	i := slices.IndexFunc(s.schedules, func(sc scheduler.Schedule) bool { return sc.ID == id })
 	slots, err := totalSlots(ctx, a.sched)
 	if i < 0 || slots == 0 || err != nil {
@@ -77,7 +77,7 @@ func (f definitionFields) json() json.RawMessage {
 }
 
 // checkFailureRates finds tasks whose failure rate has risen or is at least 50%.
-func (a *analyzer) checkFailureRates(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) checkFailureRates(ctx context.Context, s *ruleInput) (found []Finding, err error) {
 	recent := s.days[max(len(s.days)-2, 0):]
 	earlier := s.days[max(len(s.days)-9, 0):max(len(s.days)-2, 0)]
 	now, before := failureRates(recent), failureRates(earlier)
@@ -111,7 +111,7 @@ func (a *analyzer) checkFailureRates(ctx context.Context, s *ruleInput) (found [
 	return found, nil
 }
 
-func failureRates(days []dayRollup) map[string]stat.Share {
+func failureRates(days []dailyStatsRollup) map[string]stat.Share {
 	all := make(map[string]stat.Share)
 	for _, d := range days {
 		for task, f := range d.Tasks {
@@ -123,9 +123,9 @@ func failureRates(days []dayRollup) map[string]stat.Share {
 
 // checkDurations finds tasks whose run duration differs from the same hours on
 // previous days.
-func (a *analyzer) checkDurations(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) checkDurations(ctx context.Context, s *ruleInput) (found []Finding, err error) {
 	const days = 7
-	hours := make(map[int]hourRollup) // by offset in hours from now
+	hours := make(map[int]hourlyStatsRollup) // by offset in hours from now
 	for d := range days + 1 {
 		for _, h := range []int{-24 * d, -24*d - 1} {
 			if hours[h], err = a.history.hours.get(ctx, s.now.Truncate(time.Hour).Add(time.Duration(h)*time.Hour)); err != nil {
@@ -160,7 +160,7 @@ func (a *analyzer) checkDurations(ctx context.Context, s *ruleInput) (found []Fi
 
 // addOnset appends to facts the hour in which a task's median duration crossed
 // threshold, and the schedule changes and worker starts around that time.
-func (a *analyzer) addOnset(ctx context.Context, s *ruleInput, task string, threshold float64, facts []Fact) ([]Fact, error) {
+func (a *ruleAnalyzer) addOnset(ctx context.Context, s *ruleInput, task string, threshold float64, facts []Fact) ([]Fact, error) {
 	day := scheduler.RunFilter{Tasks: []string{task}, States: succeeded, From: s.now.Add(-24 * time.Hour).Truncate(time.Hour)}
 	hours, err := a.sched.Count(ctx, day, "hour")
 	if err != nil || len(hours) == 0 {
@@ -203,7 +203,7 @@ func durationFinding(task string, times float64, what string, now time.Duration)
 }
 
 // checkInfrequentTasks detects slowdowns in tasks with too few runs for hourly statistics.
-func (a *analyzer) checkInfrequentTasks(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) checkInfrequentTasks(ctx context.Context, s *ruleInput) (found []Finding, err error) {
 	const often, limit = 60, 100
 	scanned := 0
 	today := s.days[len(s.days)-1].Tasks
@@ -227,7 +227,7 @@ func (a *analyzer) checkInfrequentTasks(ctx context.Context, s *ruleInput) (foun
 }
 
 // checkCapacity finds hours in the next week with forecast utilization above 80%.
-func (a *analyzer) checkCapacity(ctx context.Context, s *ruleInput) ([]Finding, error) {
+func (a *ruleAnalyzer) checkCapacity(ctx context.Context, s *ruleInput) ([]Finding, error) {
 	loads, err := a.predictLoad(ctx, s, s.now.Truncate(time.Hour), s.now.Add(7*24*time.Hour))
 	if err != nil {
 		return nil, err
@@ -253,7 +253,7 @@ func (a *analyzer) checkCapacity(ctx context.Context, s *ruleInput) ([]Finding, 
 }
 
 // checkGrowth finds upward trends in each task's daily runs, failures and duration.
-func (a *analyzer) checkGrowth(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleAnalyzer) checkGrowth(ctx context.Context, s *ruleInput) (found []Finding, err error) {
 	past := s.days[:len(s.days)-1] // today is incomplete
 	if len(past) == 0 {
 		return nil, nil

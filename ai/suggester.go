@@ -13,19 +13,19 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type suggester struct {
+type fixSuggester struct {
 	cfg       *Config
 	proposals *proposalStore
-	analyzer  *analyzer
-	planner   *planner
-	reviewer  *reviewer
+	analyzer  *ruleAnalyzer
+	planner   *proposalPlanner
+	reviewer  *proposalReviewer
 
 	mu      sync.Mutex // guards lastRun
 	lastRun time.Time
 }
 
 // suggest turns rule findings into proposals, at most once an hour.
-func (sg *suggester) suggest(ctx context.Context, now time.Time) error {
+func (sg *fixSuggester) suggest(ctx context.Context, now time.Time) error {
 	sg.mu.Lock()
 	due := now.Sub(sg.lastRun) >= time.Hour
 	if due {
@@ -66,7 +66,7 @@ func (sg *suggester) suggest(ctx context.Context, now time.Time) error {
 }
 
 // approveByPolicy offers a proposal to [Config.Approve], up to five approvals per hour.
-func (sg *suggester) approveByPolicy(ctx context.Context, p Proposal, past []Proposal, now time.Time) (Proposal, error) {
+func (sg *fixSuggester) approveByPolicy(ctx context.Context, p Proposal, past []Proposal, now time.Time) (Proposal, error) {
 	const limit = 5
 	recent := 0
 	for _, other := range past {

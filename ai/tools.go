@@ -56,9 +56,9 @@ type toolset struct {
 	redact    *redactor
 	history   *statsHistory
 	proposals *proposalStore
-	analyzer  *analyzer
-	planner   *planner
-	reviewer  *reviewer
+	analyzer  *ruleAnalyzer
+	planner   *proposalPlanner
+	reviewer  *proposalReviewer
 }
 
 func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.RawMessage) (result json.RawMessage, err error) {

@@ -87,8 +87,8 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, 
 	return overviewResult{ts.sched.Health(ctx), stats, slots, found[:min(len(found), 5)], warning, states}, err
 }
 
-// A page is a possibly truncated list in a tool result or HTTP response.
-type page[T any] struct {
+// A resultPage is a possibly truncated list in a tool result or HTTP response.
+type resultPage[T any] struct {
 	List  []T    `json:"list"`
 	More  string `json:"more,omitzero"`  // how to get the rest
 	Fault string `json:"fault,omitzero"` // why the list may be incomplete
@@ -108,7 +108,7 @@ func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
 },
 ) (any, error) {
 	const limit = 50
-	p := page[scheduleSummary]{List: []scheduleSummary{}}
+	p := resultPage[scheduleSummary]{List: []scheduleSummary{}}
 	for sc, err := range ts.sched.Schedules(ctx) {
 		if err != nil {
 			return nil, err
@@ -247,7 +247,7 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	}
 	f.Limit = min(cmp.Or(max(in.Limit, 0), 20), 50)
 	var p struct {
-		page[runSummary]
+		resultPage[runSummary]
 		Counts map[string]int `json:"counts"`
 	}
 	p.List, p.Counts = []runSummary{}, make(map[string]int)
@@ -422,7 +422,7 @@ func (ts *toolset) forecast(ctx context.Context, _ Caller, in struct {
 	return ts.analyzer.forecast(ctx, now, now.Add(time.Duration(min(cmp.Or(max(in.Days, 0), 1), 14))*24*time.Hour))
 }
 
-type scheduleCheck struct {
+type scheduleCheckResult struct {
 	When     string      `json:"when"`
 	Next     []time.Time `json:"next,omitempty"`
 	Changes  []Change    `json:"changes,omitempty"`
@@ -452,7 +452,7 @@ func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
 	if err != nil {
 		return nil, err
 	}
-	out := scheduleCheck{When: preview.Trigger.Describe(), Findings: subtractFindings(found, nil)}
+	out := scheduleCheckResult{When: preview.Trigger.Describe(), Findings: subtractFindings(found, nil)}
 	if out.Changes, err = diffDefinitions(before, ts.withoutInput(preview.Definition())); err != nil {
 		return nil, err
 	}
@@ -469,7 +469,7 @@ func (ts *toolset) findings(ctx context.Context, _ Caller, in struct {
 	if in.Rule != "" {
 		found = slices.DeleteFunc(found, func(f Finding) bool { return f.Rule != in.Rule })
 	}
-	p := page[Finding]{List: append([]Finding{}, found[:min(len(found), limit)]...), Fault: warning}
+	p := resultPage[Finding]{List: append([]Finding{}, found[:min(len(found), limit)]...), Fault: warning}
 	if len(found) > limit {
 		p.More = fmt.Sprintf("%d more; filter by rule", len(found)-limit)
 	}
@@ -488,20 +488,20 @@ func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
 		return ts.redactProposal(p), err
 	}
 
-	type line struct {
+	type proposalSummary struct {
 		ID       string   `json:"id"`
 		State    State    `json:"state"`
 		Schedule string   `json:"schedule,omitzero"`
 		Changes  []Change `json:"changes,omitempty"`
 		Author   string   `json:"author"`
 	}
-	list := []line{}
+	list := []proposalSummary{}
 	for p, err := range ts.proposals.list(ctx) {
 		if err != nil {
 			return nil, err
 		}
 		if c.Tenant == "" || p.Tenant == c.Tenant {
-			list = append(list, line{p.ID, p.State, p.Schedule, ts.redactProposal(p).Changes, p.Author})
+			list = append(list, proposalSummary{p.ID, p.State, p.Schedule, ts.redactProposal(p).Changes, p.Author})
 		}
 		if len(list) == 20 {
 			break

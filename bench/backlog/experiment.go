@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// An experiment drives the node processes of one case. After the first error its
+// A benchmarkDriver drives the node processes of one case. After the first error its
 // methods do nothing.
-type experiment struct {
+type benchmarkDriver struct {
 	ctx   context.Context
 	nodes []*nodeProcess
 	err   error
@@ -21,17 +21,17 @@ type experiment struct {
 
 type nodeProcess struct {
 	*harness.Process
-	replies chan reply
+	replies chan operationResult
 }
 
 // start starts a node, and returns how long it took to become ready.
-func (x *experiment) start(cfg nodeConfig) (*nodeProcess, time.Duration) {
+func (x *benchmarkDriver) start(cfg nodeConfig) (*nodeProcess, time.Duration) {
 	if x.err != nil {
 		return nil, 0
 	}
-	n := &nodeProcess{replies: make(chan reply, 1)}
+	n := &nodeProcess{replies: make(chan operationResult, 1)}
 	n.Process, x.err = harness.Spawn("", "node", cfg, func(line []byte) {
-		var r reply
+		var r operationResult
 		if json.Unmarshal(line, &r) == nil {
 			n.replies <- r
 		}
@@ -44,7 +44,7 @@ func (x *experiment) start(cfg nodeConfig) (*nodeProcess, time.Duration) {
 }
 
 // call performs one of the operations of [serve] on a node.
-func (x *experiment) call(n *nodeProcess, op string) (r reply) {
+func (x *benchmarkDriver) call(n *nodeProcess, op string) (r operationResult) {
 	if x.err != nil {
 		return r
 	}
@@ -62,14 +62,14 @@ func (x *experiment) call(n *nodeProcess, op string) (r reply) {
 }
 
 // report performs operations, and prints the time and memory of each.
-func (x *experiment) report(n *nodeProcess, ops ...string) {
+func (x *benchmarkDriver) report(n *nodeProcess, ops ...string) {
 	for _, op := range ops {
 		r := x.call(n, op)
 		x.printf("%s %v; peak heap %d MB", op, r.Took, r.PeakHeap/1e6)
 	}
 }
 
-func (x *experiment) printf(format string, args ...any) {
+func (x *benchmarkDriver) printf(format string, args ...any) {
 	if x.err == nil {
 		fmt.Printf("  "+format+"\n", args...)
 	}

@@ -38,7 +38,7 @@ const (
 )
 
 var cases = map[string]struct {
-	run func(*experiment, nodeConfig)
+	run func(*benchmarkDriver, nodeConfig)
 	nodeConfig
 }{
 	"large":   {footprint, nodeConfig{Runs: 200_000, Size: 4096, Delay: day}},
@@ -56,7 +56,7 @@ func main() {
 	program.Main(run)
 }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	for name := range strings.SplitSeq(*selected, ",") {
 		c, ok := cases[name]
 		if !ok {
@@ -67,7 +67,7 @@ func run(ctx context.Context, p *program.Program) error {
 		cfg.Dir, cfg.Profile = filepath.Join(p.Dir, name), *profile
 		fmt.Printf("\n%s: %d runs of %d bytes\n", name, cfg.Runs, cfg.Size)
 
-		x := &experiment{ctx: ctx}
+		x := &benchmarkDriver{ctx: ctx}
 		c.run(x, cfg)
 		for _, n := range x.nodes {
 			n.Kill()
@@ -83,7 +83,7 @@ func run(ctx context.Context, p *program.Program) error {
 }
 
 // footprint measures memory before and after a restart, and disk usage.
-func footprint(x *experiment, cfg nodeConfig) {
+func footprint(x *benchmarkDriver, cfg nodeConfig) {
 	measure := func(n *nodeProcess) {
 		x.call(n, "gc")
 		r := x.call(n, "gc")
@@ -109,13 +109,13 @@ func footprint(x *experiment, cfg nodeConfig) {
 }
 
 // underLimit fills and drains a backlog that exceeds the memory limit.
-func underLimit(x *experiment, cfg nodeConfig) {
+func underLimit(x *benchmarkDriver, cfg nodeConfig) {
 	n, _ := x.start(cfg)
 	x.report(n, "fill", "drain")
 }
 
 // compareDrains drains the same backlog from memory and from disk.
-func compareDrains(x *experiment, cfg nodeConfig) {
+func compareDrains(x *benchmarkDriver, cfg nodeConfig) {
 	rate := func(name string, cache int) float64 {
 		cfg := cfg
 		cfg.Dir, cfg.Cache = filepath.Join(cfg.Dir, name), cache
@@ -131,13 +131,13 @@ func compareDrains(x *experiment, cfg nodeConfig) {
 }
 
 // queries reads a backlog that exceeds the memory limit in every supported way.
-func queries(x *experiment, cfg nodeConfig) {
+func queries(x *benchmarkDriver, cfg nodeConfig) {
 	n, _ := x.start(cfg)
 	x.report(n, "fill", "search", "backup", "view", "export", "restore")
 }
 
 // joinAndFailover adds two nodes to a node with a backlog, then kills the leader.
-func joinAndFailover(x *experiment, cfg nodeConfig) {
+func joinAndFailover(x *benchmarkDriver, cfg nodeConfig) {
 	seed := cluster.Peer{ID: "a", Address: harness.FreeAddress()}
 	start := func(self cluster.Peer) (*nodeProcess, time.Duration) {
 		cfg := cfg

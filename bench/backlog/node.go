@@ -35,8 +35,8 @@ type nodeConfig struct {
 	Self, Seed   cluster.Peer // zero for a single node
 }
 
-// A reply describes a completed operation.
-type reply struct {
+// An operationResult describes a completed operation.
+type operationResult struct {
 	Took           time.Duration
 	Heap, PeakHeap uint64 // live bytes: afterward, and the most during it
 	Term           uint64 // Raft term afterward
@@ -55,7 +55,7 @@ var (
 	internals = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 )
 
-type node struct {
+type benchmarkNode struct {
 	nodeConfig
 	s       *scheduler.Scheduler
 	handled atomic.Int64 // runs that received a complete input
@@ -63,7 +63,7 @@ type node struct {
 
 // serve is the entry point of a child process. It performs the parent's operations.
 func serve(c *harness.ParentConn) (err error) {
-	n := new(node)
+	n := new(benchmarkNode)
 	if err := c.Parse(&n.nodeConfig); err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func serve(c *harness.ParentConn) (err error) {
 	return nil
 }
 
-func (n *node) options() []scheduler.Option {
+func (n *benchmarkNode) options() []scheduler.Option {
 	opts := []scheduler.Option{
 		scheduler.WithDataDir(filepath.Join(n.Dir, "data")),
 		scheduler.WithFunc(probe, func(context.Context, int) error { return nil }),
@@ -127,7 +127,7 @@ func (n *node) options() []scheduler.Option {
 }
 
 // measure times an operation and samples the live heap while it runs.
-func (n *node) measure(op string, do func(context.Context) error) (r reply, err error) {
+func (n *benchmarkNode) measure(op string, do func(context.Context) error) (r operationResult, err error) {
 	if n.Profile != "" {
 		f, err := os.Create(n.Profile + "." + op + ".pprof")
 		if err != nil {
@@ -163,7 +163,7 @@ func (n *node) measure(op string, do func(context.Context) error) (r reply, err 
 }
 
 // fill enqueues the backlog, with random inputs. A rejected call is an error.
-func (n *node) fill(ctx context.Context) error {
+func (n *benchmarkNode) fill(ctx context.Context) error {
 	if err := n.s.PauseQueue(ctx, queue); err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (n *node) fill(ctx context.Context) error {
 }
 
 // drain executes the backlog and writes the results to storage.
-func (n *node) drain(ctx context.Context) error {
+func (n *benchmarkNode) drain(ctx context.Context) error {
 	if err := n.s.ResumeQueue(ctx, queue); err != nil {
 		return err
 	}
@@ -200,7 +200,7 @@ func (n *node) drain(ctx context.Context) error {
 }
 
 // probe executes one run outside the backlog's queue.
-func (n *node) probe(ctx context.Context) error {
+func (n *benchmarkNode) probe(ctx context.Context) error {
 	f, err := probe.Enqueue(ctx, n.s, 0)
 	if err == nil {
 		_, err = f.Wait(ctx)
@@ -209,7 +209,7 @@ func (n *node) probe(ctx context.Context) error {
 }
 
 // view builds and searches a historical view.
-func (n *node) view(ctx context.Context) error {
+func (n *benchmarkNode) view(ctx context.Context) error {
 	then, err := n.s.At(ctx, time.Now())
 	if err != nil {
 		return err

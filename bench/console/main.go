@@ -37,7 +37,7 @@ var (
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	for flag, n := range map[*int]int{
 		live: program.Pick(p, 1_000_000, 2_000), ended: program.Pick(p, 10_000_000, 20_000), repeat: program.Pick(p, 100, 2), runs: program.Pick(p, 1_000_000, 2_000),
 	} {
@@ -65,7 +65,7 @@ func run(ctx context.Context, p *program.Program) error {
 
 // database generates a test database, benchmarks queries on it, and restores it as
 // a data directory.
-func database(ctx context.Context, p *program.Program, node string) error {
+func database(ctx context.Context, p *program.BenchmarkConfig, node string) error {
 	s, err := boltstore.Open(p.Dir, boltstore.Options{})
 	if err != nil {
 		return err

@@ -25,7 +25,7 @@ import (
 )
 
 // node creates a data directory by restoring a backup of the database.
-func (w *dataset) node(p *program.Program, s *boltstore.Store, dir string) (err error) {
+func (w *dataset) node(p *program.BenchmarkConfig, s *boltstore.Store, dir string) (err error) {
 	members, err := cluster.Restored(filepath.Join(p.Dir, "members"), w.meta, "bench")
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ const consoles = 10
 var light = scheduler.NewTask[int, int]("bench.light")
 
 // openConsoles compares scheduler performance with zero and ten open consoles.
-func openConsoles(ctx context.Context, p *program.Program, s *scheduler.Scheduler, h http.Handler) error {
+func openConsoles(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, h http.Handler) error {
 	server := httptest.NewServer(h)
 	defer server.Close()
 	var alone, watched [3][]float64 // see load
@@ -150,7 +150,7 @@ func openConsoles(ctx context.Context, p *program.Program, s *scheduler.Schedule
 
 // load measures CPU per run, throughput and idle CPU. It runs long enough to
 // amortize a console's initial requests.
-func load(ctx context.Context, p *program.Program, s *scheduler.Scheduler, to *[3][]float64) error {
+func load(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, to *[3][]float64) error {
 	const perCall = 1000
 	before, began := conditions.CPU(), time.Now()
 	for range *runs / perCall {

@@ -68,7 +68,7 @@ var libraries = []cronLibrary{
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	rounds, share := program.Pick(p, 9, 3), program.Pick(p, 20*time.Millisecond, time.Millisecond)
 	from := time.Date(2024, 5, 1, 10, 7, 30, 0, time.UTC)
 

@@ -48,14 +48,14 @@ type nodeConfig struct {
 
 // A nodeEvent is a message from a child process.
 type nodeEvent struct {
-	Started bool           `json:",omitempty"` // the scheduler is ready
-	Leader  string         `json:",omitempty"` // observed leader, or "none"
-	Ran     int64          `json:",omitempty"` // handler start in Unix nanoseconds
-	Tick    int64          `json:",omitempty"` // its nominal time
-	Ledger  *ledgerSummary `json:",omitempty"`
+	Started bool               `json:",omitempty"` // the scheduler is ready
+	Leader  string             `json:",omitempty"` // observed leader, or "none"
+	Ran     int64              `json:",omitempty"` // handler start in Unix nanoseconds
+	Tick    int64              `json:",omitempty"` // its nominal time
+	Ledger  *tickOutcomeCounts `json:",omitempty"`
 }
 
-type ledgerSummary struct {
+type tickOutcomeCounts struct {
 	Ticks, Merged, Skipped, Other, Gaps int
 	Ran                                 []int64 // nominal times
 }
@@ -131,7 +131,7 @@ func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.ParentConn) {
 }
 
 // count summarizes the schedule's tick outcomes. Gaps counts missing or duplicate outcomes.
-func count(ctx context.Context, s *scheduler.Scheduler) (t ledgerSummary, err error) {
+func count(ctx context.Context, s *scheduler.Scheduler) (t tickOutcomeCounts, err error) {
 	var last time.Time
 	for tick, err := range s.Ticks(scheduler.Linearizable(ctx), schedule, time.Time{}, time.Unix(0, math.MaxInt64)) {
 		if err != nil {
@@ -156,7 +156,7 @@ func count(ctx context.Context, s *scheduler.Scheduler) (t ledgerSummary, err er
 	return t, nil
 }
 
-type tickStart struct {
+type handlerStartEvent struct {
 	node string
 	at   time.Time
 	tick int64
@@ -170,9 +170,9 @@ type testCluster struct {
 	mu      sync.Mutex // guards all below
 	started map[string]bool
 	leader  map[string]string // as each node sees it
-	starts  []tickStart
+	starts  []handlerStartEvent
 	ran     map[int64]int // handler invocations per tick
-	ledger  *ledgerSummary
+	ledger  *tickOutcomeCounts
 }
 
 func (t *testCluster) handleEvent(id string, _ int, line []byte) {
@@ -188,7 +188,7 @@ func (t *testCluster) handleEvent(id string, _ int, line []byte) {
 	case w.Leader != "":
 		t.leader[id] = w.Leader
 	case w.Ran != 0:
-		t.starts = append(t.starts, tickStart{id, time.Unix(0, w.Ran), w.Tick})
+		t.starts = append(t.starts, handlerStartEvent{id, time.Unix(0, w.Ran), w.Tick})
 		t.ran[w.Tick]++
 	case w.Ledger != nil:
 		t.ledger = w.Ledger
@@ -242,7 +242,7 @@ func (t *testCluster) start(id string) error {
 	return err
 }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	n, m := program.Pick(p, *rounds, 2), program.Pick(p, *stops, 1)
 	t := &testCluster{ids: []string{"a", "b", "c"}, started: make(map[string]bool), leader: make(map[string]string), ran: make(map[int64]int)}
 	var err error

@@ -38,7 +38,7 @@ func random(nodes, edges int) []edge {
 	return all
 }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	nodes, edges := program.Pick(p, 100_000, 1000), program.Pick(p, 300_000, 3000)
 	all := random(nodes, edges)
 	named := make([]dag.Edge, len(all))

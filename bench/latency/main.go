@@ -40,18 +40,18 @@ var (
 	pad  = strings.Repeat("x", 240)
 )
 
-type startRecorder struct {
+type startTimeRecorder struct {
 	mu sync.Mutex // guards at
 	at []time.Time
 }
 
-func (s *startRecorder) reset(n int) {
+func (s *startTimeRecorder) reset(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.at = make([]time.Time, n)
 }
 
-func (s *startRecorder) started(_ context.Context, in pingInput) error {
+func (s *startTimeRecorder) started(_ context.Context, in pingInput) error {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -63,7 +63,7 @@ func (s *startRecorder) started(_ context.Context, in pingInput) error {
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	dir, err := p.TempDir("raw")
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func run(ctx context.Context, p *program.Program) error {
 		return err
 	}
 	defer raw.Close()
-	m, began := meter.New(meter.EntryBytes), new(startRecorder)
+	m, began := meter.New(meter.EntryBytes), new(startTimeRecorder)
 	return p.Node(ctx, func(s *scheduler.Scheduler) error {
 		if err := idle(ctx, p, s, raw, m); err != nil {
 			return err
@@ -85,7 +85,7 @@ func run(ctx context.Context, p *program.Program) error {
 
 // idle measures Enqueue latency on an idle node. It interleaves raw log appends as
 // a baseline under the same disk conditions.
-func idle(ctx context.Context, p *program.Program, s *scheduler.Scheduler, raw *rawlog.Log, m *meter.Meter) error {
+func idle(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, raw *rawlog.RaftCluster, m *meter.RecordingProvider) error {
 	n := *number
 	if n == 0 {
 		n = program.Pick(p, 500, 50)
@@ -137,7 +137,7 @@ func idle(ctx context.Context, p *program.Program, s *scheduler.Scheduler, raw *
 
 // paced enqueues at a steady rate, with one goroutine per call to avoid coordinated
 // omission.
-func paced(ctx context.Context, p *program.Program, s *scheduler.Scheduler, handlers *startRecorder) error {
+func paced(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, handlers *startTimeRecorder) error {
 	d := *length
 	if d == 0 {
 		d = program.Pick(p, 10*time.Second, time.Second)

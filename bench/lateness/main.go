@@ -33,7 +33,7 @@ var task = scheduler.NewJob[int]("timed")
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	if *length == 0 {
 		*length = program.Pick(p, 30*time.Second, 2*time.Second)
 	}
@@ -41,7 +41,7 @@ func run(ctx context.Context, p *program.Program) error {
 		*burst = program.Pick(p, 10_000, 1000)
 	}
 	for mode := range strings.SplitSeq(*modes, ",") {
-		do, known := map[string]func(context.Context, *program.Program) error{
+		do, known := map[string]func(context.Context, *program.BenchmarkConfig) error{
 			"afterfunc": afterFunc, "at": at, "stream": stream, "every": every, "burst": together,
 		}[mode]
 		if !known {
@@ -56,20 +56,20 @@ func run(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-type startRecorder struct {
+type startDelayRecorder struct {
 	total atomic.Int64
 
 	mu   sync.Mutex // guards all below
 	late []time.Duration
-	ran  []tickStart
+	ran  []startDelaySample
 }
 
-type tickStart struct {
+type startDelaySample struct {
 	id      scheduler.RunID
 	at, due time.Time
 }
 
-func (r *startRecorder) add(late time.Duration) {
+func (r *startDelayRecorder) add(late time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.late = append(r.late, late)
@@ -77,13 +77,13 @@ func (r *startRecorder) add(late time.Duration) {
 }
 
 // handler records lateness on the wall clock, since due times are not monotonic.
-func (r *startRecorder) handler(ctx context.Context, _ int) error {
+func (r *startDelayRecorder) handler(ctx context.Context, _ int) error {
 	now := time.Now().Round(0)
 	r.add(now.Sub(scheduler.Current(ctx).ScheduledAt()))
 	return nil
 }
 
-func (r *startRecorder) print(title string, want int) error {
+func (r *startDelayRecorder) print(title string, want int) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := spread.Of(r.late)
@@ -110,8 +110,8 @@ func dueTimes(first time.Time) []time.Time {
 // lead is how far ahead of the first due time the enqueueing begins.
 func lead(n int) time.Duration { return 3*time.Second + time.Duration(n)*100*time.Microsecond }
 
-func afterFunc(ctx context.Context, _ *program.Program) error {
-	var r startRecorder
+func afterFunc(ctx context.Context, _ *program.BenchmarkConfig) error {
+	var r startDelayRecorder
 	times := dueTimes(time.Now().Add(time.Second).Round(0))
 	for _, due := range times {
 		time.AfterFunc(time.Until(due), func() { r.add(time.Now().Round(0).Sub(due)) })
@@ -122,7 +122,7 @@ func afterFunc(ctx context.Context, _ *program.Program) error {
 	return r.print(fmt.Sprintf("time.AfterFunc: %d a second for %v", *rate, *length), len(times))
 }
 
-func node(ctx context.Context, p *program.Program, r *startRecorder, do func(*scheduler.Scheduler) error) error {
+func node(ctx context.Context, p *program.BenchmarkConfig, r *startDelayRecorder, do func(*scheduler.Scheduler) error) error {
 	opts := []scheduler.Option{scheduler.WithFunc(task, r.handler)}
 	if *slots > 0 {
 		opts = append(opts, scheduler.WithConcurrency(*slots))
@@ -146,8 +146,8 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler, times []time.Time) err
 }
 
 // at measures the start lateness of runs that are all enqueued in advance.
-func at(ctx context.Context, p *program.Program) error {
-	var r startRecorder
+func at(ctx context.Context, p *program.BenchmarkConfig) error {
+	var r startDelayRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
 		times := dueTimes(time.Now().Add(lead(int(length.Seconds()) * *rate)).Round(0))
 		if err := enqueue(ctx, s, times); err != nil {
@@ -169,8 +169,8 @@ func at(ctx context.Context, p *program.Program) error {
 
 // stream measures the start lateness of runs that are each enqueued a second before
 // they are due.
-func stream(ctx context.Context, p *program.Program) error {
-	var r startRecorder
+func stream(ctx context.Context, p *program.BenchmarkConfig) error {
+	var r startDelayRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
 		times := dueTimes(time.Now().Add(1100 * time.Millisecond).Round(0))
 		var next atomic.Int64
@@ -213,13 +213,13 @@ func stream(ctx context.Context, p *program.Program) error {
 }
 
 // every measures the start lateness of -rate schedules that fire once per second.
-func every(ctx context.Context, p *program.Program) error {
-	var r startRecorder
+func every(ctx context.Context, p *program.BenchmarkConfig) error {
+	var r startDelayRecorder
 	handler := func(ctx context.Context, _ int) error {
 		now, x := time.Now().Round(0), scheduler.Current(ctx)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.ran = append(r.ran, tickStart{x.ID(), now, x.ScheduledAt()})
+		r.ran = append(r.ran, startDelaySample{x.ID(), now, x.ScheduledAt()})
 		return nil
 	}
 
@@ -274,8 +274,8 @@ func spreadOut(ctx context.Context, s *scheduler.Scheduler) error {
 }
 
 // together measures a burst of runs due at one instant.
-func together(ctx context.Context, p *program.Program) error {
-	var r startRecorder
+func together(ctx context.Context, p *program.BenchmarkConfig) error {
+	var r startDelayRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
 		due := time.Now().Add(lead(*burst)).Round(0)
 		times := make([]time.Time, *burst)

@@ -34,12 +34,12 @@ const (
 	none = "\t_ = t\n"
 )
 
-// A passResult holds ticks/s and CPU microseconds per tick.
-type passResult struct{ rate, cost float64 }
+// A benchmarkResult holds ticks/s and CPU microseconds per tick.
+type benchmarkResult struct{ rate, cost float64 }
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	if *number == 0 {
 		*number = program.Pick(p, 30_000, 200)
 	}
@@ -53,13 +53,13 @@ func run(ctx context.Context, p *program.Program) error {
 	}
 
 	fmt.Printf("\n%d ticks at one second\n", *number)
-	var kept, not []passResult
+	var kept, not []benchmarkResult
 	for range *rounds {
 		for _, turn := range []struct {
 			bin   string
 			args  []string
 			label string
-			to    *[]passResult
+			to    *[]benchmarkResult
 		}{{with, nil, "ledger", &kept}, {without, []string{"-no-rows"}, "no rows", &not}} {
 			f, err := measure(ctx, p.Dir, turn.bin, turn.args...)
 			if err != nil {
@@ -70,14 +70,14 @@ func run(ctx context.Context, p *program.Program) error {
 		}
 	}
 
-	rate := func(f passResult) float64 { return f.rate }
-	cost := func(f passResult) float64 { return f.cost }
+	rate := func(f benchmarkResult) float64 { return f.rate }
+	cost := func(f benchmarkResult) float64 { return f.cost }
 	fmt.Printf("  medians: %.1f %% fewer ticks/s, %.1f %% more CPU time with the ledger\n",
 		100*(1-median(kept, rate)/median(not, rate)), 100*(median(kept, cost)/median(not, cost)-1))
 	return nil
 }
 
-func median(of []passResult, value func(passResult) float64) float64 {
+func median(of []benchmarkResult, value func(benchmarkResult) float64) float64 {
 	all := make([]float64, len(of))
 	for i, f := range of {
 		all[i] = value(f)
@@ -127,7 +127,7 @@ func compile(ctx context.Context, flags ...string) error {
 	return nil
 }
 
-func measure(ctx context.Context, dir, bin string, args ...string) (f passResult, err error) {
+func measure(ctx context.Context, dir, bin string, args ...string) (f benchmarkResult, err error) {
 	lead := 5*time.Second + time.Duration(*number)*100*time.Microsecond
 	args = append(args, "-dir", dir, "-n", fmt.Sprint(*number), "-callers", "256", "-lead", fmt.Sprint(lead))
 	out, err := exec.CommandContext(ctx, bin, args...).CombinedOutput()

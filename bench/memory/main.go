@@ -63,7 +63,7 @@ func main() {
 	program.Main(run)
 }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	set := make(map[string]bool)
 	flag.Visit(func(f *flag.Flag) { set[f.Name] = true })
 	if !set["scheduled"] {
@@ -130,7 +130,7 @@ func run(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-func runPart(ctx context.Context, began time.Time, watch conditions.Watch) error {
+func runPart(ctx context.Context, began time.Time, watch conditions.CPUMonitor) error {
 	var executed atomic.Int64
 
 	m := meter.New(meter.FlushTime, meter.FlushRows)
@@ -159,7 +159,7 @@ func runPart(ctx context.Context, began time.Time, watch conditions.Watch) error
 }
 
 // reopened prints the restart time and verifies the recovered count.
-func reopened(ctx context.Context, s *scheduler.Scheduler, ready time.Duration, watch conditions.Watch, got, want int, err error) error {
+func reopened(ctx context.Context, s *scheduler.Scheduler, ready time.Duration, watch conditions.CPUMonitor, got, want int, err error) error {
 	if err == nil && got != want {
 		err = fmt.Errorf("recovered %d runs or schedules after restart, want %d", got, want)
 	}
@@ -169,7 +169,7 @@ func reopened(ctx context.Context, s *scheduler.Scheduler, ready time.Duration, 
 }
 
 // register creates schedules with distinct ticks about six months ahead.
-func register(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter) error {
+func register(ctx context.Context, s *scheduler.Scheduler, m *meter.RecordingProvider) error {
 	printMemory("empty")
 	watch, began := conditions.Begin(), time.Now()
 	from := began.UTC().AddDate(0, 6, 0)
@@ -201,7 +201,7 @@ func register(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter) error
 	return nil
 }
 
-func fill(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter) error {
+func fill(ctx context.Context, s *scheduler.Scheduler, m *meter.RecordingProvider) error {
 	printMemory("empty")
 	watch, began := conditions.Begin(), time.Now()
 	rejected, err := enqueue(ctx, s, *scheduled, scheduler.In(365*24*time.Hour))
@@ -295,7 +295,7 @@ func heapProfile() (err error) {
 }
 
 // pass executes runs in ten stages, printing memory and disk statistics after each.
-func pass(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter, executed *atomic.Int64) error {
+func pass(ctx context.Context, s *scheduler.Scheduler, m *meter.RecordingProvider, executed *atomic.Int64) error {
 	const parts = 10
 	for i := range parts {
 		watch, began := conditions.Begin(), time.Now()
@@ -335,7 +335,7 @@ func printMemory(when string) {
 }
 
 // printDisk prints the flushes since the last call, and the sizes of the files.
-func printDisk(m *meter.Meter) {
+func printDisk(m *meter.RecordingProvider) {
 	var rows float64
 	for _, n := range m.Take(meter.FlushRows) {
 		rows += n

@@ -29,27 +29,27 @@ var (
 	repeat  = flag.Int("repeat", 5, "passes of the loss and cpu cases")
 )
 
-// An invoice is about 100 bytes of JSON, half of them random.
-type invoice struct {
+// An invoicePayload is about 100 bytes of JSON, half of them random.
+type invoicePayload struct {
 	ID       string `json:"id"`
 	Customer string `json:"customer"`
 	Template string `json:"template"`
 }
 
-func newInvoice() invoice { return invoice{rand.Text(), rand.Text(), "monthly"} }
+func newInvoicePayload() invoicePayload { return invoicePayload{rand.Text(), rand.Text(), "monthly"} }
 
 var (
-	send    = scheduler.NewTask[invoice, string]("invoice.send")
-	handler = scheduler.WithHandler(send, func(context.Context, invoice) (string, error) { return "sent", nil })
+	send    = scheduler.NewTask[invoicePayload, string]("invoice.send")
+	handler = scheduler.WithHandler(send, func(context.Context, invoicePayload) (string, error) { return "sent", nil })
 )
 
 type benchmark struct {
-	*program.Program
+	*program.BenchmarkConfig
 	server string
 }
 
 func main() {
-	program.Main(func(ctx context.Context, p *program.Program) error {
+	program.Main(func(ctx context.Context, p *program.BenchmarkConfig) error {
 		names := []string{"loss", "restore", "cpu"}
 		if *only != "" && !slices.Contains(names, *only) || *repeat < 1 {
 			return fmt.Errorf("-case must be one of %q, and -repeat at least 1", names)
@@ -79,13 +79,13 @@ func (b *benchmark) newConfig() offsite.Config {
 	return offsite.Config{URL: s3test.WithPrefix(b.server, rand.Text()), Credentials: s3test.Credentials()}
 }
 
-// A cuttableTransport rejects all requests once it is cut, as if the host had died.
-type cuttableTransport struct {
+// A faultInjectingTransport rejects all requests once it is cut, as if the host had died.
+type faultInjectingTransport struct {
 	http.Transport
 	cut atomic.Bool
 }
 
-func (t *cuttableTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t *faultInjectingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.cut.Load() {
 		return nil, errors.New("simulated network outage")
 	}
@@ -97,10 +97,10 @@ func (t *cuttableTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func (b *benchmark) measureLoss(ctx context.Context) error {
 	var windows []time.Duration
 	var worstLag time.Duration
-	for pass := range program.Pick(b.Program, *repeat, 1) {
-		cfg, transport := b.newConfig(), new(cuttableTransport)
+	for pass := range program.Pick(b.BenchmarkConfig, *repeat, 1) {
+		cfg, transport := b.newConfig(), new(faultInjectingTransport)
 		cfg.Transport = transport
-		duration := program.Pick(b.Program, 3*time.Second, 0) + time.Duration(pass+1)*950*time.Millisecond/time.Duration(*repeat)
+		duration := program.Pick(b.BenchmarkConfig, 3*time.Second, 0) + time.Duration(pass+1)*950*time.Millisecond/time.Duration(*repeat)
 
 		var acks []time.Time
 		err := b.Node(ctx, func(s *scheduler.Scheduler) (err error) {
@@ -131,7 +131,7 @@ func (b *benchmark) measureLoss(ctx context.Context) error {
 // measureRestore times a node's automatic restore of a backlog in two cases: with
 // most of the runs in the uploaded log, and with all of them in a snapshot.
 func (b *benchmark) measureRestore(ctx context.Context) error {
-	runs, backups := program.Pick(b.Program, *pending, 1000), offsite.WithBackups(b.newConfig())
+	runs, backups := program.Pick(b.BenchmarkConfig, *pending, 1000), offsite.WithBackups(b.newConfig())
 	err := b.Node(ctx, func(s *scheduler.Scheduler) error {
 		return bulkLoad(ctx, s, runs, scheduler.In(24*time.Hour))
 	}, handler, backups)
@@ -139,7 +139,7 @@ func (b *benchmark) measureRestore(ctx context.Context) error {
 		return err
 	}
 
-	for _, from := range []string{"just after enqueueing", "from a snapshot"}[:program.Pick(b.Program, 2, 1)] {
+	for _, from := range []string{"just after enqueueing", "from a snapshot"}[:program.Pick(b.BenchmarkConfig, 2, 1)] {
 		began, watch := time.Now(), conditions.Begin()
 		err := b.Node(ctx, func(s *scheduler.Scheduler) error {
 			fmt.Printf("restore of %d pending runs %s, until ready: %.1f s; %v\n", runs, from, time.Since(began).Seconds(), watch)
@@ -157,7 +157,7 @@ func (b *benchmark) measureRestore(ctx context.Context) error {
 }
 
 func (b *benchmark) measureCPU(ctx context.Context) error {
-	steady, bulk := program.Pick(b.Program, 4000, 100), program.Pick(b.Program, 200_000, 1000)
+	steady, bulk := program.Pick(b.BenchmarkConfig, 4000, 100), program.Pick(b.BenchmarkConfig, 200_000, 1000)
 	return errors.Join(
 		b.compareCPU(ctx, "at 1,000 runs/s", steady, func(s *scheduler.Scheduler) error {
 			_, err := steadyLoad(ctx, s, time.Duration(steady)*time.Millisecond, func() {})
@@ -171,7 +171,7 @@ func (b *benchmark) measureCPU(ctx context.Context) error {
 // and thus the final upload.
 func (b *benchmark) compareCPU(ctx context.Context, name string, runs int, load func(*scheduler.Scheduler) error) error {
 	var perRun [2][]time.Duration
-	for pass := range 2 * program.Pick(b.Program, *repeat, 1) {
+	for pass := range 2 * program.Pick(b.BenchmarkConfig, *repeat, 1) {
 		opts := []scheduler.Option{handler}
 		if pass%2 == 1 {
 			opts = append(opts, offsite.WithBackups(b.newConfig()))
@@ -204,7 +204,7 @@ func steadyLoad(ctx context.Context, s *scheduler.Scheduler, d time.Duration, ob
 	for i := range acks {
 		time.Sleep(time.Until(began.Add(time.Duration(i) * time.Millisecond)))
 		calls.Go(func() {
-			_, errs[i] = send.Enqueue(ctx, s, newInvoice())
+			_, errs[i] = send.Enqueue(ctx, s, newInvoicePayload())
 			acks[i] = time.Now()
 		})
 		observe()
@@ -218,7 +218,7 @@ func bulkLoad(ctx context.Context, s *scheduler.Scheduler, runs int, opts ...sch
 	for ; runs > 0; runs -= 1000 {
 		calls := make([]scheduler.Call, min(runs, 1000))
 		for i := range calls {
-			calls[i] = send.With(newInvoice(), opts...)
+			calls[i] = send.With(newInvoicePayload(), opts...)
 		}
 		if _, _, err := program.EnqueueMany(ctx, s, calls); err != nil {
 			return err

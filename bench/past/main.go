@@ -34,7 +34,7 @@ func handleWork(context.Context, string) (string, error) { return "", nil }
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	if *part == "at" {
 		return measureRecovery(ctx, p)
 	}
@@ -57,7 +57,7 @@ func run(ctx context.Context, p *program.Program) error {
 }
 
 // compare prints the CPU time per run with and without backups.
-func compare(ctx context.Context, p *program.Program, name string, call func(context.Context, *scheduler.Scheduler, int) error, n int) error {
+func compare(ctx context.Context, p *program.BenchmarkConfig, name string, call func(context.Context, *scheduler.Scheduler, int) error, n int) error {
 	fmt.Printf("\n%s\n", name)
 	var costs [2][]float64 // CPU µs per run, without and with archiving
 	for i := range 2 * program.Pick(p, *repeat, 1) {

@@ -14,13 +14,13 @@ import (
 
 var timed = scheduler.NewTask[time.Time, string]("timed")
 
-// startRecorder records the lateness of 1,000 timed runs per second.
-type startRecorder struct {
+// startDelayRecorder records the lateness of 1,000 timed runs per second.
+type startDelayRecorder struct {
 	mu   sync.Mutex
 	late []time.Duration // guarded by mu
 }
 
-func (s *startRecorder) handle(_ context.Context, due time.Time) (string, error) {
+func (s *startDelayRecorder) handle(_ context.Context, due time.Time) (string, error) {
 	by := time.Since(due)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -30,7 +30,7 @@ func (s *startRecorder) handle(_ context.Context, due time.Time) (string, error)
 
 // during enqueues one timed run per millisecond of d, calls do while they execute,
 // and returns their start lateness.
-func (s *startRecorder) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.Sample, error) {
+func (s *startDelayRecorder) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.SortedDurations, error) {
 	s.mu.Lock()
 	s.late = nil
 	s.mu.Unlock()
@@ -63,12 +63,12 @@ func (s *startRecorder) during(ctx context.Context, on *scheduler.Scheduler, d t
 }
 
 // measureRecovery measures At and RestoreAt.
-func measureRecovery(ctx context.Context, p *program.Program) error {
+func measureRecovery(ctx context.Context, p *program.BenchmarkConfig) error {
 	backups, err := p.TempDir("backups")
 	if err != nil {
 		return err
 	}
-	var s startRecorder
+	var s startDelayRecorder
 	err = p.Node(ctx, func(on *scheduler.Scheduler) error { return s.measureAt(ctx, p, on) },
 		scheduler.WithHandler(work, handleWork), scheduler.WithHandler(timed, s.handle), scheduler.WithBackups(backups, 24*time.Hour, 1))
 	if err != nil {
@@ -84,7 +84,7 @@ func measureRecovery(ctx context.Context, p *program.Program) error {
 }
 
 // measureAt prints the latency of Scheduler.At and its effect on start lateness.
-func (s *startRecorder) measureAt(ctx context.Context, p *program.Program, on *scheduler.Scheduler) error {
+func (s *startDelayRecorder) measureAt(ctx context.Context, p *program.BenchmarkConfig, on *scheduler.Scheduler) error {
 	waiting, ended := program.Pick(p, *live, 1000), program.Pick(p, *number, 10_000)
 	for left := waiting; left > 0; left -= 1000 {
 		if _, err := work.EnqueueMany(ctx, on, make([]string, min(left, 1000)), scheduler.In(24*time.Hour)); err != nil {

@@ -14,7 +14,7 @@ type asynqQueue struct {
 	inspector *asynq.Inspector
 }
 
-func withAsynq(_ context.Context, dir string, handle func(), use func(queue) error) error {
+func withAsynq(_ context.Context, dir string, handle func(), use func(jobQueue) error) error {
 	redis := asynq.RedisClientOpt{Network: "unix", Addr: redisSocket(dir), PoolSize: callers}
 
 	// A server fetches one task at a time and each fetch waits for an fsync, so
@@ -30,7 +30,7 @@ func withAsynq(_ context.Context, dir string, handle func(), use func(queue) err
 		s := asynq.NewServer(redis, asynq.Config{Concurrency: 8, TaskCheckInterval: 20 * time.Millisecond, LogLevel: asynq.ErrorLevel})
 		err := s.Start(asynq.HandlerFunc(func(_ context.Context, t *asynq.Task) error {
 			defer handle()
-			return json.Unmarshal(t.Payload(), new(invoice))
+			return json.Unmarshal(t.Payload(), new(invoicePayload))
 		}))
 		if err != nil {
 			return err
@@ -45,7 +45,7 @@ func withAsynq(_ context.Context, dir string, handle func(), use func(queue) err
 }
 
 // enqueue uses concurrent calls, which share fsyncs, because asynq has no batch API.
-func (q asynqQueue) enqueue(ctx context.Context, jobs []invoice, delay time.Duration) error {
+func (q asynqQueue) enqueue(ctx context.Context, jobs []invoicePayload, delay time.Duration) error {
 	var opts []asynq.Option
 	if delay > 0 {
 		opts = append(opts, asynq.ProcessIn(delay))

@@ -22,7 +22,7 @@ const (
 )
 
 // chart returns an SVG image with a bar chart per metric, in two columns.
-func (r *report) chart() string {
+func (r *benchmarkReport) chart() string {
 	var b strings.Builder
 	rows := (len(r.metrics) + 1) / 2
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" font-family="sans-serif" font-size="12" fill="#1f2328">
@@ -37,7 +37,7 @@ func (r *report) chart() string {
 }
 
 // panel draws one metric on a linear scale that starts at zero.
-func (r *report) panel(m metric) string {
+func (r *benchmarkReport) panel(m metric) string {
 	var b strings.Builder
 	better := "lower"
 	if m.higherIsBetter() {

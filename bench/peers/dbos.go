@@ -16,7 +16,7 @@ func withDBOS(ctx context.Context, dir string, handle func(), use func(workflowF
 	}
 	defer func() { err = errors.Join(err, dbos.Shutdown(engine, time.Minute)) }()
 
-	workflow := func(ctx dbos.Context, _ invoice) (int, error) {
+	workflow := func(ctx dbos.Context, _ invoicePayload) (int, error) {
 		for i := range workflowSteps {
 			if _, err := dbos.RunAsStep(ctx, func(context.Context) (int, error) { handle(); return i, nil }); err != nil {
 				return 0, err
@@ -29,7 +29,7 @@ func withDBOS(ctx context.Context, dir string, handle func(), use func(workflowF
 		return err
 	}
 
-	return use(func(_ context.Context, in invoice) error {
+	return use(func(_ context.Context, in invoicePayload) error {
 		started, err := dbos.RunWorkflow(engine, workflow, in)
 		if err != nil {
 			return err

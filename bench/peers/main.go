@@ -28,7 +28,7 @@ var (
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	selected, err := selectWorkloads(*only)
 	switch {
 	case err != nil:
@@ -43,7 +43,7 @@ func run(ctx context.Context, p *program.Program) error {
 		*passes, *duration, *backlogSize = 1, 200*time.Millisecond, batchSize
 	}
 
-	r, err := newReport(ctx)
+	r, err := newBenchmarkReport(ctx)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func selectWorkloads(names string) ([]workload, error) {
 }
 
 // measure runs one pass of w with an empty directory and a new server.
-func measure(ctx context.Context, parent string, w workload, sys *system) (values []float64, err error) {
+func measure(ctx context.Context, parent string, w workload, sys *systemUnderTest) (values []float64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2**duration+10*time.Minute)
 	defer cancel()
 
@@ -94,7 +94,7 @@ func measure(ctx context.Context, parent string, w workload, sys *system) (value
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	t := &trial{system: sys, dir: dir}
+	t := &benchmarkRun{system: sys, dir: dir}
 	if sys.startServer != nil {
 		if t.server, err = sys.startServer(ctx, dir); err != nil {
 			return nil, err

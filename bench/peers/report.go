@@ -26,15 +26,15 @@ type metric struct{ title, unit string }
 
 func (m metric) higherIsBetter() bool { return strings.HasSuffix(m.unit, "/s") }
 
-// A report collects the results of all passes.
-type report struct {
+// A benchmarkReport collects the results of all passes.
+type benchmarkReport struct {
 	conditions string   // versions, sizes and machine load
 	metrics    []metric // in the order measured
-	samples    map[metric]map[*system][]float64
+	samples    map[metric]map[*systemUnderTest][]float64
 }
 
-// newReport records the conditions of the run. It fails if a server is not installed.
-func newReport(ctx context.Context) (*report, error) {
+// newBenchmarkReport records the conditions of the run. It fails if a server is not installed.
+func newBenchmarkReport(ctx context.Context) (*benchmarkReport, error) {
 	versions := make(map[string]string) // by base name of the module or program
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, module := range info.Deps {
@@ -50,8 +50,8 @@ func newReport(ctx context.Context) (*report, error) {
 	}
 
 	load, _, _ := strings.Cut(conditions.Load(), " ")
-	return &report{
-		samples: make(map[metric]map[*system][]float64),
+	return &benchmarkReport{
+		samples: make(map[metric]map[*systemUnderTest][]float64),
 		conditions: fmt.Sprintf("River %s and DBOS %s on PostgreSQL %s; asynq %s on Redis %s.\n"+
 			"Backlog: %s jobs. Passes: %d × %v. Cores: %d, with a load average of %s at the start.",
 			versions["river"], versions["dbos-transact-golang"], versions["postgres"], versions["asynq"], versions["redis-server"],
@@ -59,19 +59,19 @@ func newReport(ctx context.Context) (*report, error) {
 	}, nil
 }
 
-func (r *report) add(metrics []metric, sys *system, values []float64) {
+func (r *benchmarkReport) add(metrics []metric, sys *systemUnderTest, values []float64) {
 	for i, m := range metrics {
 		if r.samples[m] == nil {
 			r.metrics = append(r.metrics, m)
-			r.samples[m] = make(map[*system][]float64)
+			r.samples[m] = make(map[*systemUnderTest][]float64)
 		}
 		r.samples[m][sys] = append(r.samples[m][sys], values[i])
 	}
 }
 
 // medians returns each measured system's median, to two significant digits.
-func (r *report) medians(m metric) map[*system]float64 {
-	medians := make(map[*system]float64)
+func (r *benchmarkReport) medians(m metric) map[*systemUnderTest]float64 {
+	medians := make(map[*systemUnderTest]float64)
 	for sys, values := range r.samples[m] {
 		medians[sys], _ = strconv.ParseFloat(fmt.Sprintf("%.2g", spread.Median(values)), 64)
 	}
@@ -79,7 +79,7 @@ func (r *report) medians(m metric) map[*system]float64 {
 }
 
 // markdown returns the results as a table, with the best of each row in bold.
-func (r *report) markdown() string {
+func (r *benchmarkReport) markdown() string {
 	var b strings.Builder
 	b.WriteString("| Measurement |")
 	for _, sys := range systems {
@@ -111,7 +111,7 @@ func (r *report) markdown() string {
 }
 
 // publish replaces the table and the chart in the documentation directory.
-func (r *report) publish(dir string) error {
+func (r *benchmarkReport) publish(dir string) error {
 	const begin, end = "<!-- begin bench/peers -->", "<!-- end bench/peers -->"
 	const image = "\n![Bar charts of the table above](pictures/peers.svg)\n\n"
 	path := filepath.Join(dir, "performance.md")

@@ -10,7 +10,7 @@ import (
 )
 
 func TestReport_PublishReplacesMarkedSection(t *testing.T) {
-	r := &report{samples: make(map[metric]map[*system][]float64)}
+	r := &benchmarkReport{samples: make(map[metric]map[*systemUnderTest][]float64)}
 	metrics := []metric{{"Rate", "jobs/s"}, {"Time & delay", "ms"}}
 	for _, rate := range []float64{90_000, 1, 12_345} {
 		r.add(metrics, escapementSystem, []float64{rate, 2})

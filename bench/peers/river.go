@@ -13,14 +13,14 @@ import (
 	"github.com/riverqueue/river/rivermigrate"
 )
 
-func (invoice) Kind() string { return "invoice" }
+func (invoicePayload) Kind() string { return "invoice" }
 
 type riverQueue struct {
 	client      *river.Client[pgx.Tx]
 	completions atomic.Int64
 }
 
-func withRiver(ctx context.Context, dir string, handle func(), use func(queue) error) error {
+func withRiver(ctx context.Context, dir string, handle func(), use func(jobQueue) error) error {
 	pool, err := pgxpool.New(ctx, postgresDSN(dir))
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func withRiver(ctx context.Context, dir string, handle func(), use func(queue) e
 	}
 
 	workers := river.NewWorkers()
-	river.AddWorker(workers, river.WorkFunc(func(context.Context, *river.Job[invoice]) error {
+	river.AddWorker(workers, river.WorkFunc(func(context.Context, *river.Job[invoicePayload]) error {
 		handle()
 		return nil
 	}))
@@ -66,7 +66,7 @@ func withRiver(ctx context.Context, dir string, handle func(), use func(queue) e
 	return errors.Join(use(q), client.Stop(ctx))
 }
 
-func (q *riverQueue) enqueue(ctx context.Context, jobs []invoice, delay time.Duration) error {
+func (q *riverQueue) enqueue(ctx context.Context, jobs []invoicePayload, delay time.Duration) error {
 	opts := new(river.InsertOpts)
 	if delay > 0 {
 		opts.ScheduledAt = time.Now().Add(delay)

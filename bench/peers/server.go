@@ -17,20 +17,20 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// A server is a database process that listens only on a Unix socket.
-type server struct {
+// A databaseServer is a database process that listens only on a Unix socket.
+type databaseServer struct {
 	process *os.Process
 	exited  chan struct{}
 }
 
 // startServer starts cmd and waits until ready reports true.
-func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*server, error) {
+func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*databaseServer, error) {
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	s := &server{cmd.Process, make(chan struct{})}
+	s := &databaseServer{cmd.Process, make(chan struct{})}
 	go func() {
 		_ = cmd.Wait() // an early exit is reported below, or fails the workload
 		close(s.exited)
@@ -51,14 +51,14 @@ func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*server
 	return s, nil
 }
 
-func (s *server) stop() {
+func (s *databaseServer) stop() {
 	_ = s.process.Signal(os.Interrupt) // fails only if it has exited
 	<-s.exited
 }
 
 // memory returns the anonymous and shared memory of the server and its child
 // processes in bytes, or 0 for a nil server. Shared pages count once.
-func (s *server) memory() (total float64) {
+func (s *databaseServer) memory() (total float64) {
 	if s == nil {
 		return 0
 	}
@@ -82,7 +82,7 @@ func procField(path, name string) (value float64) {
 
 func redisSocket(dir string) string { return filepath.Join(dir, "redis.sock") }
 
-func startRedis(ctx context.Context, dir string) (*server, error) {
+func startRedis(ctx context.Context, dir string) (*databaseServer, error) {
 	cmd := exec.Command("redis-server", "--port", "0", "--unixsocket", redisSocket(dir), "--dir", dir,
 		"--save", "", "--appendonly", "yes", "--appendfsync", "always")
 	return startServer(ctx, cmd, func() bool {
@@ -104,7 +104,7 @@ func postgresProgram(name string) string {
 	return name
 }
 
-func startPostgres(ctx context.Context, dir string) (*server, error) {
+func startPostgres(ctx context.Context, dir string) (*databaseServer, error) {
 	owner, err := unprivilegedOwner(dir)
 	if err != nil {
 		return nil, err

@@ -8,43 +8,43 @@ import (
 	"time"
 )
 
-// A system is a job queue or workflow engine under test. Its functions start the
+// A systemUnderTest is a job queue or workflow engine under test. Its functions start the
 // library on the data or server socket in dir, call use, and shut it down. The
 // library calls handle for each job or workflow step.
-type system struct {
+type systemUnderTest struct {
 	name        string
-	startServer func(ctx context.Context, dir string) (*server, error) // nil if embedded
-	withQueue   func(ctx context.Context, dir string, handle func(), use func(queue) error) error
+	startServer func(ctx context.Context, dir string) (*databaseServer, error) // nil if embedded
+	withQueue   func(ctx context.Context, dir string, handle func(), use func(jobQueue) error) error
 	withEngine  func(ctx context.Context, dir string, handle func(), use func(workflowFunc) error) error
 }
 
 var (
-	escapementSystem = &system{name: "Escapement", withQueue: withEscapementQueue, withEngine: withEscapementEngine}
-	riverSystem      = &system{name: "River", startServer: startPostgres, withQueue: withRiver}
-	asynqSystem      = &system{name: "asynq", startServer: startRedis, withQueue: withAsynq}
-	dbosSystem       = &system{name: "DBOS", startServer: startPostgres, withEngine: withDBOS}
+	escapementSystem = &systemUnderTest{name: "Escapement", withQueue: withEscapementQueue, withEngine: withEscapementEngine}
+	riverSystem      = &systemUnderTest{name: "River", startServer: startPostgres, withQueue: withRiver}
+	asynqSystem      = &systemUnderTest{name: "asynq", startServer: startRedis, withQueue: withAsynq}
+	dbosSystem       = &systemUnderTest{name: "DBOS", startServer: startPostgres, withEngine: withDBOS}
 
-	systems = []*system{escapementSystem, riverSystem, asynqSystem, dbosSystem}
-	queues  = []*system{escapementSystem, riverSystem, asynqSystem}
-	engines = []*system{escapementSystem, dbosSystem}
+	systems = []*systemUnderTest{escapementSystem, riverSystem, asynqSystem, dbosSystem}
+	queues  = []*systemUnderTest{escapementSystem, riverSystem, asynqSystem}
+	engines = []*systemUnderTest{escapementSystem, dbosSystem}
 )
 
-// A queue is a running job queue with a worker. It is safe for concurrent use.
-type queue interface {
+// A jobQueue is a running job queue with a worker. It is safe for concurrent use.
+type jobQueue interface {
 	// enqueue durably stores jobs, due after delay, in the fastest way available.
-	enqueue(ctx context.Context, jobs []invoice, delay time.Duration) error
+	enqueue(ctx context.Context, jobs []invoicePayload, delay time.Duration) error
 	// completed returns the number of jobs whose outcome is durable.
 	completed(ctx context.Context) (int64, error)
 }
 
 // A workflowFunc runs a workflow of workflowSteps sequential steps and waits for
 // its durable result.
-type workflowFunc func(ctx context.Context, in invoice) error
+type workflowFunc func(ctx context.Context, in invoicePayload) error
 
 const workflowSteps = 10
 
-// An invoice is the input of every job. Its JSON encoding is 256 bytes long.
-type invoice struct {
+// An invoicePayload is the input of every job. Its JSON encoding is 256 bytes long.
+type invoicePayload struct {
 	Number   int64   `json:"number"`
 	Customer string  `json:"customer"`
 	Email    string  `json:"email"`
@@ -56,11 +56,11 @@ type invoice struct {
 
 // newInvoices returns n inputs with random text, so that compression gives no
 // system an unrealistic advantage.
-func newInvoices(n int) []invoice {
-	all := make([]invoice, n)
+func newInvoices(n int) []invoicePayload {
+	all := make([]invoicePayload, n)
 	for i := range all {
 		note := rand.Text() + rand.Text() + rand.Text() + rand.Text() + rand.Text()
-		all[i] = invoice{
+		all[i] = invoicePayload{
 			Number: 10_000_000 + int64(i), Customer: rand.Text()[:14], Email: rand.Text()[:14] + "@example.com",
 			Amount: 1249.95, Currency: "EUR", Note: note[:115],
 		}

@@ -24,10 +24,10 @@ const (
 // A workload is an experiment whose run function returns one value per metric.
 type workload struct {
 	name       string
-	systems    []*system
+	systems    []*systemUnderTest
 	singlePass bool
 	metrics    []metric
-	run        func(context.Context, *trial) ([]float64, error)
+	run        func(context.Context, *benchmarkRun) ([]float64, error)
 }
 
 func (w workload) passes() int {
@@ -52,18 +52,18 @@ var workloads = []workload{
 	}},
 }
 
-// A trial is one pass of a workload on one system.
-type trial struct {
-	system   *system
+// A benchmarkRun is one pass of a workload on one system.
+type benchmarkRun struct {
+	system   *systemUnderTest
 	dir      string
-	server   *server      // nil if the system is embedded
-	executed atomic.Int64 // jobs or steps
+	server   *databaseServer // nil if the system is embedded
+	executed atomic.Int64    // jobs or steps
 }
 
-func (t *trial) count() { t.executed.Add(1) }
+func (t *benchmarkRun) count() { t.executed.Add(1) }
 
 // verify checks the number of handler calls.
-func (t *trial) verify(want int64) error {
+func (t *benchmarkRun) verify(want int64) error {
 	if got := t.executed.Load(); got != want {
 		return fmt.Errorf("%d jobs or steps executed, want %d", got, want)
 	}
@@ -71,7 +71,7 @@ func (t *trial) verify(want int64) error {
 }
 
 // drain waits until n jobs have completed durably.
-func (t *trial) drain(ctx context.Context, q queue, n int64) error {
+func (t *benchmarkRun) drain(ctx context.Context, q jobQueue, n int64) error {
 	return poll(ctx, func() (bool, error) {
 		if t.executed.Load() < n {
 			return false, nil // do not slow the system down with queries
@@ -85,10 +85,10 @@ func (t *trial) drain(ctx context.Context, q queue, n int64) error {
 }
 
 // throughput measures jobs per second from the first enqueue to the last durable outcome.
-func throughput(producers, perCall int) func(context.Context, *trial) ([]float64, error) {
-	return func(ctx context.Context, t *trial) (values []float64, err error) {
+func throughput(producers, perCall int) func(context.Context, *benchmarkRun) ([]float64, error) {
+	return func(ctx context.Context, t *benchmarkRun) (values []float64, err error) {
 		jobs := newInvoices(perCall)
-		err = t.system.withQueue(ctx, t.dir, t.count, func(q queue) error {
+		err = t.system.withQueue(ctx, t.dir, t.count, func(q jobQueue) error {
 			var enqueued atomic.Int64
 			return afterWarmUp(func(d time.Duration) error {
 				began, before := time.Now(), enqueued.Load()
@@ -112,10 +112,10 @@ func throughput(producers, perCall int) func(context.Context, *trial) ([]float64
 }
 
 // latency times one job at a time on an otherwise idle system.
-func latency(ctx context.Context, t *trial) ([]float64, error) {
+func latency(ctx context.Context, t *benchmarkRun) ([]float64, error) {
 	var calls, starts []time.Duration
 	job, started := newInvoices(1), make(chan time.Time, 1)
-	err := t.system.withQueue(ctx, t.dir, func() { started <- time.Now() }, func(q queue) error {
+	err := t.system.withQueue(ctx, t.dir, func() { started <- time.Now() }, func(q jobQueue) error {
 		return repeat(ctx, 1, *duration, func() error {
 			began := time.Now()
 			if err := q.enqueue(ctx, job, 0); err != nil {
@@ -136,8 +136,8 @@ func latency(ctx context.Context, t *trial) ([]float64, error) {
 
 // backlog measures the memory added by jobs that are due later, and then the time
 // to restart the library and execute a new job. The server keeps running.
-func backlog(ctx context.Context, t *trial) (values []float64, err error) {
-	err = t.system.withQueue(ctx, t.dir, t.count, func(q queue) error {
+func backlog(ctx context.Context, t *benchmarkRun) (values []float64, err error) {
+	err = t.system.withQueue(ctx, t.dir, t.count, func(q jobQueue) error {
 		own, server := ownMemory(), t.server.memory()
 		for left := *backlogSize; left > 0; left -= batchSize {
 			if err := q.enqueue(ctx, newInvoices(min(left, batchSize)), time.Hour); err != nil {
@@ -154,7 +154,7 @@ func backlog(ctx context.Context, t *trial) (values []float64, err error) {
 	}
 
 	began := time.Now()
-	err = t.system.withQueue(ctx, t.dir, t.count, func(q queue) error {
+	err = t.system.withQueue(ctx, t.dir, t.count, func(q jobQueue) error {
 		if err := q.enqueue(ctx, newInvoices(1), 0); err != nil {
 			return err
 		}
@@ -176,7 +176,7 @@ func ownMemory() float64 {
 
 // workflows measures the step rate of concurrent workflows, and the duration of
 // one that runs alone.
-func workflows(ctx context.Context, t *trial) (values []float64, err error) {
+func workflows(ctx context.Context, t *benchmarkRun) (values []float64, err error) {
 	in := newInvoices(1)[0]
 	err = t.system.withEngine(ctx, t.dir, t.count, func(run workflowFunc) error {
 		var alone []time.Duration

@@ -41,11 +41,11 @@ func main() {
 	program.Main(run)
 }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	known := false
 	for _, part := range []struct {
 		name    string
-		measure func(context.Context, *program.Program) error
+		measure func(context.Context, *program.BenchmarkConfig) error
 	}{{"throughput", throughput}, {"lateness", lateness}, {"kills", kills}, {"idle", idlers}} {
 		if *only != "" && *only != part.name {
 			continue
@@ -62,7 +62,7 @@ func run(ctx context.Context, p *program.Program) error {
 }
 
 // serve starts a node without local workers and calls do with its gRPC address.
-func serve(ctx context.Context, p *program.Program, do func(s *scheduler.Scheduler, address string) error) error {
+func serve(ctx context.Context, p *program.BenchmarkConfig, do func(s *scheduler.Scheduler, address string) error) error {
 	return p.Node(ctx, func(s *scheduler.Scheduler) error {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -79,7 +79,7 @@ func serve(ctx context.Context, p *program.Program, do func(s *scheduler.Schedul
 }
 
 // throughput compares the runs per second of a local and a remote worker.
-func throughput(ctx context.Context, p *program.Program) error {
+func throughput(ctx context.Context, p *program.BenchmarkConfig) error {
 	n := program.Pick(p, *number, 5000)
 	fmt.Printf("\nEnqueueMany of 1,000 from one goroutine, 256 B inputs, until the last result is committed\n")
 	var own, away []float64
@@ -180,7 +180,7 @@ func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, workerC
 }
 
 // lateness measures the start lateness of timed runs on the worker.
-func lateness(ctx context.Context, p *program.Program) error {
+func lateness(ctx context.Context, p *program.BenchmarkConfig) error {
 	return serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
 		w, err := spawn(ctx, childConfig{Address: address, Names: []string{"a"}})
 		if err != nil {
@@ -216,7 +216,7 @@ func lateness(ctx context.Context, p *program.Program) error {
 
 // kills measures how soon a run restarts after its worker is killed, both when the
 // worker is restarted under the same name and when another worker takes over.
-func kills(ctx context.Context, p *program.Program) error {
+func kills(ctx context.Context, p *program.BenchmarkConfig) error {
 	fmt.Println()
 	for _, again := range []bool{true, false} {
 		var all []time.Duration
@@ -239,7 +239,7 @@ func kills(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-func kill(ctx context.Context, p *program.Program, again bool) (took time.Duration, err error) {
+func kill(ctx context.Context, p *program.BenchmarkConfig, again bool) (took time.Duration, err error) {
 	return took, serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
 		first, err := spawn(ctx, childConfig{Address: address, Names: []string{"a"}})
 		if err != nil {
@@ -279,7 +279,7 @@ func kill(ctx context.Context, p *program.Program, again bool) (took time.Durati
 }
 
 // idlers measures the cost of idle workers.
-func idlers(ctx context.Context, p *program.Program) error {
+func idlers(ctx context.Context, p *program.BenchmarkConfig) error {
 	return serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
 		one, err := spawn(ctx, childConfig{Address: address, Names: []string{"one"}})
 		if err != nil {

@@ -59,7 +59,7 @@ type childEvent struct {
 
 type resourceUsage struct {
 	CPU    time.Duration
-	Memory conditions.Memory
+	Memory conditions.MemoryUsage
 }
 
 // work is the entry point of a worker process.

@@ -27,12 +27,12 @@ var (
 
 var task = scheduler.NewJob[int]("tick")
 
-type startRecorder struct {
+type startDelayRecorder struct {
 	mu   sync.Mutex // guards late
 	late []time.Duration
 }
 
-func (s *startRecorder) handler(ctx context.Context, _ int) error {
+func (s *startDelayRecorder) handler(ctx context.Context, _ int) error {
 	now := time.Now().Round(0)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,14 +42,14 @@ func (s *startRecorder) handler(ctx context.Context, _ int) error {
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	if *number == 0 {
 		*number = program.Pick(p, 10_000, 200)
 	}
 	if *lead == 0 {
 		*lead = program.Pick(p, 5*time.Second, 2*time.Second) + time.Duration(*number)*2*time.Millisecond
 	}
-	var handlers startRecorder
+	var handlers startDelayRecorder
 
 	return p.Node(ctx, func(s *scheduler.Scheduler) error {
 		due := time.Now().Add(*lead).Truncate(time.Second).UTC()

@@ -35,14 +35,14 @@ var (
 	ping = scheduler.NewJob[int64]("ping", scheduler.ForTenant("quiet"))
 )
 
-type waitRecorder struct {
+type latencyRecorder struct {
 	mu  sync.Mutex // guards all
 	all []time.Duration
 
 	others atomic.Int64 // finished runs of the other tenant
 }
 
-func (w *waitRecorder) started(_ context.Context, enqueued int64) error {
+func (w *latencyRecorder) started(_ context.Context, enqueued int64) error {
 	took := time.Duration(time.Now().UnixNano() - enqueued)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -50,7 +50,7 @@ func (w *waitRecorder) started(_ context.Context, enqueued int64) error {
 	return nil
 }
 
-func (w *waitRecorder) take() spread.Sample {
+func (w *latencyRecorder) take() spread.SortedDurations {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	all := w.all
@@ -60,7 +60,7 @@ func (w *waitRecorder) take() spread.Sample {
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	d, n := *length, *number
 	if d == 0 {
 		d = program.Pick(p, 3*time.Second, 50*time.Millisecond)
@@ -69,7 +69,7 @@ func run(ctx context.Context, p *program.Program) error {
 		n = program.Pick(p, 1_000_000, 2_000)
 	}
 
-	var w waitRecorder
+	var w latencyRecorder
 	opts := []scheduler.Option{
 		scheduler.WithFunc(work, func(context.Context, int) error { time.Sleep(*takes); w.others.Add(1); return nil }), scheduler.WithFunc(ping, w.started),
 		scheduler.WithConcurrency(slots),
@@ -103,8 +103,8 @@ func fill(ctx context.Context, s *scheduler.Scheduler, n int) error {
 
 // compare prints start latency with and without another tenant's backlog,
 // alternating passes to even out machine load.
-func compare(ctx context.Context, w *waitRecorder, without, with *scheduler.Scheduler, d time.Duration) error {
-	var all [2]spread.Sample
+func compare(ctx context.Context, w *latencyRecorder, without, with *scheduler.Scheduler, d time.Duration) error {
+	var all [2]spread.SortedDurations
 	var ended [2]int64
 	var ratios []float64
 	for range *passes {
@@ -138,7 +138,7 @@ func compare(ctx context.Context, w *waitRecorder, without, with *scheduler.Sche
 }
 
 // busy calls measure while another tenant keeps every worker slot occupied.
-func busy(ctx context.Context, s *scheduler.Scheduler, w *waitRecorder, d time.Duration) (spread.Sample, error) {
+func busy(ctx context.Context, s *scheduler.Scheduler, w *latencyRecorder, d time.Duration) (spread.SortedDurations, error) {
 	loadCtx, stop := context.WithCancel(ctx)
 	var callers sync.WaitGroup
 	for range 4 * slots {
@@ -156,7 +156,7 @@ func busy(ctx context.Context, s *scheduler.Scheduler, w *waitRecorder, d time.D
 }
 
 // measure enqueues runs for the tenant "quiet" for d and returns their start latencies.
-func measure(ctx context.Context, s *scheduler.Scheduler, w *waitRecorder, d time.Duration) (spread.Sample, error) {
+func measure(ctx context.Context, s *scheduler.Scheduler, w *latencyRecorder, d time.Duration) (spread.SortedDurations, error) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		run, err := ping.Enqueue(ctx, s, time.Now().UnixNano())
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/conditions"
 )
 
-// An invoice is a typical input whose JSON encoding is inputBytes long.
-type invoice struct {
+// An invoicePayload is a typical input whose JSON encoding is inputBytes long.
+type invoicePayload struct {
 	Number   int64   `json:"number"`
 	Customer string  `json:"customer"`
 	Email    string  `json:"email"`
@@ -26,7 +26,7 @@ type invoice struct {
 
 var inputs = map[string]workload{
 	"text": typedWorkload[string]{scheduler.NewJob[string]("text"), strings.Repeat("x", inputBytes-2)},
-	"struct": typedWorkload[invoice]{scheduler.NewJob[invoice]("struct"), invoice{
+	"struct": typedWorkload[invoicePayload]{scheduler.NewJob[invoicePayload]("struct"), invoicePayload{
 		Number: 20260417, Customer: "Jane Appleseed", Email: "jane.appleseed@example.com", Amount: 1249.95, Currency: "EUR",
 		Note: "Deliver to the back door, please; ring twice. " + strings.Repeat("x", 69),
 	}},

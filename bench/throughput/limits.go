@@ -102,7 +102,7 @@ func (l limitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption
 
 // compare benchmarks the named limit configurations and prints their results
 // relative to the first. It alternates between them to even out machine load.
-func (k *scenario) compare(ctx context.Context, p *program.Program, names []string) error {
+func (k *scenario) compare(ctx context.Context, p *program.BenchmarkConfig, names []string) error {
 	fmt.Printf("\n%s, alternating\n", k.title)
 	rates, cpus := make(map[string][]float64), make(map[string][]float64)
 	passes := program.Pick(p, *repeat, 1)

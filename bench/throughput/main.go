@@ -49,7 +49,7 @@ const (
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	if inputs[*kind] == nil {
 		return fmt.Errorf("-input %s: want struct or text", *kind)
 	}
@@ -83,7 +83,7 @@ func run(ctx context.Context, p *program.Program) error {
 }
 
 // loggedBytes measures log bytes per run in a separate, untimed pass.
-func loggedBytes(ctx context.Context, p *program.Program) (float64, error) {
+func loggedBytes(ctx context.Context, p *program.BenchmarkConfig) (float64, error) {
 	m := meter.New(meter.EntryBytes)
 	var sum float64
 	const n = 20_000
@@ -104,12 +104,12 @@ func loggedBytes(ctx context.Context, p *program.Program) (float64, error) {
 // A scenario is an enqueueing pattern. It creates n runs unless -d is set.
 type scenario struct {
 	name, title string
-	enqueue     func(context.Context, *scheduler.Scheduler, *runBudget) (*callLog, error)
+	enqueue     func(context.Context, *scheduler.Scheduler, *stopCondition) (*enqueueRecorder, error)
 	n           int
 	limit       limitConfig
 }
 
-func (k *scenario) run(ctx context.Context, p *program.Program, perRun float64) error {
+func (k *scenario) run(ctx context.Context, p *program.BenchmarkConfig, perRun float64) error {
 	fmt.Printf("\n%s\n", k.title)
 	var rates, raws, shares []float64
 	for i := range program.Pick(p, *repeat, 1) {
@@ -131,7 +131,7 @@ func (k *scenario) run(ctx context.Context, p *program.Program, perRun float64) 
 	return nil
 }
 
-func (k *scenario) rawLog(p *program.Program) (rate rawlog.Rate, err error) {
+func (k *scenario) rawLog(p *program.BenchmarkConfig) (rate rawlog.Throughput, err error) {
 	dir, err := p.TempDir("raw")
 	if err != nil {
 		return rate, err
@@ -146,7 +146,7 @@ func (k *scenario) rawLog(p *program.Program) (rate rawlog.Rate, err error) {
 }
 
 // pass measures a fresh node and returns runs/s and CPU microseconds per run.
-func (k *scenario) pass(ctx context.Context, p *program.Program, last bool) (rate, cpu float64, err error) {
+func (k *scenario) pass(ctx context.Context, p *program.BenchmarkConfig, last bool) (rate, cpu float64, err error) {
 	dir, err := p.TempDir("node")
 	if err != nil {
 		return 0, 0, err
@@ -154,7 +154,7 @@ func (k *scenario) pass(ctx context.Context, p *program.Program, last bool) (rat
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
 	var done cpuSampler
-	var made *callLog
+	var made *enqueueRecorder
 	err = program.NodeIn(ctx, dir, func(s *scheduler.Scheduler) error {
 		stop, err := k.profile(last)
 		if err != nil {
@@ -222,20 +222,20 @@ func (k *scenario) options(done *cpuSampler) []scheduler.Option {
 	return opts
 }
 
-// A runBudget limits a pass by run count or deadline.
-type runBudget struct {
+// A stopCondition limits a pass by run count or deadline.
+type stopCondition struct {
 	left  atomic.Int64
 	end   time.Time // zero: none
 	limit limitConfig
 }
 
-func (a *runBudget) under(l limitConfig) *runBudget {
+func (a *stopCondition) under(l limitConfig) *stopCondition {
 	a.limit = l
 	return a
 }
 
-func quota(n int, d time.Duration) *runBudget {
-	a := new(runBudget)
+func quota(n int, d time.Duration) *stopCondition {
+	a := new(stopCondition)
 	a.left.Store(int64(n))
 	if d > 0 {
 		a.end = time.Now().Add(d)
@@ -244,7 +244,7 @@ func quota(n int, d time.Duration) *runBudget {
 }
 
 // take reserves up to n runs and returns how many it got.
-func (a *runBudget) take(n int) int {
+func (a *stopCondition) take(n int) int {
 	if !a.end.IsZero() {
 		if time.Now().After(a.end) {
 			return 0
@@ -254,8 +254,8 @@ func (a *runBudget) take(n int) int {
 	return max(0, min(n, n+int(a.left.Add(-int64(n)))))
 }
 
-// callLog records the latencies and run IDs of a benchmark's enqueue calls.
-type callLog struct {
+// enqueueRecorder records the latencies and run IDs of a benchmark's enqueue calls.
+type enqueueRecorder struct {
 	rejected atomic.Int64
 	merged   int // debounced calls that created no run; they do not count as throughput
 
@@ -264,10 +264,10 @@ type callLog struct {
 	ids  []scheduler.RunID
 }
 
-func (c *callLog) n() int { return len(c.ids) - c.merged }
+func (c *enqueueRecorder) n() int { return len(c.ids) - c.merged }
 
 // verify checks the run counts and a sample of the results.
-func (c *callLog) verify(ctx context.Context, s *scheduler.Scheduler, executed int64) error {
+func (c *enqueueRecorder) verify(ctx context.Context, s *scheduler.Scheduler, executed int64) error {
 	st, err := s.Stats(ctx)
 	if err != nil {
 		return err
@@ -287,7 +287,7 @@ func (c *callLog) verify(ctx context.Context, s *scheduler.Scheduler, executed i
 	return nil
 }
 
-func (c *callLog) callers(n int, call func(add func([]scheduler.RunID, time.Duration)) error) error {
+func (c *enqueueRecorder) callers(n int, call func(add func([]scheduler.RunID, time.Duration)) error) error {
 	errs := make([]error, n)
 	var wg sync.WaitGroup
 	for i := range n {
@@ -306,8 +306,8 @@ func (c *callLog) callers(n int, call func(add func([]scheduler.RunID, time.Dura
 	return errors.Join(errs...)
 }
 
-func many(ctx context.Context, s *scheduler.Scheduler, a *runBudget) (*callLog, error) {
-	c, in := new(callLog), inputs[*kind]
+func many(ctx context.Context, s *scheduler.Scheduler, a *stopCondition) (*enqueueRecorder, error) {
+	c, in := new(enqueueRecorder), inputs[*kind]
 	return c, c.callers(*callers, func(add func([]scheduler.RunID, time.Duration)) error {
 		for {
 			batch := make([]scheduler.Call, a.take(perCall))
@@ -331,8 +331,8 @@ func many(ctx context.Context, s *scheduler.Scheduler, a *runBudget) (*callLog, 
 	})
 }
 
-func single(ctx context.Context, s *scheduler.Scheduler, a *runBudget) (*callLog, error) {
-	c, in := new(callLog), inputs[*kind]
+func single(ctx context.Context, s *scheduler.Scheduler, a *stopCondition) (*enqueueRecorder, error) {
+	c, in := new(enqueueRecorder), inputs[*kind]
 	return c, c.callers(singles, func(add func([]scheduler.RunID, time.Duration)) error {
 		for a.take(1) == 1 {
 			began := time.Now()

@@ -25,14 +25,14 @@ var (
 
 var cases = []struct {
 	name string
-	run  func(context.Context, *program.Program) error
+	run  func(context.Context, *program.BenchmarkConfig) error
 }{
 	{"fan", fan}, {"chain", chain}, {"wide", wide}, {"here", inlineSteps}, {"person", signalWaits},
 }
 
 func main() { program.Main(run) }
 
-func run(ctx context.Context, p *program.Program) error {
+func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	found := false
 	for _, c := range cases {
 		if *which != "all" && *which != c.name {

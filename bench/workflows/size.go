@@ -32,7 +32,7 @@ func live() int64 {
 }
 
 // wide measures one workflow with many steps, compared with as many plain runs.
-func wide(ctx context.Context, p *program.Program) error {
+func wide(ctx context.Context, p *program.BenchmarkConfig) error {
 	steps := program.Pick(p, 100_000, 2000)
 	var declared, waited time.Duration
 	spreads := scheduler.NewTask[int, int]("spread")
@@ -88,7 +88,7 @@ func wide(ctx context.Context, p *program.Program) error {
 }
 
 // signalWaits measures the memory of suspended workflows.
-func signalWaits(ctx context.Context, p *program.Program) error {
+func signalWaits(ctx context.Context, p *program.BenchmarkConfig) error {
 	flows := program.Pick(p, 10_000, 50)
 	answer := scheduler.NewSignal[scheduler.Approval]("answer")
 	publish := scheduler.NewTask[int, bool]("publish")

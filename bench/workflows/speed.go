@@ -18,7 +18,7 @@ import (
 )
 
 // fan measures concurrent fan-out and join workflows, compared with plain runs.
-func fan(ctx context.Context, p *program.Program) error {
+func fan(ctx context.Context, p *program.BenchmarkConfig) error {
 	flows, steps := program.Pick(p, 1000, 20), 100
 	gather := scheduler.NewTask[int, int]("gather")
 	workflow := func(ctx context.Context, n int) (scheduler.Future[int], error) {
@@ -67,7 +67,7 @@ func fan(ctx context.Context, p *program.Program) error {
 
 // chain measures step-to-step latency on an idle node. It interleaves raw log
 // appends of equal size, so that both see the same disk conditions.
-func chain(ctx context.Context, p *program.Program) error {
+func chain(ctx context.Context, p *program.BenchmarkConfig) error {
 	const steps = 20
 	chains := program.Pick(p, 50, 5)
 	dir, err := p.TempDir("raw")
@@ -146,7 +146,7 @@ func chain(ctx context.Context, p *program.Program) error {
 }
 
 // inlineSteps measures sequential inline steps in many concurrent handlers.
-func inlineSteps(ctx context.Context, p *program.Program) error {
+func inlineSteps(ctx context.Context, p *program.BenchmarkConfig) error {
 	const handlers = 256
 	each := program.Pick(p, 400, 10)
 	busy := scheduler.NewTask[int, int]("busy")

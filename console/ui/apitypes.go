@@ -27,8 +27,8 @@ func (s *jsonSchema) UnmarshalJSON(data []byte) error {
 	if text := string(data); text == "true" || text == "false" {
 		return nil
 	}
-	type plain jsonSchema
-	return json.Unmarshal(data, (*plain)(s))
+	type schemaWithoutUnmarshaler jsonSchema
+	return json.Unmarshal(data, (*schemaWithoutUnmarshaler)(s))
 }
 
 // typeScript returns the TypeScript type for s, nested at the given indent.

@@ -15,7 +15,7 @@ import (
 
 const catalogDir = "../../internal/message"
 
-type message struct {
+type catalogMessage struct {
 	id     string
 	format string
 	stored bool // display text for a persisted string, which may appear inside a run's error
@@ -37,12 +37,12 @@ var verbPatterns = map[string]string{
 
 // loadCatalog returns all messages in matching order: those with the most
 // literal text come first, so that a generic message cannot shadow them.
-func loadCatalog() ([]message, error) {
+func loadCatalog() ([]catalogMessage, error) {
 	paths, err := filepath.Glob(filepath.Join(catalogDir, "*.go"))
 	if err != nil {
 		return nil, err
 	}
-	var all []message
+	var all []catalogMessage
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
@@ -54,20 +54,20 @@ func loadCatalog() ([]message, error) {
 		all = append(all, messages...)
 	}
 
-	literalLen := func(m message) int { return len(formatVerb.ReplaceAllString(m.format, "")) }
-	slices.SortFunc(all, func(a, b message) int {
+	literalLen := func(m catalogMessage) int { return len(formatVerb.ReplaceAllString(m.format, "")) }
+	slices.SortFunc(all, func(a, b catalogMessage) int {
 		return cmp.Or(literalLen(b)-literalLen(a), cmp.Compare(a.id, b.id))
 	})
 	return all, nil
 }
 
 // parseMessages returns the exported constants of a Go file.
-func parseMessages(path string) ([]message, error) {
+func parseMessages(path string) ([]catalogMessage, error) {
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
-	var messages []message
+	var messages []catalogMessage
 	for node := range ast.Preorder(file) {
 		spec, ok := node.(*ast.ValueSpec)
 		if !ok || !spec.Names[0].IsExported() {
@@ -84,7 +84,7 @@ func parseMessages(path string) ([]message, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s: %w", path, spec.Names[0], err)
 		}
-		messages = append(messages, message{spec.Names[0].Name, format, filepath.Base(path) == "stored.go"})
+		messages = append(messages, catalogMessage{spec.Names[0].Name, format, filepath.Base(path) == "stored.go"})
 	}
 	return messages, nil
 }
@@ -92,7 +92,7 @@ func parseMessages(path string) ([]message, error) {
 // pattern returns a regular expression, valid in Go and JavaScript, that matches
 // the formatted message. Group a captures the first argument, b the second, and
 // so on.
-func (m message) pattern() string {
+func (m catalogMessage) pattern() string {
 	literals := formatVerb.Split(m.format, -1)
 	var b strings.Builder
 	arg := 0

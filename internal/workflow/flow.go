@@ -59,10 +59,10 @@ type StepTracker struct {
 
 // NewStepTracker returns the StepTracker of an attempt.
 func NewStepTracker(x *worker.Execution, log StepLog, host APIAdapter) *StepTracker {
-	return newExecution(x, x.Run(), log, host)
+	return newStepTracker(x, x.Run(), log, host)
 }
 
-func newExecution(x *worker.Execution, run *store.Run, log StepLog, host APIAdapter) *StepTracker {
+func newStepTracker(x *worker.Execution, run *store.Run, log StepLog, host APIAdapter) *StepTracker {
 	f := &StepTracker{log: log, host: host, x: x, run: run, declared: make(map[store.RunID]string), history: newHistory(run, log)}
 	f.inlineReturned.L = &f.mu
 	waits := run.Waits()

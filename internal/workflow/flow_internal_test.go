@@ -55,7 +55,7 @@ func (l *fakeLog) Add(_ context.Context, add *store.AddSteps) (outdated bool, er
 }
 
 func testFlow(log StepLog) *StepTracker {
-	return newExecution(new(worker.Execution), &store.Run{ID: testRun, Spec: new(store.Spec)}, log, nil)
+	return newStepTracker(new(worker.Execution), &store.Run{ID: testRun, Spec: new(store.Spec)}, log, nil)
 }
 
 func declare(t *testing.T, f *StepTracker, name string, needs ...store.RunID) {

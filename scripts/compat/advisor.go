@@ -15,13 +15,13 @@ var advisorElements = map[string]*regexp.Regexp{
 // advisorContract returns the routes, query parameters and JSON keys in the
 // sources of package ai, whose HTTP API has no OpenAPI document. Keys are not
 // attributed to their types here; compareGoAPI does that for exported types.
-func advisorContract(tree fs.FS) (contract, error) {
+func advisorContract(tree fs.FS) (apiContract, error) {
 	files, err := fs.Glob(tree, "ai/*.go")
 	if err != nil {
 		return nil, err
 	}
 
-	c := contract{}
+	c := apiContract{}
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
 			continue

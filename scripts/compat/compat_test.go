@@ -47,7 +47,7 @@ func testMutations(t *testing.T, files map[string]string, compare func(released,
 	}
 }
 
-func byContract(extract func(fs.FS) (contract, error)) func(released, current fs.FS) ([]string, error) {
+func byContract(extract func(fs.FS) (apiContract, error)) func(released, current fs.FS) ([]string, error) {
 	return func(released, current fs.FS) ([]string, error) { return compareContracts(extract, released, current) }
 }
 
@@ -155,7 +155,7 @@ func TestProtocol_ReportsOnlyBreaks(t *testing.T) {
 	files := map[string]string{protocolFile: `syntax = "proto3"; package v1;
 		service Workers { rpc Work(stream Run) returns (Run); }
 		message Run { string id = 1; map<string, int64> needs = 2; enum State { NONE = 0; DONE = 3; } }`}
-	extract := func(tree fs.FS) (contract, error) { return protocolContract(t.Context(), tree) }
+	extract := func(tree fs.FS) (apiContract, error) { return protocolContract(t.Context(), tree) }
 	testMutations(t, files, byContract(extract), []mutation{
 		{"new field", "id = 1;", "id = 1; bool ok = 9;", ""},
 		{"package", "v1", "v2", "v1.Workers.Work: removed"},
@@ -198,7 +198,7 @@ func TestFrozen_ReportsOnlyBreaks(t *testing.T) {
 		if err := os.Rename(filepath.Join(origin, ".git"), filepath.Join(repo, ".git")); err != nil {
 			return nil, err
 		}
-		return compareFrozen(t.Context(), repo, []frozenPath{{commit: strings.TrimSpace(string(tree)), path: "format1"}})
+		return compareFrozen(t.Context(), repo, []frozenFixture{{commit: strings.TrimSpace(string(tree)), path: "format1"}})
 	}
 	testMutations(t, files, compare, []mutation{
 		{"unreleased format", "beef", "feed", ""},

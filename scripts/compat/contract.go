@@ -6,13 +6,13 @@ import (
 	"io/fs"
 )
 
-// A contract maps each element of an interface, such as a field or a metric,
+// An apiContract maps each element of an interface, such as a field or a metric,
 // to the properties that clients depend on. A later version may add elements,
 // but may not remove or change one.
-type contract map[string]string
+type apiContract map[string]string
 
 // brokenBy lists the elements of c that current removes or changes.
-func (c contract) brokenBy(current contract) (breaks []string) {
+func (c apiContract) brokenBy(current apiContract) (breaks []string) {
 	for element, was := range c {
 		switch now, ok := current[element]; {
 		case !ok:
@@ -25,7 +25,7 @@ func (c contract) brokenBy(current contract) (breaks []string) {
 }
 
 // compareContracts extracts a contract from each tree and lists the breaks.
-func compareContracts(extract func(fs.FS) (contract, error), released, current fs.FS) ([]string, error) {
+func compareContracts(extract func(fs.FS) (apiContract, error), released, current fs.FS) ([]string, error) {
 	was, err := extract(released)
 	if err != nil {
 		return nil, fmt.Errorf("read baseline API: %w", err)

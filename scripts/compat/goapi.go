@@ -118,8 +118,8 @@ func raisesFormatLevel(path, message string) bool {
 
 // jsonContract returns the JSON keys of public struct fields. apidiff ignores
 // struct tags.
-func jsonContract(library map[string]*types.Package) contract {
-	c := contract{}
+func jsonContract(library map[string]*types.Package) apiContract {
+	c := apiContract{}
 	for obj := range publicObjects(library) {
 		fields, isStruct := obj.Type().Underlying().(*types.Struct)
 		if _, isType := obj.(*types.TypeName); !isType || !isStruct {

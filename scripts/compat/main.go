@@ -58,7 +58,7 @@ func run(ctx context.Context, repo, baseline string) (err error) {
 		return err
 	}
 
-	protocol := func(tree fs.FS) (contract, error) { return protocolContract(ctx, tree) }
+	protocol := func(tree fs.FS) (apiContract, error) { return protocolContract(ctx, tree) }
 	return report(os.Stdout, []compatCheck{
 		{"HTTP API", func() ([]string, error) { return compareOpenAPI(released, current) }},
 		{"advisor HTTP API", func() ([]string, error) { return compareContracts(advisorContract, released, current) }},

@@ -13,13 +13,13 @@ const metricsFile = "internal/telemetry/doc.go"
 var columnSeparator = regexp.MustCompile(` {2,}`)
 
 // metricsContract returns the name, kind, unit and attributes of every metric.
-func metricsContract(tree fs.FS) (contract, error) {
+func metricsContract(tree fs.FS) (apiContract, error) {
 	source, err := fs.ReadFile(tree, metricsFile)
 	if err != nil {
 		return nil, err
 	}
 
-	c := contract{}
+	c := apiContract{}
 	for line := range strings.Lines(string(source)) {
 		// The columns are name, kind, unit, optional attributes and description.
 		columns := columnSeparator.Split(strings.TrimPrefix(line, "//\t"), 5)

@@ -31,11 +31,11 @@ const (
 // the baseline has a dangling reference, which validating loaders reject.
 type openAPIDiff struct {
 	oldSchemas, newSchemas jsonObject
-	visited                map[schemaUse]bool
+	visited                map[schemaUsageKey]bool
 	breaks                 []string
 }
 
-type schemaUse struct {
+type schemaUsageKey struct {
 	name string
 	dir  messageDirection
 }
@@ -52,7 +52,7 @@ func compareOpenAPI(released, current fs.FS) ([]string, error) {
 	d := openAPIDiff{
 		oldSchemas: child(was, "components", "schemas"),
 		newSchemas: child(now, "components", "schemas"),
-		visited:    make(map[schemaUse]bool),
+		visited:    make(map[schemaUsageKey]bool),
 	}
 	d.members("", child(was, "paths"), child(now, "paths"), func(path string, was, now jsonObject) {
 		d.members(path+" ", was, now, d.operation)
@@ -112,7 +112,7 @@ func (d *openAPIDiff) schema(at string, was, now jsonObject, dir messageDirectio
 			return // A dangling reference promised nothing.
 		}
 		d.unchanged(at, was, now, "$ref")
-		if use := (schemaUse{name, dir}); !d.visited[use] {
+		if use := (schemaUsageKey{name, dir}); !d.visited[use] {
 			d.visited[use] = true
 			d.members("schema ", jsonObject{name: target}, d.newSchemas, func(at string, was, now jsonObject) {
 				d.schema(at, was, now, dir)

@@ -14,7 +14,7 @@ const protocolFile = "worker/remote/remotepb/workers.proto"
 
 // protocolContract returns the methods, fields and enum values of the gRPC
 // protocol. Names count as well as numbers, because users generate clients.
-func protocolContract(ctx context.Context, tree fs.FS) (contract, error) {
+func protocolContract(ctx context.Context, tree fs.FS) (apiContract, error) {
 	compiler := protocompile.Compiler{Resolver: protocompile.WithStandardImports(&protocompile.SourceResolver{
 		Accessor: func(path string) (io.ReadCloser, error) { return tree.Open(path) },
 	})}
@@ -23,7 +23,7 @@ func protocolContract(ctx context.Context, tree fs.FS) (contract, error) {
 		return nil, err
 	}
 
-	c := contract{}
+	c := apiContract{}
 	addProtoTypes(c, files[0].Messages(), files[0].Enums())
 	services := files[0].Services()
 	for i := range services.Len() {
@@ -37,7 +37,7 @@ func protocolContract(ctx context.Context, tree fs.FS) (contract, error) {
 	return c, nil
 }
 
-func addProtoTypes(c contract, messages protoreflect.MessageDescriptors, enums protoreflect.EnumDescriptors) {
+func addProtoTypes(c apiContract, messages protoreflect.MessageDescriptors, enums protoreflect.EnumDescriptors) {
 	for i := range messages.Len() {
 		m := messages.Get(i)
 		c[string(m.FullName())] = "message"

@@ -40,8 +40,8 @@ var (
 
 var kinds = []string{"none", "busy", "hung"}
 
-// A passResult holds the results of one measurement.
-type passResult struct {
+// A benchmarkResult holds the results of one measurement.
+type benchmarkResult struct {
 	p50, p99, p999 time.Duration // lateness
 	rate           float64       // runs per second
 	cpu            time.Duration // process CPU time per run
@@ -56,7 +56,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 
-	all := make(map[string][]passResult)
+	all := make(map[string][]benchmarkResult)
 	fmt.Println("advisor   lateness p50      p99    p99.9   runs/s     CPU/run   findings")
 	for range *passes {
 		for _, kind := range kinds {
@@ -71,20 +71,20 @@ func main() {
 
 	fmt.Println("\nmedians")
 	for _, kind := range kinds {
-		show(kind, passResult{
-			median(all[kind], func(p passResult) time.Duration { return p.p50 }), median(all[kind], func(p passResult) time.Duration { return p.p99 }),
-			median(all[kind], func(p passResult) time.Duration { return p.p999 }), median(all[kind], func(p passResult) float64 { return p.rate }),
-			median(all[kind], func(p passResult) time.Duration { return p.cpu }), median(all[kind], func(p passResult) int64 { return p.asked }),
+		show(kind, benchmarkResult{
+			median(all[kind], func(p benchmarkResult) time.Duration { return p.p50 }), median(all[kind], func(p benchmarkResult) time.Duration { return p.p99 }),
+			median(all[kind], func(p benchmarkResult) time.Duration { return p.p999 }), median(all[kind], func(p benchmarkResult) float64 { return p.rate }),
+			median(all[kind], func(p benchmarkResult) time.Duration { return p.cpu }), median(all[kind], func(p benchmarkResult) int64 { return p.asked }),
 		})
 	}
 }
 
-func show(kind string, p passResult) {
+func show(kind string, p benchmarkResult) {
 	ms := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 	fmt.Printf("%-7s %11.3f ms %8.3f %8.3f %8.0f %8.1f µs %10d\n", kind, ms(p.p50), ms(p.p99), ms(p.p999), p.rate, float64(p.cpu)/1000, p.asked)
 }
 
-func median[T int64 | float64 | time.Duration](all []passResult, of func(passResult) T) T {
+func median[T int64 | float64 | time.Duration](all []benchmarkResult, of func(benchmarkResult) T) T {
 	var list []T
 	for _, p := range all {
 		list = append(list, of(p))
@@ -93,7 +93,7 @@ func median[T int64 | float64 | time.Duration](all []passResult, of func(passRes
 	return (list[(len(list)-1)/2] + list[len(list)/2]) / 2
 }
 
-func measure(ctx context.Context, kind string) (p passResult, err error) {
+func measure(ctx context.Context, kind string) (p benchmarkResult, err error) {
 	dir, err := os.MkdirTemp("", "advisor-")
 	if err != nil {
 		return p, err

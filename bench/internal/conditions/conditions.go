@@ -30,7 +30,7 @@ func Print(w io.Writer, dir string) error {
 }
 
 // Fsync measures n durable 4 KiB appends to a temporary file in dir.
-func Fsync(dir string, n int) (spread.Sample, error) {
+func Fsync(dir string, n int) (spread.SortedDurations, error) {
 	path := filepath.Join(dir, "fsync.tmp")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Memory is the process's memory use in bytes. Resident sizes are 0 if unavailable.
-type Memory struct {
+// MemoryUsage is the process's memory use in bytes. Resident sizes are 0 if unavailable.
+type MemoryUsage struct {
 	Heap uint64 // live objects, as of the last collection
 	RSS  uint64 // resident: Anon + File, and a little shared
 	Anon uint64 // resident anonymous pages
@@ -15,10 +15,10 @@ type Memory struct {
 }
 
 // ReadMemory returns the current memory use.
-func ReadMemory() Memory {
+func ReadMemory() MemoryUsage {
 	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(heap)
-	m := Memory{Heap: heap[0].Value.Uint64()}
+	m := MemoryUsage{Heap: heap[0].Value.Uint64()}
 	for line := range strings.Lines(read("/proc/self/status")) {
 		key, value, _ := strings.Cut(line, ":")
 		kib, err := strconv.ParseUint(strings.TrimSuffix(strings.TrimSpace(value), " kB"), 10, 64)

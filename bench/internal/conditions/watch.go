@@ -7,20 +7,20 @@ import (
 	"time"
 )
 
-// A Watch measures CPU use over an interval.
-type Watch struct {
+// A CPUMonitor measures CPU use over an interval.
+type CPUMonitor struct {
 	began     time.Time
 	own, busy time.Duration
 }
 
 // Begin starts measuring CPU use.
-func Begin() Watch { return Watch{time.Now(), CPU(), busy()} }
+func Begin() CPUMonitor { return CPUMonitor{time.Now(), CPU(), busy()} }
 
 // CPU returns this process's CPU time since Begin.
-func (w Watch) CPU() time.Duration { return CPU() - w.own }
+func (w CPUMonitor) CPU() time.Duration { return CPU() - w.own }
 
 // String returns the average cores used since Begin by this and other processes.
-func (w Watch) String() string {
+func (w CPUMonitor) String() string {
 	passed, own := float64(time.Since(w.began)), w.CPU()
 	text := fmt.Sprintf("%.2f cores", float64(own)/passed)
 	if now := busy(); now > 0 {

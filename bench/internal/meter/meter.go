@@ -24,8 +24,8 @@ const (
 	StartLatency = "escapement.run.start_lateness"
 )
 
-// A Meter is a provider for scheduler.WithMeterProvider.
-type Meter struct {
+// A RecordingProvider is a provider for scheduler.WithMeterProvider.
+type RecordingProvider struct {
 	noop.MeterProvider
 	keep map[string]bool
 
@@ -33,9 +33,9 @@ type Meter struct {
 	values map[string][]float64
 }
 
-// New returns a Meter that records the named histograms.
-func New(keep ...string) *Meter {
-	m := &Meter{keep: make(map[string]bool), values: make(map[string][]float64)}
+// New returns a provider that records the named histograms.
+func New(keep ...string) *RecordingProvider {
+	m := &RecordingProvider{keep: make(map[string]bool), values: make(map[string][]float64)}
 	for _, name := range keep {
 		m.keep[name] = true
 	}
@@ -43,10 +43,12 @@ func New(keep ...string) *Meter {
 }
 
 // Meter implements [metric.MeterProvider].
-func (m *Meter) Meter(string, ...metric.MeterOption) metric.Meter { return histogramFactory{of: m} }
+func (m *RecordingProvider) Meter(string, ...metric.MeterOption) metric.Meter {
+	return histogramFactory{of: m}
+}
 
 // Take returns and clears a histogram's values.
-func (m *Meter) Take(name string) []float64 {
+func (m *RecordingProvider) Take(name string) []float64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v := m.values[name]
@@ -55,7 +57,7 @@ func (m *Meter) Take(name string) []float64 {
 }
 
 // TakeTimes is Take for a histogram of seconds.
-func (m *Meter) TakeTimes(name string) spread.Sample {
+func (m *RecordingProvider) TakeTimes(name string) spread.SortedDurations {
 	values := m.Take(name)
 	ds := make([]time.Duration, len(values))
 	for i, v := range values {
@@ -64,7 +66,7 @@ func (m *Meter) TakeTimes(name string) spread.Sample {
 	return spread.Of(ds)
 }
 
-func (m *Meter) add(name string, v float64) {
+func (m *RecordingProvider) add(name string, v float64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.values[name] = append(m.values[name], v)
@@ -72,7 +74,7 @@ func (m *Meter) add(name string, v float64) {
 
 type histogramFactory struct {
 	noop.Meter
-	of *Meter
+	of *RecordingProvider
 }
 
 func (i histogramFactory) Float64Histogram(name string, _ ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
@@ -91,7 +93,7 @@ func (i histogramFactory) Int64Histogram(name string, _ ...metric.Int64Histogram
 
 type floatHistogram struct {
 	embedded.Float64Histogram
-	of   *Meter
+	of   *RecordingProvider
 	name string
 }
 
@@ -102,7 +104,7 @@ func (f floatHistogram) Enabled(context.Context) bool { return true }
 
 type intHistogram struct {
 	embedded.Int64Histogram
-	of   *Meter
+	of   *RecordingProvider
 	name string
 }
 

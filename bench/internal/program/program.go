@@ -23,8 +23,8 @@ import (
 	"github.com/escapement-go/scheduler/cluster/boltlog"
 )
 
-// A Program holds the settings common to all benchmarks.
-type Program struct {
+// A BenchmarkConfig holds the settings common to all benchmarks.
+type BenchmarkConfig struct {
 	Once bool   // run a short smoke test
 	Dir  string // temporary working directory
 }
@@ -39,7 +39,7 @@ var (
 func Nodes() int { return nodes }
 
 // Main parses the flags, prints the conditions and calls run. It exits with 1 if run fails.
-func Main(run func(ctx context.Context, p *Program) error) {
+func Main(run func(ctx context.Context, p *BenchmarkConfig) error) {
 	once := flag.Bool("once", false, "run a short smoke test; results are not meaningful")
 	dir := flag.String("dir", os.TempDir(), "parent of the temporary data directory")
 	bolt := flag.Bool("bolt", false, "use raft-boltdb for the log")
@@ -60,7 +60,7 @@ func Main(run func(ctx context.Context, p *Program) error) {
 		if err := conditions.Print(os.Stdout, dir); err != nil {
 			return err
 		}
-		return run(ctx, &Program{*once, dir})
+		return run(ctx, &BenchmarkConfig{*once, dir})
 	})
 
 	stop()
@@ -80,7 +80,7 @@ func withTempDir(parent string, do func(dir string) error) (err error) {
 }
 
 // Pick returns short if the -once flag is set, and full otherwise.
-func Pick[T any](p *Program, full, short T) T {
+func Pick[T any](p *BenchmarkConfig, full, short T) T {
 	if p.Once {
 		return short
 	}
@@ -88,7 +88,7 @@ func Pick[T any](p *Program, full, short T) T {
 }
 
 // TempDir creates a subdirectory of p.Dir.
-func (p *Program) TempDir(name string) (string, error) {
+func (p *BenchmarkConfig) TempDir(name string) (string, error) {
 	dir, err := os.MkdirTemp(p.Dir, name+"-")
 	if err != nil {
 		return "", fmt.Errorf("create directory: %w", err)
@@ -97,7 +97,7 @@ func (p *Program) TempDir(name string) (string, error) {
 }
 
 // Node calls do with a scheduler in a temporary directory, then cleans up.
-func (p *Program) Node(ctx context.Context, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) (err error) {
+func (p *BenchmarkConfig) Node(ctx context.Context, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) (err error) {
 	dir, err := p.TempDir("node")
 	if err != nil {
 		return err

@@ -17,8 +17,8 @@ import (
 	"github.com/escapement-go/scheduler/cluster/seglog"
 )
 
-// A Log is a cluster with a state machine that does nothing.
-type Log struct {
+// A RaftCluster is a cluster with a state machine that does nothing.
+type RaftCluster struct {
 	leader *raft.Raft
 	nodes  []*raft.Raft
 	stores []*seglog.Log
@@ -30,8 +30,8 @@ func (noopFSM) Apply(*raft.Log) any { return nil }
 
 // Open starts a cluster in an empty directory and waits for a leader. Like package
 // cluster, it uses segment logs and TCP without pipelining.
-func Open(dir string, nodes int) (l *Log, err error) {
-	l = new(Log)
+func Open(dir string, nodes int) (l *RaftCluster, err error) {
+	l = new(RaftCluster)
 	defer func() {
 		if err != nil {
 			err = errors.Join(fmt.Errorf("benchmark the raw Raft log: %w", err), l.Close())
@@ -71,7 +71,7 @@ func Open(dir string, nodes int) (l *Log, err error) {
 	return l, nil
 }
 
-func (l *Log) add(dir string, i int, trans raft.Transport, members raft.Configuration) error {
+func (l *RaftCluster) add(dir string, i int, trans raft.Transport, members raft.Configuration) error {
 	store, err := seglog.Open(filepath.Join(dir, strconv.Itoa(i)))
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (l *Log) add(dir string, i int, trans raft.Transport, members raft.Configur
 }
 
 // Close shuts Raft down and closes the files.
-func (l *Log) Close() error {
+func (l *RaftCluster) Close() error {
 	var errs []error
 	for _, r := range l.nodes {
 		errs = append(errs, r.Shutdown().Error())
@@ -109,22 +109,22 @@ func (l *Log) Close() error {
 }
 
 // Append returns once data is durable and applied. It takes ownership of data.
-func (l *Log) Append(data []byte) error {
+func (l *RaftCluster) Append(data []byte) error {
 	if err := l.leader.Apply(data, 0).Error(); err != nil {
 		return fmt.Errorf("benchmark the raw Raft log: %w", err)
 	}
 	return nil
 }
 
-// Rate is a log's measured throughput.
-type Rate struct {
+// Throughput is a log's measured throughput.
+type Throughput struct {
 	Entries float64 // per second
 	Bytes   float64 // per second
-	Took    spread.Sample
+	Took    spread.SortedDurations
 }
 
 // Measure appends entries of the given size from appliers goroutines for d.
-func (l *Log) Measure(d time.Duration, appliers, size int) (Rate, error) {
+func (l *RaftCluster) Measure(d time.Duration, appliers, size int) (Throughput, error) {
 	took := make([][]time.Duration, appliers)
 	errs := make([]error, appliers)
 	var wg sync.WaitGroup
@@ -145,7 +145,7 @@ func (l *Log) Measure(d time.Duration, appliers, size int) (Rate, error) {
 		all = append(all, t...)
 	}
 	n := float64(len(all)) / passed
-	return Rate{n, n * float64(size), spread.Of(all)}, errors.Join(errs...)
+	return Throughput{n, n * float64(size), spread.Of(all)}, errors.Join(errs...)
 }
 
 func noise(size, seed int) []byte {

@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// A Sample is a set of durations in ascending order.
-type Sample []time.Duration
+// A SortedDurations is a set of durations in ascending order.
+type SortedDurations []time.Duration
 
-// Of sorts the durations in place and returns them as a Sample.
-func Of(ds []time.Duration) Sample {
+// Of sorts the durations in place and returns them.
+func Of(ds []time.Duration) SortedDurations {
 	slices.Sort(ds)
 	return ds
 }
 
 // At returns the nearest-rank percentile p (0 to 100), or 0 if the sample is empty.
-func (s Sample) At(p float64) time.Duration {
+func (s SortedDurations) At(p float64) time.Duration {
 	if len(s) == 0 {
 		return 0
 	}
@@ -26,13 +26,13 @@ func (s Sample) At(p float64) time.Duration {
 }
 
 // Below counts the durations under the limit.
-func (s Sample) Below(limit time.Duration) int {
+func (s SortedDurations) Below(limit time.Duration) int {
 	n, _ := slices.BinarySearch(s, limit)
 	return n
 }
 
 // String returns the percentiles of the sample in ms.
-func (s Sample) String() string {
+func (s SortedDurations) String() string {
 	if len(s) == 0 {
 		return "no sample"
 	}

@@ -28,7 +28,7 @@ func NewProxyNetwork(ids ...string) (*ProxyNetwork, error) {
 		n.gates[p] = newGate()
 	}
 	for p := range n.pairs() {
-		l, err := newTcpProxy(n.gates[p], n.gates[nodePair{p.to, p.from}])
+		l, err := newTCPProxy(n.gates[p], n.gates[nodePair{p.to, p.from}])
 		if err != nil {
 			return nil, errors.Join(err, n.Close())
 		}
@@ -150,7 +150,7 @@ type tcpProxy struct {
 	closed bool
 }
 
-func newTcpProxy(there, back *trafficBlocker) (*tcpProxy, error) {
+func newTCPProxy(there, back *trafficBlocker) (*tcpProxy, error) {
 	ln, err := net.Listen("tcp", FreeAddress()) //nolint:noctx // does not block
 	if err != nil {
 		return nil, fmt.Errorf("harness: start proxy listener: %w", err)
