@@ -199,7 +199,7 @@ func ExampleScheduler_ExplainTick() {
 	defer s.Shutdown(ctx)
 	e, err := s.ExplainTick(ctx, "report", time.Date(2099, 12, 25, 2, 0, 0, 0, time.UTC))
 	fmt.Println(e.Reason, err)
-	// Output: excluded by a calendar until 2099-12-26 00:00:00 UTC <nil>
+	// Output: this time is excluded by a calendar until 2099-12-26 00:00:00 UTC <nil>
 }
 
 func ExampleExcept() {

@@ -62,7 +62,7 @@ func (s *runSettings) apply(opts []RunOption) {
 	s.attempts = 0
 	for _, o := range opts {
 		if o == nil {
-			s.check(fmt.Errorf("nil option: %w", ErrInvalid))
+			s.check(fmt.Errorf("option must not be nil: %w", ErrInvalid))
 			continue
 		}
 		o.applyRun(s)

@@ -49,7 +49,7 @@ func (t Task[In, Out]) Name() string { return t.name }
 // the input cannot be encoded as JSON, using the Call returns [ErrInvalid].
 func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 	if t.base == nil {
-		return Call{err: fmt.Errorf("zero Task; use NewTask: %w", ErrInvalid)}
+		return Call{err: fmt.Errorf("uninitialized Task; use NewTask: %w", ErrInvalid)}
 	}
 	c := Call{settings: t.base, err: t.base.err}.with(opts)
 	if c.err != nil {
@@ -160,7 +160,7 @@ func (c Call) check(maxPayload int) error {
 	case c.err != nil:
 		return c.err
 	case c.settings == nil:
-		return fmt.Errorf("zero Call; use Task.With: %w", ErrInvalid)
+		return fmt.Errorf("uninitialized Call; use Task.With: %w", ErrInvalid)
 	}
 	return runspec.CheckPayload(c.input, c.settings.meta, maxPayload)
 }

@@ -57,8 +57,8 @@ var mistakes = map[string]string{
 	"```yaml\nowner: a\n```":              "Markdown code fence",
 	"owner:\u00a0a\nprune: true":          "line 1 has the non-ASCII space",
 	yamlEntry("max_runs: 3.000"):          "not a number",
-	yamlEntry("<<: 1"):                    "want a mapping",
-	`{"prune": true, "schedules": null}`:  "want a list",
+	yamlEntry("<<: 1"):                    "value must be a mapping",
+	`{"prune": true, "schedules": null}`:  "value must be a list",
 	"MAILTO=ops\n*/5 * * * * /bin/poll\n": "x:2:1: this is a crontab",
 	"@reboot warm-cache\n":                "x:1:1: this is a crontab",
 }

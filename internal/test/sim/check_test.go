@@ -349,7 +349,7 @@ func mutations() []mutation {
 			_, e := event(s, store.EventQueueSet, 0)
 			e.Queue = &store.Queue{Name: "narrow", Rate: store.Rate{N: 1, Per: int64(time.Hour)}}
 		}},
-		{"permits", "without its permit", func(s *sim.Trace) {
+		{"permits", "without its concurrency permit", func(s *sim.Trace) {
 			i, e := event(s, store.EventLeased, 0)
 			yielded := *e.Run
 			yielded.Place = store.PlaceYielded

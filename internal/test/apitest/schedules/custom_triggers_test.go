@@ -356,7 +356,7 @@ func TestWithSchedule_Custom(t *testing.T) {
 			return ids
 		}
 		apitest.WantLines(t, "schedules", ids(), "well")
-		wantReason(t, s, `declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`)
+		wantReason(t, s, `schedule declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`)
 		wantReason(t, s, `schedule "missing": invalid: trigger "none": not found on any reachable node`)
 		m.set(nil)
 		close(release)

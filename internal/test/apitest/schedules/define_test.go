@@ -211,7 +211,7 @@ func TestDefineSchedule_RejectsInvalidFields(t *testing.T) {
 			{"a", 0, `{"timeout": "1m", "timeout": "2m"}`, scheduler.ErrInvalid, "duplicate field"},
 			{"a", 0, `{"colour": "red"}`, scheduler.ErrInvalid, `fields:1:2: unknown field "colour"`},
 			{"a", 0, `timeout: 1m`, scheduler.ErrInvalid, "fields:1:2: want a JSON object"},
-			{"a", 0, `[]`, scheduler.ErrInvalid, "want a mapping"},
+			{"a", 0, `[]`, scheduler.ErrInvalid, "value must be a mapping"},
 			{"a", 0, ``, scheduler.ErrInvalid, "want a JSON object"},
 			{"a", 0, `{"canary": {"share": 0.5}, "cron": "@hourly"}`, scheduler.ErrInvalid, "a canary can change only"},
 		} {

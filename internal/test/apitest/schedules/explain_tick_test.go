@@ -56,7 +56,7 @@ func TestExplainTick(t *testing.T) {
 		explain("queues", two, "tick is queued: run ")
 		explain("paused", two, "tick did not run (paused): the schedule is paused")
 		explain("paused", 3*time.Hour, "tick is due in 59m0s, but the schedule is paused")
-		explain("days off", two, "excluded by a calendar until 2000-01-02 00:00:00 UTC")
+		explain("days off", two, "this time is excluded by a calendar until 2000-01-02 00:00:00 UTC")
 		explain("few", two, "the schedule reached its run limit of 1")
 		explain("late", time.Hour, "the schedule was created later, at 2000-01-01 01:30:00 UTC")
 		explain("gone", two, "the schedule was deleted at 2000-01-01 01:30:00 UTC")
