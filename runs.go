@@ -201,7 +201,7 @@ func changeMany(
 // steps; those of [Scheduler.Enqueue].
 func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (RunID, error) {
 	if err := s.checkFor(ctx, id); err != nil {
-		return RunID{}, opError(err, "run %v again", id)
+		return RunID{}, opError(err, "repeat run %v", id)
 	}
 	r, err := componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
 	var input []byte
@@ -212,7 +212,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 		err = fmt.Errorf("step depends on the results of other steps; rerun its workflow %v instead: %w", RunID(r.Step.Parent), ErrInvalid)
 	}
 	if err != nil {
-		return RunID{}, opError(err, "run %v again", id)
+		return RunID{}, opError(err, "repeat run %v", id)
 	}
 
 	set := &runSettings{spec: *r.Spec}
@@ -426,13 +426,13 @@ func (s *Scheduler) Logs(ctx context.Context, id RunID, f LogFilter) iter.Seq2[L
 			err = fmt.Errorf("LogFilter.Attempt and Last must not be negative, got %d and %d: %w", f.Attempt, f.Last, ErrInvalid)
 		}
 		if err != nil {
-			yield(LogLine{}, opError(err, "log of run %v", id))
+			yield(LogLine{}, opError(err, "read log of run %v", id))
 			return
 		}
 
 		for l, err := range componentsOf(s).node.Logs(ctx, store.RunID(id), node.LogFilter(f)) {
 			if err != nil {
-				yield(LogLine{}, opError(err, "log of run %v", id))
+				yield(LogLine{}, opError(err, "read log of run %v", id))
 				return
 			}
 			line := LogLine{Attempt: l.Attempt, Number: l.Number, Time: instant(l.Time), Source: l.Source, Level: l.Level, Text: l.Text}

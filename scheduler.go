@@ -216,7 +216,7 @@ func restore(dir, source, nodeID string, open func(context.Context) (*backup.Res
 // [ErrInvalid] if t is in the future; [ErrOverloaded] if the view needs more than 1
 // GiB; [ErrCorrupt]; [ErrClosed]; the context's error.
 func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err error) {
-	defer annotate(&err, "at %s", t.UTC().Format(time.RFC3339))
+	defer annotate(&err, "open historical view at %s", t.UTC().Format(time.RFC3339))
 	if err := s.check(); err != nil {
 		return nil, err
 	}

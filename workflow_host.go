@@ -209,7 +209,7 @@ func (f *workflowAdapter) newContinuation(ctx context.Context, call Call) (*cont
 	case err != nil:
 		return nil, Permanent(err)
 	case call.Task() != f.attempt.Task():
-		return nil, Permanent(fmt.Errorf("the run belongs to task %q: %w", f.attempt.Task(), ErrInvalid))
+		return nil, Permanent(fmt.Errorf("ContinueAsNew must use the current run's task %q: %w", f.attempt.Task(), ErrInvalid))
 	case !f.attempt.Run().CanContinue():
 		return nil, Permanent(fmt.Errorf("ContinueAsNew is not allowed in a step or in a run started by a schedule: %w", ErrInvalid))
 	}

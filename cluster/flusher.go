@@ -337,7 +337,7 @@ func loadState(s Storage, e *store.Eviction) (*store.State, []byte, error) {
 
 	config := bytes.Clone(s.Configuration())
 	if len(config) == 0 && img.Meta.Index > 0 {
-		return nil, nil, corruptf("storage is at index %d, but has no configuration", img.Meta.Index)
+		return nil, nil, corruptf("storage is at log index %d, but has no Raft configuration", img.Meta.Index)
 	}
 	return state, config, nil
 }

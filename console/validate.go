@@ -77,7 +77,7 @@ func (in *bulkActionInput) validate() error {
 
 func (in *runsQuery) validate() error {
 	if len(in.ID) > 0 && (!in.empty() || in.After != "") {
-		return invalid("parameter id cannot be combined with other filters or with after")
+		return invalid("parameter \"id\" cannot be combined with other filters or with \"after\"")
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func (in *runsQuery) validate() error {
 func (in *runCountsQuery) validate() error {
 	for _, field := range in.By {
 		if !slices.Contains(groupByFields, field) {
-			return invalid("parameter by must be one of %s, got %q", strings.Join(groupByFields, ", "), field)
+			return invalid("parameter \"by\" must be one of %s, got %q", strings.Join(groupByFields, ", "), field)
 		}
 	}
 	return nil
@@ -94,7 +94,7 @@ func (in *runCountsQuery) validate() error {
 func (in *triggerInput) validate() error {
 	t := &in.Body
 	if countTrue(t.Cron != "", t.Every != "", t.After != "", len(t.Times) > 0) > 1 {
-		return invalid("set only one of cron, every, after and times")
+		return invalid("set only one of the trigger fields cron, every, after and times")
 	}
 	return checkNonNegative("ticks", t.N)
 }
@@ -102,7 +102,7 @@ func (in *triggerInput) validate() error {
 func (in *calendarInput) validate() error {
 	for i, p := range in.Body.Except {
 		if countTrue(len(p.Days) > 0, p.ICS != "", p.Window != "" || p.Length != "", !p.From.IsZero() || !p.To.IsZero()) > 1 {
-			return invalidField(fmt.Sprintf("except[%d]", i), "set only one of days, ics, window with length, and from with to")
+			return invalidField(fmt.Sprintf("except[%d]", i), "a calendar entry must set only one of: days, ics, window and length, or from and to")
 		}
 	}
 	return nil

@@ -219,7 +219,7 @@ func (s *Spec) decode(raw []byte) error {
 		return err
 	}
 	if body.Priority > Critical { // priorities index arrays
-		return fmt.Errorf("priority class %d: %w", uint8(body.Priority), ErrInvalid)
+		return fmt.Errorf("unknown priority class %d: %w", uint8(body.Priority), ErrInvalid)
 	}
 	*s = Spec(body)
 	s.raw = raw

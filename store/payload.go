@@ -61,7 +61,7 @@ func (r *Run) PayloadBytes() int {
 // payloads of stored, which may be another version of the run.
 func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 	if stored == nil {
-		return nil, &CorruptError{Reason: "the run is missing"}
+		return nil, &CorruptError{Reason: "the run is missing from storage"}
 	}
 
 	n := *r

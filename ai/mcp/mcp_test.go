@@ -107,7 +107,7 @@ func TestHandler_ServesToolsByRight(t *testing.T) {
 		{"get_schedule", map[string]any{"id": "nightly"}, false, "0 3 * * *"},
 		{"get_schedule", map[string]any{"id": 5}, true, "cannot unmarshal number"},
 		{"propose_change", map[string]any{"schedule": "nightly", "version": 1, "set": map[string]any{"timeout": "2h"}, "why": "x"}, false, `"state":"open"`},
-		{"propose_change", map[string]any{"schedule": "nightly", "version": 1, "set": map[string]any{"task": "x"}, "why": "x"}, true, "cannot be proposed"},
+		{"propose_change", map[string]any{"schedule": "nightly", "version": 1, "set": map[string]any{"task": "x"}, "why": "x"}, true, "cannot change field task"},
 	} {
 		res, err := session.CallTool(t.Context(), &mcp.CallToolParams{Name: x.tool, Arguments: x.input})
 		if err != nil {

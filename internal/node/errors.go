@@ -28,7 +28,7 @@ var (
 
 	// errOutdated means that a command's AsOf index is too old. The command is
 	// retried, so callers never see it.
-	errOutdated = errors.New("command is outdated")
+	errOutdated = errors.New("command is based on stale state")
 )
 
 // closedError is a [cluster.ErrClosed] that names the lifecycle phase.

@@ -153,7 +153,7 @@ func (f *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 func (f *StepTracker) claimLocked(ctx context.Context, name string, order stepOrdering) (stepLookupResult, error) {
 	id := f.history.id(name)
 	if _, twice := f.declared[id]; twice {
-		return stepLookupResult{}, fmt.Errorf("step name is already in use: %w", store.ErrDuplicate)
+		return stepLookupResult{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
 	}
 	if len(f.declared) >= store.MaxSteps {
 		return stepLookupResult{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)

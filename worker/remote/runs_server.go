@@ -58,14 +58,14 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 // also returns the task names.
 func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 	invalid := func(err error) (*store.Enqueue, []string, error) {
-		return nil, nil, fmt.Errorf("calls: %w: %w", scheduler.ErrInvalid, err)
+		return nil, nil, fmt.Errorf("decode enqueue request: %w: %w", scheduler.ErrInvalid, err)
 	}
 	entry, err := store.DecodeBatch(data)
 	if err != nil {
 		return invalid(err)
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Enqueue == nil || len(entry.Commands[0].Enqueue.Runs) == 0 {
-		return invalid(errors.New("expected one command that enqueues runs"))
+		return invalid(errors.New("request must contain exactly one enqueue command"))
 	}
 
 	e := entry.Commands[0].Enqueue
@@ -178,7 +178,7 @@ func (r runsServer) List(ctx context.Context, q *pb.ListRequest) (*pb.ListRespon
 	}
 	var f scheduler.RunFilter
 	if err := json.Unmarshal(q.Filter, &f); err != nil {
-		return nil, statusOf(fmt.Errorf("filter: %w: %w", scheduler.ErrInvalid, err))
+		return nil, statusOf(fmt.Errorf("decode run filter: %w: %w", scheduler.ErrInvalid, err))
 	}
 
 	searchCtx, cancel := context.WithTimeoutCause(ctx, maxLongPoll, errSearch)

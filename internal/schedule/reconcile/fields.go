@@ -23,7 +23,7 @@ func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Schedul
 		return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)
 	}
 	if parsed.ID != "" && parsed.ID != id {
-		return nil, fmt.Errorf("schedule ID mismatch: the definition has ID %q: %w", parsed.ID, store.ErrInvalid)
+		return nil, fmt.Errorf("schedule ID mismatch: the definition is for schedule %q: %w", parsed.ID, store.ErrInvalid)
 	}
 	parsed.ID = id
 	if old != nil && parsed.Has("paused") && parsed.Paused != old.Paused {

@@ -230,7 +230,7 @@ func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Schedule
 
 			fromFile := d.At.File != ""
 			if fromFile && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
-				p.errs = append(p.errs, fmt.Errorf("schedule is already declared by %q: %w", p.old.App, store.ErrConflict))
+				p.errs = append(p.errs, fmt.Errorf("already declared by %q: %w", p.old.App, store.ErrConflict))
 			}
 			if fromFile && inCode[d.Schedule.ID] {
 				p.errs = append(p.errs, fmt.Errorf("%w: also declared in code; remove one declaration, or use the console to override its trigger", store.ErrDuplicate))

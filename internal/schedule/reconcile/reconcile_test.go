@@ -73,7 +73,7 @@ func TestChange_RejectsInvalidFields(t *testing.T) {
 		{`{"task": "report", "cron": "@daily", "catch_up_count": 5}`, "require CatchUpAll"},
 		{`{"task": "report", "cron": "@daily", "tsak": "x"}`, `unknown field "tsak"`},
 		{`{"task": "report", "cron": "@daily", "input": "` + strings.Repeat("x", 99) + `"}`, "input of 101 bytes"},
-		{`{"id": "another", "task": "report", "cron": "@daily"}`, `the definition has ID "another"`},
+		{`{"id": "another", "task": "report", "cron": "@daily"}`, `the definition is for schedule "another"`},
 	} {
 		t.Run(tc.fields, func(t *testing.T) {
 			_, err := shop.Change("id", nil, []byte(tc.fields))

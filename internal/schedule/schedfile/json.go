@@ -17,7 +17,7 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 	p := &parser{name: name}
 	switch {
 	case len(data) > MaxBytes:
-		return nil, &Error{Pos: Pos{name, 1, 1}, Err: fmt.Errorf("the fields exceed %d bytes", MaxBytes)}
+		return nil, &Error{Pos: Pos{name, 1, 1}, Err: fmt.Errorf("the schedule definition exceeds %d bytes", MaxBytes)}
 	case countEntries(data, true) > MaxEntries:
 		return nil, p.errorAfter(nil, errTooManyEntries)
 	case !json.Valid(data):

@@ -168,7 +168,7 @@ func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dis
 
 	result, err := firstSuccess(ctx, a.peerCalls(q, name))
 	if rankOf(err) <= rankUnreachable {
-		err = fmt.Errorf("custom trigger not found on any reachable node: %w", err)
+		err = fmt.Errorf("not found on any reachable node: %w", err)
 	}
 	return result, err
 }

@@ -332,7 +332,7 @@ func mutations() []mutation {
 			_, e := event(s, store.EventRescheduled, 0)
 			s.HandlerEvents = append(s.HandlerEvents, sim.HandlerEvent{Kind: sim.Ended, Fence: e.Fence, Error: scheduler.ErrPreempted.Error()})
 		}},
-		{"gates", "the gate was open", func(s *sim.Trace) {
+		{"gates", "that limit was not reached", func(s *sim.Trace) {
 			s.GateReports = []sim.BlockedRunReport{{Run: runID(1), Gate: "tenant_limit", At: epoch}}
 		}},
 		{"breakers", "breaker is tripped", func(s *sim.Trace) {
@@ -394,7 +394,7 @@ func mutations() []mutation {
 				s.HandlerEvents[i].At = s.HandlerEvents[i].At.Add(-time.Second)
 			}
 		}},
-		{"true time", "early by", func(s *sim.Trace) {
+		{"true time", "early according to", func(s *sim.Trace) {
 			i, _ := event(s, store.EventEnqueued, 0)
 			s.Applied[i].Batch.Commands[0].Enqueue.Runs[0].Due = int64(time.Hour)
 		}},

@@ -80,7 +80,7 @@ func TestWithScheduleFile(t *testing.T) {
 			dailyA + "  - {id: c, cron: '@daily', task: echo, catch_up: none, catch_up_count: 1}\n": "schedules.yaml:3:51: catch-up count (1)",
 			dailyA + "  - {id: c, cron: '@daily', task: echo, timeout: 1s, priority: urgent}\n":     `schedules.yaml:3:64: priority "urgent"`,
 			dailyA + "  - {id: c, cron: '@daily', task: echo, input: {n: 1}}\n":                     `schedules.yaml:3:48: input of task "echo"`,
-			dailyA + "  - {id: c, cron: '@daily', task: echo, dst: sometimes}\n":                    `schedules.yaml:3:46: policy "sometimes"`,
+			dailyA + "  - {id: c, cron: '@daily', task: echo, dst: sometimes}\n":                    `schedules.yaml:3:46: unknown DST policy "sometimes"`,
 		} {
 			change(text)
 			apitest.WantLines(t, "after an invalid edit", scheduleLines(t, s), "a v2 at 00:00 every day", b)
