@@ -555,7 +555,7 @@ func TestWorkflow_Misuse(t *testing.T) {
 			`scheduler: step "twice": name is already in use: declared twice`,
 			`scheduler: step "": step name is empty: invalid`,
 			`scheduler: step "unique": Unique and WithID do not apply to steps, which are identified by name: invalid`,
-			`scheduler: step "plain": nil option: invalid`,
+			`scheduler: step "plain": option must not be nil: invalid`,
 		}
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("got %q, %v; want %q", got, err, want)
