@@ -76,9 +76,12 @@ func TestDefinition_RoundTrips(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks(rawTask.Name()), scheduler.WithCalendar("closed", scheduler.Days("2000-01-01")),
 			scheduler.WithTrigger("hourly", func(json.RawMessage) (cron.Schedule, error) { return cron.MustParse("@hourly"), nil }))
 		random := rand.New(rand.NewPCG(1, 2))
-		covered := make(map[string]bool)
+		uncovered := slices.DeleteFunc(schemaFields(t), func(name string) bool {
+			return name == "note" || name == "canary" || name == "steps" // edit-only and file-only fields
+		})
 
-		for n := 0; n < 150; {
+		// A new option changes the random sequence, so continue until every field has appeared.
+		for n := 0; n < 150 || len(uncovered) > 0 && n < 3000; {
 			id, all := fmt.Sprint("s", n), options()
 			when := triggers()[random.IntN(len(triggers()))]
 			random.Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
@@ -120,15 +123,11 @@ func TestDefinition_RoundTrips(t *testing.T) {
 			if err := json.Unmarshal(first, &fields); err != nil {
 				t.Fatal(err)
 			}
-			for name := range fields {
-				covered[name] = true
-			}
+			uncovered = slices.DeleteFunc(uncovered, func(name string) bool { return fields[name] != nil })
 		}
 
-		for _, name := range schemaFields(t) {
-			if !covered[name] && name != "note" && name != "canary" && name != "steps" { // edit-only and file-only fields
-				t.Errorf("no definition has the field %q", name)
-			}
+		if len(uncovered) > 0 {
+			t.Errorf("no definition has the fields %q; add their constructors to options", uncovered)
 		}
 	})
 }
