@@ -26,8 +26,8 @@ type remoteWorkflowAdapter interface {
 	MaxPayload() int
 }
 
-// A workflowAdapter connects the steps of an attempt to the public API. It implements
-// [workflow.APIAdapter].
+// A workflowAdapter implements [workflow.APIAdapter] for one attempt. Functions
+// such as [Step] use it to declare and wait for the steps of the calling handler.
 type workflowAdapter struct {
 	*workflow.StepTracker
 	attempt    *worker.Execution
@@ -113,7 +113,6 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 	return Future[Out]{client: f.client, id: RunID(id)}
 }
 
-// newStep validates a call and converts it to a step.
 func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
 	if err := cmp.Or(o.err, call.check(f.maxPayload), runspec.CheckName("step name", name)); err != nil {
 		return n, nil, err
@@ -177,8 +176,8 @@ func (f *workflowAdapter) EncodeResult(ctx context.Context, value []byte) ([]byt
 	return f.encode(ctx, Current(ctx).runWithoutOptions(), value)
 }
 
-// encode applies the codec. A handler that has timed out or was canceled may
-// still record inline results and declare cleanup.
+// encode encodes a payload with the client's codec. It works even after a timeout
+// or cancellation, when the handler may still record results and declare cleanup steps.
 func (f *workflowAdapter) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
 	lasting, cancel := f.attempt.Lasting(ctx)
 	defer cancel()
@@ -193,8 +192,8 @@ func (f *workflowAdapter) encode(ctx context.Context, r Run, plain []byte) ([]by
 	return worker.Seal(final, f.client.Codec(), r, plain)
 }
 
-// undecodable reports a step result that this release cannot decode. The run is
-// retried without using an attempt, since another release may succeed.
+// undecodable returns the error for a step result that the handler cannot decode.
+// The run is retried without using an attempt, since another release may succeed.
 func (f *workflowAdapter) undecodable(step string, err error) error {
 	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
 }
@@ -235,8 +234,8 @@ func (f *workflowAdapter) finish(ctx context.Context, err error) (continued bool
 	return false, f.Finish(ctx, err, nil)
 }
 
-// checkFor verifies that the state is readable. If id is a step that the
-// calling handler has declared but not committed, it commits the step.
+// checkFor returns an error unless the scheduler can serve queries. If id is an
+// uncommitted step of the calling handler, it commits the step so that it can be found.
 func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
 	if err := s.checkReadable(); err != nil {
 		return err
@@ -244,8 +243,9 @@ func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
 	return workflow.SyncFor(ctx, store.RunID(id))
 }
 
-// checkAndSync verifies that the state is readable, and commits the calling
-// handler's declared steps, which the call may wait for or query.
+// checkAndSync returns an error unless the scheduler can serve queries. In a
+// handler, it also commits the steps declared so far, which the caller may query or
+// wait for.
 func (s *Scheduler) checkAndSync(ctx context.Context) error {
 	if err := s.checkReadable(); err != nil {
 		return err

@@ -103,7 +103,6 @@ func checkKeys(run *store.NewRun) error {
 	return err
 }
 
-// checkOptionalName validates name unless it is empty.
 func checkOptionalName(what, name string) error {
 	if name == "" {
 		return nil
