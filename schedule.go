@@ -51,8 +51,8 @@ type scheduleBuilder struct {
 // Delays requested with [Snooze] or [RetryAfter] are not shortened.
 //
 // A handler that ignores cancellation keeps its slot. Once a schedule's stuck
-// handlers hold an eighth of a worker's slots (at least two), its further runs wait
-// on that worker and the handlers are logged.
+// handlers hold an eighth of a worker's slots (at least two, if it has more), its
+// further runs wait on that worker and the handlers are logged.
 type OverlapPolicy uint32
 
 // Overlap policies; see also [OverlapQueue].

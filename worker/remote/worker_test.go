@@ -318,11 +318,12 @@ func TestWorker_ReleasesPermitWhileWaiting(t *testing.T) {
 
 func TestNewWorker_ReportsAllInvalidOptions(t *testing.T) {
 	_, err := remote.NewWorker(remote.Config{Name: "a\nb"}, scheduler.WithDataDir("data"), scheduler.WithTasks("x"),
+		scheduler.WithDiskReserve(0), scheduler.WithAutoRestore(),
 		scheduler.WithCron("tick", "* * * * *", func(context.Context) error { return nil }))
 	if !errors.Is(err, scheduler.ErrInvalid) {
 		t.Fatalf("got %v, want ErrInvalid", err)
 	}
-	for _, want := range []string{"WithDataDir", "WithTasks", "WithCron", "Addresses", "control character"} {
+	for _, want := range []string{"WithDataDir", "WithTasks", "WithDiskReserve", "WithAutoRestore", "WithCron", "Addresses", "control character"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("error lacks %q: %v", want, err)
 		}
