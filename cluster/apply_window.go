@@ -7,11 +7,18 @@ import "github.com/hashicorp/raft"
 // Raft reads entries as soon as it learns that they are committed, and queues
 // thousands regardless of their size. A follower that receives a backlog faster
 // than it can flush would hold all of it, so it learns the commit index gradually.
+// That also keeps the queue from filling while applying waits for a flush, which
+// would block heartbeats and cause elections.
+//
 // Replication is not delayed, and the leader repeats the index even when idle.
 type applyBacklogLimiter struct {
 	last  uint64  // last index measured
 	sizes []int64 // sizes of the unapplied entries up to last
 	bytes int64   // sum of sizes
+
+	// batches has the last index of each batch in Raft's queue. It ignores no-ops,
+	// which do not advance the applied index.
+	batches []uint64
 }
 
 const (
@@ -19,6 +26,11 @@ const (
 
 	// applyWindowEntries is how many unapplied entries are allowed regardless of size.
 	applyWindowEntries = 16
+
+	// Raft queues up to 128 batches. Each holds up to maxAppendEntries entries that
+	// were committed together.
+	applyWindowBatches = 96
+	maxAppendEntries   = 16
 )
 
 // limit returns the commit index to report to Raft, which is at most commit.
@@ -31,13 +43,24 @@ func (w *applyBacklogLimiter) limit(log raft.LogStore, applied, commit uint64) u
 	for uint64(len(w.sizes)) > w.last-applied {
 		w.bytes, w.sizes = w.bytes-w.sizes[0], w.sizes[1:]
 	}
-	for w.last < commit && w.bytes < applyWindowBytes {
+	for len(w.batches) > 0 && w.batches[0] <= applied {
+		w.batches = w.batches[1:]
+	}
+
+	for added := 0; w.last < commit && w.bytes < applyWindowBytes && len(w.batches) < applyWindowBatches; {
 		var l raft.Log
 		if log.GetLog(w.last+1, &l) != nil {
 			return commit // the rest is in the current request, or Raft gets the same error
 		}
 		size := int64(len(l.Data))
 		w.last, w.bytes, w.sizes = w.last+1, w.bytes+size, append(w.sizes, size)
+		if size > 0 {
+			if added%maxAppendEntries == 0 {
+				w.batches = append(w.batches, 0)
+			}
+			w.batches[len(w.batches)-1] = w.last
+			added++
+		}
 	}
 	return min(commit, w.last)
 }

@@ -88,3 +88,29 @@ func TestApplyWindow_LimitsUnappliedBytes(t *testing.T) {
 		}
 	}
 }
+
+// A full queue would block the goroutine that answers heartbeats.
+func TestApplyWindow_NeverFillsRaftQueue(t *testing.T) {
+	const entries, queueBatches = 4000, 128
+	log := raft.NewInmemStore()
+	for index := uint64(1); index <= entries; index++ {
+		if err := log.StoreLog(&raft.Log{Index: index, Data: []byte{1}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, perCommit := range []uint64{1, 5, 17, entries} {
+		var w applyBacklogLimiter
+		var reported, batches uint64
+		for commit := perCommit; commit <= entries; commit += perCommit {
+			next := w.limit(log, 0, commit)
+			reported, batches = next, batches+(next-reported+maxAppendEntries-1)/maxAppendEntries
+		}
+		if batches >= queueBatches {
+			t.Errorf("%d entries per commit: queued %d batches", perCommit, batches)
+		}
+		if got := w.limit(log, reported, entries); got < reported+1000 {
+			t.Errorf("%d entries per commit: advanced only from %d to %d once the queue was empty", perCommit, reported, got)
+		}
+	}
+}

@@ -219,7 +219,7 @@ func raftConfig(cfg *Setup, log *slog.Logger) *raft.Config {
 	c.LeaderLeaseTimeout = cfg.Lease
 	c.Logger = newRaftLogger(log)
 	c.NoLegacyTelemetry = true
-	c.MaxAppendEntries = 16 // each entry is already a batch
+	c.MaxAppendEntries = maxAppendEntries // each entry is already a batch
 	c.ShutdownOnRemove = false
 
 	// Storage is the snapshot and the flusher truncates the log, so disable both in Raft.
