@@ -99,6 +99,9 @@ func callError(err error) error {
 	if large, ok := errors.AsType[*cluster.TooLargeError](err); ok {
 		return callTooLargeError{large}
 	}
+	if errors.Is(err, cluster.ErrStorage) { // the cause may be corruption
+		return StorageError(err)
+	}
 	return err
 }
 
