@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -278,6 +279,9 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Worker: r.Worker,
 	}
 
+	if r.InputLost() {
+		v.Input, v.Error = nil, store.PayloadLostReason
+	}
 	v.Broadcast = BroadcastPolicy(runspec.BroadcastPolicy(r.Spec))
 	if r.Step != nil {
 		v.Parent, v.Step, v.StepNumber, v.Needs = RunID(r.Step.Parent), r.Step.Name, int(r.Step.Number), runIDs(r.Step.Needs)
@@ -314,7 +318,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	if r.Step != nil && r.Step.Kind == store.StepSleep && !r.State.Final() && m.ExpireAt != 0 {
 		v.Due = instantOn(store.Elapsed, m.ExpireAt, wall, elapsed)
 	}
-	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, m.Result, m.Error, m.Panicked
+	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, m.Result, cmp.Or(m.Error, v.Error), m.Panicked
 	v.Meta = metaOf(m.Meta)
 	v.OutcomeUnknown = r.OutcomeUnknown()
 	if d := m.Debounce; d != nil {

@@ -198,12 +198,15 @@ func changeMany(
 // To resume a failed run instead, use [Scheduler.RetryNow].
 //
 // Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
-// steps; those of [Scheduler.Enqueue].
+// steps; [ErrCorrupt] if the input was lost; those of [Scheduler.Enqueue].
 func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (RunID, error) {
 	if err := s.checkFor(ctx, id); err != nil {
 		return RunID{}, opError(err, "repeat run %v", id)
 	}
 	r, err := componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
+	if err == nil && r.InputLost() {
+		err = node.ErrPayloadLost
+	}
 	var input []byte
 	if err == nil {
 		input, err = worker.Open(ctx, componentsOf(s).cfg.Codec, r, r.Input)

@@ -68,7 +68,7 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 	for n.Leading() && n.Term() == term {
 		meta := c.baseline()
 		leap := meta.Leap
-		if leap == nil && n.clocks.leapEnd.Load() == 0 {
+		if leap == nil && meta.Correction == nil && n.clocks.leapEnd.Load() == 0 {
 			return
 		}
 

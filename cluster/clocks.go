@@ -148,6 +148,8 @@ func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 
 	if leapt := c.leapEnd.Load(); leapt != 0 && (m.Leap == nil || m.Leap.To() < leapt) {
 		b.Leap = store.LeapInDoubt
+	} else if m.Correction != nil {
+		b.Leap = store.LeapCorrecting
 	} else if excess := c.settled.Load(); excess != nil && m.Leap != nil {
 		b.Leap, b.False = store.LeapSettled, *excess
 	}

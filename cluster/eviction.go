@@ -41,6 +41,9 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 		var current *store.Run
 		if n.View(func(st *store.State) { current = st.Run(r.ID) }); current == nil {
 			stored, err := eviction.Source.StoredRuns([]store.RunID{r.ID})
+			if n.flusher.repairLocked(err) {
+				stored, err = eviction.Source.StoredRuns([]store.RunID{r.ID})
+			}
 			if err != nil {
 				return err
 			}
@@ -48,7 +51,10 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 		}
 		runs[i] = current
 	}
-	return eviction.Load(runs)
+	if err = eviction.Load(runs); n.flusher.repairLocked(err) {
+		err = eviction.Load(runs)
+	}
+	return err
 }
 
 // exceeds reports whether bytes has reached one of the thresholds above.

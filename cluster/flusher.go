@@ -47,6 +47,7 @@ type stateFlusher struct {
 
 	dirtyBytes    atomic.Int64    // payload size of the next flush
 	capacityFreed broadcastSignal // wakes awaitCapacity
+	correcting    atomic.Bool     // a [store.LeapCorrection] is rewriting the live runs
 
 	busy     chanLock // guards the fields below; held across Commit
 	pending  *store.Flush
@@ -56,6 +57,8 @@ type stateFlusher struct {
 	took     time.Duration
 	ended    time.Time // end of the last commit
 	failures int
+
+	repairAfter time.Time // earliest time of the next repair; guarded by busy
 
 	copying sync.RWMutex // read-locked for Backup, write-locked for Restore
 }
@@ -80,6 +83,9 @@ func (f *stateFlusher) unlock() { f.busy.unlock() }
 // changed records a state change and the number of unflushed rows.
 func (f *stateFlusher) changed(st *store.State) {
 	f.setDirtyBytes(int64(st.DirtyBytes()))
+	if correcting := st.CorrectingLeap(); f.correcting.Swap(correcting) && !correcting {
+		f.node.batcher.wakeup.wake()
+	}
 	rows := st.Unflushed()
 	before := int(f.rows.Swap(int64(rows)))
 	first := !f.dirty.Swap(true)
@@ -98,11 +104,11 @@ func (f *stateFlusher) limits() (urgent, lag int) {
 
 func (f *stateFlusher) failure() *StorageError { return f.fault.Load() }
 
-// full reports whether the unflushed rows or payloads have reached their limit, so
-// that new work must wait. It is false while Storage is failing, when calls are
-// rejected instead.
+// full reports whether the unflushed rows or payloads have reached their limit, or
+// a clock correction is in progress, so that new work must wait. It is false while
+// Storage is failing, when calls are rejected instead.
 func (f *stateFlusher) full() bool {
-	return (f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), blockIntakeAt)) && f.fault.Load() == nil
+	return (f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), blockIntakeAt) || f.correcting.Load()) && f.fault.Load() == nil
 }
 
 // run schedules flushes until quit is closed.
@@ -216,6 +222,9 @@ func (f *stateFlusher) commitLocked() error {
 	started := time.Now()
 	f.watchdog.begin()
 	err := f.writeLocked()
+	if f.repairLocked(err) {
+		err = f.writeLocked()
+	}
 	f.watchdog.end()
 	f.ended = time.Now()
 	f.took = f.ended.Sub(started)
@@ -297,6 +306,7 @@ func (f *stateFlusher) load() error {
 	f.pending, f.loaded, f.config = nil, nil, nil
 	f.at.Store(&flushedLogPosition{state.Meta().Index, state.Meta().Term, config})
 	f.rows.Store(0)
+	f.correcting.Store(state.CorrectingLeap())
 	f.setDirtyBytes(0)
 	f.node.replica.replace(state, config)
 	return nil

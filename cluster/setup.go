@@ -114,6 +114,10 @@ type Setup struct {
 	// complete records.
 	Eviction *store.Eviction
 
+	// FetchRun, if set, returns another node's encoded record of a run, or nil if it
+	// is unavailable; see [Node.Repair]. It blocks flushes, so it must time out.
+	FetchRun func(ctx context.Context, node string, id store.RunID) []byte
+
 	// TrailingBytes is the approximate amount of flushed log retained for lagging
 	// followers (default 256 MiB).
 	TrailingBytes int64

@@ -95,6 +95,7 @@ func (s *snapshotStore) copyTo(f tempFile) (*raft.SnapshotMeta, error) {
 
 	at, config, err := s.node.cfg.Storage.Backup(f)
 	if err != nil {
+		s.node.Repair(s.node.ctx, err) // Raft retries
 		return nil, fmt.Errorf("snapshot storage: %w", err)
 	}
 	meta, err := snapshotMeta(at.Index, at.Term, config)

@@ -16,6 +16,9 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	if c := s.advanceClocks(b); c != nil {
 		s.correctLeap(c)
 	}
+	if s.CorrectingLeap() {
+		s.correctRuns()
+	}
 
 	s.queueTable.meters.sweep()
 	clear(s.events)

@@ -31,7 +31,7 @@ func (s *sharedState) Meta() Meta { return s.meta }
 // advanceClocks moves the clocks to an entry's timestamps. If the entry reports
 // that an earlier clock jump ([Leap]) went too far, it returns the adjustment to
 // apply to stored times, and otherwise nil.
-func (s *sharedState) advanceClocks(b *Batch) *clockJumpAdjuster {
+func (s *sharedState) advanceClocks(b *Batch) *LeapCorrection {
 	before := s.meta
 	s.meta.Wall = b.Wall
 	s.meta.Elapsed = max(before.Elapsed, b.Elapsed)
@@ -47,13 +47,13 @@ func (s *sharedState) advanceClocks(b *Batch) *clockJumpAdjuster {
 		}
 		next.Over = append(next.Over, Span{before.Elapsed, s.meta.Elapsed})
 		s.meta.Leap = next
-	case b.Leap == LeapSettled && leap != nil:
+	case b.Leap == LeapSettled && leap != nil && before.Correction == nil: // likewise
 		s.meta.Leap = nil
 		if known := before.Known; known != nil && !b.Known { // the elapsed clock keeps the excess
 			s.meta.Known = &Moment{known.Wall, known.Elapsed + b.False}
 		}
 		if b.False > 0 {
-			return leap.correction(b.False)
+			return &LeapCorrection{Leap: leap, Excess: b.False, At: s.meta.Elapsed}
 		}
 	}
 	return nil
@@ -84,8 +84,12 @@ func (s *sharedState) until(r *Run) int64 {
 func (s *sharedState) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
 
 // passed reports whether the elapsed time t has been reached, other than by an
-// unconfirmed clock jump ([Leap]). Irreversible decisions require this.
-func (s *sharedState) passed(t int64) bool { return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) }
+// unconfirmed clock jump ([Leap]) or one that is being corrected. Irreversible
+// decisions require this.
+func (s *sharedState) passed(t int64) bool {
+	c := s.meta.Correction
+	return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) && (c == nil || !c.Leap.Passed(t))
+}
 
 // expired reports whether a run's start deadline has certainly passed. Unlike
 // [RunMore.expiredBy], it does not trust an unconfirmed clock jump.

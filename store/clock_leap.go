@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -100,38 +101,85 @@ func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 // old reports whether a wall time precedes the clock jump.
 func (c *clockJumpAdjuster) old(wall int64) bool { return wall <= c.Wall }
 
-// correctLeap adjusts all stored elapsed times after an excessive clock jump. It
-// costs O(live runs), but only follows a full restart with a wrong wall clock.
-func (s *State) correctLeap(c *clockJumpAdjuster) {
-	s.queueTable.meters.correctLeap(c) // first, because replacing a run evicts a meter that appears idle
-	s.runTable.correctLeap(c)
+// A LeapCorrection is the progress of adjusting the live runs after a [Leap] went
+// too far. A flush holds the payloads of its runs in memory, so at level 2 each log
+// entry adjusts only a batch of runs, in ID order.
+type LeapCorrection struct {
+	Leap   *Leap `msg:"j"`
+	Excess int64 `msg:"f"` // ns by which the leap was too long
+	At     int64 `msg:"e"` // ns elapsed at which the correction began
+	Last   RunID `msg:"i"` // runs with higher IDs are not yet adjusted
+}
+
+// correctionBatchBytes limits the runs that one entry adjusts, by [Run.weight].
+const correctionBatchBytes = 8 << 20
+
+// CorrectingLeap reports whether a [LeapCorrection] is in progress. Until it is
+// done, the leader must keep appending entries, and should start no runs.
+func (s *sharedState) CorrectingLeap() bool { return s.meta.Correction != nil }
+
+// correctLeap begins a correction, and adjusts all stored elapsed times except those
+// of live runs. It only follows a full restart with a wrong wall clock.
+func (s *State) correctLeap(p *LeapCorrection) {
+	s.meta.Correction = p
+	c := p.Leap.correction(p.Excess)
+	s.queueTable.meters.correctLeap(c) // before the runs, because replacing one evicts a meter that appears idle
 	s.uniqueKeyTable.correctLeap(c)
 	s.scheduleTable.correctLeap(c)
 	s.historySegmentTable.correctLeap(c)
 }
 
-func (s *runTable) correctLeap(c *clockJumpAdjuster) {
-	for r := range s.LiveRuns() { // order does not matter
-		if n := c.run(r, s.meta.Elapsed); n != nil {
-			s.replace(r, n)
+// correctRuns adjusts the next batch of live runs, and ends the correction after the last.
+func (s *State) correctRuns() {
+	p := *s.meta.Correction
+	c, size := p.Leap.correction(p.Excess), int64(0)
+	for r := range s.runTable.runsAfter(p.Last) {
+		n := c.run(r, p.At)
+		if n == nil {
+			continue
 		}
+		if size >= correctionBatchBytes && s.AtLevel(Level2) {
+			s.meta.Correction = &p
+			return
+		}
+
+		s.runTable.replace(r, n)
+		s.uniqueKeyTable.updateExpiry(n)
+		size, p.Last = size+r.weight(), r.ID
+		if s.runTable.eviction != nil {
+			s.dirty.payloadBytes += decodedRunBytes // the limit on rows only blocks calls
+		}
+	}
+	s.meta.Correction = nil
+}
+
+// updateExpiry copies the expiry of a live run's unique key, if any, to the table.
+func (s *uniqueKeyTable) updateExpiry(r *Run) {
+	if r.More == nil || r.More.Unique == "" {
+		return
+	}
+	if u := s.byKey[r.uniqueKey()]; u != nil && u.Holder == r.ID {
+		s.byKey[u.Key] = &Unique{Key: u.Key, Holder: r.ID, Until: r.More.UniqueUntil}
 	}
 }
 
+// correctFinishing adjusts the unique key of a run that finishes before a correction
+// reaches it. It returns the adjusted record, or r.
+func (s *uniqueKeyTable) correctFinishing(r *Run) *Run {
+	if p := s.meta.Correction; p != nil && p.Last.Compare(r.ID) < 0 {
+		r = cmp.Or(p.Leap.correction(p.Excess).run(r, p.At), r)
+		s.updateExpiry(r)
+	}
+	return r
+}
+
+// correctLeap adjusts the keys of finished runs.
 func (s *uniqueKeyTable) correctLeap(c *clockJumpAdjuster) {
 	for key, u := range s.byKey { // order does not matter
-		r := s.runs.LiveRun(u.Holder)
-		n := &Unique{Key: key, Holder: u.Holder, Until: c.shift(u.Until, c.old(u.Holder.Time().UnixNano()))}
-		if r != nil {
-			n.Until = r.More.UniqueUntil
-		}
-		if n.Until == u.Until {
-			continue
-		}
-
-		s.byKey[key] = n
-		if r == nil {
-			s.dirty.Uniques[key] = n
+		until := c.shift(u.Until, c.old(u.Holder.Time().UnixNano()))
+		if until != u.Until && s.runs.LiveRun(u.Holder) == nil {
+			n := &Unique{Key: key, Holder: u.Holder, Until: until}
+			s.byKey[key], s.dirty.Uniques[key] = n, n
 			s.scheduleExpiry(n)
 		}
 	}

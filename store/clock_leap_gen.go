@@ -100,6 +100,114 @@ func (z *Leap) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *LeapCorrection) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 4
+	// string "j"
+	o = append(o, 0x84, 0xa1, 0x6a)
+	if z.Leap == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Leap.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Leap")
+			return
+		}
+	}
+	// string "f"
+	o = append(o, 0xa1, 0x66)
+	o = msgp.AppendInt64(o, z.Excess)
+	// string "e"
+	o = append(o, 0xa1, 0x65)
+	o = msgp.AppendInt64(o, z.At)
+	// string "i"
+	o = append(o, 0xa1, 0x69)
+	o, err = z.Last.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Last")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LeapCorrection) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "j":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Leap = nil
+			} else {
+				if z.Leap == nil {
+					z.Leap = new(Leap)
+				}
+				bts, err = z.Leap.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Leap")
+					return
+				}
+			}
+		case "f":
+			z.Excess, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Excess")
+				return
+			}
+		case "e":
+			z.At, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "At")
+				return
+			}
+		case "i":
+			bts, err = z.Last.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Last")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *LeapCorrection) Msgsize() (s int) {
+	s = 1 + 2
+	if z.Leap == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Leap.Msgsize()
+	}
+	s += 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Last.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z Moment) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 2

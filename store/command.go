@@ -28,9 +28,10 @@ type LeapNews uint8
 
 // The values of LeapNews.
 const (
-	_           LeapNews = iota
-	LeapInDoubt          // the elapsed clock leaped since the previous entry
-	LeapSettled          // the leap is confirmed, less Batch.False
+	_              LeapNews = iota
+	LeapInDoubt             // the elapsed clock leaped since the previous entry
+	LeapSettled             // the leap is confirmed, less Batch.False
+	LeapCorrecting          // a [LeapCorrection] needs the entry even if it has no commands; level 2
 )
 
 // Kind identifies the type of a [Command]. Kinds are never renumbered.

@@ -86,6 +86,22 @@ func (r *evictingReplica) enqueue(t *testing.T, rng *rand.Rand, n int) (ids []st
 	return ids
 }
 
+// checkFlushedRuns checks that the state can rebuild the backend's live runs.
+func (r *evictingReplica) checkFlushedRuns(t *testing.T) {
+	t.Helper()
+	runs := r.FlushedRuns(store.RunID{}, store.RunID{0xff})
+	if want := r.backend.Stats().LiveRuns; int64(len(runs)) != want {
+		t.Fatalf("FlushedRuns: got %d runs, want %d", len(runs), want)
+	}
+	for _, run := range runs {
+		stored, _ := r.backend.StoredRuns([]store.RunID{run.ID})
+		want, _ := stored[0].MarshalMsg(nil)
+		if got, _ := run.SalvagePayloads(want).MarshalMsg(nil); !bytes.Equal(got, want) {
+			t.Fatalf("FlushedRuns: got %+v, want %+v", run, stored[0])
+		}
+	}
+}
+
 // A runMap is a [store.RunSource].
 type runMap map[store.RunID]*store.Run
 
@@ -140,6 +156,9 @@ func TestEviction_DoesNotChangeBehavior(t *testing.T) {
 					t.Fatal(err)
 				}
 				flushing.advance(t, rng.IntN(flushStages+1))
+				if i%5 == 0 && flushing.stage != 2 { // at that stage the backend is ahead
+					flushing.checkFlushedRuns(t)
+				}
 				if flushing.backend.Stats().Index == index && rng.IntN(20) == 0 {
 					img, err := flushing.backend.Image()
 					flushing.State, flushing.stage = store.NewEvictingState(flushing.eviction), 0
@@ -223,5 +242,55 @@ func TestEviction_PlaceholderIsNeverStored(t *testing.T) {
 	}
 	if err := r.backend.Commit(r.TakeFlush(), nil); !errors.Is(err, store.ErrEvicted) {
 		t.Errorf("Commit without LoadFlush: got %v, want ErrEvicted", err)
+	}
+}
+
+func TestEviction_ClockCorrectionResumesAfterRestart(t *testing.T) {
+	const runs, ahead, hold = 20, 120 * minute, 60 * minute
+	e := &store.Enqueue{Specs: [][]byte{(&store.Spec{Task: "task", Queue: "a", UniqueFor: hold}).Encode()}}
+	input := make([]byte, 1<<20)
+	for n := range uint64(runs) {
+		e.Runs = append(e.Runs, store.NewRun{ID: id(n + 1), Input: input, Due: hold, Unique: fmt.Sprint(n)})
+	}
+	cancel := func(n uint64) store.Command {
+		return store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(n)}}
+	}
+
+	for level, wantEntries := range map[uint16]int{store.Level1: 1, store.Level2: 3} {
+		plain, restarting := store.NewState(), newEvictingReplica()
+		apply := func(b store.Batch) {
+			plain.Apply(plain.Meta().Index+1, 1, &b)
+			restarting.Apply(plain.Meta().Index, 1, &b)
+			restarting.advance(t, flushStages)
+			img, err := restarting.backend.Image()
+			restarting.State = store.NewEvictingState(restarting.eviction)
+			if err := errors.Join(err, restarting.Load(img)); err != nil || plain.Digest() != restarting.Digest() {
+				t.Fatalf("level %d: states differ at index %d (%v)", level, plain.Meta().Index, err)
+			}
+		}
+		apply(store.Batch{Wall: epoch, Elapsed: epoch, Commands: []store.Command{
+			{Kind: store.KindSetCluster, Cluster: &store.SetCluster{ID: "c", Level: level}},
+			{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Tasks: []string{"task"}}},
+			{Kind: store.KindEnqueue, Enqueue: e},
+		}})
+		apply(store.Batch{Wall: epoch + ahead, Elapsed: epoch + ahead, Leap: store.LeapInDoubt})
+		apply(store.Batch{Wall: epoch, Leap: store.LeapSettled, False: ahead, Commands: []store.Command{cancel(1), cancel(runs)}})
+		entries := 1
+		for ; plain.CorrectingLeap(); entries++ {
+			apply(store.Batch{Wall: epoch, Leap: store.LeapCorrecting})
+		}
+		if entries != wantEntries || plain.Live() != runs-2 {
+			t.Errorf("level %d: corrected %d runs in %d entries, want %d in %d", level, plain.Live(), entries, runs-2, wantEntries)
+		}
+
+		want := epoch + ahead + hold
+		for _, n := range e.Runs {
+			r := plain.LiveRun(n.ID)
+			_, held := plain.UniqueHolder("task", n.Unique, want-1)
+			_, heldLater := plain.UniqueHolder("task", n.Unique, want)
+			if !held || heldLater != (r != nil) || r != nil && r.Due != want {
+				t.Errorf("level %d: run %s was not shifted exactly once", level, n.Unique)
+			}
+		}
 	}
 }

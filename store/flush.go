@@ -34,6 +34,8 @@ type Flush struct {
 
 	payloadBytes int // see [State.DirtyBytes]
 	evictNext    int // position of [State.Evict] in Runs
+
+	replaced []*Run // earlier versions of Runs; see [State.FlushedRuns]
 }
 
 // VersionKey identifies a version of a schedule.
@@ -91,6 +93,8 @@ type Meta struct {
 
 	Leap  *Leap   `msg:"j,omitempty"` // unsettled leap, or nil; immutable
 	Known *Moment `msg:"k,omitempty"` // last reading of a leader's synchronized clock, or nil; immutable
+
+	Correction *LeapCorrection `msg:"jc,omitempty"` // nil unless one is in progress; immutable; level 2
 
 	Named     uint64 `msg:"r,omitempty"` // last index that enqueued caller-chosen IDs
 	Forgotten uint64 `msg:"b,omitempty"` // index up to which [Arrivals] were evicted

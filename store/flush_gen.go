@@ -216,8 +216,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(20)
-	var zb0001Mask uint32 /* 20 bits */
+	zb0001Len := uint32(21)
+	var zb0001Mask uint32 /* 21 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -231,37 +231,41 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Named == 0 {
+	if z.Correction == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Forgotten == 0 {
+	if z.Named == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Pruned == 0 {
+	if z.Forgotten == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Dropped == 0 {
+	if z.Pruned == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Cluster == "" {
+	if z.Dropped == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Legacy == nil {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -327,31 +331,44 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "jc"
+			o = append(o, 0xa2, 0x6a, 0x63)
+			if z.Correction == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Correction.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Correction")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendUint64(o, z.Named)
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "b"
 			o = append(o, 0xa1, 0x62)
 			o = msgp.AppendUint64(o, z.Forgotten)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendInt64(o, z.Pruned)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "h"
 			o = append(o, 0xa1, 0x68)
 			o = msgp.AppendInt64(o, z.Dropped)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendString(o, z.Cluster)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
@@ -363,7 +380,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -378,7 +395,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -504,6 +521,23 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				bts, err = z.Known.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Known")
+					return
+				}
+			}
+		case "jc":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Correction = nil
+			} else {
+				if z.Correction == nil {
+					z.Correction = new(LeapCorrection)
+				}
+				bts, err = z.Correction.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Correction")
 					return
 				}
 			}
@@ -644,6 +678,12 @@ func (z *Meta) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Known.Msgsize()
+	}
+	s += 3
+	if z.Correction == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Correction.Msgsize()
 	}
 	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Nodes {

@@ -21,6 +21,7 @@ func format2Records() map[string]record {
 
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level2, store.Level2
+	meta.Correction = &store.LeapCorrection{Leap: meta.Leap, Excess: 1, At: 2, Last: id(3)}
 	meta.Legacy = &store.Legacy{Revivals: []store.LegacyRevival{{ID: id(1), Index: 2}}, RevivedBefore: 1}
 
 	run := records["run"].(*store.Run)

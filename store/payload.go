@@ -66,13 +66,13 @@ func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 
 	n := *r
 	if isPlaceholder(r.Input) {
-		if n.Input = stored.Input; refOf(n.Input) != r.inputRef {
+		if n.Input = stored.Input; refOf(n.Input) != r.inputRef && !n.InputLost() {
 			return nil, &CorruptError{Reason: "input does not match its checksum"}
 		}
 	}
 	if isPlaceholder(r.checkpoint()) {
 		n.More = r.more()
-		if n.More.Checkpoint = stored.checkpoint(); refOf(n.More.Checkpoint) != r.checkpointRef {
+		if n.More.Checkpoint = stored.checkpoint(); refOf(n.More.Checkpoint) != r.checkpointRef && !n.isLost(n.More.Checkpoint) {
 			return nil, &CorruptError{Reason: "checkpoint does not match its checksum"}
 		}
 	}
@@ -84,7 +84,8 @@ func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 //
 // Load stops at the first error, which names the run. It returns [ErrCorrupt] if
 // a stored payload differs from the evicted one. That also happens to an outdated
-// record whose payload has since been replaced or pruned.
+// record whose payload has since been replaced or pruned. A payload that a repair
+// gave up is not an error; see [Run.PayloadLost].
 func (e *Eviction) Load(runs []*Run) error {
 	var ids []RunID
 	for _, r := range runs {

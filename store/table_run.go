@@ -77,6 +77,7 @@ func (s *runTable) replace(r, n *Run) {
 	}
 	if r != nil {
 		s.count(r, -1)
+		s.keepStored(r)
 	} else {
 		n.window, n.listed = s.window, 0 // do not overwrite its final row from this window
 		s.recent.add(n.ID)
@@ -130,6 +131,7 @@ func (s *runTable) archive(r, n *Run, seg SegmentKey) {
 		s.updateAdmission(r, nil)
 	}
 	s.count(r, -1)
+	s.keepStored(r)
 	before := len(s.decoded)
 	delete(s.decoded, r.ID)
 	s.superseded(r, len(s.decoded) < before)

@@ -22,11 +22,14 @@ func (s *runTable) NewestRuns() iter.Seq[*Run] {
 }
 
 // oldestRuns yields the live runs by ascending ID.
-func (s *runTable) oldestRuns() iter.Seq[*Run] {
-	return s.sortedRuns(RunID{}, RunID.Compare, s.packed.appendAfter)
+func (s *runTable) oldestRuns() iter.Seq[*Run] { return s.runsAfter(RunID{}) }
+
+// runsAfter yields the live runs with IDs above id, in ascending order.
+func (s *runTable) runsAfter(id RunID) iter.Seq[*Run] {
+	return s.sortedRuns(id, RunID.Compare, s.packed.appendAfter)
 }
 
-// sortedRuns merges the decoded runs with the packed ones that follow start.
+// sortedRuns merges the decoded and packed runs that follow start.
 //
 // Runs may change form during the iteration. None is missed, because the decoded
 // IDs are collected up front, and a packed ID stays until its run finishes.
@@ -37,7 +40,11 @@ func (s *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPag
 			return r == nil || yield(r)
 		}
 
-		decoded := slices.SortedFunc(maps.Keys(s.decoded), compare)
+		decoded := slices.Collect(maps.Keys(s.decoded))
+		if !start.IsZero() {
+			decoded = slices.DeleteFunc(decoded, func(id RunID) bool { return compare(id, start) <= 0 })
+		}
+		slices.SortFunc(decoded, compare)
 		for page := nextPage(nil, start); len(page) > 0; page = nextPage(page[:0], page[len(page)-1]) {
 			for _, id := range page {
 				for ; len(decoded) > 0 && compare(decoded[0], id) <= 0; decoded = decoded[1:] {

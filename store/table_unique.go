@@ -62,6 +62,7 @@ func (s *uniqueKeyTable) release(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
 	}
+	r = s.correctFinishing(r)
 	key := r.uniqueKey()
 	u := s.byKey[key]
 	if u == nil || u.Holder != r.ID {

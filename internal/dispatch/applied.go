@@ -24,10 +24,10 @@ func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Re
 	d.tracker.followRevoked(st, now.elapsed)
 	d.limits.setSlots(st.Slots())
 
-	if d.needsRebuild {
+	if d.needsRebuild || d.correcting && !st.CorrectingLeap() {
 		d.lead(st, true)
 	}
-	if st.Meta().Leap != d.timers.leap {
+	if d.correcting = st.CorrectingLeap(); !d.correcting && st.Meta().Leap != d.timers.leap {
 		d.clockLeapChanged(st, b.False, now)
 	}
 	d.cutting = st.Cutting()

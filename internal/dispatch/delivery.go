@@ -19,6 +19,7 @@ type deliveryQueue struct {
 
 	pending []pendingDelivery // including the batch being loaded
 	failed  []pendingDelivery // to retry after loadRetryDelay
+	lost    []*store.Run      // to fail; see [store.Run.PayloadLost]
 	resets  int               // invalidates the batch being loaded
 
 	// unstarted holds the leases that ended before they were delivered. Their
@@ -51,7 +52,7 @@ func (q *deliveryQueue) reset() {
 			close(x.barrier)
 		}
 	}
-	q.pending, q.failed, q.unstarted = nil, nil, nil
+	q.pending, q.failed, q.lost, q.unstarted = nil, nil, nil, nil
 	q.resets++
 }
 
@@ -70,7 +71,7 @@ func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) 
 	direct := grants[:0]
 	for _, g := range grants {
 		// A lock is never delayed, because recallLock must find it at the worker.
-		if g.Run.Evicted() || len(r.deliveries.pending) > 0 && g.Run.Spec.Task != store.Locks {
+		if g.Run.Evicted() || g.Run.PayloadLost() || len(r.deliveries.pending) > 0 && g.Run.Spec.Task != store.Locks {
 			r.countLoaded(w, g.Run)
 			r.deliveries.push(pendingDelivery{run: g.Run, first: first})
 		} else {
@@ -170,6 +171,9 @@ func (d *Dispatcher) deliverLoaded(batch []pendingDelivery, runs []*store.Run, r
 		case w == nil: // delivered again if it reattaches
 		case runs[i].Evicted():
 			q.failed = append(q.failed, pendingDelivery{run: x.run})
+		case runs[i].PayloadLost():
+			q.lost = append(q.lost, x.run)
+			d.wakeUp()
 		default:
 			grants[w] = append(grants[w], LeaseGrant{Run: runs[i], In: now.until(runs[i])})
 		}
@@ -214,4 +218,15 @@ func (q *deliveryQueue) takeUnstarted(st *store.State) []store.RevokedLease {
 	leases := q.unstarted[:n:n]
 	q.unstarted = q.unstarted[n:]
 	return slices.DeleteFunc(leases, func(l store.RevokedLease) bool { return !st.Revoked(l) })
+}
+
+// failLost permanently fails the leased runs whose input or checkpoint is lost.
+func (r *leaseTracker) failLost(e *logEntryBuilder) {
+	for _, run := range r.deliveries.lost {
+		report := store.Report{Run: run.ID, Fence: run.Fence, Outcome: store.OutcomePermanent, Error: store.PayloadLostReason}
+		c := &store.Complete{Session: run.Session, Reports: []store.Report{report}}
+		r.settle(e.st, c)
+		e.add(store.Command{Kind: store.KindComplete, Complete: c})
+	}
+	r.deliveries.lost = nil
 }

@@ -44,6 +44,7 @@ type Dispatcher struct {
 	tracker      leaseTracker
 	pruner       historyPruner
 	shards       broadcastShardTracker
+	correcting   bool // see [store.State.CorrectingLeap]
 	cutting      bool // steps are awaiting cancellation
 	needsRebuild bool // the ready queue must be rebuilt
 
@@ -96,7 +97,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	d.tracker.sessions = nil
 	d.tracker.loadSessions(st)
 	d.reset()
-	d.leading = leading
+	d.leading, d.correcting = leading, st.CorrectingLeap()
 	if !leading {
 		return
 	}
@@ -285,7 +286,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	if !d.leading {
 		return idle
 	}
-	if stepped(now.wall-now.elapsed, d.timers.offset) || d.timers.mayRecompute() || len(d.tracker.redeliver) > 0 || d.cutting || d.ready.strayLocks() {
+	if stepped(now.wall-now.elapsed, d.timers.offset) || d.timers.mayRecompute() || len(d.tracker.redeliver) > 0 || d.cutting || d.correcting || d.ready.strayLocks() {
 		return 0
 	}
 

@@ -506,7 +506,7 @@ func (r *leaseTracker) forgetSessions(e *logEntryBuilder) {
 
 // next returns the ns until the next revocation, capped at sleep.
 func (r *leaseTracker) next(now clockReading, sleep int64) int64 {
-	if len(r.deliveries.unstarted) > 0 {
+	if len(r.deliveries.unstarted)+len(r.deliveries.lost) > 0 {
 		return 0
 	}
 	for _, o := range r.orphans {

@@ -24,6 +24,9 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	for i := range calls {
 		d.stamp(e, &calls[i])
 	}
+	if d.correcting { // due times and deadlines are still wrong
+		return
+	}
 	d.limits.proposeBreakers(e)
 	d.tracker.assignAgain(st)
 	e.addUnblocked(calls)
@@ -38,6 +41,7 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	d.timers.retryQueries(e)
 	d.tracker.endOrphans(e)
 	d.tracker.endRevoked(e)
+	d.tracker.failLost(e)
 	d.timers.decide(e)
 	d.ready.dropLocks(e)
 	d.shards.cancelLost(e)

@@ -81,7 +81,9 @@ func (r *Replica) WriteSnapshot(ctx context.Context, w io.Writer) (at store.Meta
 		}
 		return w.Write(b)
 	})
-	at, _, err = r.storage.Backup(until)
+	if at, _, err = r.storage.Backup(until); r.raft.Repair(ctx, err) { // Backup verifies before it writes
+		at, _, err = r.storage.Backup(until)
+	}
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}

@@ -2,6 +2,8 @@ package node
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -54,4 +56,28 @@ func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *
 		return nil, err
 	}
 	return r, nil
+}
+
+// ErrPayloadLost is the [ErrCorrupt] of a call that would execute a run without its
+// input or checkpoint; see [store.Run.PayloadLost].
+var ErrPayloadLost = fmt.Errorf("%w: %s", ErrCorrupt, store.PayloadLostReason)
+
+// fetchRun returns another node's encoded record of a run, or nil.
+func (p *PeerClient) fetchRun(ctx context.Context, node string, id store.RunID) []byte {
+	return p.tryRequest(ctx, node, peerRequest{Run: &id}).Run
+}
+
+// encodedRun serves [PeerClient.fetchRun]. It attempts no repair, because two nodes
+// could then wait for each other.
+func (p *peerServer) encodedRun(id store.RunID) (row []byte) {
+	var run *store.Run
+	if p.replica.View(func(st *store.State) { run = st.Run(id) }); run == nil || run.Evicted() {
+		stored, err := p.replica.storage.StoredRuns([]store.RunID{id})
+		if err != nil || stored[0] == nil {
+			return nil
+		}
+		run = stored[0]
+	}
+	row, _ = run.MarshalMsg(nil) // encoding cannot fail
+	return row
 }

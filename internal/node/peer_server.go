@@ -28,6 +28,7 @@ type peerRequest struct {
 	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
 
 	Broadcast *store.RunID `json:"broadcast,omitempty"` // workers that match this broadcast
+	Run       *store.RunID `json:"run,omitempty"`       // the record of this run; any node
 }
 
 // A progressRequest selects one run's handler, or all handlers if Run is zero.
@@ -50,6 +51,7 @@ type peerResponse struct {
 	Health         MemberHealth                      `json:"health,omitzero"`
 
 	Broadcast []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
+	Run       []byte                    `json:"run,omitempty"`      // an encoded store.Run
 }
 
 // A peerServer serves the requests that other nodes send through [PeerClient].
@@ -99,6 +101,9 @@ func (p *peerServer) serve(requested []byte) ([]byte, error) {
 	}
 	if q.Broadcast != nil {
 		p.replica.View(func(st *store.State) { a.Broadcast = p.dispatch.BroadcastTargets(st, *q.Broadcast) })
+	}
+	if q.Run != nil {
+		a.Run = p.encodedRun(*q.Run)
 	}
 	if q.Health {
 		a.Health = p.health()

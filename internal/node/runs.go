@@ -134,12 +134,17 @@ func (r *RunService) receive(ctx context.Context, received <-chan *store.Run, st
 // List yields matching runs, newest ID first, with the guarantees of listRuns.
 func (r *RunService) List(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
+		rest := *q
 		for run, err := range listRuns(ctx, r.replica.raft, r.replica.storage, q) {
+			if r.replica.raft.Repair(ctx, err) {
+				r.List(ctx, &rest)(yield)
+				return
+			}
 			if err != nil {
 				yield(nil, StorageError(err))
 				return
 			}
-			if !yield(run, nil) {
+			if rest.Before = run.ID; !yield(run, nil) {
 				return
 			}
 		}
@@ -149,6 +154,9 @@ func (r *RunService) List(ctx context.Context, q *store.Query) iter.Seq2[*store.
 // Count counts matching runs, grouped by a field.
 func (r *RunService) Count(ctx context.Context, q *store.Query, by store.Field) (store.Tally, error) {
 	tally, err := countRuns(ctx, r.replica.raft, r.replica.storage, q, by)
+	if r.replica.raft.Repair(ctx, err) {
+		return r.Count(ctx, q, by)
+	}
 	return tally, StorageError(err)
 }
 

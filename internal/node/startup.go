@@ -100,6 +100,7 @@ func (n *Node) setup() cluster.Setup {
 		OpenLog:   n.cfg.OpenLog,
 		Storage:   n.Replica.storage,
 		Eviction:  n.cfg.eviction(n.Replica.storage),
+		FetchRun:  n.Peers.fetchRun,
 		MaxLevel:  n.cfg.MaxLevel,
 		Clock:     n.cfg.Clock,
 		Logger:    n.log,

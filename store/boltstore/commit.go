@@ -60,7 +60,12 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 		next.meta = s.header.meta
 	}
 
-	w, stuck, err := s.write(f, &next)
+	return s.update(next, func(w *flushWriter) error { return cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))) })
+}
+
+// update commits change and makes next the header. The caller holds s.writing.
+func (s *Store) update(next databaseHeader, change func(*flushWriter) error) error {
+	w, stuck, err := s.write(&next, change)
 	if err != nil {
 		s.retry = true
 		_ = s.reopen(stuck) // if it fails, the next commit tries again
@@ -86,9 +91,9 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 // bounds resident memory while keeping page faults negligible.
 const releasePagesEvery = 16
 
-// write commits a flush in one transaction. stuck reports that a fault prevented
+// write commits change in one transaction. stuck reports that a fault prevented
 // the rollback, which leaves bbolt's locks held.
-func (s *Store) write(f *store.Flush, next *databaseHeader) (w *flushWriter, stuck bool, err error) {
+func (s *Store) write(next *databaseHeader, change func(*flushWriter) error) (w *flushWriter, stuck bool, err error) {
 	w = &flushWriter{
 		rows: &rowArena{pool: &s.chunks}, known: s.header.sums, next: next,
 		tables: make(map[string]*checksummedBucket), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
@@ -104,7 +109,7 @@ func (s *Store) write(f *store.Flush, next *databaseHeader) (w *flushWriter, stu
 		}()
 
 		w.tx = tx
-		if err := cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))); err != nil {
+		if err := change(w); err != nil {
 			return err
 		}
 		if s.commits++; s.commits%releasePagesEvery == 0 {

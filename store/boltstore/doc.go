@@ -28,7 +28,8 @@
 // before bbolt reads any data. Loading an image verifies the digests of live
 // buckets. Versions and history rows are verified on read, along with the rows next
 // to the range, since a corrupt key may have moved a row out of it. A corrupt block
-// loses its few dozen runs, and fails any commit that modifies it.
+// makes its few dozen runs unreadable, and fails any commit that modifies it.
+// [Store.RepairRuns] rewrites such blocks of live runs.
 //
 // A power loss leaves the file at the last commit or the previous one, because
 // bbolt writes its meta page last. A corrupt newest meta page is indistinguishable

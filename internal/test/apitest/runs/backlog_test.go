@@ -1,13 +1,9 @@
 package runs_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -110,68 +106,6 @@ func TestBacklog_ViewsAndRestoresHaveEvictedInputs(t *testing.T) {
 				flushAndWantEvicted(t, s, id)
 				wantInputVisible(t, s, id, input)
 			}
-		}
-	})
-}
-
-// overwriteStored replaces text in the database of a running node.
-func overwriteStored(t *testing.T, dir, from, to string) {
-	t.Helper()
-	f, err := os.OpenFile(filepath.Join(dir, "state.db"), os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(f)
-	if err == nil {
-		_, err = f.WriteAt([]byte(to), int64(bytes.Index(data, []byte(from))))
-	}
-	apitest.WantErr(t, "overwrite", err, nil)
-}
-
-func TestBacklog_CorruptInputNeverReachesHandler(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var seen apitest.LineRecorder
-		dir := t.TempDir()
-		s := apitest.Start(t, scheduler.WithDataDir(dir), apitest.TinyRunCache,
-			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { seen.Add("%s", in); return "", nil }))
-		id := apitest.Enqueue(t, s, apitest.Echo, "pay 100", scheduler.In(time.Minute)).ID()
-		flushAndWantEvicted(t, s, id)
-
-		overwriteStored(t, dir, "pay 100", "pay 900")
-		time.Sleep(2 * time.Minute)
-		synctest.Wait()
-
-		_, err := s.Get(t.Context(), id)
-		apitest.WantErr(t, "Get", err, scheduler.ErrCorrupt)
-		apitest.WantLines(t, "calls", seen.Take())
-		if h := s.Health(t.Context()); h.OK || !strings.Contains(fmt.Sprint(h.Reasons), id.String()) {
-			t.Errorf("Health does not report the run: %+v", h)
-		}
-
-		// Nothing is lost if the fault was transient.
-		overwriteStored(t, dir, "pay 900", "pay 100")
-		if r, err := s.Await(t.Context(), id); err != nil || r.State != scheduler.Succeeded || r.Attempt != 1 {
-			t.Errorf("Await: got %v after %d attempts, %v", r.State, r.Attempt, err)
-		}
-		apitest.WantLines(t, "calls", seen.Take(), "pay 100")
-	})
-}
-
-func TestBacklog_HealthyNodeStartsRunThatIsCorruptOnLeader(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
-			return []scheduler.Option{apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
-		})
-		leader := c.Leader()
-		follower := c.Nodes[map[string]string{"a": "b", "b": "c", "c": "a"}[leader]]
-		f := apitest.Enqueue(t, follower, apitest.Echo, "pay 100", scheduler.In(2*time.Second))
-		flushAndWantEvicted(t, c.Nodes[leader], f.ID())
-		overwriteStored(t, c.Dirs[leader], "pay 100", "pay 900")
-		defer overwriteStored(t, c.Dirs[leader], "pay 900", "pay 100") // for a clean shutdown
-
-		if got, err := f.Wait(apitest.Context(t)); got != "pay 100" || err != nil {
-			t.Errorf("Wait: got %q, %v", got, err)
 		}
 	})
 }
@@ -302,5 +236,72 @@ func TestBacklog_CleanupDoesNotWaitForUndeliveredStep(t *testing.T) {
 		apitest.WantErr(t, "cancel", apitest.Root.Node(s).Replica.Call(t.Context(), cancel), nil)
 		time.Sleep(10 * time.Second)
 		apitest.WantLines(t, "calls", seen.Take(), "cleanup")
+	})
+}
+
+func TestBacklog_ClockCorrectionIsFlushedInBoundedCommits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const runs, size = 20, 1_000_000
+		disk, wall := sim.NewDisk(1, time.Millisecond, 2*time.Millisecond), apitest.ClockAt(time.Now())
+		start := func() (*scheduler.Scheduler, *slowReads) {
+			mount := disk.Mount()
+			storage := &slowReads{Storage: mount.OpenStorage(nil)}
+			return apitest.Start(t, apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return storage, nil }),
+				apitest.WithClock(wall), apitest.TinyRunCache, scheduler.WithMaxPayload(1<<20), scheduler.WithNodeID("a"),
+				scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) { return "", nil })), storage
+		}
+		s, _ := start()
+		for range runs {
+			apitest.Enqueue(t, s, apitest.Echo, strings.Repeat("x", size), scheduler.In(5*time.Minute))
+		}
+		apitest.Shutdown(t, s)
+
+		wall.Step(time.Hour)
+		wall.SetSynchronised(false)
+		s, storage := start()
+		time.Sleep(5 * time.Second)
+		wall.Step(-time.Hour)
+		wall.SetSynchronised(true)
+		time.Sleep(4 * time.Minute)
+		if live, flushed := apitest.Live(t, s), storage.largestFlush.Load(); live != runs || flushed == 0 || flushed > runs*size/2 {
+			t.Errorf("%d of %d runs are pending, and the largest flush had %d bytes", live, runs, flushed)
+		}
+
+		apitest.Enqueue(t, s, apitest.Echo, "new")
+		time.Sleep(2 * time.Minute)
+		if got := apitest.Live(t, s); got != 0 {
+			t.Errorf("%d runs did not start on time", got)
+		}
+	})
+}
+
+// corruptCommits is storage whose commits fail while corrupt is set.
+type corruptCommits struct {
+	node.Storage
+	corrupt atomic.Bool
+}
+
+func (s *corruptCommits) Commit(f *store.Flush, configuration []byte) error {
+	if s.corrupt.Load() {
+		return store.ErrCorrupt
+	}
+	return s.Storage.Commit(f, configuration)
+}
+
+func TestBacklog_CallsReportCorruptionFoundByFlush(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mount := sim.NewDisk(1, time.Millisecond, 2*time.Millisecond).Mount()
+		storage := &corruptCommits{Storage: mount.OpenStorage(nil)}
+		s := apitest.Start(t, apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return storage, nil }), scheduler.WithTasks("echo"))
+		storage.corrupt.Store(true)
+		defer storage.corrupt.Store(false)
+		id := apitest.Enqueue(t, s, apitest.Echo, "in").ID()
+
+		errs := map[string]error{"Backup": s.Backup(t.Context(), io.Discard), "Cancel": s.Cancel(t.Context(), id)}
+		_, errs["Enqueue"] = s.Enqueue(t.Context(), apitest.Echo.With("in"))
+		for call, err := range errs {
+			apitest.WantErr(t, call, err, scheduler.ErrStorage)
+			apitest.WantErr(t, call, err, scheduler.ErrCorrupt)
+		}
 	})
 }

@@ -1,0 +1,108 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A runRepairer is a [store.RunSource] that can rewrite corrupt live runs, as
+// boltstore does.
+type runRepairer interface {
+	RepairRuns(cause error, index uint64, rebuild func(after, before store.RunID, data []byte) ([]*store.Run, error)) error
+}
+
+// Log attribute keys.
+const (
+	keyRun  = "run"
+	keyRuns = "runs"
+)
+
+// Repair rebuilds the corrupt live runs in Storage after a read failed with cause,
+// and reports whether it rebuilt any. It returns false immediately unless cause is
+// [store.ErrCorrupt]. It requires [Setup].Eviction with a boltstore as its Source.
+// Flushes and [Node.LoadPayloads] repair automatically.
+//
+// A corrupt evicted payload is fetched with [Setup].FetchRun. Only a node without
+// peers gives it up; see [store.Run.PayloadLost].
+func (n *Node) Repair(ctx context.Context, cause error) bool {
+	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.busy.lock(ctx) != nil {
+		return false
+	}
+	defer n.flusher.unlock()
+	return n.flusher.repairLocked(cause)
+}
+
+func (f *stateFlusher) repairLocked(cause error) bool {
+	n := f.node
+	if !errors.Is(cause, store.ErrCorrupt) || n.cfg.Eviction == nil || n.parking.err() != nil || time.Now().Before(f.repairAfter) {
+		return false
+	}
+	storage, ok := n.cfg.Eviction.Source.(runRepairer)
+	if !ok {
+		return false
+	}
+
+	started, b := time.Now(), runRebuilder{node: n}
+	err := storage.RepairRuns(cause, f.position().index, b.rebuild)
+	if err != nil {
+		n.log.Error("failed to repair corrupt runs", keyError, err)
+	}
+	if err != nil || b.rebuilt == 0 {
+		// An attempt blocks flushes, so futile ones get a tenth of the time.
+		f.repairAfter = time.Now().Add(9 * time.Since(started))
+		return false
+	}
+
+	n.log.Error("repaired corrupt runs in storage; check the disk", keyRuns, b.rebuilt, keyError, cause)
+	for _, id := range b.lost {
+		n.log.Error("run's input or checkpoint was lost to disk corruption", keyRun, id)
+	}
+	return true
+}
+
+// A runRebuilder reconstructs stored runs from the state, the intact parts of their
+// rows, and the copies on other nodes.
+type runRebuilder struct {
+	node    *Node
+	rebuilt int
+	lost    []store.RunID
+}
+
+// rebuild returns the runs that belong in a corrupt range; see runRepairer.
+func (b *runRebuilder) rebuild(after, before store.RunID, data []byte) (runs []*store.Run, _ error) {
+	n := b.node
+	members := n.replica.voters()
+	delete(members, n.cfg.ID)
+	peers := slices.Sorted(maps.Keys(members))
+
+	n.View(func(st *store.State) { runs = st.FlushedRuns(after, before) })
+	for i, r := range runs {
+		// Only the payloads of the current version matter. Peers may lack one that
+		// has since been replaced, and a later flush overwrites it.
+		var current *store.Run
+		n.View(func(st *store.State) { current = st.Run(r.ID) })
+
+		r, current = r.SalvagePayloads(data), current.SalvagePayloads(data)
+		for _, peer := range peers {
+			if r.Evicted() && n.cfg.FetchRun != nil {
+				row := n.cfg.FetchRun(n.ctx, peer, r.ID)
+				r, current = r.SalvagePayloads(row), current.SalvagePayloads(row)
+			}
+		}
+		if current.Evicted() {
+			if len(peers) > 0 {
+				return nil, fmt.Errorf("no reachable node has an intact copy of run %v", r.ID)
+			}
+			b.lost = append(b.lost, r.ID)
+		}
+		runs[i] = r.MarkPayloadsLost()
+	}
+	b.rebuilt += len(runs)
+	return runs, nil
+}

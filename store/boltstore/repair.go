@@ -1,0 +1,128 @@
+package boltstore
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxRepairBytes limits the corrupt data that one repair holds in memory.
+const maxRepairBytes = 32 << 20
+
+// RepairRuns rewrites the corrupt blocks of live runs in one transaction. It reads
+// the whole file, unless cause, the error that prompted it, is about other data.
+// index must be the log index of the last commit.
+//
+// For each range of corrupt blocks, rebuild receives their bytes and returns the
+// complete runs with IDs strictly between after and before, as of index.
+//
+// Errors: [ErrCorrupt] if the corruption cannot be repaired this way, [ErrClosed],
+// I/O errors and those of rebuild.
+func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before store.RunID, data []byte) ([]*store.Run, error)) error {
+	if c, ok := errors.AsType[*CorruptError](cause); ok && c.Bucket != "" && c.Bucket != runsBucket {
+		return nil
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.header.meta.Index != index {
+		return fmt.Errorf("database is at log index %d, not %d", s.header.meta.Index, index)
+	}
+
+	var repair runRepair
+	err := s.view(func(tx *bbolt.Tx) error {
+		releasePages(tx) // only the cached copy may be corrupt
+		uncache(s.path())
+		if _, err := checkFile(s.file.f); err != nil {
+			return err
+		}
+		defer releasePages(tx)
+		return repair.scan(tx.Bucket([]byte(runsBucket)))
+	})
+	if err != nil || len(repair.ranges) == 0 {
+		return err
+	}
+
+	for _, c := range repair.ranges {
+		runs, err := rebuild(c.after, c.before, c.data)
+		if err != nil {
+			return err
+		}
+		for _, r := range runs {
+			if r.Evicted() {
+				return store.ErrEvicted
+			}
+			repair.runs = append(repair.runs, store.ChangedRun{ID: r.ID, Run: r})
+		}
+	}
+	if got, want := repair.intact.runs+uint64(len(repair.runs)), s.header.sums[runsBucket].runs; got != want {
+		return corruptf("a repair would leave %d live runs instead of %d", got, want)
+	}
+
+	next := databaseHeader{meta: s.header.meta, config: s.header.config, totals: s.header.totals}
+	return s.update(next, repair.write)
+}
+
+// A runRepair is a planned rewrite of the corrupt blocks of live runs.
+type runRepair struct {
+	intact bucketChecksum // of the other blocks
+	keys   [][]byte       // of the corrupt blocks
+	ranges []*corruptRange
+	runs   []store.ChangedRun // replace the corrupt blocks
+}
+
+// A corruptRange is a sequence of corrupt blocks. Their keys may be corrupt too, so
+// the intact runs on either side delimit it.
+type corruptRange struct {
+	after, before store.RunID
+	data          []byte
+}
+
+// scan finds the corrupt blocks of b.
+func (r *runRepair) scan(b *bbolt.Bucket) error {
+	var block []encodedRun
+	size, next := 0, &corruptRange{before: lastRunKey}
+	inRange := false
+	return b.ForEach(func(key, row []byte) (err error) {
+		switch block, err = openBlock(block[:0], runsBucket, key, row); {
+		case err == nil:
+			if inRange {
+				next.before = store.RunID(key)
+				next, inRange = &corruptRange{before: lastRunKey}, false
+			}
+			next.after = store.RunID(block[len(block)-1].id)
+			r.intact.add(key, row)
+			r.intact.runs += uint64(len(block))
+			return nil
+		case !errors.Is(err, ErrCorrupt):
+			return err
+		}
+
+		if size += len(row); size > maxRepairBytes {
+			return corruptf("more than %d MiB of live runs fail their checksums", maxRepairBytes>>20)
+		}
+		if !inRange {
+			r.ranges, inRange = append(r.ranges, next), true
+		}
+		r.keys, next.data = append(r.keys, bytes.Clone(key)), append(next.data, row...)
+		return nil
+	})
+}
+
+// write replaces the corrupt blocks.
+func (r *runRepair) write(w *flushWriter) error {
+	t, err := w.table(runsBucket, appendFill)
+	if err != nil {
+		return err
+	}
+	for _, key := range r.keys {
+		if err := t.b.Delete(key); err != nil {
+			return err
+		}
+	}
+	t.sum = r.intact // the original hashes of the corrupt blocks are unknown
+	return w.flush(&store.Flush{Runs: r.runs})
+}

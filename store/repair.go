@@ -1,0 +1,115 @@
+package store
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/tinylib/msgp/msgp"
+)
+
+// A state with an [Eviction] has every field of the backend's live runs except
+// their evicted payloads, and it has the checksums of those. Its owner can
+// therefore rebuild corrupt rows.
+
+// keepStored retains the live run r, which is about to change, if it is the version
+// that earlier flushes write.
+func (s *runTable) keepStored(r *Run) {
+	if e := s.eviction; r.listed != s.window && e != nil && e.Source != nil && e.Spill == nil {
+		s.dirty.replaced = append(s.dirty.replaced, cmp.Or(s.decoded[r.ID], r)) // r may be a modified copy
+	}
+}
+
+// FlushedRuns returns the live runs with IDs strictly between after and before, in
+// no order, as they were at the last durable flush. They may be evicted. The state
+// must have an [Eviction] with a Source. Cost: O(decoded and unflushed runs).
+func (s *runTable) FlushedRuns(after, before RunID) (runs []*Run) {
+	changed := make(map[RunID]bool)
+	wanted := func(id RunID) bool { return after.Compare(id) < 0 && id.Compare(before) < 0 && !changed[id] }
+
+	for _, f := range []*Flush{cmp.Or(s.taken, new(Flush)), s.dirty} {
+		for _, r := range f.replaced {
+			if wanted(r.ID) {
+				runs, changed[r.ID] = append(runs, r), true
+			}
+		}
+		for i := range f.Runs {
+			if id := f.Runs[i].ID; wanted(id) {
+				changed[id] = true
+			}
+		}
+	}
+
+	for r := range s.runsAfter(after) {
+		if r.ID.Compare(before) >= 0 {
+			break
+		}
+		if wanted(r.ID) {
+			runs = append(runs, r)
+		}
+	}
+	return runs
+}
+
+// SalvagePayloads returns r with those of its evicted payloads that are intact in
+// data, which holds encoded runs and may be corrupt. It does not modify r, which
+// may be nil, or retain data.
+func (r *Run) SalvagePayloads(data []byte) *Run {
+	return r.replaceEvicted(func(ref payloadRef) []byte {
+		header := msgp.AppendBytesHeader(nil, ref.size)
+		for rest := data; ; {
+			at := bytes.Index(rest, header)
+			if at < 0 || len(rest)-at-len(header) < int(ref.size) {
+				return placeholder
+			}
+			if payload := rest[at+len(header):][:ref.size]; refOf(payload) == ref {
+				return bytes.Clone(payload)
+			}
+			rest = rest[at+1:]
+		}
+	})
+}
+
+// MarkPayloadsLost returns r with its evicted payloads replaced by markers that a
+// backend can store; see [Run.PayloadLost]. It does not modify r.
+func (r *Run) MarkPayloadsLost() *Run {
+	return r.replaceEvicted(func(ref payloadRef) []byte {
+		// Retention counts payload sizes, so the marker is padded to the same length.
+		marker := append([]byte{lostMarker}, r.ID[:]...)
+		return append(marker, make([]byte, max(int(ref.size)-len(marker), 0))...)
+	})
+}
+
+// lostMarker, followed by the run's ID, starts the stored form of a lost payload.
+// The byte is invalid in JSON, UTF-8 and MessagePack.
+const lostMarker = 0xc1
+
+// PayloadLostReason is the error of a run for which [Run.PayloadLost] is true.
+const PayloadLostReason = "the run's input or checkpoint was lost to disk corruption; enqueue a new run"
+
+// PayloadLost reports whether disk corruption destroyed the run's input or
+// checkpoint, so that it must not be executed. Load an evicted run first.
+func (r *Run) PayloadLost() bool { return r.InputLost() || r.isLost(r.checkpoint()) }
+
+// InputLost is like [Run.PayloadLost], but ignores the checkpoint.
+func (r *Run) InputLost() bool { return r.isLost(r.Input) }
+
+func (r *Run) isLost(payload []byte) bool {
+	return len(payload) > len(r.ID) && payload[0] == lostMarker && RunID(payload[1:]) == r.ID
+}
+
+// replaceEvicted returns r, or a copy with each placeholder replaced by the result
+// of payloadOf.
+func (r *Run) replaceEvicted(payloadOf func(payloadRef) []byte) *Run {
+	if !r.Evicted() {
+		return r
+	}
+	n := *r
+	if isPlaceholder(r.Input) {
+		n.Input = payloadOf(r.inputRef)
+	}
+	if isPlaceholder(r.checkpoint()) {
+		n.More = r.more()
+		n.More.Checkpoint = payloadOf(r.checkpointRef)
+	}
+	return &n
+}
