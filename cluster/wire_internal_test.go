@@ -47,7 +47,7 @@ var bodies = map[frameKind]struct {
 		func() msgpUnmarshaler { return new(peerStatus) },
 	},
 	frameStatusReply: {&statusReply{-1, 2, 3, true}, func() msgpUnmarshaler { return new(statusReply) }},
-	frameJoin:        {&joinRequest{2, true, "gone"}, func() msgpUnmarshaler { return new(joinRequest) }},
+	frameJoin:        {&joinRequest{2, true, "gone", nil}, func() msgpUnmarshaler { return new(joinRequest) }},
 	frameJoinReply:   {&joinReply{true, true, "text"}, func() msgpUnmarshaler { return new(joinReply) }},
 }
 
