@@ -88,8 +88,9 @@ func (g *schedulingPass) scan() leaseCandidate {
 			e := w.head()
 			u := runSortKey{g.fair.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
 			lk := g.ready.headInput(w, g.clockReading)
-			if u.before(&best.runSortKey) && lk.blocked() == nil {
-				best = leaseCandidate{w, lk, u}
+			closed := lk.blocked()
+			if prefetching := lk.prefetchingWorkers(closed); u.before(&best.runSortKey) && (closed == nil || len(prefetching) > 0) {
+				best = leaseCandidate{w, lk, u, prefetching}
 			}
 		}
 	}

@@ -64,6 +64,7 @@ type schedulingPass struct {
 func (d *Dispatcher) newGrantPass(e *logEntryBuilder) *schedulingPass {
 	for _, w := range d.tracker.workers {
 		w.expireEarly(e.elapsed)
+		w.prefetch = prefetchFull
 	}
 	return &schedulingPass{
 		logEntryBuilder: e, timers: &d.timers, ready: &d.ready, fair: &d.fair, index: &d.index, tracker: &d.tracker,
@@ -202,11 +203,14 @@ func (g *schedulingPass) lease(l *preconditionInput, run store.RunID) {
 	g.left--
 }
 
-// A leaseCandidate is a queued run that is eligible for a lease.
+// A leaseCandidate is a queued run that is eligible for a lease, or would be if it
+// could be prefetched.
 type leaseCandidate struct {
 	heap  *runHeap
 	input preconditionInput
 	runSortKey
+
+	prefetching []*workerState // not empty if the run must wait for a slot on one of these
 }
 
 // grantWaiting grants queued runs that are more urgent than bound, most urgent first.
@@ -229,11 +233,12 @@ func (g *schedulingPass) pick() leaseCandidate {
 	best := leaseCandidate{runSortKey: leastUrgent}
 	for t := range g.index.tiers() {
 		w, lk, closed := g.front(t)
-		if w == nil || closed != nil {
+		prefetching := lk.prefetchingWorkers(closed)
+		if w == nil || closed != nil && len(prefetching) == 0 {
 			continue
 		}
 		if u := g.fair.urgencyOf(w, g.elapsed); u.before(&best.runSortKey) {
-			best = leaseCandidate{w, lk, u}
+			best = leaseCandidate{w, lk, u, prefetching}
 		}
 	}
 	return best
@@ -255,7 +260,15 @@ func (g *schedulingPass) front(t *priorityTier) (*runHeap, preconditionInput, *l
 
 // take pops the candidate and leases it unless it was canceled, rescheduled, paused
 // or may have expired. A paused run is requeued when it resumes.
+// A candidate that must wait for a slot stays queued, and limits its workers' prefetching.
 func (g *schedulingPass) take(c *leaseCandidate) {
+	if len(c.prefetching) > 0 {
+		for _, w := range c.prefetching {
+			w.prefetch = c.input.prefetch
+		}
+		return
+	}
+
 	e, key := g.ready.pop(c.heap)
 	r := g.st.LiveRun(e.id)
 	if !c.heap.isCurrent(&e, r) || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {

@@ -26,6 +26,24 @@ func (l *preconditionInput) choose() *workerState {
 	return best
 }
 
+// prefetchingWorkers returns the workers that reject a blocked run only because of its
+// prefetch policy. They must apply that policy to less urgent runs too. Otherwise a
+// backlog would keep their buffers full, and the run would never find a free slot.
+// closed is the result of l.blocked.
+func (l *preconditionInput) prefetchingWorkers(closed *leasePrecondition) (workers []*workerState) {
+	if l.prefetch == prefetchFull || closed == nil || closed.name != "worker" {
+		return nil
+	}
+	unrestricted := *l
+	unrestricted.prefetch = prefetchFull
+	for _, w := range l.group.workers {
+		if w.prefetch < l.prefetch && w.accepts(&unrestricted) && !l.reservation.excludes(w, l) {
+			workers = append(workers, w)
+		}
+	}
+	return workers
+}
+
 // prefers reports whether w is a better choice than other under the queue's routing.
 func (l *preconditionInput) prefers(w, other *workerState) bool {
 	if a, b := l.avoids(w), l.avoids(other); a != b {

@@ -26,6 +26,8 @@ type workerState struct {
 	loadedBytes    int     // see maxLoadedBytes
 	early          []int64 // due times (elapsed ns) of grants that are not yet due
 
+	prefetch prefetchPolicy // applies to all runs until the next grant pass; see [preconditionInput.prefetchingWorkers]
+
 	kept      int   // preempted slots reserved for Critical runs
 	keptUntil int64 // ns elapsed
 
@@ -69,7 +71,7 @@ func (w *workerState) accepts(l *preconditionInput) bool {
 	if w.loadedBytes >= maxLoadedBytes {
 		limit = min(limit, slots)
 	}
-	switch l.prefetch {
+	switch max(l.prefetch, w.prefetch) {
 	case prefetchLimited:
 		limit = min(limit, slots+slots/lastAttemptDivisor)
 	case prefetchNone:
