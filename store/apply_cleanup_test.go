@@ -29,7 +29,7 @@ func TestCleanup_IsDeterministicAndTerminates(t *testing.T) {
 			f := &cleanupFuzzer{t: t, rng: rand.New(rand.NewPCG(seed, 0)), s: store.NewState(), reloaded: newReplica(1), now: int64(time.Hour)}
 			f.apply(store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Level: store.Level2}},
 				store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Tasks: []string{"task"}}},
-				store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", KeyLimit: 1}})
+				store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", KeyLimit: 1, Ordered: seed%3 == 2}})
 			for range 200 {
 				f.apply(f.command(), f.command(), f.leaseAll())
 			}

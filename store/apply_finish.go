@@ -176,7 +176,7 @@ func (s *runFinalizer) pause(r *Run, pause bool) *Run {
 // finish ends the run r with the outcome in its updated copy n. A workflow first
 // waits for its remaining steps.
 func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
-	if r.Steps() != nil && s.deferFinish(r, n, outcome) {
+	if s.deferFinish(r, n, outcome) {
 		return
 	}
 	s.finalize(r, n, outcome)
@@ -221,8 +221,15 @@ func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 // deferFinish reports whether r must wait for its steps or its canceled handler
 // before it finishes. If so, it saves the outcome in n, r's updated copy, for later.
 func (s *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
+	awaitsHandler := s.keyAwaitsHandlers(r, outcome)
+	if awaitsHandler {
+		s.stepIndex.ensure(r.ID)
+	} else if r.Steps() == nil {
+		return false
+	}
+
 	f := s.stepIndex.byParent[r.ID]
-	awaitsHandler := r.Waits().Inline && len(s.revokedBy(r, outcome)) > 0
+	awaitsHandler = awaitsHandler || r.Waits().Inline && len(s.revokedBy(r, outcome)) > 0
 	if f == nil || f.live+f.liveCleanup == 0 && !awaitsHandler && (n.Steps() == nil || n.Steps().Follow.IsZero()) {
 		return false
 	}

@@ -198,7 +198,7 @@ func (s *runFinalizer) conclude(id RunID) {
 			return
 		}
 	}
-	if s.stepIndex.mayDeclareCleanup(r) {
+	if s.stepIndex.mayDeclareCleanup(r) || len(r.Steps().Revoked) > 0 && s.runs.BlocksKey(r) {
 		return
 	}
 

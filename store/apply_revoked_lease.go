@@ -15,10 +15,12 @@ import (
 // reports the attempt, when the worker is lost, or after [StopTimeout].
 //
 // Keeping the canceled run alive instead would also delay everything that only
-// waits for its outcome.
+// waits for its outcome. That is done only where the next run of its key must
+// wait too; see [State.BlocksKey].
 
-// StopTimeout is how long cleanup waits for a handler that ignores
-// cancellation. It is also how long a step may continue after its run has
+// StopTimeout is how long cleanup, or the next run of an ordered or debounce key,
+// waits for a handler that ignores cancellation.
+// It is also how long a step may continue after its run has
 // failed or was canceled, unless a [StepUndo] step needs its result. It is part
 // of the format: replicas must agree on it.
 const StopTimeout = 10 * time.Minute
@@ -90,6 +92,27 @@ func (s *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 		return nil
 	}
 	return []RevokedLease{{r.ID, r.Fence, r.Session}}
+}
+
+// BlocksKey reports whether the live run r has an ordered key or a debounce key, whose
+// later runs wait for it. Such a run finishes only after its canceled handlers,
+// including those of its steps, have stopped.
+func (s *runTable) BlocksKey(r *Run) bool {
+	if r.DebounceState() != nil {
+		return true
+	}
+	return s.queues.admissionQueues > 0 && r.Key != "" && !r.exemptStep() && s.queues.peek(r.Spec.Queue).Ordered
+}
+
+// keyAwaitsHandlers reports whether r, which ends with outcome, must keep blocking its
+// key because a canceled handler may still be executing.
+func (s *runFinalizer) keyAwaitsHandlers(r *Run, outcome Outcome) bool {
+	stopping := len(s.revokedBy(r, outcome)) > 0
+	if st := r.Steps(); st != nil {
+		f := s.stepIndex.byParent[r.ID] // unsettled steps have yet to pass on their leases
+		stopping = stopping || len(st.Revoked) > 0 || f != nil && f.unsettled > 0
+	}
+	return stopping && s.runs.BlocksKey(r)
 }
 
 // awaitStop delays a run's cleanup until the canceled handlers with the given

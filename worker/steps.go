@@ -66,13 +66,13 @@ func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
 
-// reportAnyway makes an attempt of a workflow or step report as canceled although
-// it lost its lease. If the run was canceled or timed out, cleanup steps wait for
-// that report.
+// reportAnyway makes an attempt send a report even though its lease was rejected, if
+// anything may be waiting for it. After a cancel or timeout, that is a workflow's
+// cleanup, or the next run of an ordered or debounce key.
 func (x *Execution) reportAnyway() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.steps != nil || x.run.Step != nil || x.run.Steps() != nil {
+	if x.steps != nil || x.run.Step != nil || x.run.Steps() != nil || x.run.Key != "" || x.run.DebounceState() != nil {
 		x.verdict = ErrCanceled
 	}
 }

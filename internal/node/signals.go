@@ -137,18 +137,22 @@ func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 // canceledHandlerWait limits how long Cancel waits for a handler to return.
 const canceledHandlerWait = 2 * time.Second
 
-// awaitCanceledHandler waits briefly for the handler of a canceled run that uses inline
-// steps, since the run stays unfinished until it returns. Callers expect a run without
-// cleanup steps to be finished, and its unique key free, when Cancel returns.
+// awaitCanceledHandler waits briefly for a canceled run that is live only until its
+// handler returns; see [store.Waits].Inline and [store.State.BlocksKey]. Callers expect a
+// run without cleanup steps to be finished, and its unique key free, when Cancel returns.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
-	inline := false
+	stopping := false
+	r.replica.View(func(st *store.State) {
+		run := st.LiveRun(id)
+		stopping = run != nil && st.BlocksKey(run)
+	})
 	for run := range cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.Tree(id) }) {
 		if run.ID != id && run.Step.When != store.StepNow {
 			return // cleanup steps keep the run live anyway
 		}
-		inline = inline || run.Waits().Inline
+		stopping = stopping || run.Waits().Inline
 	}
-	if inline {
+	if stopping {
 		timeout := time.NewTimer(canceledHandlerWait)
 		defer timeout.Stop()
 		_, _ = r.awaitUntil(ctx, id, timeout.C) // the cancel is committed either way

@@ -8,7 +8,8 @@ import (
 
 // checkHandlersStopped verifies that, from format level 2 on, a cleanup step
 // starts only after the canceled handlers of its run and the run's descendants
-// have reported, were lost, or have had [store.StopTimeout].
+// have reported, were lost, or have had [store.StopTimeout]. A run with an ordered or
+// debounce key must not finish before then either, since that unblocks the next run.
 func checkHandlersStopped(s *Trace) (b Violations) {
 	type leaseRevocation struct {
 		run      store.RunID
@@ -17,6 +18,10 @@ func checkHandlersStopped(s *Trace) (b Violations) {
 	}
 	upgradedAt, stoppedAt := handlerStops(s)
 	revoked := make(map[store.RunID][]leaseRevocation) // by the run and by each ancestor
+	ordered := make(map[store.RunID]bool)
+	followAdmissions(s, func(m *admissionModel, _ uint64, r *store.Run) {
+		ordered[r.ID] = r.Key != "" && m.queues[r.Spec.Queue].Ordered
+	})
 
 	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
 		if e.Fence != 0 && a.Index > upgradedAt && (e.Outcome == store.OutcomeCanceled || e.Outcome == store.OutcomeTimedOut) {
@@ -24,15 +29,21 @@ func checkHandlersStopped(s *Trace) (b Violations) {
 				revoked[r.ID] = append(revoked[r.ID], leaseRevocation{e.Run.ID, e.Fence, a.Elapsed + int64(store.StopTimeout)})
 			}
 		}
-		switch step := e.Run.Step; {
-		case e.Kind == store.EventFinished:
-			delete(revoked, e.Run.ID)
-		case e.Kind == store.EventLeased && step != nil && step.When != store.StepNow:
-			for _, l := range revoked[step.Owner()] {
+		wantStopped := func(owner store.RunID, action string) {
+			for _, l := range revoked[owner] {
 				if at, stopped := stoppedAt[l.fence]; (!stopped || at > a.Index) && a.Elapsed < l.giveUpAt {
-					b.add("entry %d starts cleanup step %q before the canceled handler of run %v has stopped", a.Index, step.Name, l.run)
+					b.add("entry %d %s %v before the canceled handler of run %v has stopped", a.Index, action, e.Run.ID, l.run)
 				}
 			}
+		}
+		switch step := e.Run.Step; {
+		case e.Kind == store.EventFinished:
+			if ordered[e.Run.ID] || e.Run.DebounceState() != nil {
+				wantStopped(e.Run.ID, "releases the key of run")
+			}
+			delete(revoked, e.Run.ID)
+		case e.Kind == store.EventLeased && step != nil && step.When != store.StepNow:
+			wantStopped(step.Owner(), "starts cleanup step")
 		}
 	})
 	return b

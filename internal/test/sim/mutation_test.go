@@ -70,6 +70,9 @@ var mutants = []struct {
 		{"store/table_queue.go", `s.meters.ofRun(r).busy < own.KeyLimit`, `s.meters.ofRun(r).busy <= own.KeyLimit`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
+	{"ordered run overlaps a canceled handler", admission, []patch{
+		{"store/apply_revoked_lease.go", `return stopping && s.runs.BlocksKey(r)`, `return stopping && r.Key == "" && s.runs.BlocksKey(r)`},
+	}},
 	{"ordered run overtakes an older one", admission, []patch{
 		{"store/table_admission_keys.go", `k.active == 0 && k.first.id == run`, `k.first.id == run || k.length == 2`},
 	}},
