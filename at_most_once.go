@@ -12,6 +12,7 @@ var ErrInterrupted = errors.New("outcome unknown: the run was interrupted")
 //
 // The handler is called again only if it returns [Snooze], if the run or its
 // workflow is retried manually, or after restoring a backup from before its start.
+// A step with an unknown outcome must be named; see [Scheduler.RetrySteps].
 //
 // AtMostOnce overrides a task's default [Retry] and requires format level 2. It
 // returns an [*OptionConflictError] with [Preemptible], [Broadcast] or a Retry of

@@ -20,8 +20,8 @@ const (
 	SkipIfLost BroadcastPolicy = runspec.SkipIfLost
 	// ReassignIfLost starts the shard over as a new run on any matching worker,
 	// after the other shards have finished. Use it for partitioned data. If the
-	// loss failed the shard, as it does during a single-attempt run, the shard is
-	// not reassigned and the broadcast fails.
+	// loss failed the shard, as it does during a single-attempt run, or if it has
+	// started an [AtMostOnce] step, the shard is not reassigned and the broadcast fails.
 	ReassignIfLost BroadcastPolicy = runspec.ReassignIfLost
 )
 

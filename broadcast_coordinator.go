@@ -103,7 +103,7 @@ func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.R
 	}
 
 	for i, shard := range shards {
-		if r := ended(shard); !r.lostShard() {
+		if r := ended(shard); !r.lostShard() || shard.Steps() != nil && shard.Steps().AtMostOnce {
 			continue
 		}
 		// Waiting marks the failure as handled, so that RetryNow does not repeat it.

@@ -49,8 +49,11 @@ type Queue struct {
 	//
 	// A run that fails permanently, expires or is canceled lets the next one start;
 	// [Scheduler.RetryNow] then puts it at the back. To block the key until a run
-	// succeeds, give it [Unlimited] attempts. A handler must not wait for a later
-	// run of its own key, but its steps are exempt, as for MaxActive.
+	// succeeds, give it [Unlimited] attempts. After a cancel or timeout, the next
+	// run waits up to ten minutes for the handler to return.
+	//
+	// A handler that waits for a later run of its own key gets [ErrInvalid]. Its
+	// steps are exempt from the order, as for MaxActive.
 	Ordered bool
 
 	// MaxActive is the maximum number of runs that have started and not finished,

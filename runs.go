@@ -21,7 +21,8 @@ import (
 // Await blocks until the run finishes or ctx is done, and returns the run.
 //
 // Errors: [ErrNotFound], [ErrClosed], the context's cause, or [ErrParked] if this
-// node halts first, in which case another node can be queried.
+// node halts first, in which case another node can be queried. A handler gets
+// [ErrInvalid] if its own run blocks the awaited one by an ordered or debounce key.
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	return s.await(ctx, id, true)
 }
@@ -44,8 +45,9 @@ func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, err
 
 // Cancel cancels a run. A pending run never starts. A running handler's context is
 // canceled with [ErrCanceled] and its result is discarded. Side effects are not
-// reverted, except by [Undo] steps. A run that has called [Step] finishes only when
-// its handler returns, which Cancel awaits for up to two seconds.
+// reverted, except by [Undo] steps. A run that has called [Step], or has an ordered
+// or debounce key, finishes only when its handler returns, which Cancel awaits for
+// up to two seconds.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or only its [Undo]
 // and [Finally] steps remain.
@@ -78,7 +80,8 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // finish, even under [OverlapReplace], and is canceled if the schedule is deleted first.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run is running, succeeded or was
-// compensated, or if retention may have deleted some of its steps.
+// compensated, if retention may have deleted some of its steps, or if it would repeat
+// an [AtMostOnce] step with an unknown outcome, which needs [Scheduler.RetrySteps].
 func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	defer annotate(&err, "retry run %v", id)
 	if err := s.checkFor(ctx, id); err != nil {
@@ -118,7 +121,7 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 // delayed runs will also start immediately. Runs with [Run].OutcomeUnknown are
 // skipped too, because each needs checking.
 //
-// If some workflows cannot resume ([Run].Undone, or steps deleted by retention), it
+// If some workflows cannot resume (see the errors of RetryNow), it
 // retries the rest and returns [ErrConflict] with their count and one ID.
 //
 // Other errors: [ErrInvalid] if f has no condition besides Limit, and those of

@@ -16,6 +16,10 @@ import (
 // and then returned an unrelated error. Make sure that step was not a fallback:
 // repeating a declined card payment after another method has paid charges twice.
 //
+// It is also the only retry of a workflow that repeats an [AtMostOnce] step that was
+// interrupted, or canceled after it started. Name every such step, even a [Finally]
+// step, after checking its side effects.
+//
 // Errors: [ErrInvalid] without steps, with more than 10,000, or for one that is a
 // cleanup step or belongs to another run; [ErrConflict] if a step or its parent has
 // succeeded, or the run is unfinished or has a failed compensation;

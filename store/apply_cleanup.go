@@ -121,20 +121,22 @@ func (s *runFinalizer) inherit(step *Run) {
 	}
 
 	var failed []FailedCleanup
+	atMostOnce := step.Spec.AtMostOnce && step.begun()
 	if st := step.Steps(); st != nil {
-		failed = slices.Clip(st.FailedCleanup)
+		failed, atMostOnce = slices.Clip(st.FailedCleanup), atMostOnce || st.AtMostOnce
 	}
 	if step.cleanupFailed() {
 		failed = append(failed, FailedCleanup{Run: step.ID, Name: step.Step.Name, Undo: step.Step.When == StepUndo})
 	}
 	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && step.Step.When == StepNow && !step.Step.Marker
-	if len(leases)+len(failed) == 0 && !progress {
+	if len(leases)+len(failed) == 0 && !progress && (!atMostOnce || owner.Steps().AtMostOnce) {
 		return
 	}
 
 	n := *owner
 	n.More = owner.more()
 	st := n.steps()
+	st.AtMostOnce = st.AtMostOnce || atMostOnce
 	if progress {
 		n.Failures = 0
 	}

@@ -13,7 +13,7 @@ func TestFormat2_CleanupRecordsMatchGoldens(t *testing.T) {
 			Parent: id(1), Name: "refund", At: 1, UndoWithParent: true, Adoption: &store.Adoption{Owner: id(2), Path: []uint32{3, 4}},
 		},
 		"cleanup_steps": &store.Steps{
-			Revoked: []store.RevokedLease{{Run: id(1), Fence: 2, Session: 3}}, StopBy: 4, HoldsKey: true,
+			Revoked: []store.RevokedLease{{Run: id(1), Fence: 2, Session: 3}}, StopBy: 4, HoldsKey: true, AtMostOnce: true,
 			FailedCleanup: []store.FailedCleanup{{Run: id(5), Name: "refund", Undo: true}}, Published: published,
 		},
 		"late_steps":   &store.AddSteps{Run: id(1), Fence: 2, Late: &store.RunCommand{ID: id(1), AsOf: 3}},

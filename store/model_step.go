@@ -88,6 +88,7 @@ type Steps struct {
 	Revoked       []RevokedLease  `msg:"cr,omitempty"` // handlers that must return before cleanup starts
 	StopBy        int64           `msg:"cs,omitempty"` // ns elapsed at which cleanup stops waiting, see [StopTimeout]
 	FailedCleanup []FailedCleanup `msg:"cf,omitempty"` // of the run and its descendants, in order of failure
+	AtMostOnce    bool            `msg:"ao,omitempty"` // a finished step, at any depth, was at-most-once and had started
 	Published     *Published      `msg:"cp,omitempty"`
 
 	Waits *Waits `msg:"ww,omitempty"`

@@ -1461,8 +1461,8 @@ func (z StepWhen) Msgsize() (s int) {
 func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(17)
-	var zb0001Mask uint32 /* 17 bits */
+	zb0001Len := uint32(18)
+	var zb0001Mask uint32 /* 18 bits */
 	_ = zb0001Mask
 	if z.Awaits == nil {
 		zb0001Len--
@@ -1516,13 +1516,17 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Published == nil {
+	if z.AtMostOnce == false {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Waits == nil {
+	if z.Published == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000
+	}
+	if z.Waits == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1653,6 +1657,11 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+			// string "ao"
+			o = append(o, 0xa2, 0x61, 0x6f)
+			o = msgp.AppendBool(o, z.AtMostOnce)
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "cp"
 			o = append(o, 0xa2, 0x63, 0x70)
 			if z.Published == nil {
@@ -1670,7 +1679,7 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Published.Seq)
 			}
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "ww"
 			o = append(o, 0xa2, 0x77, 0x77)
 			if z.Waits == nil {
@@ -1895,6 +1904,12 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ao":
+			z.AtMostOnce, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AtMostOnce")
+				return
+			}
 		case "cp":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -1998,7 +2013,7 @@ func (z *Steps) Msgsize() (s int) {
 	for za0005 := range z.FailedCleanup {
 		s += z.FailedCleanup[za0005].Msgsize()
 	}
-	s += 3
+	s += 3 + msgp.BoolSize + 3
 	if z.Published == nil {
 		s += msgp.NilSize
 	} else {

@@ -21,18 +21,24 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 
 	// Retention may have dropped the record of a step, resolved or not.
 	var failed []store.FailedCleanup
+	var interrupted *store.Run
 	for _, c := range st.FailedCleanup {
 		switch step, err := r.Find(c.Run); {
 		case errors.Is(err, store.ErrNotFound):
 		case err != nil:
 			return true, err
 		case c.Unresolved(step):
-			failed = append(failed, c)
+			if failed = append(failed, c); interruptedAtMostOnce(step) {
+				interrupted = step
+			}
 		}
 	}
 	resumable := run.State.Final() && run.State != store.Succeeded && !st.Undone
 	if len(failed) == 0 || resumable && !slices.ContainsFunc(failed, func(c store.FailedCleanup) bool { return c.Undo }) {
 		return false, nil
+	}
+	if interrupted != nil {
+		return true, unknownOutcomeError(interrupted, "retry it by its own ID")
 	}
 
 	var errs []error

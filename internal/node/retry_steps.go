@@ -32,6 +32,9 @@ func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []sto
 		if err != nil {
 			return err
 		}
+		if err := r.checkAtMostOnce(ctx, c.Row, forced, false); err != nil {
+			return err
+		}
 		if c.Row, err = r.withForced(c.Row, forced); err != nil {
 			return err
 		}
@@ -61,11 +64,14 @@ func (r *RunService) checkResumable(run *store.Run) error {
 // withAncestors validates steps and adds the child workflows between them and root.
 func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
 	for _, first := range steps {
+		confirms := false // first is named to satisfy checkAtMostOnce, so it may be anywhere
 		for id := first; id == first || id != root; {
 			step, err := r.Find(id)
 			switch {
 			case err != nil:
 				return nil, fmt.Errorf("step %v: %w", id, err)
+			case step.Step != nil && (confirms || interruptedAtMostOnce(step)):
+				confirms = true
 			case step.Step == nil || step.Step.When != store.StepNow:
 				return nil, fmt.Errorf("%v is not an ordinary step of the run or its children: %w", first, store.ErrInvalid)
 			case step.State == store.Succeeded:

@@ -79,7 +79,7 @@ func (r *RunService) Finished(ids []store.RunID) []*store.Run {
 }
 
 // Await waits for a run to finish and returns it. Errors: [store.ErrNotFound];
-// [cluster.ErrParked]; the cause of ctx.
+// [store.ErrInvalid] for a deadlock; [cluster.ErrParked]; the cause of ctx.
 func (r *RunService) Await(ctx context.Context, id store.RunID) (*store.Run, error) {
 	return r.awaitUntil(ctx, id, nil)
 }
@@ -96,11 +96,15 @@ func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan
 	// Subscribe before reading, so that a completion in between is not missed.
 	ended := r.waiters.add(id)
 	defer r.waiters.remove(id, ended)
-	if run, err := r.Get(ctx, id); err != nil || run.State.Final() {
+	run, err := r.Get(ctx, id)
+	if err != nil || run.State.Final() {
 		return run, err
 	}
+	if err := r.checkDeadlock(ctx, run); err != nil {
+		return nil, err
+	}
 
-	run, err := r.receive(ctx, ended, stop)
+	run, err = r.receive(ctx, ended, stop)
 	if err != nil {
 		return nil, err
 	}
@@ -226,6 +230,9 @@ func (r *RunService) change(ctx context.Context, kind store.Kind, id store.RunID
 			return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
 		case run.State.Final():
 			if c, err = r.finalRow(ctx, id); err != nil {
+				return err
+			}
+			if err := r.checkAtMostOnce(ctx, c.Row, nil, false); err != nil {
 				return err
 			}
 		}

@@ -126,7 +126,7 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 		return false
 	case r.State == store.Succeeded:
 		// The marker of a failed wait is itself a successful step.
-		return h.cleanedUp(r) || h.hasLostNeed(r) || r.Step.Kind == store.StepValue && h.causes[r.ID]
+		return h.cleanedUp(r) || h.hasLostNeed(r) && !r.Spec.AtMostOnce || r.Step.Kind == store.StepValue && h.causes[r.ID]
 	default:
 		return h.causes[r.ID] || r.CanceledWithParent() || !waits.Handled.Has(r.Step.Number)
 	}

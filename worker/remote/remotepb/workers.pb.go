@@ -2742,6 +2742,7 @@ func (x *EnqueueResponse) GetExisting() []*ExistingRun {
 type RunRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Waiter        []byte                 `protobuf:"bytes,2,opt,name=waiter,proto3" json:"waiter,omitempty"` // optional, for Await: the calling handler's run, to detect a deadlock
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2779,6 +2780,13 @@ func (*RunRequest) Descriptor() ([]byte, []int) {
 func (x *RunRequest) GetRun() []byte {
 	if x != nil {
 		return x.Run
+	}
+	return nil
+}
+
+func (x *RunRequest) GetWaiter() []byte {
+	if x != nil {
+		return x.Waiter
 	}
 	return nil
 }
@@ -3692,10 +3700,11 @@ const file_workers_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x01(\fR\x05calls\x12 \n" +
 	"\vtraceparent\x18\x02 \x01(\tR\vtraceparent\"I\n" +
 	"\x0fEnqueueResponse\x126\n" +
-	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\"\x1e\n" +
+	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\"6\n" +
 	"\n" +
 	"RunRequest\x12\x10\n" +
-	"\x03run\x18\x01 \x01(\fR\x03run\"\x1f\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\x12\x16\n" +
+	"\x06waiter\x18\x02 \x01(\fR\x06waiter\"\x1f\n" +
 	"\vRunResponse\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\"%\n" +
 	"\vListRequest\x12\x16\n" +

@@ -1,0 +1,74 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// interruptedAtMostOnce reports whether r is an at-most-once run whose side effects are
+// unknown, because it was interrupted, or was canceled or timed out after starting.
+func interruptedAtMostOnce(r *store.Run) bool {
+	return r.OutcomeUnknown() || r.Spec.AtMostOnce && r.Attempt > 0 && r.AcceptsLateSteps(r.Fence)
+}
+
+// unknownOutcomeError rejects a retry that would repeat step. remedy describes how to
+// repeat it deliberately.
+func unknownOutcomeError(step *store.Run, remedy string) error {
+	return fmt.Errorf("at-most-once step %q (%v) has an unknown outcome; check its side effects, then %s: %w", step.Step.Name, step.ID, remedy, ErrNotResumable)
+}
+
+// checkAtMostOnce returns [ErrNotResumable] if retrying a finished workflow could
+// repeat an interrupted at-most-once step, at any depth, that is not in named.
+// restarts specifies that the workflow may start over instead of resuming.
+func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, named []store.RunID, restarts bool) error {
+	st, waits := run.Steps(), run.Waits()
+	switch {
+	case st == nil, st.Undone && !restarts: // Apply rejects a compensated run
+		return nil
+	case !st.AtMostOnce && len(st.FailedCleanup) == 0: // cleanup may have started after the run finished
+		return nil
+	}
+	steps, err := r.latestSteps(ctx, run.ID)
+	if err != nil {
+		return err
+	}
+
+	for _, step := range steps {
+		// Whether a cleaned-up dependency restarts a child depends on options that
+		// only the handler has, so assume that it does.
+		cleanedUp := restarts || step.Step.When == store.StepFinally || slices.Contains(st.Tidied, step.ID) || len(st.Tidied) > 0 && len(step.Step.Needs) > 0
+		isNamed := slices.Contains(named, step.ID)
+		repeats := cleanedUp
+		if step.State != store.Succeeded {
+			repeats = restarts || isNamed || step.CanceledWithParent() || !waits.Handled.Has(step.Step.Number) ||
+				slices.Contains(waits.Causes, step.ID) || slices.Contains(waits.Repeat, step.ID)
+		}
+
+		switch {
+		case !repeats:
+		case interruptedAtMostOnce(step) && !isNamed:
+			return unknownOutcomeError(step, `pass its ID to RetrySteps or "escapement runs retry-steps"`)
+		case step.Steps() != nil:
+			if err := r.checkAtMostOnce(ctx, step, named, cleanedUp || step.Steps().Undone); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// latestSteps returns a workflow's steps, except those that a retry has replaced.
+func (r *RunService) latestSteps(ctx context.Context, id store.RunID) (steps []*store.Run, _ error) {
+	latest := make(map[string]uint32) // step numbers by name
+	at := id.Time().UnixMilli()
+	for step, err := range r.List(ctx, &store.Query{Parent: id, From: at, To: at + 1}) {
+		if err != nil {
+			return nil, err
+		}
+		steps, latest[step.Step.Name] = append(steps, step), max(latest[step.Step.Name], step.Step.Number)
+	}
+	return slices.DeleteFunc(steps, func(s *store.Run) bool { return s.Step.Number < latest[s.Step.Name] }), nil
+}
