@@ -142,7 +142,7 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 	}
 
 	ids, args := make([]scheduler.RunID, len(calls)), make([]any, 0, 3*len(calls))
-	now := time.Now()
+	tuples, now := make([]string, len(calls)), time.Now()
 	for i := range e.Runs {
 		run := &e.Runs[i]
 		if run.ID.IsZero() {
@@ -158,6 +158,9 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 		}
 		ids[i] = scheduler.RunID(run.ID)
 		args = append(args, run.ID.String(), calls[i].Task(), body)
+		if tuples[i] = "(?, ?, ?)"; run.Debounce != nil {
+			tuples[i] = "(?, ?, " + b.withTimestamp("?") + ")"
+		}
 	}
 
 	for len(args) > 0 {
@@ -165,9 +168,8 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 		for size := 0; n < len(args) && n < 3*maxInsert && size < maxBytes; n += 3 {
 			size += len(args[n+2].([]byte))
 		}
-		some := args[:n]
-		args = args[n:]
-		rows := strings.Repeat(", (?, ?, ?)", len(some)/3)[2:]
+		some, rows := args[:n], strings.Join(tuples[:n/3], ", ")
+		args, tuples = args[n:], tuples[n/3:]
 		if _, err := tx.ExecContext(ctx, b.sql("INSERT INTO {box} (id, task, body) VALUES "+rows), some...); err != nil {
 			return nil, fmt.Errorf("outbox: enqueue %q: %w", calls[0].Task(), err)
 		}
@@ -200,6 +202,7 @@ func encode(spec []byte, run store.NewRun) ([]byte, error) {
 
 // decode parses the row's body. unique is its scoped unique key, if any.
 func (row *claimedRow) decode(body []byte, specs *store.Specs) (call scheduler.Call, unique string, err error) {
+	body, written, claimed := splitTimestamps(body)
 	b, err := store.DecodeBatch(body)
 	if err != nil {
 		return scheduler.Call{}, "", err
@@ -216,7 +219,9 @@ func (row *claimedRow) decode(body []byte, specs *store.Specs) (call scheduler.C
 	run := &e.Runs[0]
 	run.Tried = earliestDelivery(row.tried)
 	if d := run.Debounce; d != nil {
-		d.Relayed, d.Redelivered = true, row.tried != 0 || row.tries > 0
+		d.Relayed, d.Redelivered = true, claimed != 0
+		d.Written, d.Committed = written, claimed
+		row.needsTimestamp = claimed == 0
 	}
 	return root.Call(spec, run), spec.ScopeUnique(run.Unique), nil
 }

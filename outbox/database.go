@@ -24,7 +24,7 @@ const (
 // times in Unix milliseconds on the database's clock:
 //
 //	id     run ID
-//	body   encoded call
+//	body   encoded call, followed by timestamps if it is debounced
 //	due    when a relay may next claim it; never if it was set aside
 //	tried  first delivery that may have created the run; 0 if none
 //	tries  number of rejections

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,8 @@ type claimedRow struct {
 
 	unique      string          // see [scheduler.Unique]
 	duplicateOf scheduler.RunID // holder of the unique key, if the row was dropped
+
+	needsTimestamp bool // a debounced row on its first claim; see [Box.withTimestamp]
 }
 
 // Batch limits, chosen to fit a 4 MiB log entry.
@@ -59,6 +62,12 @@ func (r *relay) claimRows(ctx context.Context) ([]claimedRow, error) {
 	args := append([]any{now.Add(claimTimeout).UnixMilli(), now.UnixMilli()}, ids...)
 	if _, err := tx.ExecContext(ctx, r.box.sql("UPDATE {box} SET due = ?, tried = CASE WHEN tried = 0 THEN ? ELSE tried END WHERE "+some), args...); err != nil {
 		return nil, err
+	}
+	if debounced := slices.DeleteFunc(slices.Clone(rows), func(row claimedRow) bool { return !row.needsTimestamp }); len(debounced) > 0 {
+		some, ids = idCondition(debounced)
+		if _, err := tx.ExecContext(ctx, r.box.sql("UPDATE {box} SET body = "+r.box.withTimestamp("body")+" WHERE "+some), ids...); err != nil {
+			return nil, err
+		}
 	}
 	return rows, tx.Commit()
 }

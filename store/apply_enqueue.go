@@ -43,6 +43,8 @@ func (s *enqueueCommandHandler) enqueue(e *Enqueue) Result {
 			s.add(n, specs[n.Spec])
 		} else if merged {
 			s.merge(s.runs.LiveRun(id), n, specs[n.Spec])
+		} else if res.Each[i] == CodeStale && n.Debounce.Relayed {
+			s.runs.recent.add(n.ID) // so that a redelivery does not get a run of its own
 		}
 		if n.Debounce != nil && n.Debounce.Relayed {
 			s.uniques.raiseWatermark(specs[n.Spec], n)
@@ -193,7 +195,7 @@ func (s *enqueueCommandHandler) revive(c *RunCommand) {
 	n.More.Revived++
 	n.More.Unread, n.More.Failing, n.More.TimedOut = 0, 0, false
 	if had := n.More.Steps; had != nil {
-		*n.steps() = Steps{Added: had.Added, Tidied: had.Tidied, Signals: had.Signals} // unread signals survive
+		*n.steps() = Steps{Added: had.Added, Tidied: had.Tidied, Signals: had.Signals, AtMostOnce: had.AtMostOnce} // unread signals survive
 		n.More.Steps.Published, n.More.Steps.Waits = had.Published, had.Waits.retried()
 		s.stepIndex.ensure(n.ID)
 	}

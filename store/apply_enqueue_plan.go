@@ -77,7 +77,7 @@ func (s *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplic
 // debounceBatchState tracks the earlier items of an [Enqueue] that share a debounce key.
 type debounceBatchState struct {
 	run     RunID // the run that they create or update
-	relayed RunID // the highest ID among those from an outbox
+	relayed RunID // the highest [relayRank] among those from an outbox
 }
 
 // debounceTarget returns the run that the debounced request n updates, or the zero
@@ -95,21 +95,23 @@ func (s *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *dupl
 	}
 
 	// Applying a merged call again would overwrite newer input.
-	if n.Debounce.Redelivered && !n.Debounce.Relayed && s.runs.recent.arrivedAfter(n.ID, 0) {
+	if n.Debounce.Redelivered && s.runs.recent.arrivedAfter(n.ID, 0) {
 		if last.IsZero() {
 			return n.ID, CodeConflict
 		}
 		return last, CodeStale
 	}
 
-	// An outdated call's first delivery still needs a run that starts after it: its
-	// transaction may have been the last to commit.
-	if n.Debounce.Relayed {
-		outdated := n.ID.Compare(earlier.relayed) < 0 || s.uniques.belowWatermark(spec, n)
-		if outdated && (n.Debounce.Redelivered || !target.IsZero()) {
+	// An outranked call must not replace newer input. It still needs a run that starts
+	// after it, unless it certainly committed before the newer call was written.
+	if d := n.Debounce; d.Relayed {
+		rank, watermark := relayRank(d.Written, n.ID), s.uniques.watermark(spec, d.Key)
+		outranked := rank.Compare(earlier.relayed) < 0 || rank.Compare(watermark) < 0
+		superseded := d.Committed != 0 && relayRank(d.Committed, n.ID).Compare(watermark) < 0
+		if outranked && (superseded || !target.IsZero()) {
 			return cmp.Or(target, n.ID), CodeStale
 		}
-		earlier.relayed = n.ID
+		earlier.relayed = rank
 	}
 
 	if len(seen.ids) > 1 {

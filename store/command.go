@@ -184,8 +184,12 @@ type Debounce struct {
 	Delay    int64  `msg:"d,omitempty"` // ns from this call until the run is due
 	MaxDelay int64  `msg:"m,omitempty"` // upper limit in ns from the run's first call; 0 = none
 
-	Relayed     bool `msg:"o,omitempty"` // the call comes from an outbox, whose calls are ordered by ID
+	Relayed     bool `msg:"o,omitempty"` // the call comes from an outbox, whose calls are ranked by Written
 	Redelivered bool `msg:"r,omitempty"` // it may be a repeat: the outbox has tried it before, or the caller chose its ID
+
+	// These times of a relayed call are in Unix microseconds on the database's clock.
+	Written   int64 `msg:"w,omitempty"` // when its row was inserted
+	Committed int64 `msg:"c,omitempty"` // a time by which the row had been committed; 0 if unknown
 }
 
 // Reschedule changes a pending run. It requires format level 2.

@@ -14,7 +14,7 @@ func TestFormat2_EnqueueRecordsMatchGoldens(t *testing.T) {
 		enqueue(store.Spec{AtMostOnce: true}, store.NewRun{}, false),
 		enqueue(store.Spec{UniquePerTenant: true}, store.NewRun{}, false),
 		enqueue(store.Spec{}, store.NewRun{Exists: true}, true),
-		enqueue(store.Spec{}, store.NewRun{Debounce: &store.Debounce{Key: "k", Delay: 1, MaxDelay: 2, Relayed: true, Redelivered: true}}, false),
+		enqueue(store.Spec{}, store.NewRun{Debounce: &store.Debounce{Key: "k", Delay: 1, MaxDelay: 2, Relayed: true, Redelivered: true, Written: 3, Committed: 4}}, false),
 		{Kind: store.KindReschedule, Reschedule: &store.Reschedule{
 			ID: id(1), SetDue: true, Clock: store.Wall, Due: 2, SetPriority: true, Priority: store.High, Queue: "q",
 		}},

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"encoding/binary"
 	"hash/maphash"
 	"time"
 )
@@ -80,38 +81,42 @@ func (x *debounceIndex) remove(r *Run, heir RunID) (followUp RunID) {
 	return runs.followUp
 }
 
-// An outbox can deliver a call late or twice, and a merged call leaves no run whose
-// ID would reveal that. So each debounce key has a watermark: the highest ID relayed
-// for it. It is stored as the holder of an expiring unique key.
+// An outbox can deliver calls out of order, so each debounce key has a watermark: the
+// highest [relayRank] applied to it. It is stored as the holder of an expiring unique key.
 const (
 	watermarkLifetime = int64(24 * time.Hour) // minimum, since the key's last call
 	watermarkSlack    = int64(time.Hour)      // added so that few calls have to move the expiry
 
-	// maxCallSkew keeps a writer whose clock is far ahead from outranking all others.
+	// maxCallSkew keeps a call with a far-future timestamp from outranking all later ones.
 	maxCallSkew = int64(time.Minute)
 )
 
-// watermarkOf clears id's UUID version bits. The result sorts like id but is not
-// the ID of any run, which would keep the watermark from expiring while it is unfinished.
-func watermarkOf(id RunID) RunID {
-	id[6] &= 0x0f
-	return id
+// relayRank returns a sort key that orders relayed calls by a time in Unix
+// microseconds, then by ID. Its UUID version bits are zero, so it matches no run, and
+// a unique key that holds it expires on time.
+func relayRank(micros int64, id RunID) (rank RunID) {
+	binary.BigEndian.PutUint64(rank[:8], uint64(micros)>>12<<16|uint64(micros)&0xfff)
+	copy(rank[8:], id[:8])
+	return rank
 }
 
-// belowWatermark reports whether the outbox has already delivered n, or a newer
-// request with the same debounce key.
-func (s *uniqueKeyTable) belowWatermark(spec *Spec, n *NewRun) bool {
-	u := s.byKey[string(appendDebounceKey(nil, spec, n.Debounce.Key))]
-	return u != nil && watermarkOf(n.ID).Compare(u.Holder) <= 0
+// watermark returns the watermark of a debounce key, or zero if it has none.
+func (s *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
+	if u := s.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
+		return u.Holder
+	}
+	return RunID{}
 }
 
-// raiseWatermark records n as the newest outbox request applied for its debounce key.
+// raiseWatermark records that the relayed call n was applied.
 func (s *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
-	if s.belowWatermark(spec, n) || n.ID.Time().After(time.Unix(0, s.meta.Wall+maxCallSkew)) {
+	d := n.Debounce
+	rank := relayRank(d.Written, n.ID)
+	if rank.Compare(s.watermark(spec, d.Key)) <= 0 || d.Written > (s.meta.Wall+maxCallSkew)/int64(time.Microsecond) {
 		return
 	}
 
-	u := &Unique{Key: string(appendDebounceKey(nil, spec, n.Debounce.Key)), Holder: watermarkOf(n.ID)}
+	u := &Unique{Key: string(appendDebounceKey(nil, spec, d.Key)), Holder: rank}
 	if old := s.byKey[u.Key]; old != nil && old.Until >= s.after(watermarkLifetime) {
 		u.Until = old.Until
 	} else {

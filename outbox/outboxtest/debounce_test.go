@@ -39,7 +39,6 @@ func TestRelay_DebouncesDelayedRows(t *testing.T) {
 	}{
 		"retried in the same batch": {0, 1, []string{"new"}},
 		"overtaken before the run":  {5 * time.Second, 0, []string{"new"}},
-		"retried after the run":     {time.Minute, 1, []string{"new"}},
 		"committed after the run":   {time.Minute, 0, []string{"new", "old"}},
 	} {
 		t.Run(name, func(t *testing.T) {

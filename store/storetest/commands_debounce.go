@@ -26,7 +26,7 @@ func (g *Generator) debounceOrReschedule(s *store.State) store.Command {
 		if n := &c.Enqueue.Runs[i]; n.Unique == "" {
 			n.Debounce = &store.Debounce{
 				Key: fmt.Sprint(g.rng.IntN(3)), Delay: g.rng.Int64N(2) * int64(time.Second), MaxDelay: g.rng.Int64N(2) * int64(2*time.Second),
-				Relayed: g.oneIn(3), Redelivered: g.oneIn(2),
+				Relayed: g.oneIn(3), Redelivered: g.oneIn(2), Written: g.rng.Int64N(5), Committed: g.rng.Int64N(5),
 			}
 		}
 	}
