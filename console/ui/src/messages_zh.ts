@@ -517,7 +517,7 @@ export const messagesZh: Record<MessageID, string> = {
   CanaryPromoted: '{a} 次运行后转正',
 
   // cleanup.go
-  CleanupWaitsForHandler: '清理在等待运行 {a} 已取消的处理函数返回',
+  CleanupWaitsForHandler: '正在等待运行 {a} 已取消的处理函数返回',
   SkippedForStep: '已连续跳过 {a} 次触发：运行 {b} 在等待步骤 {c}（可为该步骤或计划的调用设置 scheduler.TotalTimeout）',
   SkippedForCleanup: '已连续跳过 {a} 次触发：运行 {b} 在等待清理步骤 {c}（可为该步骤设置 scheduler.TotalTimeout）',
 

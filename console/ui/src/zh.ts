@@ -615,6 +615,8 @@ export const zh = {
   'Active run limit per key': '每键活跃运行上限',
   'Concurrency key': '并发键',
   'Rate limit cost': '速率消耗',
+  'strict rate': '严格限速',
+  'Count interrupted attempts against rate limits': '被中断的尝试也计入速率限制',
   'ordered by key': '按键有序',
   '{n} of {m} active': '活跃 {n} / {m}',
   'max {n} active per key': '每个键最多活跃 {n} 个',

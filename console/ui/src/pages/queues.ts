@@ -11,10 +11,10 @@ import { button, empty, failed, input, note, pageHead, snippet, waiting } from '
 import { mount, to } from '../router';
 import { gateWord } from '../reasons';
 import { can } from '../session';
-import { goDuration, inGo, span } from '../time';
+import { goDuration, span } from '../time';
 import type { Queue, Rate, Tally, TenantStats as Tenant } from '../types';
 import { type Key, num, percent, t, tn, tx } from '../words';
-import { useQueueControls } from './queuecontrols';
+import { goRate, useQueueControls } from './queuecontrols';
 
 const ready = (q: Queue) => q.ready ?? 0;
 const waits = (q: Queue) => ready(q) + (q.retrying ?? 0) + (q.later ?? 0);
@@ -28,6 +28,7 @@ function bounds(q: Partial<Queue>): string {
     q.rate && t('rate limit {n} per {d}', rate(q.rate)),
     q.key_limit && t('concurrency {n} per key', { n: num(q.key_limit) }),
     q.key_rate && t('key rate limit {n} per {d}', rate(q.key_rate)),
+    q.strict_rate && t('strict rate'),
     q.ordered && t('ordered by key'),
     q.max_active && t('{n} of {m} active', { n: num(q.active ?? 0), m: num(q.max_active) }),
     q.key_max_active && t('max {n} active per key', { n: num(q.key_max_active) }),
@@ -175,8 +176,8 @@ function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; r
   const controls = useQueueControls(q);
   const right = controls.valid && whole(n) && whole(r) && (!r || inTime);
   const rate = r ? { n: r, per: per.value, burst: q.rate?.burst } : {};
-  const body = { limit: n, ...controls.patch, ...(had !== `${starts.value} ${per.value}` && { rate }) }; // somebody else may have set another rate meanwhile
-  const go = `Limit: ${n}${r ? `, Rate: scheduler.Rate{N: ${r}, Per: ${inGo(per.value)}}` : ''}${controls.go}`;
+  const body = { ...(n !== (q.limit ?? 0) && { limit: n }), ...controls.patch, ...(had !== `${starts.value} ${per.value}` && { rate }) }; // somebody else may have set another rate meanwhile
+  const go = `Limit: ${n}${r ? `, Rate: ${goRate(rate)}` : ''}${controls.go}`;
   const save = async () => {
     close();
     try {
