@@ -95,7 +95,7 @@ func TestRouter_FallsBackAndRecovers(t *testing.T) {
 			"panic: bug":    func() ([]float64, error) { panic("bug") },
 			"Goexit":        func() ([]float64, error) { runtime.Goexit(); return nil, nil },
 			"for 3 workers": func() ([]float64, error) { return []float64{1, 2}, nil },
-			"NaN":           func() ([]float64, error) { return []float64{1, 2, math.NaN()}, nil },
+			"NaN score":     func() ([]float64, error) { return []float64{1, 2, math.NaN()}, nil },
 			"timed out":     func() ([]float64, error) { time.Sleep(4 * time.Second); return []float64{1, 2, 3}, nil },
 		} {
 			active.Store(&f)
