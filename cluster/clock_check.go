@@ -14,9 +14,9 @@ import (
 
 // clockSkewChecker verifies a leader's wall clock against its peers.
 //
-// The leader's wall clock drives cron ticks and, after a full cluster restart,
-// measures the downtime. Elapsed time never moves backward, so a clock that is
-// briefly years ahead would irreversibly start or expire every delayed run.
+// That clock fires cron schedules and measures the downtime after a full cluster
+// restart. The downtime is added to the cluster's monotonic clock, so a wall clock
+// that is briefly years ahead would irreversibly start or expire every delayed run.
 type clockSkewChecker struct {
 	node *Node
 	inst *raftInstance
@@ -52,13 +52,13 @@ func (c *clockSkewChecker) beforeLeading() (leads, verified bool) {
 }
 
 const (
-	clockCheckInterval = time.Second      // while a leap is unverified
+	clockCheckInterval = time.Second      // between checks of an unverified wall clock
 	clockStablePeriod  = 10 * time.Minute // a clock that has not stepped for this long is trusted
 )
 
-// settleLeap waits until the wall clock can be trusted, then corrects the estimated
-// downtime (the leap) that was added to elapsed time after a full cluster restart.
-// It returns early if leadership of term ends.
+// settleLeap corrects the downtime estimate made after a full cluster restart (see
+// [store.Leap]). It first waits until the wall clock can be trusted, and gives up
+// if this node stops being the leader of the given term.
 func (c *clockSkewChecker) settleLeap(term uint64) {
 	n := c.node
 	ticker := time.NewTicker(clockCheckInterval)
@@ -91,9 +91,9 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 	}
 }
 
-// baseline returns the timestamps from which to measure downtime. Only a sole voter
-// uses the last synchronized reading: in a larger cluster it may be from an old
-// leader, and peers have verified the later timestamps.
+// baseline returns the metadata from whose timestamps downtime is measured. With
+// several voters it omits Known, the last synchronized clock reading, which may
+// come from an old leader and predate timestamps that peers have verified.
 func (c *clockSkewChecker) baseline() *store.Meta {
 	n := c.node
 	meta := n.replica.meta()
@@ -184,8 +184,8 @@ func (c *clockSkewChecker) samplePeer(ctx context.Context, id string) clockSampl
 	return clockSample{}
 }
 
-// clockQuorum returns the median clock offset, and whether a majority of the voters
-// differ from it by at most bound.
+// clockQuorum returns the median of the clock offsets, and whether a majority of
+// the voters are within bound ns of that median.
 func clockQuorum(offsets []int64, voters int, bound int64) (off int64, agreed bool) {
 	off = median(offsets)
 	near := 0

@@ -22,15 +22,15 @@ type clusterClock struct {
 	mu      sync.Mutex // serializes updates and guards leading
 	leading bool       // while set, peers' readings are ignored
 
-	leapEnd atomic.Int64          // elapsed time after this node's unverified leap, or 0
-	settled atomic.Pointer[int64] // spurious part of the recorded leap; nil until known
+	leapEnd atomic.Int64          // elapsed time after this node added unverified downtime, or 0
+	settled atomic.Pointer[int64] // ns by which the downtime was overestimated; nil until known
 
 	lastWall, lastElapsed atomic.Int64 // from the last applied entry
 
 	unsyncedAt atomic.Int64 // elapsed ns when the wall clock was last found unsynchronized
 }
 
-// clockReferencePoint ties elapsed time and a node's wall time to a local monotonic instant.
+// clockReferencePoint is a reading of the cluster's clocks and the local time it was taken.
 type clockReferencePoint struct {
 	elapsed, wall int64
 	node          string // source of wall
@@ -39,9 +39,9 @@ type clockReferencePoint struct {
 
 func (k *clockReferencePoint) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
 
-// observe updates the estimate of the cluster's time from a peer's clock readings,
-// which are at most trip ns old. The estimate moves only if it contradicts them, so
-// a delayed reading has little effect and drift cannot accumulate.
+// observe updates the local estimate of cluster time from a peer's clock readings,
+// which are at most trip ns old. The estimate is only clamped to the range they
+// allow, so a delayed reading has little effect and drift cannot accumulate.
 func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 	if elapsed == 0 || trip < 0 {
 		return
@@ -63,10 +63,11 @@ func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 // without verifying the wall clock.
 const maxUnverifiedLeap = int64(time.Second)
 
-// start initializes elapsed time for a new leader that has applied all entries. If
-// no earlier leader passed on its elapsed time, start adds the downtime: the wall
-// time since the last entry. With a verified wall clock it measures from the last
-// verified timestamp instead, because the last entry's may have been wrong.
+// start initializes the cluster's monotonic clock on a new leader that has applied
+// all entries. It continues from the previous leader's reading if there is one.
+// Otherwise it adds the downtime, measured by the wall clock since the last entry.
+// If the wall clock is verified, it measures from the last verified timestamp
+// instead, because the last entry's timestamp may be wrong.
 func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -108,12 +109,12 @@ func (c *clusterClock) stop() {
 	c.leapEnd.Store(0)
 }
 
-// leapRecorded reports whether an applied log entry includes the unverified
-// downtime, if any, that this node added to elapsed time.
+// leapRecorded reports whether the log already reflects this node's unverified
+// estimate of the cluster's downtime. It is true if there is no such estimate.
 func (c *clusterClock) leapRecorded() bool { return c.lastElapsed.Load() >= c.leapEnd.Load() }
 
-// needsSyncPoint reports whether the stored reference timestamp, m.Known, is
-// missing or has drifted, so that the batch's timestamps should replace it.
+// needsSyncPoint reports whether b's timestamps should replace the last trusted
+// clock reading, m.Known, because it is missing or the clocks have drifted from it.
 func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	if m.Leap != nil || c.leapEnd.Load() != 0 {
 		return false // the old point is needed to settle the leap
@@ -140,8 +141,8 @@ func (c *clusterClock) synchronized(b *store.Batch) bool {
 	return synced
 }
 
-// stamp sets b's timestamps. It also marks b with what m does not record yet: a
-// synchronized clock, an unverified jump in elapsed time, or its correction.
+// stamp sets b's timestamps. It also flags clock events that are not yet in m: the
+// wall clock is synchronized, or a downtime estimate was added or corrected.
 func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
 	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)
@@ -168,8 +169,8 @@ func (c *clusterClock) settle(m *store.Meta) {
 	c.settled.Store(&excess)
 }
 
-// elapsed returns the cluster's elapsed time in ns, or 0 if this process has
-// neither led nor received it from a peer.
+// elapsed returns the cluster's monotonic time in ns. It returns 0 until this
+// process becomes leader or receives the time from a peer.
 func (c *clusterClock) elapsed() int64 {
 	if k := c.anchor.Load(); k != nil {
 		return k.elapsedAt(time.Now())
@@ -177,8 +178,8 @@ func (c *clusterClock) elapsed() int64 {
 	return 0
 }
 
-// shareable returns the elapsed time to send to peers. It returns 0 while that time
-// includes a downtime estimate that is not in the log, which peers would trust.
+// shareable returns the cluster's monotonic time for sending to peers. It returns 0
+// while that time includes an uncommitted downtime estimate, which must not spread.
 func (c *clusterClock) shareable() int64 {
 	if !c.leapRecorded() {
 		return 0
@@ -201,8 +202,9 @@ func (c *clusterClock) applied(wall, elapsed int64) {
 	c.lastElapsed.Store(elapsed)
 }
 
-// now returns the wall and elapsed time in ns. Until this process leads or receives
-// elapsed time, it extrapolates from the last entry using the wall clock.
+// now returns the wall time and the cluster's monotonic time, in ns. Until this
+// process leads or receives the latter from a peer, it is estimated from the last
+// log entry and the wall clock.
 func (c *clusterClock) now() (wall, elapsed int64) {
 	wall = c.wall.Now().UnixNano()
 
@@ -216,7 +218,6 @@ func (c *clusterClock) now() (wall, elapsed int64) {
 	return wall, last + max(0, wall-c.lastWall.Load())
 }
 
-// wallAhead returns wall minus elapsed time, in ns.
 func (c *clusterClock) wallAhead() int64 {
 	wall, elapsed := c.now()
 	return wall - elapsed

@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A commit holds all its payloads in memory, including evicted ones, so its size
-// must be limited in bytes as well as rows. These thresholds apply to
+// A flush holds all its payloads in memory, including evicted ones, so its size is
+// limited in bytes as well as rows. These thresholds apply to
 // [store.State.DirtyBytes], as multiples of [store.Eviction].CacheBytes.
 const (
 	flushNowAt    = 2 // flush without delay
@@ -15,10 +15,10 @@ const (
 	blockApplyAt  = 6 // stop applying entries; see awaitCapacity
 )
 
-// LoadPayloads replaces each evicted run in runs with a complete record; see
-// [Setup].Eviction. If a payload has been replaced since the record was read, the
-// result is the run's current record, or nil if the run was pruned. It reads
-// Storage, so it must not be called under the state's lock.
+// LoadPayloads reads back the inputs and checkpoints that were evicted from memory
+// (see [Setup].Eviction), replacing the elements of runs with complete records. If
+// a payload has changed since, the element becomes the run's current record, or nil
+// if the run was pruned. It reads Storage, so do not call it under the state's lock.
 //
 // It fails with [store.ErrCorrupt], [ErrClosed] or an error from Storage.
 func (n *Node) LoadPayloads(runs []*store.Run) error {
@@ -57,7 +57,7 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 	return err
 }
 
-// exceeds reports whether bytes has reached one of the thresholds above.
+// exceeds reports whether bytes is more than threshold times the run cache's size.
 func (f *stateFlusher) exceeds(bytes, threshold int64) bool {
 	e := f.node.cfg.Eviction
 	return e != nil && bytes/threshold > int64(e.CacheBytes)
@@ -76,9 +76,9 @@ func (f *stateFlusher) setDirtyBytes(bytes int64) {
 	}
 }
 
-// awaitCapacity blocks the apply goroutine while the next flush is too large.
-// Blocking calls is not enough: followers and log replay have no callers, and a
-// small entry can lease or expire many evicted runs. It does not block while
+// awaitCapacity pauses the applying of log entries while the next flush is too
+// large. Throttling callers is not enough: followers and log replay have none, and
+// one small entry can change many runs with large payloads. It does not block while
 // Storage is failing, so that the node can still transfer leadership.
 func (f *stateFlusher) awaitCapacity() {
 	blocked := func() bool { return f.exceeds(f.dirtyBytes.Load(), blockApplyAt) && f.fault.Load() == nil }
@@ -97,7 +97,7 @@ func (f *stateFlusher) awaitCapacity() {
 	}
 }
 
-// writeLocked commits the pending flush with its evicted payloads.
+// writeLocked reloads the pending flush's evicted payloads and writes it to Storage.
 func (f *stateFlusher) writeLocked() (err error) {
 	if f.loaded == nil {
 		if f.loaded, err = f.node.cfg.Eviction.LoadFlush(f.pending); err != nil {
@@ -107,8 +107,8 @@ func (f *stateFlusher) writeLocked() (err error) {
 	return f.node.cfg.Storage.Commit(f.loaded, f.config)
 }
 
-// evictLocked evicts the runs of the committed flush, a few at a time so that
-// entries are applied meanwhile.
+// evictLocked evicts the runs that were just flushed from memory. It works in small
+// batches so that log entries can be applied in between.
 func (f *stateFlusher) evictLocked() {
 	r := f.node.replica
 	for more := f.node.cfg.Eviction != nil; more; runtime.Gosched() {

@@ -95,8 +95,8 @@ func (f *stateFlusher) changed(st *store.State) {
 	}
 }
 
-// limits returns the numbers of unflushed rows at which to flush early (urgent) and
-// to minimize the pause between flushes (lag).
+// limits returns two thresholds on unflushed rows. At urgent, a flush starts early.
+// At lag, the pause between flushes also drops to its minimum.
 func (f *stateFlusher) limits() (urgent, lag int) {
 	bound := f.node.cfg.MaxUnflushed
 	return min(flushRows, bound/2), min(flushLag, bound/4*3)
@@ -330,7 +330,6 @@ func (f *stateFlusher) replace(r io.Reader) error {
 	return nil
 }
 
-// loadState reads the state and the Raft configuration from s.
 func loadState(s Storage, e *store.Eviction) (*store.State, []byte, error) {
 	img, err := s.Image()
 	if err != nil {

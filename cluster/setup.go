@@ -122,9 +122,9 @@ type Setup struct {
 	// followers (default 256 MiB).
 	TrailingBytes int64
 
-	// MaxLevel is the highest format level this node agrees to, and so holds the
-	// whole cluster at that level. It cannot lower a level that is already active.
-	// Default: [store.FormatLevel].
+	// MaxLevel is the highest data format version that this node supports. The
+	// cluster does not upgrade beyond it, but a level that is already active is
+	// never lowered. Default: [store.FormatLevel].
 	MaxLevel uint16
 
 	// Archived, if set, returns the last archived index. Later entries are

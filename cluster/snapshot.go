@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// snapshotStore presents Storage as Raft's only snapshot. Raft starts from its
-// position without a restore, and data is copied only when a follower needs it.
-// Taking a snapshot is just a flush, so its metadata can never be ahead of its data.
+// snapshotStore presents Storage to Raft as its only snapshot. Startup therefore
+// needs no restore, and data is copied only when a follower needs it. Taking a
+// snapshot is just a flush, so a snapshot's metadata is never ahead of its data.
 type snapshotStore struct {
 	node *Node
 
@@ -29,7 +29,6 @@ const (
 	incomingID = "incoming"
 )
 
-// List implements [raft.SnapshotStore].
 func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	at := s.node.flusher.position()
 	if at.index == 0 {
@@ -109,7 +108,6 @@ func (s *snapshotStore) copyTo(f tempFile) (*raft.SnapshotMeta, error) {
 	return meta, err
 }
 
-// Create implements [raft.SnapshotStore].
 func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64, _ raft.Transport) (raft.SnapshotSink, error) {
 	return &snapshotSink{to: s, meta: raft.SnapshotMeta{
 		Version: version, ID: incomingID, Index: index, Term: term, Configuration: c, ConfigurationIndex: at,
@@ -125,7 +123,6 @@ type snapshotSink struct {
 
 func (k *snapshotSink) ID() string { return k.meta.ID }
 
-// Write implements [io.Writer].
 func (k *snapshotSink) Write(b []byte) (int, error) {
 	if k.body == nil {
 		f, err := newTempFile(k.to.node.cfg.Dir)
@@ -163,7 +160,6 @@ func (k *snapshotSink) Close() error {
 	return k.body.File.Close()
 }
 
-// Cancel implements [raft.SnapshotSink].
 func (k *snapshotSink) Cancel() error {
 	if k.body == nil {
 		return nil
@@ -187,7 +183,6 @@ func (s tempFile) Close() error { return errors.Join(s.File.Close(), os.Remove(s
 // storageSnapshot implements [raft.FSMSnapshot] by flushing Storage.
 type storageSnapshot struct{ node *Node }
 
-// Persist implements [raft.FSMSnapshot].
 func (r storageSnapshot) Persist(to raft.SnapshotSink) error {
 	k, ours := to.(*snapshotSink)
 	if !ours {
@@ -197,5 +192,4 @@ func (r storageSnapshot) Persist(to raft.SnapshotSink) error {
 	return r.node.flusher.flushThrough(context.Background(), k.meta.Index) //nolint:forbidigo // Raft passes no context
 }
 
-// Release implements [raft.FSMSnapshot].
 func (r storageSnapshot) Release() {}

@@ -28,8 +28,8 @@ func newSharedState() *sharedState {
 // Meta returns the state's position and clocks.
 func (s *sharedState) Meta() Meta { return s.meta }
 
-// advanceClocks moves the clocks to an entry's timestamps. If the entry reports
-// that an earlier clock jump ([Leap]) went too far, it returns the adjustment to
+// advanceClocks sets the state's clocks to b's timestamps. If b reports that the
+// cluster's downtime was overestimated (see [Leap]), it returns the correction to
 // apply to stored times, and otherwise nil.
 func (s *sharedState) advanceClocks(b *Batch) *LeapCorrection {
 	before := s.meta
@@ -67,12 +67,12 @@ func (s *sharedState) now(c Clock) int64 {
 	return s.meta.Elapsed
 }
 
-// after returns the elapsed time max(d, 0) ns from now, saturating on overflow.
+// after returns the monotonic time max(d, 0) ns from now, saturating on overflow.
 func (s *sharedState) after(d int64) int64 {
 	return s.meta.Elapsed + min(max(d, 0), math.MaxInt64-s.meta.Elapsed)
 }
 
-// until returns the ns from the current log entry until r is due.
+// until returns the time left until r is due, in ns, as of the current log entry.
 func (s *sharedState) until(r *Run) int64 {
 	if r.Clock == Wall {
 		return r.Due - s.meta.Wall
@@ -80,19 +80,19 @@ func (s *sharedState) until(r *Run) int64 {
 	return r.Due - s.meta.Elapsed
 }
 
-// elapsedAt converts a time on clock c to elapsed time.
+// elapsedAt converts a time on clock c to the monotonic clock.
 func (s *sharedState) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
 
-// passed reports whether the elapsed time t has been reached, other than by an
-// unconfirmed clock jump ([Leap]) or one that is being corrected. Irreversible
-// decisions require this.
+// passed reports whether the monotonic time t has certainly been reached, as
+// irreversible decisions require. It does not trust a downtime estimate ([Leap])
+// that is unverified or still being corrected.
 func (s *sharedState) passed(t int64) bool {
 	c := s.meta.Correction
 	return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) && (c == nil || !c.Leap.Passed(t))
 }
 
 // expired reports whether a run's start deadline has certainly passed. Unlike
-// [RunMore.expiredBy], it does not trust an unconfirmed clock jump.
+// [RunMore.expiredBy], it is false for a deadline within unverified downtime ([Leap]).
 func (s *sharedState) expired(m *RunMore) bool { return m.ExpireAt != 0 && s.passed(m.ExpireAt) }
 
 func (s *sharedState) emit(e Event) {
@@ -133,7 +133,7 @@ func (s *sharedState) UnflushedEvents() iter.Seq[PackedEvents] {
 	}
 }
 
-// UnflushedTicks yields the ledger rows not yet known to be durable, in decision order.
+// UnflushedTicks yields the tick outcomes not yet known to be durable, oldest first.
 func (s *sharedState) UnflushedTicks() iter.Seq[*Tick] {
 	return func(yield func(*Tick) bool) {
 		for _, f := range s.unflushed() {

@@ -6,14 +6,15 @@ import (
 	"slices"
 )
 
-// A Leap is an unconfirmed jump of the elapsed clock over a period in which no node
-// ran. Its length comes from a wall clock, which may be wrong.
+// A Leap is an unverified estimate of how long the whole cluster was down. It is
+// added to the monotonic ([Elapsed]) clock, but measured by a wall clock, which may
+// be wrong.
 //
-//	…─── entry ┤ no node runs ├ entry ─── in doubt ─── settled ───…
+//	…─── entry ┤ no node runs ├ entry ─── unverified ─── settled ───…
 //	         From             To
 //
 // Runs that became due between From and To start immediately. Expiry and retention
-// are irreversible, so they wait until the leap is settled.
+// are irreversible, so they wait until the estimate is verified ("settled").
 type Leap struct {
 	Wall int64  `msg:"w"` // ns wall, of the last entry before it
 	Term uint64 `msg:"t"` // leader term of the last span
@@ -23,8 +24,8 @@ type Leap struct {
 	Over []Span `msg:"o"`
 }
 
-// Passed reports whether the elapsed time t falls within the unconfirmed clock
-// jump, and so may not really have been reached. It is false for a nil Leap.
+// Passed reports whether the monotonic time t falls within the unverified downtime,
+// and so may not really have been reached. It is false for a nil Leap.
 func (l *Leap) Passed(t int64) bool { return l != nil && l.span(t) >= 0 }
 
 // span returns the index of the interval that contains t, or -1.
@@ -32,10 +33,10 @@ func (l *Leap) span(t int64) int {
 	return slices.IndexFunc(l.Over, func(s Span) bool { return s.From < t && t <= s.To })
 }
 
-// To returns the reading of the elapsed clock after the jump.
+// To returns the monotonic time at which the estimated downtime ended.
 func (l *Leap) To() int64 { return l.Over[len(l.Over)-1].To }
 
-// A Moment is a simultaneous reading of both clocks, in ns.
+// A Moment is a simultaneous reading of the wall and monotonic clocks, in ns.
 type Moment struct {
 	Wall    int64 `msg:"w"`
 	Elapsed int64 `msg:"e"`
@@ -44,9 +45,9 @@ type Moment struct {
 // Ahead returns Wall minus Elapsed, which is constant while both clocks are correct.
 func (m Moment) Ahead() int64 { return m.Wall - m.Elapsed }
 
-// FalseLeap returns the ns by which the clock jump m.Leap exceeded the real
-// downtime, given verified clocks now. The baseline is the last verified reading,
-// since the clock may have been wrong at shutdown, or else the last entry before the jump.
+// FalseLeap returns by how many ns m.Leap overestimated the cluster's downtime,
+// given a verified reading of the clocks. It compares with the last verified
+// reading if there is one, since the last log entry's timestamp may have been wrong too.
 func (m *Meta) FalseLeap(now Moment) int64 {
 	before := Moment{m.Leap.Wall, m.Leap.Over[0].From}
 	if m.Known != nil {
@@ -55,15 +56,16 @@ func (m *Meta) FalseLeap(now Moment) int64 {
 	return max(before.Ahead()-now.Ahead(), 0)
 }
 
-// A clockJumpAdjuster moves stored times forward after the elapsed clock jumped
-// too far (see [Leap]), because that clock itself never goes back.
+// A clockJumpAdjuster compensates for overestimated downtime (see [Leap]). The
+// monotonic clock cannot go back, so stored times are moved forward instead.
 type clockJumpAdjuster struct {
 	*Leap
 	by []int64 // shift in ns for each span of the leap
 }
 
-// correction returns the adjuster for a jump that went excess ns too far. The
-// excess is taken from the newest spans first, and also shifts all older spans.
+// correction returns the adjuster for downtime that was overestimated by excess ns.
+// With several outages, the excess is attributed to the latest first, and times in
+// one outage also shift by the excess of all later ones.
 func (l *Leap) correction(excess int64) *clockJumpAdjuster {
 	c := &clockJumpAdjuster{l, make([]int64, len(l.Over))}
 	sum := int64(0)
@@ -76,8 +78,8 @@ func (l *Leap) correction(excess int64) *clockJumpAdjuster {
 	return c
 }
 
-// shift corrects the elapsed time t for the clock jump. A time after the jump is
-// changed only if old is true, which means that it was computed before the jump.
+// shift corrects the monotonic deadline t for the clock jump. A deadline beyond the
+// jump moves only if it was set before the jump, which the caller indicates with old.
 func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	by := int64(0)
 	if i := c.span(t); i >= 0 {
@@ -101,9 +103,9 @@ func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 // old reports whether a wall time precedes the clock jump.
 func (c *clockJumpAdjuster) old(wall int64) bool { return wall <= c.Wall }
 
-// A LeapCorrection is the progress of adjusting the live runs after a [Leap] went
-// too far. A flush holds the payloads of its runs in memory, so at level 2 each log
-// entry adjusts only a batch of runs, in ID order.
+// A LeapCorrection tracks the adjustment of unfinished runs for overestimated
+// downtime (see [Leap]). From [Level2] on, each log entry adjusts one batch of runs
+// in ID order, because a flush holds the payloads of all changed runs in memory.
 type LeapCorrection struct {
 	Leap   *Leap `msg:"j"`
 	Excess int64 `msg:"f"` // ns by which the leap was too long
@@ -118,8 +120,8 @@ const correctionBatchBytes = 8 << 20
 // done, the leader must keep appending entries, and should start no runs.
 func (s *sharedState) CorrectingLeap() bool { return s.meta.Correction != nil }
 
-// correctLeap begins a correction, and adjusts all stored elapsed times except those
-// of live runs. It only follows a full restart with a wrong wall clock.
+// correctLeap starts correcting stored times for overestimated downtime, after a
+// full restart with a wrong wall clock. It leaves unfinished runs to correctRuns.
 func (s *State) correctLeap(p *LeapCorrection) {
 	s.meta.Correction = p
 	c := p.Leap.correction(p.Excess)
@@ -212,8 +214,8 @@ func (s *historySegmentTable) correctLeap(c *clockJumpAdjuster) {
 	s.reorder()
 }
 
-// run returns r with corrected times, or nil if none changes. The due time of a
-// retry may have been computed after the leap.
+// run returns a copy of r with corrected times, or nil if none changes. A retry
+// that is due after the clock jump stays as is, since it may have been scheduled afterward.
 func (c *clockJumpAdjuster) run(r *Run, now int64) *Run {
 	n := *r
 	if r.State == Scheduled && r.Clock == Elapsed {
@@ -235,9 +237,9 @@ func (c *clockJumpAdjuster) run(r *Run, now int64) *Run {
 	return &n
 }
 
-// predatesLeap reports whether a run's timestamp t was certainly computed before
-// the clock jump. Most are computed when the run is created; for steps and manual
-// runs it is when they are unblocked, offset ns before t.
+// predatesLeap reports whether r's deadline t was certainly set before the clock
+// jump. Deadlines are set when a run is created, except that steps and manually
+// started runs get theirs when they are unblocked, which is offset ns before t.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
 	case !c.old(r.Created) || m != nil && (m.Revived > 0 || !c.old(m.Rescheduled)):

@@ -19,18 +19,18 @@ type Batch struct {
 	Commands []Command `msg:"c"`
 
 	Leap  LeapNews `msg:"j,omitempty"`
-	False int64    `msg:"f,omitempty"` // ns by which a settled leap was too long
+	False int64    `msg:"f,omitempty"` // ns by which the downtime was overestimated; see [Leap]
 	Known bool     `msg:"k,omitempty"` // Wall is verified; see [Meta.Known]
 }
 
-// LeapNews marks a log entry that reports or confirms a clock jump ([Leap]).
+// LeapNews marks a log entry that adds or verifies a downtime estimate; see [Leap].
 type LeapNews uint8
 
 // The values of LeapNews.
 const (
 	_              LeapNews = iota
-	LeapInDoubt             // the elapsed clock leaped since the previous entry
-	LeapSettled             // the leap is confirmed, less Batch.False
+	LeapInDoubt             // Batch.Elapsed includes unverified downtime
+	LeapSettled             // the downtime is verified; Batch.False is the correction
 	LeapCorrecting          // a [LeapCorrection] needs the entry even if it has no commands; level 2
 )
 
@@ -168,17 +168,17 @@ type NewRun struct {
 	Meta   []Pair `msg:"m,omitempty"`
 	Trace  string `msg:"w,omitempty"`
 
-	// Tried is the wall time, in ns, of the earliest possible enqueue with this ID,
-	// or 0. The receiving node rejects the run if the history no longer covers that
-	// time. Apply ignores it.
+	// Tried is the earliest wall time, in ns, at which this ID may have been
+	// enqueued before, or 0. If the history no longer reaches back that far, the
+	// receiving node cannot rule out a duplicate and rejects the run. Apply ignores it.
 	Tried int64 `msg:"t,omitempty"`
 
 	// Debounce, if set, takes the place of Clock and Due. It requires format level 2.
 	Debounce *Debounce `msg:"db,omitempty"`
 }
 
-// Debounce makes a call update the unstarted run that has the same task, queue,
-// tenant and Key, if there is one.
+// Debounce makes an enqueue update the unstarted run that has the same task, queue,
+// tenant and Key, if there is one, instead of creating a run.
 type Debounce struct {
 	Key      string `msg:"k"`
 	Delay    int64  `msg:"d,omitempty"` // ns from this call until the run is due
@@ -206,8 +206,8 @@ type Reschedule struct {
 	Queue string `msg:"q,omitempty"` // "" keeps the queue
 }
 
-// Lease grants runs to a session. Each run that is still eligible gets the next
-// fence; the others are unchanged.
+// Lease assigns runs to a worker's session. Each run that can still start gets a
+// new fencing token; the others are unchanged.
 type Lease struct {
 	Session uint64  `msg:"s"`
 	Runs    []RunID `msg:"r"`
@@ -293,7 +293,7 @@ type PutSchedule struct {
 	Author   string   `msg:"u,omitempty"`
 	Note     string   `msg:"n,omitempty"`
 	Only     uint64   `msg:"o,omitempty"` // required current version; 0 means any
-	Keep     bool     `msg:"k,omitempty"` // Next is unknown; a conflict unless [KeepsTick] holds
+	Keep     bool     `msg:"k,omitempty"` // keep the current next tick; a conflict unless [KeepsTick] is true
 
 	// Declared is the [Sum] of a declaration, which programs repeat at every start.
 	// Repeating the last declaration has no effect, so manual edits survive it.
@@ -330,8 +330,8 @@ type PauseSchedule struct {
 }
 
 // DeleteSchedule removes a schedule; its runs continue. Result.N is as for
-// [PauseSchedule]. If App is set, the last declaration must be from App at a
-// generation up to Gen, and unstarted catch-up runs are canceled.
+// [PauseSchedule]. If App is set, it also cancels unstarted catch-up runs, and is
+// rejected if another application or a generation after Gen declared the schedule last.
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`
@@ -358,8 +358,8 @@ type TickCommand struct {
 	Calendars uint64 `msg:"c,omitempty"`
 }
 
-// StartCommand starts ticks of a schedule's first [Wait], as many as the overlap
-// policy allows.
+// StartCommand starts the run or ticks at the head of a schedule's queue,
+// [Schedule].Waiting, as far as the overlap policy allows.
 type StartCommand struct {
 	Schedule string   `msg:"s"`
 	Wait     Wait     `msg:"w"` // must equal Schedule.Waiting[0]
@@ -376,8 +376,8 @@ type RunNow struct {
 	Before   int64  `msg:"b,omitempty"` // start of the run's period, if not [Schedule].Done
 }
 
-// Backfill queues past ticks that did not run. It is rejected unless Version and
-// Before are current, which detects a stale read of the ledger.
+// Backfill queues past ticks that did not run. It is rejected if the schedule has
+// been changed (Version) or backfilled (Before) since the caller read its tick history.
 type Backfill struct {
 	Schedule string `msg:"s"`
 	Version  uint64 `msg:"v"`

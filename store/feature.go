@@ -82,8 +82,8 @@ func specCommandFeatures() (all []versionGatedFeature) {
 	return all
 }
 
-// usesSpec returns a predicate for commands that contain a matching spec. It
-// decodes only the specs that contain tag, the msg tag or label in question.
+// usesSpec returns a predicate for commands that contain a matching [Spec]. To save
+// work, it decodes only specs whose encoding contains tag, a field tag or label name.
 func usesSpec(tag string, matches func(*Spec) bool) func(*Command) bool {
 	encodedTag := msgp.AppendString(nil, tag)
 	matchesEncoded := func(raw []byte) bool {
@@ -100,7 +100,6 @@ func usesSpec(tag string, matches func(*Spec) bool) func(*Command) bool {
 	}
 }
 
-// addsStep returns a predicate for commands that add a matching step.
 func addsStep(matches func(*Step) bool) func(*Command) bool {
 	return func(c *Command) bool {
 		for i := 0; c.Steps != nil && i < len(c.Steps.Steps); i++ {

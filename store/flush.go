@@ -44,7 +44,7 @@ type VersionKey struct {
 	Version uint64
 }
 
-// A ChangedRun is the latest record of a changed run and its destination.
+// A ChangedRun is the latest record of a changed run and where the backend stores it.
 type ChangedRun struct {
 	ID  RunID
 	Run *Run // nil: there is nothing to write
@@ -66,7 +66,7 @@ func (c *ChangedRun) Before() (at SegmentKey, had bool) {
 	return SegmentKey{RunSegment, c.ID.hour(), c.Run.More.Home - 1}, true
 }
 
-// TickRow is a ledger row and the segment it goes to.
+// TickRow is a tick outcome and the history segment that stores it.
 type TickRow struct {
 	Segment SegmentKey
 	Tick    Tick
@@ -91,7 +91,7 @@ type Meta struct {
 	Schedule uint64 `msg:"c"`           // last assigned schedule number
 	Record   uint64 `msg:"d,omitempty"` // last assigned record version
 
-	Leap  *Leap   `msg:"j,omitempty"` // unsettled leap, or nil; immutable
+	Leap  *Leap   `msg:"j,omitempty"` // unverified downtime estimate, or nil; immutable
 	Known *Moment `msg:"k,omitempty"` // last reading of a leader's synchronized clock, or nil; immutable
 
 	Correction *LeapCorrection `msg:"jc,omitempty"` // nil unless one is in progress; immutable; level 2
@@ -120,7 +120,7 @@ type Origin struct {
 	Index   uint64 `msg:"i"` // log index of the backup
 }
 
-// Arrivals is a page of recently enqueued or revived runs, in log order.
+// Arrivals is a page of the IDs of recently enqueued or retried runs, in log order.
 type Arrivals struct {
 	Number  uint64    `msg:"n"` // page number
 	Runs    []RunID   `msg:"r"`
@@ -133,8 +133,8 @@ type Arrived struct {
 	Runs  uint32 `msg:"r"`
 }
 
-// Unique is a held unique key. It is stored as a row only while it outlives its run
-// (UniqueFor).
+// Unique records which run holds a unique key. It is stored separately only after
+// the run has finished, until [Spec].UniqueFor has passed.
 type Unique struct {
 	Key    string `msg:"k"` // task, NUL, key
 	Holder RunID  `msg:"h"`
@@ -179,7 +179,6 @@ func (s *State) Flushed(f *Flush) {
 // maxRunsHint limits the preallocation of Flush.Runs.
 const maxRunsHint = 1 << 17
 
-// newFlush returns an empty flush that expects the given number of runs.
 func newFlush(runs int) *Flush {
 	return &Flush{
 		runsHint:  min(runs, maxRunsHint),

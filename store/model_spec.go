@@ -171,8 +171,8 @@ func (r Retry) Delay(failures uint32, rnd uint64) int64 {
 	return max(d, min(minRetryDelay, r.Max), 0)
 }
 
-// CrashBudget returns the number of lost leases that fails a run. It stops runs
-// that crash their workers, and never restarts a single-attempt run.
+// CrashBudget returns how many times a run may lose its worker before it fails.
+// This stops runs that crash their workers. It is 1 for a single-attempt run.
 func (s *Spec) CrashBudget() uint32 { return min(3, max(s.Retry.Attempts, 1)) }
 
 // LastChance reports whether one more crash would exhaust the crash budget.
@@ -195,8 +195,7 @@ func (s *Spec) Encode() []byte {
 	return b
 }
 
-// MarshalMsg implements [msgp.Marshaler]: a Spec is written as the bytes that
-// identify it.
+// MarshalMsg implements [msgp.Marshaler] by writing [Spec.Encode] as one binary value.
 func (s *Spec) MarshalMsg(b []byte) ([]byte, error) {
 	if s.raw == nil {
 		return msgp.AppendBytes(b, s.Encode()), nil
@@ -260,7 +259,6 @@ func (c *Specs) Intern(raw []byte) (*Spec, error) {
 	return s, nil
 }
 
-// internAll returns the shared specs for several encoded forms.
 func (c *Specs) internAll(raws [][]byte) ([]*Spec, error) {
 	specs := make([]*Spec, len(raws))
 	for i, raw := range raws {

@@ -29,7 +29,7 @@ func refOf(payload []byte) payloadRef {
 	return payloadRef{uint32(len(payload)), uint32(xxhash.Sum64(payload))}
 }
 
-// sizeOf returns the length of payload, or of the content that it stands in for.
+// sizeOf returns the length of payload or, if it was evicted, its original length.
 func (p payloadRef) sizeOf(payload []byte) int {
 	if isPlaceholder(payload) {
 		return int(p.size)
@@ -44,9 +44,8 @@ func (r *Run) checkpoint() []byte {
 	return r.More.Checkpoint
 }
 
-// Evicted reports whether the run's input or checkpoint is a placeholder. Such a
-// record must pass through [Eviction.Load] before it is executed, shown or
-// encoded. Evicted is false for a nil run.
+// Evicted reports whether the run's input or checkpoint was dropped from memory. If
+// so, call [Eviction.Load] before executing, showing or encoding the run. r may be nil.
 func (r *Run) Evicted() bool {
 	return r != nil && (isPlaceholder(r.Input) || isPlaceholder(r.checkpoint()))
 }
@@ -57,8 +56,8 @@ func (r *Run) PayloadBytes() int {
 	return r.inputRef.sizeOf(r.Input) + r.checkpointRef.sizeOf(r.checkpoint())
 }
 
-// withPayloadsOf returns a copy of r with its placeholders replaced by the
-// payloads of stored, which may be another version of the run.
+// withPayloadsOf returns a copy of r with its evicted input and checkpoint restored
+// from stored, which may be another version of the run.
 func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 	if stored == nil {
 		return nil, &CorruptError{Reason: "the run is missing from storage"}
@@ -114,9 +113,9 @@ func (e *Eviction) Load(runs []*Run) error {
 	return nil
 }
 
-// LoadFlush returns the equivalent of f without evicted runs, for a backend to
-// commit. Retry a failed commit with the same result, because the attempt may
-// have overwritten the payloads. e may be nil if no run is evicted.
+// LoadFlush returns f with all evicted payloads read back, for a backend to commit.
+// If the commit fails, retry with the same result, because the stored payloads may
+// have been overwritten. e may be nil if no run is evicted.
 func (e *Eviction) LoadFlush(f *Flush) (*Flush, error) {
 	if !f.Evicted() {
 		return f, nil

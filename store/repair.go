@@ -11,8 +11,8 @@ import (
 // their evicted payloads, and it has the checksums of those. Its owner can
 // therefore rebuild corrupt rows.
 
-// keepStored retains the live run r, which is about to change, if it is the version
-// that earlier flushes write.
+// keepStored saves the flushed version of a run before it changes, so that its row
+// can be rebuilt if it is corrupt. It does nothing if r is a newer version.
 func (s *runTable) keepStored(r *Run) {
 	if e := s.eviction; r.listed != s.window && e != nil && e.Source != nil && e.Spill == nil {
 		s.dirty.replaced = append(s.dirty.replaced, cmp.Or(s.decoded[r.ID], r)) // r may be a modified copy
@@ -50,9 +50,9 @@ func (s *runTable) FlushedRuns(after, before RunID) (runs []*Run) {
 	return runs
 }
 
-// SalvagePayloads returns r with those of its evicted payloads that are intact in
-// data, which holds encoded runs and may be corrupt. It does not modify r, which
-// may be nil, or retain data.
+// SalvagePayloads returns r with its evicted payloads restored, as far as intact
+// copies are found in data, which holds encoded runs and may be corrupt. It neither
+// modifies r, which may be nil, nor retains data.
 func (r *Run) SalvagePayloads(data []byte) *Run {
 	return r.replaceEvicted(func(ref payloadRef) []byte {
 		header := msgp.AppendBytesHeader(nil, ref.size)

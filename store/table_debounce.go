@@ -100,7 +100,7 @@ func relayRank(micros int64, id RunID) (rank RunID) {
 	return rank
 }
 
-// watermark returns the watermark of a debounce key, or zero if it has none.
+// watermark returns the highest [relayRank] applied to a debounce key, or zero.
 func (s *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	if u := s.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
 		return u.Holder
@@ -108,7 +108,7 @@ func (s *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	return RunID{}
 }
 
-// raiseWatermark records that the relayed call n was applied.
+// raiseWatermark records that the outbox request n was applied to its debounce key.
 func (s *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
 	d := n.Debounce
 	rank := relayRank(d.Written, n.ID)

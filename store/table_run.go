@@ -35,8 +35,8 @@ func newRunTable(b *sharedState, q *queueTable) *runTable {
 	}
 }
 
-// load adds a stored run, evicted if the cache is full. If reused is set, it
-// retains neither r nor r.Input.
+// load adds a run read from disk, evicting it if the cache is full. If reused is
+// set, the caller will overwrite r and r.Input, so neither is retained.
 func (s *runTable) load(r *Run, reused bool) error {
 	r.Spec = s.specs.share(r.Spec)
 	s.count(r, +1)
@@ -159,7 +159,6 @@ func (s *runTable) changed(n *Run) *ChangedRun {
 	return c
 }
 
-// filterLive returns the IDs of unfinished runs, or nil.
 func (s *runTable) filterLive(ids []RunID) (live []RunID) {
 	for _, id := range ids {
 		if s.LiveRun(id) != nil {
@@ -169,9 +168,9 @@ func (s *runTable) filterLive(ids []RunID) (live []RunID) {
 	return live
 }
 
-// singleUnstarted reports whether live is exactly one unstarted run. Replacing it
-// would lose its queue position, and starve a schedule whose queueing delay exceeds
-// its period.
+// singleUnstarted reports whether the list holds exactly one run, which has not
+// started. [OverlapReplace] keeps such a run: a replacement would go to the back of
+// the queue, and never start if the queueing delay exceeds the schedule's interval.
 func (s *runTable) singleUnstarted(live []RunID) bool {
 	return len(live) == 1 && !s.LiveRun(live[0]).begun()
 }
@@ -233,8 +232,8 @@ func (s *runTable) LiveRun(id RunID) *Run {
 	return r
 }
 
-// Newest reports whether r, taken from the last entry's events, is still the run's
-// live record. It usually avoids a map lookup.
+// Newest reports whether r, taken from an event of the last log entry, is still the
+// current record of an unfinished run. It usually avoids a map lookup.
 func (s *runTable) Newest(r *Run) bool {
 	if r.listed != s.window || int(r.slot) >= len(s.dirty.Runs) {
 		return s.decoded[r.ID] == r

@@ -21,7 +21,6 @@ func (s *runTable) NewestRuns() iter.Seq[*Run] {
 	return s.sortedRuns(highest, func(a, b RunID) int { return b.Compare(a) }, s.packed.appendBefore)
 }
 
-// oldestRuns yields the live runs by ascending ID.
 func (s *runTable) oldestRuns() iter.Seq[*Run] { return s.runsAfter(RunID{}) }
 
 // runsAfter yields the live runs with IDs above id, in ascending order.
@@ -29,10 +28,10 @@ func (s *runTable) runsAfter(id RunID) iter.Seq[*Run] {
 	return s.sortedRuns(id, RunID.Compare, s.packed.appendAfter)
 }
 
-// sortedRuns merges the decoded and packed runs that follow start.
+// sortedRuns yields the runs after start in ID order, merging s.decoded and s.packed.
 //
-// Runs may change form during the iteration. None is missed, because the decoded
-// IDs are collected up front, and a packed ID stays until its run finishes.
+// A run that moves between the two meanwhile is not missed: the decoded IDs are
+// collected up front, and an ID stays in s.packed until its run finishes.
 func (s *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		visit := func(id RunID) bool {
@@ -65,8 +64,8 @@ func (s *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPag
 	}
 }
 
-// LeasedRuns yields the assigned and running runs in no order. It does not visit
-// packed runs.
+// LeasedRuns yields the assigned and running runs in no order, without scanning
+// evicted runs.
 func (s *runTable) LeasedRuns() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		for _, r := range s.decoded {
@@ -77,8 +76,8 @@ func (s *runTable) LeasedRuns() iter.Seq[*Run] {
 	}
 }
 
-// ScanRuns is a faster [State.LiveRuns] for a caller that holds the lock
-// throughout. The record of a pending run is valid only until the next one.
+// ScanRuns is a faster [State.LiveRuns] for a caller that holds the state's lock
+// throughout. A pending run's record may be overwritten in the next iteration.
 func (s *runTable) ScanRuns() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		shadowed := make(map[RunID]bool) // much smaller than decoded, and so faster

@@ -45,7 +45,7 @@ func (s *uniqueKeyTable) UniqueHolder(task, key string, elapsed int64) (RunID, b
 	return u.Holder, true
 }
 
-// hold assigns r its unique key. r must not be published yet.
+// hold assigns r its unique key. It modifies r, which must not be stored yet.
 func (s *uniqueKeyTable) hold(r *Run) {
 	key := r.uniqueKey()
 	if r.Spec.UniqueFor > 0 && r.More.UniqueUntil == 0 {
@@ -77,10 +77,9 @@ func (s *uniqueKeyTable) release(r *Run) {
 	delete(s.byKey, key)
 }
 
-// scheduleExpiry queues the expiry of a finished run's key.
 func (s *uniqueKeyTable) scheduleExpiry(u *Unique) { heap.Push(&s.held, keyExpiry{u.Until, u.Key}) }
 
-// UniquesOver reports whether a prune may free an expired unique key.
+// UniquesOver reports whether a [Prune] command may find expired unique keys to delete.
 func (s *uniqueKeyTable) UniquesOver() bool {
 	return len(s.held) > 0 && s.passed(s.held[0].until)
 }
@@ -112,17 +111,14 @@ type keyExpiry struct {
 	key   string
 }
 
-// expiryHeap is a min-heap ordered by until.
 type expiryHeap []keyExpiry
 
 func (l expiryHeap) Len() int           { return len(l) }
 func (l expiryHeap) Less(i, j int) bool { return l[i].until < l[j].until }
 func (l expiryHeap) Swap(i, j int)      { l[i], l[j] = l[j], l[i] }
 
-// Push implements [heap.Interface].
 func (l *expiryHeap) Push(x any) { *l = append(*l, x.(keyExpiry)) }
 
-// Pop implements [heap.Interface].
 func (l *expiryHeap) Pop() any {
 	last := (*l)[len(*l)-1]
 	(*l)[len(*l)-1] = keyExpiry{}
@@ -134,7 +130,7 @@ func uniqueKey(task, key string) string { return task + "\x00" + key }
 
 func (r *Run) uniqueKey() string { return uniqueKey(r.Spec.Task, r.Spec.ScopeUnique(r.More.Unique)) }
 
-// ScopeUnique returns the form of a unique key that identifies it within the task.
+// ScopeUnique returns key prefixed with the tenant if UniquePerTenant is set, or else key.
 func (s *Spec) ScopeUnique(key string) string {
 	if s.UniquePerTenant && key != "" {
 		return s.Tenant + "\x00" + key

@@ -128,8 +128,8 @@ func (s *Store) write(next *databaseHeader, change func(*flushWriter) error) (w 
 	return w, false, nil
 }
 
-// A flushWriter writes one flush in one transaction. It maintains the bucket sums, from
-// which the next Open detects lost pages.
+// A flushWriter writes one flush in one transaction. It maintains the bucket
+// checksums, with which the next Open detects lost pages.
 type flushWriter struct {
 	tx    *bbolt.Tx
 	rows  *rowArena
@@ -159,7 +159,6 @@ func (w *flushWriter) flush(f *store.Flush) error {
 	return w.next.write(w.tx, w.rows)
 }
 
-// table returns the bucket at path, creating it if necessary.
 func (w *flushWriter) table(path string, fill float64) (*checksummedBucket, error) {
 	if t := w.tables[path]; t != nil {
 		return t, nil
@@ -188,7 +187,6 @@ func (w *flushWriter) table(path string, fill float64) (*checksummedBucket, erro
 	return t, nil
 }
 
-// drop deletes the flush's pruned segments.
 func (w *flushWriter) drop(f *store.Flush) error {
 	for _, key := range f.Dropped {
 		if err := w.retainSteps(key, f.Keeps[key]); err != nil {

@@ -208,7 +208,7 @@ func testDropAndRefill(t *testing.T, p Place) {
 	checkEqual(t, "final runs", read(t, b).FinalRuns, []string{encode(finalRun(newer, "x"))})
 }
 
-// Retained steps must survive two drops within one flush.
+// testKeep checks that retained steps survive two segment deletions in one flush.
 func testKeep(t *testing.T, p Place) {
 	var fl flushGenerator
 	b := p.Open(t, Bounds{})
