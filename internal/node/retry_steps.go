@@ -73,9 +73,9 @@ func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all [
 			case step.Step != nil && (confirms || interruptedAtMostOnce(step)):
 				confirms = true
 			case step.Step == nil || step.Step.When != store.StepNow:
-				return nil, fmt.Errorf("%v is not an ordinary step of the run or its children: %w", first, store.ErrInvalid)
+				return nil, fmt.Errorf("run %v is a cleanup step, or is not a step of this workflow or its children: %w", first, store.ErrInvalid)
 			case step.State == store.Succeeded:
-				return nil, fmt.Errorf("step %q has succeeded: %w", step.Step.Name, store.ErrConflict)
+				return nil, fmt.Errorf("cannot retry step %q because it has succeeded: %w", step.Step.Name, store.ErrConflict)
 			}
 			all, id = append(all, id), step.Step.Parent
 		}
