@@ -37,7 +37,7 @@ func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Propos
 	case errors.Is(err, scheduler.ErrInvalid): // retrying cannot help, so reopen the proposal
 		p.State, p.Watch = Open, nil
 		what := "cannot be applied: " + err.Error()
-		r, opErr := ca.proposals.write(ctx, r, "advisor", ca.redact.clean(what[:min(len(what), maxWhy)]))
+		r, opErr := ca.proposals.write(ctx, r, "advisor", ca.redact.excerpt(what, maxWhy))
 		return r.Value, errors.Join(err, opErr)
 	case err != nil:
 		return *p, err // the next cycle retries

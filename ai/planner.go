@@ -29,7 +29,7 @@ func (pl *proposalPlanner) propose(ctx context.Context, d Draft) (p Proposal, er
 	now := time.Now().UTC().Round(0)
 	p = Proposal{
 		Schedule: d.Schedule, Queue: d.Queue, Version: d.Version, Set: d.Set, Action: d.Action, Evidence: d.Evidence, Author: d.By, Tenant: d.Tenant,
-		Why: pl.redact.clean(d.Why[:min(len(d.Why), maxWhy)]), Created: now, Expires: now.Add(reviewPeriod), State: Open,
+		Why: pl.redact.excerpt(d.Why, maxWhy), Created: now, Expires: now.Add(reviewPeriod), State: Open,
 	}
 	switch {
 	case d.By == "" || (d.Set == nil) == (d.Action == nil):

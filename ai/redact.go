@@ -37,6 +37,13 @@ func (rd *redactor) clean(text string) string {
 	return text
 }
 
+// excerpt cleans text and truncates it to at most limit bytes of whole characters.
+// It cleans first, because a truncated secret may no longer match its pattern.
+func (rd *redactor) excerpt(text string, limit int) string {
+	text = rd.clean(text)
+	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
+}
+
 // isInvisible reports whether r is invisible or alters how other characters render.
 func isInvisible(r rune) bool {
 	return unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.In(r, unicode.Cf, unicode.Co) || r == unicode.ReplacementChar

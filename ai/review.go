@@ -87,7 +87,7 @@ func (rv *proposalReviewer) reject(ctx context.Context, id, by, why string) (Pro
 	}
 	what := "rejected"
 	if why != "" {
-		what += ": " + rv.redact.clean(why[:min(len(why), maxWhy)])
+		what += ": " + rv.redact.excerpt(why, maxWhy)
 	}
 	return rv.proposals.close(ctx, r, Rejected, by, what)
 }
@@ -116,7 +116,7 @@ func (rv *proposalReviewer) apply(ctx context.Context, r records.Record[Proposal
 		}
 		ctx, cancel := detach(ctx)
 		defer cancel()
-		r, err = rv.proposals.write(ctx, r, by, rv.redact.clean(what[:min(len(what), maxWhy)]))
+		r, err = rv.proposals.write(ctx, r, by, rv.redact.excerpt(what, maxWhy))
 		return r.Value, errors.Join(opErr, err)
 	}
 

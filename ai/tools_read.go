@@ -301,7 +301,7 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 		if err != nil {
 			return nil, err
 		}
-		out.Log = append(out.Log, line.Text[:min(len(line.Text), 500)])
+		out.Log = append(out.Log, ts.redact.excerpt(line.Text, 500))
 	}
 	return out, nil
 }

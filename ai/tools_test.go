@@ -149,3 +149,24 @@ func TestCall_RedactsSecrets(t *testing.T) {
 		}
 	}, fails)
 }
+
+func TestCall_RedactsLogLinesBeforeTruncating(t *testing.T) {
+	job := scheduler.NewJob[string]("print")
+	prints := scheduler.WithFunc(job, func(ctx context.Context, line string) error {
+		_, err := fmt.Fprintln(scheduler.Current(ctx).Output(), line)
+		return err
+	})
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		f, err := job.Enqueue(t.Context(), s, strings.Repeat("x", 475)+" postgres://app:hunter2hunter2@db/main")
+		if err == nil {
+			_, err = f.Wait(t.Context())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := a.Call(t.Context(), reader, "get_run", fmt.Appendf(nil, `{"id": %q}`, f.ID()))
+		if err != nil || !strings.Contains(string(got), "postgres[hidden]") {
+			t.Errorf("got %s, %v; want the password redacted", got, err)
+		}
+	}, prints)
+}

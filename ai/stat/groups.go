@@ -74,7 +74,15 @@ func matchingWords(a, b []string) (n int) {
 // with wildcards.
 func tokenize(text string) []string {
 	line, _, _ := strings.Cut(text, "\n")
-	parts := strings.Split(line[:min(len(line), maxLine)], `"`)
+	if len(line) > maxLine {
+		line = line[:maxLine]
+		// Drop the partial word, which could be a secret that redaction no longer recognizes.
+		if i := strings.LastIndexByte(line, ' '); i > 0 {
+			line = line[:i]
+		}
+	}
+
+	parts := strings.Split(line, `"`)
 	for i := 1; i < len(parts)-1; i += 2 { // between two quotes
 		parts[i] = wildcard
 	}

@@ -153,3 +153,11 @@ func TestGroups_AreBounded(t *testing.T) {
 		t.Errorf("Add = %d, want -1", last)
 	}
 }
+
+func TestGroups_TruncatesBetweenWords(t *testing.T) {
+	var groups stat.Groups
+	want := strings.Repeat("x", 290)
+	if got := groups.Text(groups.Add(want + " first.last@example.com")); got != want {
+		t.Errorf("got %q, want only the first word", got)
+	}
+}
