@@ -30,7 +30,7 @@ func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Schedul
 		return nil, fmt.Errorf("paused can only be set on a new schedule: use PauseSchedule or ResumeSchedule: %w", store.ErrInvalid)
 	}
 
-	d, err := c.define(&schedulePatch{Schedule: parsed, old: old, ics: inlineICS})
+	d, err := c.define(&schedulePatch{Schedule: parsed, old: old, ics: inlineICSWithSource(old)})
 	if err != nil {
 		return nil, err
 	}

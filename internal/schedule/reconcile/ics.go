@@ -69,6 +69,24 @@ func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 	return ImportICS([]byte(x.ICS), icalendar.EventFilter{Match: x.Match, Skip: x.Skip})
 }
 
+// inlineICSWithSource is like inlineICS, but also stores the original text, so that
+// API callers read back what they sent. It omits the text if old, which may be nil,
+// stores the same times without it, so that the trigger does not change.
+func inlineICSWithSource(old *store.Schedule) icsResolver {
+	var stored []store.Exclusion
+	if old != nil {
+		stored = old.Trigger.Except
+	}
+	return func(x *schedfile.Exclusion) (ICSFile, error) {
+		f, err := inlineICS(x)
+		sameTimes := func(x store.Exclusion) bool { return bytes.Equal(x.ICS, f.Data) }
+		if err == nil && !bytes.Equal(f.Data, f.verbatim) && !slices.ContainsFunc(stored, sameTimes) {
+			f.Data = icalendar.AttachSource(f.Data, f.verbatim)
+		}
+		return f, err
+	}
+}
+
 // replacing returns the schedule to write over stored, which may be nil.
 //
 // Earlier releases stored iCalendar files verbatim. Unchanged files keep that
