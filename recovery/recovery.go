@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -224,8 +225,24 @@ func (o *Options) openLocation(location string) (backup.RestoreSource, error) {
 		return nil, fmt.Errorf("this is a node's data and not a backup; run `escapement recover` on the data directory: %w", store.ErrInvalid)
 	case info.IsDir():
 		return backup.DirSource(location), nil
+	case info.Mode().IsRegular() && isCompressed(location): // reading a pipe would consume it
+		return nil, fmt.Errorf("the file is compressed; decompress it first: %w", store.ErrInvalid)
 	}
 	return backup.FileSource(location), nil
+}
+
+// isCompressed reports whether a file has a gzip, Zstandard, xz, bzip2 or ZIP signature.
+func isCompressed(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false // reported when the backup is read
+	}
+	defer f.Close() //nolint:errcheck // read-only
+
+	header := make([]byte, 4)
+	n, _ := f.Read(header)
+	signatures := []string{"\x1f\x8b", "\x28\xb5\x2f\xfd", "\xfd7zX", "BZh", "PK\x03\x04"}
+	return slices.ContainsFunc(signatures, func(s string) bool { return strings.HasPrefix(string(header[:n]), s) })
 }
 
 func isURL(location string) bool { return strings.Contains(location, "://") }

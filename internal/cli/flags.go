@@ -71,6 +71,8 @@ func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) err
 	}
 
 	switch value := value.(type) {
+	case json.RawMessage:
+		return exitErrorf(exitUsage, "--%s does not accept JSON; repeat the flag for each value", f.name())
 	case map[string]any:
 		for key, item := range value {
 			r.query.Add(f.field+"."+key, fmt.Sprint(item))

@@ -48,3 +48,11 @@ func TestBackup_DiscardsCorruptDownload(t *testing.T) {
 		t.Errorf("got files %v, want none", files)
 	}
 }
+
+func TestRecovery_CompressedBackupIsNotCorrupt(t *testing.T) {
+	t.Chdir(t.TempDir())
+	sh := newShell(t)
+	sh.write("jobs.backup.gz", "\x1f\x8b\x08\x00")
+	sh.run("verify jobs.backup.gz", 2, `decompress`)
+	sh.run("restore jobs.backup.gz data", 2, `decompress`)
+}
