@@ -89,6 +89,10 @@ func testBucket(t *testing.T, url string) {
 		noError(t, b.Put(ctx, key, strings.NewReader("x"), 1))
 	}
 	wantList("", "", "a/", "b/", "c/")
+	noError(t, b.Put(ctx, "b.hold", strings.NewReader("x"), 1))
+	if got := apitest.Collect(t, b.List(ctx, "", "", 10)); len(got) != 4 {
+		t.Errorf("got %v, want three directories and an object", got)
+	}
 	wantList("a/log/", "a/log/2", "a/log/2-x", "a/log/3-x", "a/log/4-x")
 	noError(t, b.Delete(ctx, nil))
 	noError(t, b.Delete(ctx, []string{"a/log/2-x", "a/log/3-x", "missing"}))

@@ -1,6 +1,7 @@
 // Code generated from internal/message by go generate ./console. DO NOT EDIT.
 
 export const patterns = [
+  { id: 'OffsiteHeld', stored: false, pattern: /^a node started from an outdated data directory, without the latest changes of history (?<a>(?:[^;]|;\S)+?) in (?<b>(?:[^;]|;\S)+?): run `escapement restore` with --history if you need them, then delete the object (?<c>(?:[^;]|;\S)+?)$/ },
   { id: 'CronEitherDayFirstWeek', stored: false, pattern: /^fires on days 1 to 7 and also (?<a>(?:[^;]|;\S)+?) because the day fields are ORed; for the first such weekday of the month, use (?<b>(?:[^;]|;\S)+?)#1 with \* as the day of month$/ },
   { id: 'BackupsIgnored', stored: false, pattern: /^this cluster started empty, but (?<a>(?:[^;]|;\S)+?) has backups of cluster (?<b>(?:[^;]|;\S)+?) up to (?<c>\S+): if a disk was lost, stop the nodes and run `escapement restore`$/ },
   { id: 'SkippedForStep', stored: false, pattern: /^has skipped (?<a>-?\d+) ticks in a row: run (?<b>\S+) is waiting for step (?<c>"(?:[^"\\]|\\.)*"|'.+?') \(set scheduler\.TotalTimeout on the step or on the schedule's call\)$/ },

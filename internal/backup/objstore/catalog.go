@@ -31,6 +31,7 @@ type backupStream struct {
 
 	restorable bool // it or an ancestor has a snapshot
 	superseded bool
+	held       bool // a hold marker exempts its latest state from retention
 }
 
 var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)
@@ -165,14 +166,20 @@ func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
 func listStreams(ctx context.Context, b Bucket) (streams []*backupStream, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	keys := make(map[string]bool)
 	for o, err := range b.List(ctx, "", "", maxPageSize) {
 		if err != nil {
 			return nil, err
 		}
+		keys[o.Key] = true
 		if m := streamDirPattern.FindStringSubmatch(o.Key); m != nil {
 			started, _ := strconv.ParseInt(m[3], 10, 64) // saturates on overflow
 			streams = append(streams, &backupStream{id: m[1], lineage: m[2], started: started})
 		}
+	}
+
+	for _, s := range streams {
+		s.held = keys[s.holdKey()]
 	}
 	slices.SortStableFunc(streams, func(a, b *backupStream) int { return cmp.Compare(a.started, b.started) })
 	return streams, nil

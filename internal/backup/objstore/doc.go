@@ -2,12 +2,13 @@
 // restores from it.
 //
 // Each leader term writes its own stream, a directory with a unique name. No two
-// processes write the same key and no object changes, so the store needs neither
+// processes write to one stream and no object changes, so the store needs neither
 // locks nor conditional writes, only consistent listings:
 //
 //	LINEAGE-STARTED-RANDOM/stream.json
 //	LINEAGE-STARTED-RANDOM/snapshots/CREATED-INDEX-WALL.zst
 //	LINEAGE-STARTED-RANDOM/log/ORDER-FIRST-LAST-WALL.s2
+//	LINEAGE-STARTED-RANDOM.hold
 //
 // A lineage is a cluster and all clusters restored from it. Times are Unix ns, and
 // WALL is the timestamp of the last entry included. ORDER is the complement of
@@ -22,4 +23,8 @@
 // two snapshots, after its last write. The others are current. Retention never
 // deletes the latest state of a current stream, and a restore does not choose
 // between several.
+//
+// A leader that lacks some changes of a stream that it is about to supersede first
+// writes that stream's hold marker, whose contents are constant. Retention then
+// preserves the stream's latest state until an operator deletes the marker.
 package objstore

@@ -7,7 +7,7 @@ import (
 )
 
 // prune deletes the objects of c that are needed neither for a time since cutoff
-// (Unix ns) nor for the latest state of a current stream.
+// (Unix ns) nor for the latest state of a current or held stream.
 func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
 	if err := c.checkVersion(); err != nil {
 		return err
@@ -38,7 +38,7 @@ func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error 
 func (c backupCatalog) oldestNeeded(cutoff int64) map[*backupStream]snapshotObject {
 	needed := make(map[*backupStream]snapshotObject)
 	for _, s := range c {
-		if s.superseded && s.lastWrite() < cutoff {
+		if s.superseded && !s.held && s.lastWrite() < cutoff {
 			continue
 		}
 		var base snapshotObject

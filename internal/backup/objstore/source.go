@@ -40,7 +40,7 @@ func (c backupCatalog) histories() (list []backup.RestoreTimeline) {
 		continues := func(child *backupStream) bool {
 			return child.parent == s && (child.Start == s.head || child.started > s.lastWrite())
 		}
-		if !s.superseded || !slices.ContainsFunc(c, continues) {
+		if !s.superseded || s.held || !slices.ContainsFunc(c, continues) {
 			list = append(list, s.history())
 		}
 	}
@@ -93,6 +93,7 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 		if plan.Warnings, err = lineage.unrestorableChanges(until); err != nil {
 			return nil, err
 		}
+		plan.Warnings = append(plan.Warnings, lineage.describeHolds(src.Bucket)...)
 	}
 
 	for _, s := range slices.Backward(candidates) {

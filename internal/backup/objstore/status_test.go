@@ -52,11 +52,12 @@ func TestUploader_GaugesReportOutages(t *testing.T) {
 func TestUploader_ReportsOutdatedDataDirectory(t *testing.T) {
 	withBucket(t, func(t *testing.T, b *memBucket) {
 		run := func(name, dir string, want bool) {
+			noError(t, b.Delete(t.Context(), b.keys(".hold")))
 			var log strings.Builder
 			s := b.start(dir, scheduler.WithAutoRestore(), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 			enqueue(t, s, 1)
 			apitest.Shutdown(t, s)
-			if got := strings.Contains(log.String(), "changes that this node lacks"); got != want {
+			if got := strings.Contains(log.String(), "outdated data directory"); got != want {
 				t.Errorf("%s: reported %v, want %v", name, got, want)
 			}
 		}
@@ -68,4 +69,42 @@ func TestUploader_ReportsOutdatedDataDirectory(t *testing.T) {
 		run("restore", t.TempDir(), false)
 		run("directory from before the restore", old, true)
 	})
+}
+
+func TestRetention_HoldsHistorySupersededByOutdatedDirectory(t *testing.T) {
+	for _, kind := range []string{"restarted", "restored"} {
+		t.Run(kind, func(t *testing.T) {
+			withBucket(t, func(t *testing.T, b *memBucket) {
+				dir := t.TempDir()
+				apitest.Shutdown(t, b.start(dir))
+				outdated := apitest.CrashCopy(t, dir)
+				if kind == "restored" {
+					dir = t.TempDir()
+				}
+				s := b.start(dir, scheduler.WithAutoRestore())
+				enqueue(t, s, 2)
+				time.Sleep(2 * policy.Retention) // the first stream expires
+				apitest.Shutdown(t, s)
+				list, err := b.source().Histories(t.Context())
+				noError(t, err)
+				newer := list[0].ID
+
+				apitest.Shutdown(t, b.start(outdated))
+				s = b.start(outdated)
+				time.Sleep(2 * policy.Retention)
+				wantReason(t, s, newer+".hold")
+				b.wantRuns(newer, latest, 2)
+				plan, err := b.source().Open(t.Context(), "", latest)
+				noError(t, err)
+				if plan.Snapshot.Close(); len(plan.Warnings) != 1 {
+					t.Errorf("got warnings %q, want one", plan.Warnings)
+				}
+
+				noError(t, b.Delete(t.Context(), []string{newer + ".hold"}))
+				time.Sleep(policy.Retention)
+				wantReason(t, s, "")
+				b.wantObjects(newer, 0)
+			})
+		})
+	}
 }

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -62,6 +61,10 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 		return nil, nil
 	}
 
+	// Hold first, because the manifest may supersede the streams.
+	if err := u.holdDivergedStreams(ctx, c.ofLineage(s.lineage), &meta); err != nil {
+		return nil, err
+	}
 	data, err := json.Marshal(s.streamManifest)
 	if err == nil {
 		err = put(ctx, u.Bucket, s.id+manifestName, bytes.NewReader(data), int64(len(data)))
@@ -76,7 +79,6 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 	}
 	u.update(func(s *uploadStatus) { s.streaming = true })
 	u.reportOtherWriters(c, s)
-	u.reportSupersededChanges(c, s)
 	w.startMaintenance(ctx)
 	return w, nil
 }
@@ -95,7 +97,10 @@ func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *backupStream {
 
 	for _, earlier := range slices.Backward(c.ofLineage(s.lineage)) {
 		s.started = max(s.started, earlier.lastWrite()+1) // this node's clock may be behind
-		if s.parent == nil && earlier.Cluster == meta.Cluster && earlier.restorable && u.logContains(earlier.head) {
+		if s.parent != nil || earlier.Cluster != meta.Cluster || !earlier.restorable {
+			continue
+		}
+		if found, _ := u.logContains(earlier.head); found { // otherwise, start with a snapshot
 			s.parent, s.Parent, s.Start = earlier, earlier.id, earlier.head
 		}
 	}
@@ -110,35 +115,19 @@ func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *backupStream {
 	return s
 }
 
-// reportSupersededChanges logs an error if this node's stream supersedes one with
-// changes that the node lacks, as after a start from an outdated data directory.
-func (u *Uploader) reportSupersededChanges(c backupCatalog, own *backupStream) {
-	first := slices.IndexFunc(c, func(s *backupStream) bool { return s.Cluster == own.Cluster })
-	if first < 0 { // a restore discards changes deliberately
-		return
-	}
-	for _, s := range c[first:].ofLineage(own.lineage).current() {
-		_, err := u.node.Raft.Entries(s.head.Index-1, 1)
-		if s.Cluster == own.Cluster && (errors.Is(err, cluster.ErrTruncated) || u.logContains(s.head)) {
-			continue
-		}
-		u.node.Logger.Error("off-site backup has changes that this node lacks; if its data directory is outdated, "+
-			"stop it and run `escapement restore` with --history", keyHistory, s.id)
-	}
-}
-
-// logContains reports whether the node's Raft log has p's index with the same timestamp.
-func (u *Uploader) logContains(p logPosition) bool {
+// logContains reports whether the node's Raft log has p's index with the same
+// timestamp. It returns an error if that entry was compacted or is unreadable.
+func (u *Uploader) logContains(p logPosition) (bool, error) {
 	for index := p.Index; index > 0; index-- {
-		entries, _ := u.node.Raft.Entries(index-1, 1)
+		entries, err := u.node.Raft.Entries(index-1, 1)
 		if len(entries) == 0 {
-			break
+			return false, err
 		}
 		if e := entries[0]; len(e.Data) > 0 {
-			return e.Wall() == p.Wall
+			return e.Wall() == p.Wall, nil
 		}
 	}
-	return false
+	return false, nil
 }
 
 // uploadLog uploads the entries applied so far, except those of later terms.

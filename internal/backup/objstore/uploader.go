@@ -156,10 +156,11 @@ func (u *Uploader) report(ctx context.Context, a operationKind, err error) {
 	})
 }
 
-// reportOtherWriters records the current streams that would make a restore ambiguous.
+// reportOtherWriters records a health message for each held stream, and for each
+// current stream that would make a restore ambiguous.
 func (u *Uploader) reportOtherWriters(c backupCatalog, own *backupStream) {
 	lineageStart := append(c.ofLineage(own.lineage), own)[0].started
-	var problems []string
+	problems := c.ofLineage(own.lineage).describeHolds(u.Bucket)
 	for _, s := range c.current() {
 		switch {
 		case s.id == own.id, s.lineage == own.lineage && s.lastWrite() < own.started:
@@ -199,8 +200,7 @@ func (u *Uploader) Status() (status backup.OffsiteUploadStatus, problems []strin
 }
 
 const (
-	keyError   = "error"
-	keyReason  = "reason"
-	keyObject  = "object"
-	keyHistory = "history"
+	keyError  = "error"
+	keyReason = "reason"
+	keyObject = "object"
 )

@@ -1,0 +1,52 @@
+package objstore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// holdText is the contents of every hold marker.
+const holdText = "Delete this object to let the backup history of the same name expire.\n"
+
+// holdKey returns the key of the stream's hold marker. It is outside the stream's
+// directory, so that listing the streams finds it without another request.
+func (s *backupStream) holdKey() string { return s.id + ".hold" }
+
+// holdDivergedStreams writes a hold marker for each current stream of the lineage
+// that has changes this node lacks, as after a start from an outdated data directory.
+func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
+	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
+		first := slices.IndexFunc(lineage, func(s *backupStream) bool { return s.Cluster == meta.Cluster })
+		if first < 0 {
+			return nil
+		}
+		lineage = lineage[first:]
+	}
+
+	for _, s := range lineage.current() {
+		// A log that was compacted during an upload outage is ahead of the stream.
+		if found, err := u.logContains(s.head); s.Cluster == meta.Cluster && (found || err != nil) {
+			continue
+		}
+		if err := put(ctx, u.Bucket, s.holdKey(), strings.NewReader(holdText), int64(len(holdText))); err != nil {
+			return err
+		}
+		s.held = true
+	}
+	return nil
+}
+
+// describeHolds returns a message for each held stream.
+func (c backupCatalog) describeHolds(b Bucket) (messages []string) {
+	for _, s := range c {
+		if s.held {
+			messages = append(messages, fmt.Sprintf(message.OffsiteHeld, s.id, b, s.holdKey()))
+		}
+	}
+	return messages
+}
