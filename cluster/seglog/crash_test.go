@@ -211,13 +211,17 @@ func TestLog_DiskFailsAtEachOperation(t *testing.T) {
 }
 
 func TestLog_AllocatedSegmentSurvivesPowerLoss(t *testing.T) {
-	want := entries(1, 1, 1, 1100<<10) // reaches past the part that is filled
+	// The first entry needs a second segment, of 2 MiB, and reaches past the part
+	// that is filled. The others overwrite and extend the zeros that follow it.
+	want := append(entries(1, 1, 1, 1100<<10), entries(2, 1, 2, 300<<10)...)
 	r := rand.New(rand.NewPCG(1, 2))
-	for at, acked := 0, false; !acked; at++ {
+	for at, acked := 0, 0; acked < len(want); at++ {
 		d := newDisk()
-		d.canAllocate, d.dieAt = true, at
-		if l, err := seglog.OpenIn(d); err == nil {
-			acked = l.StoreLogs(want) == nil
+		d.canAllocate, d.dieAt, acked = true, at, 0
+		if l, err := seglog.OpenIn(d, seglog.WithFirstSegmentBytes(512<<10)); err == nil {
+			for acked < len(want) && l.StoreLog(want[acked]) == nil {
+				acked++
+			}
 			_ = l.Close() // fails without power
 		}
 
@@ -225,9 +229,8 @@ func TestLog_AllocatedSegmentSurvivesPowerLoss(t *testing.T) {
 		if err != nil {
 			t.Fatalf("power loss at operation %d: %v", at, err)
 		}
-		if _, last := bounds(t, l); acked || last > 0 {
-			wantLogs(t, l, want)
-		}
+		_, last := bounds(t, l)
+		wantLogs(t, l, want[:max(acked, int(last))])
 		closeLog(t, l)
 	}
 }

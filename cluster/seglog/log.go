@@ -32,6 +32,7 @@ type Log struct {
 	buf      []byte          // frame being written
 	spans    []entryLocation // entries in buf
 	active   *segment        // append target, or nil
+	typical  int64           // moving average of frame sizes, in bytes
 	prealloc segmentPreallocator
 
 	mu          sync.RWMutex // never held during I/O
@@ -193,6 +194,8 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	f.zeros = countZeros(b, s.end)
 	f.put(b, s.salt, s.end)
 
+	l.typical += (f.size() - l.typical) / 16
+	l.buf = append(l.buf, make([]byte, s.zeroAhead(f.size(), l.typical))...)
 	if _, err := s.f.WriteAt(l.buf, s.end); err != nil {
 		return l.fail(fmt.Errorf("write %s: %w", s.name, err))
 	}

@@ -81,11 +81,11 @@ func TestLog_LargeCalls(t *testing.T) {
 	wantLogs(t, open(t, dir), want)
 }
 
-// countingDir counts the writes to each file.
+// countingDir records the sizes of the writes to each file.
 type countingDir struct {
 	seglog.Directory
 	mu     sync.Mutex
-	writes map[string]int
+	writes map[string][]int
 }
 
 func (d *countingDir) Create(name string) (seglog.File, error) {
@@ -101,9 +101,37 @@ type countingFile struct {
 
 func (c *countingFile) WriteAt(b []byte, off int64) (int, error) {
 	c.in.mu.Lock()
-	c.in.writes[c.name]++
+	c.in.writes[c.name] = append(c.in.writes[c.name], len(b))
 	c.in.mu.Unlock()
 	return c.File.WriteAt(b, off)
+}
+
+func TestLog_OnlySmallAppendsWriteZerosAhead(t *testing.T) {
+	// 1,800 KiB of small appends use up 512 KiB of zeros three times.
+	for size, want := range map[int]int{10 << 10: 3, 900 << 10: 0} {
+		device := newDisk()
+		device.canAllocate = true
+		d := &countingDir{Directory: device, writes: make(map[string][]int)}
+		l, err := seglog.OpenIn(d, seglog.WithFirstSegmentBytes(1<<20))
+		if err != nil {
+			t.Fatal(err)
+		}
+		store(t, l, entry(1, 1, 1500<<10)) // waits for a second segment, which is not filled
+		for _, e := range entries(2, 1, 1800<<10/size, size) {
+			store(t, l, e)
+		}
+		closeLog(t, l)
+
+		got := 0
+		for _, n := range d.writes[fmt.Sprintf("%016x.seg", 2)][2:] { // skip the header and first entry
+			if n > size+sector {
+				got++
+			}
+		}
+		if got != want {
+			t.Errorf("%d appends of %d bytes wrote zeros, want %d", got, size, want)
+		}
+	}
 }
 
 // Each write is synced, so many would make a slow disk look hung.
@@ -112,14 +140,14 @@ func TestLog_UrgentSegmentUsesFewWrites(t *testing.T) {
 	for canAllocate, want := range map[bool]int{true: 2, false: 6} {
 		device := newDisk()
 		device.canAllocate = canAllocate
-		d := &countingDir{Directory: device, writes: make(map[string]int)}
+		d := &countingDir{Directory: device, writes: make(map[string][]int)}
 		l, err := seglog.OpenIn(d)
 		if err != nil {
 			t.Fatal(err)
 		}
 		store(t, l, entry(1, 1, 4<<20)) // larger than the first segment
 		closeLog(t, l)
-		if got := d.writes[fmt.Sprintf("%016x.seg", 2)]; got == 0 || got > want {
+		if got := len(d.writes[fmt.Sprintf("%016x.seg", 2)]); got == 0 || got > want {
 			t.Errorf("canAllocate=%v: got %d writes, want 1 to %d", canAllocate, got, want)
 		}
 	}

@@ -207,6 +207,7 @@ func (p *segmentPreallocator) fill(s *segment) error {
 		if len(p.urgent) > 0 {
 			if off > 0 && s.f.Allocate(off, s.size-off) == nil { // the first step writes the header
 				p.outpaced = true
+				s.unwritten = s.size - off
 				return s.f.Sync()
 			}
 			step = urgentFillStep

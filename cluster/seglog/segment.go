@@ -22,7 +22,9 @@ type segment struct {
 	f    fileHandle
 	refs atomic.Int32 // references to f, including the log's
 
-	end int64 // append offset; used only by the writer
+	// Used only by the writer.
+	end       int64 // append offset
+	unwritten int64 // bytes at the end of the file that are allocated but not written
 
 	// Guarded by Log.mu once the segment is in Log.segments.
 	base  uint64 // index of spans[0], even if spans is empty
@@ -102,6 +104,28 @@ func readSegment(f fileHandle, id uint64) (*segment, error) {
 		return nil, &CorruptError{name, min(size, want), fmt.Sprintf("file has %d bytes, expected %d", size, want)}
 	}
 	return newSegment(id, binary.LittleEndian.Uint64(b[24:]), size, f), nil
+}
+
+// The first write to allocated space changes file system metadata, which slows its
+// sync. A small append therefore also writes zeros for the appends that follow.
+// Large appends do not, because writing every byte twice would cost more.
+const (
+	zeroAheadBytes = 512 << 10
+	largeAppend    = 128 << 10
+)
+
+// zeroAhead returns the number of zeros to write after a frame of n bytes, and
+// counts both as written. typical is the average size of recent frames.
+func (s *segment) zeroAhead(n, typical int64) (zeros int64) {
+	free := s.size - s.end - n
+	if free >= s.unwritten {
+		return 0
+	}
+	if typical < largeAppend {
+		zeros = min(zeroAheadBytes, free)
+	}
+	s.unwritten = free - zeros
+	return zeros
 }
 
 // last returns the index of the last entry, base-1 if there is none. The caller holds Log.mu.
