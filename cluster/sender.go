@@ -121,7 +121,7 @@ func (b *commandBatcher) take() (bt *proposalBatch, r *raft.Raft, to *peerConn) 
 	bt = &proposalBatch{started: time.Now(), released: make(chan struct{})}
 	left := b.reports.move(bt, b.node.cfg.MaxBatchBytes)
 	if !b.node.flusher.full() {
-		b.intake.move(bt, left)
+		b.intake.move(bt, b.intakeCapacityLocked(left))
 	}
 
 	bt.body.Commands = make([]store.Command, len(bt.waiters))
@@ -131,6 +131,27 @@ func (b *commandBatcher) take() (bt *proposalBatch, r *raft.Raft, to *peerConn) 
 	}
 	b.inflight = append(b.inflight, bt)
 	return bt, b.raft, b.remote
+}
+
+// sharedBatchFactor limits the size of a batch of reports and one large call, as a
+// multiple of MaxBatchBytes. Beyond it, a separate fsync adds little to the write.
+const sharedBatchFactor = 4
+
+// intakeCapacityLocked returns how many bytes of calls may join a batch in which
+// reports left the given capacity, which may be negative.
+//
+// If all reports are in the batch, it makes room for the oldest call. Otherwise
+// bulk enqueues and their reports would alternate, doubling the number of fsyncs.
+func (b *commandBatcher) intakeCapacityLocked(left int) int {
+	if len(b.reports.waiters) > 0 || len(b.intake.waiters) == 0 {
+		return left
+	}
+	limit := b.node.cfg.MaxBatchBytes
+	used, oldest := limit-left, b.intake.waiters[0].size
+	if used+oldest > min(sharedBatchFactor*limit, MaxEntryBytes) {
+		return left
+	}
+	return max(left, oldest)
 }
 
 // move adds up to capacity bytes of calls to bt, and at least one call if bt is

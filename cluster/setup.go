@@ -92,8 +92,9 @@ type Setup struct {
 	Election  time.Duration // default 500 ms
 	Lease     time.Duration // default 400 ms; must not exceed Heartbeat
 
-	// MaxBatchBytes limits the size of a batch (default 256 KiB). A larger call
-	// gets its own entry, up to MaxEntryBytes.
+	// MaxBatchBytes limits the size of a batch (default 256 KiB), with two
+	// exceptions. A single call may be as large as MaxEntryBytes, and one call may
+	// share an entry with workers' results up to four times this size in total.
 	MaxBatchBytes int
 
 	// Depth is how many entries may be in flight: 1 to 4, default 2.
