@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"iter"
 	"slices"
 	"time"
 
@@ -28,7 +28,7 @@ const (
 // [store.ErrCorrupt]. It requires [Setup].Eviction with a boltstore as its Source.
 // Flushes and [Node.LoadPayloads] repair automatically.
 //
-// A corrupt evicted payload is fetched with [Setup].FetchRun. Only a node without
+// A corrupt evicted payload is fetched with [Setup].FindPayloads. Only a node without
 // peers gives it up; see [store.Run.PayloadLost].
 func (n *Node) Repair(ctx context.Context, cause error) bool {
 	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.busy.lock(ctx) != nil {
@@ -50,12 +50,14 @@ func (f *stateFlusher) repairLocked(cause error) bool {
 
 	started, b := time.Now(), runRebuilder{node: n}
 	err := storage.RepairRuns(cause, f.position().index, b.rebuild)
-	if err != nil {
-		n.log.Error("failed to repair corrupt runs", keyError, err)
-	}
 	if err != nil || b.rebuilt == 0 {
 		// An attempt blocks flushes, so futile ones get a tenth of the time.
-		f.repairAfter = time.Now().Add(9 * time.Since(started))
+		pause := 9 * time.Since(started)
+		if err != nil {
+			n.log.Error("failed to repair corrupt runs", keyError, err)
+			pause = max(pause, time.Second)
+		}
+		f.repairAfter = time.Now().Add(pause)
 		return false
 	}
 
@@ -67,7 +69,7 @@ func (f *stateFlusher) repairLocked(cause error) bool {
 }
 
 // A runRebuilder reconstructs stored runs from the state, the intact parts of their
-// rows, and the copies on other nodes.
+// rows, and copies stored elsewhere.
 type runRebuilder struct {
 	node    *Node
 	rebuilt int
@@ -77,26 +79,31 @@ type runRebuilder struct {
 // rebuild returns the runs that belong in a corrupt range; see runRepairer.
 func (b *runRebuilder) rebuild(after, before store.RunID, data []byte) (runs []*store.Run, _ error) {
 	n := b.node
-	members := n.replica.voters()
-	delete(members, n.cfg.ID)
-	peers := slices.Sorted(maps.Keys(members))
+	runs = slices.Collect(Walk(n, func(st *store.State) iter.Seq[*store.Run] { return st.FlushedRuns(after, before) }))
+	current := make([]*store.Run, len(runs))
+	for i, r := range runs {
+		n.View(func(st *store.State) { current[i] = st.Run(r.ID) })
+	}
 
-	n.View(func(st *store.State) { runs = st.FlushedRuns(after, before) })
+	salvage := func(data []byte) (done bool) {
+		for i := range runs {
+			runs[i], current[i] = runs[i].SalvagePayloads(data), current[i].SalvagePayloads(data)
+		}
+		return !slices.ContainsFunc(runs, (*store.Run).Evicted)
+	}
+	if !salvage(data) && n.cfg.FindPayloads != nil {
+		missing := slices.DeleteFunc(slices.Clone(runs), func(r *store.Run) bool { return !r.Evicted() })
+
+		// An interrupted search would lose payloads, and a skipped repair would
+		// prevent a restart, so the search outlasts a shutdown.
+		n.cfg.FindPayloads(context.WithoutCancel(n.ctx), missing, salvage)
+	}
+
 	for i, r := range runs {
 		// Only the payloads of the current version matter. Peers may lack one that
 		// has since been replaced, and a later flush overwrites it.
-		var current *store.Run
-		n.View(func(st *store.State) { current = st.Run(r.ID) })
-
-		r, current = r.SalvagePayloads(data), current.SalvagePayloads(data)
-		for _, peer := range peers {
-			if r.Evicted() && n.cfg.FetchRun != nil {
-				row := n.cfg.FetchRun(n.ctx, peer, r.ID)
-				r, current = r.SalvagePayloads(row), current.SalvagePayloads(row)
-			}
-		}
-		if current.Evicted() {
-			if len(peers) > 0 {
+		if current[i].Evicted() {
+			if len(n.replica.voters()) > 1 {
 				return nil, fmt.Errorf("no reachable node has an intact copy of run %v", r.ID)
 			}
 			b.lost = append(b.lost, r.ID)

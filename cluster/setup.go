@@ -115,9 +115,11 @@ type Setup struct {
 	// complete records.
 	Eviction *store.Eviction
 
-	// FetchRun, if set, returns another node's encoded record of a run, or nil if it
-	// is unavailable; see [Node.Repair]. It blocks flushes, so it must time out.
-	FetchRun func(ctx context.Context, node string, id store.RunID) []byte
+	// FindPayloads, if set, searches other nodes or backups for the evicted payloads
+	// of runs; see [Node.Repair]. It passes found any encoded records or log entries
+	// that may hold them, and can stop once found returns true. It blocks flushes
+	// and shutdown, so its requests must time out.
+	FindPayloads func(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool))
 
 	// TrailingBytes is the approximate amount of flushed log retained for lagging
 	// followers (default 256 MiB).

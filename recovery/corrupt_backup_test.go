@@ -47,7 +47,10 @@ func startWithBackups(t *testing.T) (s *scheduler.Scheduler, stateFile, backups 
 func TestWithBackups_CorruptDatabaseDoesNotReplaceUsableBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, stateFile, backups := startWithBackups(t)
-		corruptInPlace(t, stateFile, "pending input")
+		noError(t, s.SetQueue(t.Context(), "corrupt-queue", scheduler.Queue{Limit: 1}))
+		time.Sleep(5 * time.Second)
+		synctest.Wait()
+		corruptInPlace(t, stateFile, "corrupt-queue") // unlike a pending run, it is not repaired
 		time.Sleep(2 * time.Minute)
 		wantText(t, "`escapement verify", s.Health(t.Context()).Backup.Error)
 
@@ -55,6 +58,20 @@ func TestWithBackups_CorruptDatabaseDoesNotReplaceUsableBackups(t *testing.T) {
 		noError(t, scheduler.RestoreAt(dir, backups, time.Time{}, ""))
 		wantRuns(t, start(t, dir), 2)
 	})
+}
+
+func TestWithBackups_RepairsCorruptInput(t *testing.T) {
+	for source, age := range map[string]time.Duration{"log": 0, "snapshot": time.Minute} {
+		t.Run(source, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, stateFile, _ := startWithBackups(t)
+				time.Sleep(age)
+				synctest.Wait()
+				corruptInPlace(t, stateFile, "pending input")
+				wantRuns(t, s, 2)
+			})
+		})
+	}
 }
 
 func TestVerify_FindsCorruptHistoryInBackup(t *testing.T) {

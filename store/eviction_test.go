@@ -89,7 +89,7 @@ func (r *evictingReplica) enqueue(t *testing.T, rng *rand.Rand, n int) (ids []st
 // checkFlushedRuns checks that the state can rebuild the backend's live runs.
 func (r *evictingReplica) checkFlushedRuns(t *testing.T) {
 	t.Helper()
-	runs := r.FlushedRuns(store.RunID{}, store.RunID{0xff})
+	runs := slices.Collect(r.FlushedRuns(store.RunID{}, store.RunID{0xff}))
 	if want := r.backend.Stats().LiveRuns; int64(len(runs)) != want {
 		t.Fatalf("FlushedRuns: got %d runs, want %d", len(runs), want)
 	}

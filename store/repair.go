@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"cmp"
+	"iter"
 
 	"github.com/tinylib/msgp/msgp"
 )
@@ -19,35 +20,40 @@ func (s *runTable) keepStored(r *Run) {
 	}
 }
 
-// FlushedRuns returns the live runs with IDs strictly between after and before, in
-// no order, as they were at the last durable flush. They may be evicted. The state
-// must have an [Eviction] with a Source. Cost: O(decoded and unflushed runs).
-func (s *runTable) FlushedRuns(after, before RunID) (runs []*Run) {
-	changed := make(map[RunID]bool)
-	wanted := func(id RunID) bool { return after.Compare(id) < 0 && id.Compare(before) < 0 && !changed[id] }
+// FlushedRuns yields the live runs with IDs strictly between after and before, in no
+// order, as they were at the last durable flush. They may be evicted. The state must
+// have an [Eviction] with a Source. Entries may be applied during the iteration, but
+// no flush may begin or end.
+func (s *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
+	return func(yield func(*Run) bool) {
+		seen := make(map[RunID]bool)
+		visit := func(r *Run) bool {
+			unflushed := r.listed == s.window || s.taken != nil && r.listed == s.window-1
+			if unflushed || r.ID.Compare(after) <= 0 || r.ID.Compare(before) >= 0 || seen[r.ID] {
+				return true
+			}
+			seen[r.ID] = true
+			return yield(r)
+		}
 
-	for _, f := range []*Flush{cmp.Or(s.taken, new(Flush)), s.dirty} {
-		for _, r := range f.replaced {
-			if wanted(r.ID) {
-				runs, changed[r.ID] = append(runs, r), true
+		for r := range s.runsAfter(after) {
+			if r.ID.Compare(before) >= 0 {
+				break
+			}
+			if !visit(r) {
+				return
 			}
 		}
-		for i := range f.Runs {
-			if id := f.Runs[i].ID; wanted(id) {
-				changed[id] = true
+
+		// These come last, to include the runs that changed during the loop above.
+		for _, f := range s.unflushed() {
+			for _, r := range f.replaced {
+				if !visit(r) {
+					return
+				}
 			}
 		}
 	}
-
-	for r := range s.runsAfter(after) {
-		if r.ID.Compare(before) >= 0 {
-			break
-		}
-		if wanted(r.ID) {
-			runs = append(runs, r)
-		}
-	}
-	return runs
 }
 
 // SalvagePayloads returns r with its evicted payloads restored, as far as intact

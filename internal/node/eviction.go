@@ -62,12 +62,28 @@ func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *
 // input or checkpoint; see [store.Run.PayloadLost].
 var ErrPayloadLost = fmt.Errorf("%w: %s", ErrCorrupt, store.PayloadLostReason)
 
-// fetchRun returns another node's encoded record of a run, or nil.
-func (p *PeerClient) fetchRun(ctx context.Context, node string, id store.RunID) []byte {
-	return p.tryRequest(ctx, node, peerRequest{Run: &id}).Run
+// findPayloads implements cluster.Setup.FindPayloads with the other nodes, and then
+// the local backups.
+func (n *Node) findPayloads(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool)) {
+	var members []store.NodeRecord
+	n.Replica.View(func(st *store.State) { members = st.Meta().Nodes })
+	for _, m := range members {
+		for _, r := range runs {
+			if m.ID != n.Replica.id && found(n.Peers.tryRequest(ctx, m.ID, peerRequest{Run: &r.ID}).Run) {
+				return
+			}
+		}
+	}
+
+	if n.cfg.Backups.Dir == "" {
+		return
+	}
+	if err := n.backups.ScanPayloads(ctx, runs, func(data []byte) { found(data) }); err != nil {
+		n.log.Error("failed to search the backups for corrupt inputs", keyError, err)
+	}
 }
 
-// encodedRun serves [PeerClient.fetchRun]. It attempts no repair, because two nodes
+// encodedRun serves [Node.findPayloads]. It attempts no repair, because two nodes
 // could then wait for each other.
 func (p *peerServer) encodedRun(id store.RunID) (row []byte) {
 	var run *store.Run

@@ -100,7 +100,6 @@ func (n *Node) setup() cluster.Setup {
 		OpenLog:   n.cfg.OpenLog,
 		Storage:   n.Replica.storage,
 		Eviction:  n.cfg.eviction(n.Replica.storage),
-		FetchRun:  n.Peers.fetchRun,
 		MaxLevel:  n.cfg.MaxLevel,
 		Clock:     n.cfg.Clock,
 		Logger:    n.log,
@@ -126,6 +125,7 @@ func (n *Node) setup() cluster.Setup {
 			},
 		},
 	}
+	setup.FindPayloads = n.findPayloads
 	if n.cfg.Backups.Dir != "" {
 		setup.Archived = n.backups.Archived
 	}
