@@ -136,7 +136,7 @@ func (s *State) correctRuns() {
 	p := *s.meta.Correction
 	c, size := p.Leap.correction(p.Excess), int64(0)
 	for r := range s.runTable.runsAfter(p.Last) {
-		n := c.run(r, p.At)
+		n := c.run(r, p.At, s.runTable)
 		if n == nil {
 			continue
 		}
@@ -169,7 +169,7 @@ func (s *uniqueKeyTable) updateExpiry(r *Run) {
 // reaches it. It returns the adjusted record, or r.
 func (s *uniqueKeyTable) correctFinishing(r *Run) *Run {
 	if p := s.meta.Correction; p != nil && p.Last.Compare(r.ID) < 0 {
-		r = cmp.Or(p.Leap.correction(p.Excess).run(r, p.At), r)
+		r = cmp.Or(p.Leap.correction(p.Excess).run(r, p.At, s.runs), r)
 		s.updateExpiry(r)
 	}
 	return r
@@ -216,7 +216,7 @@ func (s *historySegmentTable) correctLeap(c *clockJumpAdjuster) {
 
 // run returns a copy of r with corrected times, or nil if none changes. A retry
 // that is due after the clock jump stays as is, since it may have been scheduled afterward.
-func (c *clockJumpAdjuster) run(r *Run, now int64) *Run {
+func (c *clockJumpAdjuster) run(r *Run, now int64, runs *runTable) *Run {
 	n := *r
 	if r.State == Scheduled && r.Clock == Elapsed {
 		n.Due = c.shift(r.Due, r.Attempt == 0 && r.Due > now && c.predatesLeap(r, r.Due, 0))
@@ -229,6 +229,8 @@ func (c *clockJumpAdjuster) run(r *Run, now int64) *Run {
 			n.More = r.more()
 			n.More.ExpireAt, n.More.UniqueUntil, n.More.EndBy = expires, unique, ends
 		}
+		c.shiftDebounce(&n, now)
+		c.shiftSteps(&n, runs)
 	}
 
 	if n.Due == r.Due && n.More == r.More {
@@ -237,13 +239,49 @@ func (c *clockJumpAdjuster) run(r *Run, now int64) *Run {
 	return &n
 }
 
+// shiftDebounce corrects the debounce times of n, which must not be stored yet.
+func (c *clockJumpAdjuster) shiftDebounce(n *Run, now int64) {
+	if !n.Debouncing() {
+		return
+	}
+	d := *n.More.Debounce
+	d.Since, d.Due = c.shiftPast(d.Since), c.shift(d.Due, d.Due > now && c.predatesLeap(n, d.Due, 0))
+	if d != *n.More.Debounce {
+		n.More = n.more()
+		n.More.Debounce = &d
+	}
+}
+
+// shiftSteps corrects the deadlines in the [Steps] of n, which must not be stored yet.
+func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
+	if st := n.Steps(); st != nil && st.StopBy != 0 {
+		n.More = n.more()
+		n.steps().StopBy = c.shift(st.StopBy, st.StopBy-int64(StopTimeout) < c.Over[0].To)
+	}
+
+	if held := slices.Clone(n.Waits().Held); len(held) > 0 {
+		for i, h := range held {
+			if wait := runs.LiveRun(h.Step); wait != nil {
+				held[i].ExpireAt = c.shift(h.ExpireAt, c.predatesLeap(wait, h.ExpireAt, wait.Spec.ExpireAfter))
+			}
+		}
+		n.More = n.more()
+		n.steps().waits().Held = held
+	}
+}
+
 // predatesLeap reports whether r's deadline t was certainly set before the clock
 // jump. Deadlines are set when a run is created, except that steps and manually
 // started runs get theirs when they are unblocked, which is offset ns before t.
+// Rescheduling resets only some of a run's deadlines, so offset decides there too.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
-	case !c.old(r.Created) || m != nil && (m.Revived > 0 || !c.old(m.Rescheduled)):
+	case r.Step != nil && r.Step.More != nil && r.Step.More.ExpireAt == t: // inherited from an older step
+		return t-offset < c.Over[0].To
+	case !c.old(r.Created) || m != nil && m.Revived > 0:
 		return false
+	case m != nil && !c.old(m.Rescheduled):
+		return t-offset < c.Over[0].To
 	case r.Step != nil:
 		return t-offset-r.Step.Delay < c.Over[0].To
 	case m != nil && m.Schedule != "" && m.Nominal == 0:

@@ -97,3 +97,99 @@ func TestLeap_ShiftsRateOfActiveKey(t *testing.T) {
 		t.Errorf("the key may start again %d min too early", (want-got)/minute)
 	}
 }
+
+// falseJump restarts with a wall clock that is ahead, calls meanwhile unless it is
+// nil, and corrects the clock.
+func (m *machine) falseJump(ahead int64, meanwhile func()) {
+	m.sleep(ahead)
+	m.leap(store.Batch{Leap: store.LeapInDoubt})
+	if meanwhile != nil {
+		meanwhile()
+	}
+	m.wall -= ahead
+	m.leap(store.Batch{Leap: store.LeapSettled, False: ahead})
+}
+
+func TestLeap_PreservesLevel2Delays(t *testing.T) {
+	const delay = int64(store.StopTimeout)
+	expiring := mail
+	expiring.ExpireAfter = delay
+
+	debounce := func(m *machine, call uint64) {
+		m.do(enqueue(mail, store.NewRun{ID: id(call), Debounce: &store.Debounce{Key: "k", Delay: delay, MaxDelay: delay}}))
+	}
+	startDebounced := func(m *machine) {
+		debounce(m, 1)
+		m.sleep(delay)
+		m.ok(lease(id(1)))
+	}
+	startWorkflow := func(m *machine) {
+		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
+		m.ok(lease(id(1)))
+	}
+	awaitSignal := func(m *machine, more store.StepMore) {
+		wait := step(2, "approval")
+		wait.Step.Kind, wait.Step.More = store.StepSignal, &more
+		add := m.addSteps(1, wait)
+		add.Steps.Specs = [][]byte{expiring.Encode()}
+		m.ok(add)
+	}
+	cancel := store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}}
+
+	// Each case returns a time that must still be delay away after the correction.
+	for name, scenario := range map[string]func(m *machine, ahead int64) int64{
+		"maximum debounce delay": func(m *machine, ahead int64) int64 {
+			debounce(m, 1)
+			m.falseJump(ahead, nil)
+			debounce(m, 2)
+			return m.s.LiveRun(id(1)).Due
+		},
+		"debounced follow-up": func(m *machine, ahead int64) int64 {
+			startDebounced(m)
+			debounce(m, 2)
+			m.falseJump(ahead, nil)
+			m.complete(id(1))
+			return m.s.LiveRun(id(2)).Due
+		},
+		"canceled before the jump": func(m *machine, ahead int64) int64 {
+			startDebounced(m)
+			m.ok(cancel)
+			m.falseJump(ahead, nil)
+			return m.s.LiveRun(id(1)).Deadline()
+		},
+		"canceled after the jump": func(m *machine, ahead int64) int64 {
+			startDebounced(m)
+			m.falseJump(ahead, func() { m.ok(cancel) })
+			return m.s.LiveRun(id(1)).Deadline()
+		},
+		"expiry of a rescheduled run": func(m *machine, ahead int64) int64 {
+			m.ok(enqueue(expiring, store.NewRun{ID: id(1)}))
+			m.falseJump(ahead, func() { // rejected if the jump has passed the expiry
+				m.do(store.Command{Kind: store.KindReschedule, Reschedule: &store.Reschedule{ID: id(1), SetDue: true}})
+			})
+			return m.s.LiveRun(id(1)).Deadline()
+		},
+		"held signal": func(m *machine, ahead int64) int64 {
+			startWorkflow(m)
+			awaitSignal(m, store.StepMore{Guard: store.GuardHandler})
+			m.ok(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(1), Signal: store.Signal{Name: mail.Task, Value: []byte("1")}}})
+			m.falseJump(ahead, nil)
+			return m.s.LiveRun(id(1)).Waits().Held[0].ExpireAt
+		},
+		"inherited expiry": func(m *machine, ahead int64) int64 {
+			startWorkflow(m)
+			inherited := store.StepMore{ExpireAt: m.elapsed + delay}
+			m.falseJump(ahead, func() { awaitSignal(m, inherited) })
+			return m.s.LiveRun(id(2)).Deadline()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, ahead := range []int64{delay / 2, 2 * delay} {
+				m := newMachineAt(t, store.Level2)
+				if at := scenario(m, ahead); at != m.elapsed+delay {
+					t.Errorf("after a jump of %d min, %d min remain, want %d", ahead/minute, (at-m.elapsed)/minute, delay/minute)
+				}
+			}
+		})
+	}
+}
