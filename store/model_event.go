@@ -1,5 +1,7 @@
 package store
 
+import "slices"
+
 // EventKind identifies the type of an [Event].
 type EventKind uint8
 
@@ -53,7 +55,7 @@ var eventNames = [...]string{
 }
 
 // EventKinds returns the names of all event kinds.
-func EventKinds() []string { return eventNames[1:] }
+func EventKinds() []string { return slices.Clone(eventNames[1:]) }
 
 // String returns the kind's name.
 func (k EventKind) String() string {
