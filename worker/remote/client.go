@@ -23,8 +23,9 @@ import (
 // [scheduler.Scheduler], with the same errors. It is safe for concurrent use.
 //
 // Calls fail over between nodes until one responds or the context is done, so set a
-// deadline. These retries never duplicate a run, although a debounced call may be
-// applied twice.
+// deadline. These retries never duplicate a run or overwrite newer debounced input.
+// If a debounced call was merged into a run that finishes before the retry, the call
+// succeeds but may return an ID that matches no run.
 type Client struct {
 	nodes       *failoverConn
 	ids         node.IDGenerator

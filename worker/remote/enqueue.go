@@ -72,6 +72,10 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 		if generated[i] = e.Runs[i].ID.IsZero(); generated[i] {
 			e.Runs[i].ID = c.ids.Next(time.Now())
 		}
+		if d := e.Runs[i].Debounce; d != nil && generated[i] { // a retry must not overwrite newer input
+			e.Runs[i].Debounce = new(*d)
+			e.Runs[i].Debounce.Redelivered = true
+		}
 	}
 	existing, err := c.commit(ctx, e, !slices.Contains(generated, false))
 	if err != nil {
@@ -88,13 +92,26 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 		switch i, id := x.Call, scheduler.RunID(runID(x.Run)); {
 		case uint64(i) >= uint64(len(results)):
 			return results, fmt.Errorf("remote: enqueue %q: malformed response: %w", calls[0].Task(), scheduler.ErrOutcomeUnknown)
-		case x.Merged:
+		case x.Merged, generated[i] && c.mergedEarlier(ctx, &e.Runs[i], id):
 			results[i] = scheduler.EnqueueResult{ID: id, Outcome: scheduler.EnqueueMerged}
 		case id != results[i].ID || !generated[i]: // otherwise an earlier try created it
 			results[i] = scheduler.EnqueueResult{ID: id, Outcome: scheduler.EnqueueDuplicate}
 		}
 	}
 	return results, err
+}
+
+// mergedEarlier reports whether an earlier try merged call into another run, given
+// that the node skipped its retry as a duplicate of existing.
+func (c *Client) mergedEarlier(ctx context.Context, call *store.NewRun, existing scheduler.RunID) bool {
+	if call.Debounce == nil {
+		return false
+	}
+	if existing != scheduler.RunID(call.ID) {
+		return true
+	}
+	_, err := c.Get(ctx, existing)
+	return errors.Is(err, scheduler.ErrNotFound)
 }
 
 // commit sends e. If a retry fails with an ID conflict, it checks whether an

@@ -2,6 +2,7 @@ package enqueue_test
 
 import (
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -84,4 +85,38 @@ func TestRemoteDebounce_ReturnsRunsAfterLostResponse(t *testing.T) {
 			f.t.Errorf("got runs %v, want %v with input b, then one with c", ids, pending)
 		}
 	})
+}
+
+func TestRemoteDebounce_RetryKeepsNewerInput(t *testing.T) {
+	for name, finished := range map[string]bool{"pending": false, "finished": true} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(f *fixture) {
+				client, loseResponse := remotetest.NewClient(f.t, f.Scheduler.Scheduler)
+				doc := scheduler.Debounce("doc", time.Hour)
+				id := f.enqueue("a", doc)
+
+				loseResponse()
+				var retry sync.WaitGroup
+				retry.Go(func() {
+					got, err := client.EnqueueEach(f.t.Context(), []scheduler.Call{save.With("b", doc)})
+					if err != nil || got[0].Outcome != scheduler.EnqueueMerged || !finished && got[0].ID != id {
+						f.t.Errorf("EnqueueEach = %v, %v, want a merge into %v", got, err, id)
+					}
+				})
+				for f.get(id).DebouncedCalls < 2 {
+					f.Advance(time.Millisecond) // less than the client's backoff
+				}
+				f.enqueue("c", doc)
+				if finished {
+					f.must(f.Cancel(f.t.Context(), id))
+				}
+				retry.Wait()
+
+				runs := apitest.Collect(f.t, f.Runs(f.t.Context(), scheduler.RunFilter{}))
+				if input := f.get(id).Input; len(runs) != 1 || string(input) != `"c"` {
+					f.t.Errorf("got %d runs, the first with input %s, want one with c", len(runs), input)
+				}
+			})
+		})
+	}
 }
