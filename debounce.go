@@ -27,8 +27,9 @@ import (
 // newest unfinished run, or [ErrConflict] if there is none. After
 // [ErrOutcomeUnknown], repeat the call before sending newer input.
 //
-// Debounce requires format level 2. Using it with [Unique], [In] or [At], or for a
-// step, schedule or [Signal.SendOrStart], returns an [*OptionConflictError].
+// Debounce requires format level 2. Using it with [Unique], [In], [At] or an
+// [ExpireAfter] within the delay, or for a step, schedule or [Signal.SendOrStart],
+// returns an [*OptionConflictError].
 func Debounce(key string, delay time.Duration) RunOption {
 	return &debounceOption{Key: key, Delay: int64(delay)}
 }
@@ -63,6 +64,8 @@ func (s *runSettings) checkDebounce(d *store.Debounce) error {
 		return debounceConflict("In", "both set the due time")
 	case !s.at.IsZero():
 		return debounceConflict("At", "both set the due time")
+	case s.spec.ExpireAfter > 0 && s.spec.ExpireAfter <= d.Delay:
+		return debounceConflict("ExpireAfter", "the run would expire before the delay ends")
 	case s.debounceMax > 0 && int64(s.debounceMax) < d.Delay:
 		return debounceConflict("DebounceMaxDelay", fmt.Sprintf("the delay %v exceeds the maximum %v", time.Duration(d.Delay), s.debounceMax))
 	}

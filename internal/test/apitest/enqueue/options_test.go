@@ -35,6 +35,7 @@ func TestOptions_RejectContradictions(t *testing.T) {
 			{"Debounce", "In", f.try(scheduler.In(time.Second), doc)},
 			{"Debounce", "At", f.try(doc, scheduler.At(time.Now()))},
 			{"Debounce", "DebounceMaxDelay", f.try(doc, scheduler.DebounceMaxDelay(time.Second))},
+			{"Debounce", "ExpireAfter", f.try(doc, scheduler.ExpireAfter(time.Minute))},
 			{"Debounce", "Schedule", errOf(scheduler.New(scheduler.WithSchedule("s", scheduler.Every(time.Hour), save.With("", doc))))},
 			{"Debounce", "SendOrStart", errOf(f.SendSignal(ctx, scheduler.SignalRequest{Name: "go", Start: new(save.With("", doc))}))},
 			{"Debounce", "Step", inWorkflow()},
