@@ -114,6 +114,7 @@ func TestSchedule_RunsUseCallOptions(t *testing.T) {
 		want := scheduler.Run{
 			ID: r.ID, Task: "echo", Queue: "q", Priority: scheduler.High, State: scheduler.Ready, Due: nominal, Created: r.Created,
 			Schedule: "s", Nominal: nominal, Meta: map[string]string{"k": "v"}, Input: []byte(`"x"`),
+			Options: map[string]any{"expire_after": "1m0s"},
 		}
 		if diff := cmp.Diff(want, r, cmp.AllowUnexported(scheduler.Run{})); diff != "" {
 			t.Errorf("run (-want +got):\n%s", diff)
