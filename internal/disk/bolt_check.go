@@ -43,6 +43,8 @@ type pageChecker struct {
 	end   uint64   // pages from here on are not in use
 	seen  []uint64 // bit set of the pages that are referred to
 	rows  map[string]uint64
+
+	keyMismatch bool // see BoltFileSummary
 }
 
 // A CorruptError describes a structural error in a bbolt file.
@@ -57,6 +59,9 @@ type BoltFileSummary struct {
 	// Behind reports that one meta page is unreadable, so bbolt may lose the last
 	// transaction.
 	Behind bool
+	// KeyMismatch reports that a page's first key differs from its key in the parent
+	// page. bbolt can read such a page, but rewriting it corrupts the parent.
+	KeyMismatch bool
 }
 
 // CheckBolt validates every page in use, and returns a summary, a [*CorruptError]
@@ -83,7 +88,7 @@ func CheckBolt(f *os.File) (BoltFileSummary, error) {
 	if err := c.freelist(m.freelist); err != nil {
 		return BoltFileSummary{}, err
 	}
-	return BoltFileSummary{c.rows, m.alone}, nil
+	return BoltFileSummary{c.rows, m.alone, c.keyMismatch}, nil
 }
 
 func corruptf(format string, args ...any) error {
@@ -212,6 +217,9 @@ func (c *pageChecker) branch(path string, id uint64, p, low, high []byte) error 
 		if low != nil && bytes.Compare(keys[i], low) < 0 || i > 0 && bytes.Equal(keys[i], low) {
 			return corruptf("branch page %d: element %d is out of order", id, i)
 		}
+		if i == 0 && low != nil && !bytes.Equal(keys[i], low) {
+			c.keyMismatch = true
+		}
 		low = keys[i]
 		at += int(size)
 	}
@@ -256,6 +264,9 @@ func (c *pageChecker) leaf(path string, id uint64, p, low, high []byte) error {
 		if low != nil && (bytes.Compare(key, low) < 0 || i > 0 && bytes.Equal(key, low)) ||
 			high != nil && bytes.Compare(key, high) >= 0 {
 			return corruptf("leaf page %d: element %d is out of order", id, i)
+		}
+		if i == 0 && low != nil && !bytes.Equal(key, low) {
+			c.keyMismatch = true
 		}
 
 		value := p[at+int(keySize) : at+int(keySize+size)]

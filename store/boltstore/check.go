@@ -21,13 +21,13 @@ func lock(f *os.File) error {
 	return err
 }
 
-// checkFile validates every used page of a bbolt file and returns the row count of
-// each bucket. A file that is one transaction behind is accepted, since the log
+// checkFile validates every used page of a bbolt file and summarizes it.
+// A file that is one transaction behind is accepted, since the log
 // covers the difference. Errors: [CorruptError], I/O errors.
-func checkFile(f *os.File) (map[string]uint64, error) {
+func checkFile(f *os.File) (disk.BoltFileSummary, error) {
 	content, err := disk.CheckBolt(f)
 	if corruption, is := errors.AsType[*disk.CorruptError](err); is {
-		return nil, &CorruptError{Reason: corruption.Reason}
+		return content, &CorruptError{Reason: corruption.Reason}
 	}
-	return content.Rows, err
+	return content, err
 }

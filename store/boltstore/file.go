@@ -60,7 +60,7 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 
-	rows, err := checkFile(f)
+	summary, err := checkFile(f)
 	if err != nil {
 		_ = f.Close()
 		return nil, err
@@ -71,7 +71,7 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 		_ = f.Close()
 		return nil, err
 	}
-	return &databaseFile{db: db, f: f, pageSize: db.Info().PageSize, rows: rows}, nil
+	return &databaseFile{db: db, f: f, pageSize: db.Info().PageSize, rows: summary.Rows}, nil
 }
 
 // openBolt opens f as a bbolt database, which takes ownership of the file.

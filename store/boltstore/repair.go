@@ -36,8 +36,12 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	err := s.view(func(tx *bbolt.Tx) error {
 		releasePages(tx) // only the cached copy may be corrupt
 		uncache(s.path())
-		if _, err := checkFile(s.file.f); err != nil {
+		summary, err := checkFile(s.file.f)
+		if err != nil {
 			return err
+		}
+		if summary.KeyMismatch {
+			return corruptf("the first key of a database page differs from its key in the parent page")
 		}
 		defer releasePages(tx)
 		return repair.scan(tx.Bucket([]byte(runsBucket)))
