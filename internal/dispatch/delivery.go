@@ -23,7 +23,7 @@ type deliveryQueue struct {
 	resets  int               // invalidates the batch being loaded
 
 	// unstarted holds the leases that ended before they were delivered. Their
-	// workers will not report them, so workflow cleanup must not wait for that.
+	// workers will not report them, so nothing must wait for a report.
 	unstarted []store.RevokedLease
 }
 
@@ -164,7 +164,7 @@ func (d *Dispatcher) deliverLoaded(batch []pendingDelivery, runs []*store.Run, r
 		}
 		switch w := d.tracker.workers[x.run.Session]; {
 		case runs[i] == nil || d.tracker.leases[x.run.ID].fence != x.run.Fence:
-			if x.first && ofWorkflow(x.run) {
+			if x.first {
 				q.unstarted = append(q.unstarted, store.RevokedLease{Run: x.run.ID, Fence: x.run.Fence, Session: x.run.Session})
 				d.wakeUp()
 			}
@@ -212,7 +212,8 @@ func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
 	}
 }
 
-// takeUnstarted returns the undelivered leases that workflow cleanup is waiting for.
+// takeUnstarted returns the undelivered leases that block workflow cleanup or the
+// next run of a key.
 func (q *deliveryQueue) takeUnstarted(st *store.State) []store.RevokedLease {
 	n := min(len(q.unstarted), maxOrphans)
 	leases := q.unstarted[:n:n]

@@ -305,3 +305,18 @@ func TestBacklog_CallsReportCorruptionFoundByFlush(t *testing.T) {
 		}
 	})
 }
+
+func TestBacklog_KeyDoesNotWaitForUndeliveredRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk, _ := withSlowReads()
+		s := apitest.Start(t, disk, apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		id := apitest.Enqueue(t, s, apitest.Echo, "canceled", scheduler.Debounce("key", time.Minute)).ID()
+
+		time.Sleep(time.Minute + 100*time.Millisecond) // the run is leased and being loaded
+		cancel := store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: store.RunID(id)}}
+		apitest.WantErr(t, "cancel", apitest.Root.Node(s).Replica.Call(t.Context(), cancel), nil)
+		next := apitest.Enqueue(t, s, apitest.Echo, "next", scheduler.Debounce("key", time.Second)).ID()
+		time.Sleep(30 * time.Second)
+		apitest.WantState(t, s, next, scheduler.Succeeded)
+	})
+}
