@@ -68,10 +68,8 @@ func (n *Node) findPayloads(ctx context.Context, runs []*store.Run, found func(d
 	var members []store.NodeRecord
 	n.Replica.View(func(st *store.State) { members = st.Meta().Nodes })
 	for _, m := range members {
-		for _, r := range runs {
-			if m.ID != n.Replica.id && found(n.Peers.tryRequest(ctx, m.ID, peerRequest{Run: &r.ID}).Run) {
-				return
-			}
+		if m.ID != n.Replica.id && n.Peers.fetchRuns(ctx, m.ID, runs, found) {
+			return
 		}
 	}
 
@@ -83,7 +81,25 @@ func (n *Node) findPayloads(ctx context.Context, runs []*store.Run, found func(d
 	}
 }
 
-// encodedRun serves [Node.findPayloads]. It attempts no repair, because two nodes
+// fetchRuns passes a node's encoded record of each run to found, and reports whether
+// found returned true. It stops at the first error, so that an unreachable node costs
+// only one timeout.
+func (p *PeerClient) fetchRuns(ctx context.Context, node string, runs []*store.Run, found func(data []byte) (done bool)) bool {
+	for _, r := range runs {
+		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+		response, err := p.request(ctx, node, peerRequest{Run: &r.ID})
+		cancel()
+		if err != nil {
+			return false
+		}
+		if found(response.Run) {
+			return true
+		}
+	}
+	return false
+}
+
+// encodedRun serves [PeerClient.fetchRuns]. It attempts no repair, because two nodes
 // could then wait for each other.
 func (p *peerServer) encodedRun(id store.RunID) (row []byte) {
 	var run *store.Run

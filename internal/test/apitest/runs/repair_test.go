@@ -176,3 +176,28 @@ func TestRepair_ClusterFetchesIntactCopy(t *testing.T) {
 		}
 	})
 }
+
+func TestRepair_UnreachablePeerCostsOneTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
+			return []scheduler.Option{apitest.TinyRunCache, scheduler.WithTasks("echo")}
+		})
+		leader := c.Leader()
+		s := c.Nodes[leader]
+		var id scheduler.RunID
+		for range 10 {
+			id = apitest.Enqueue(t, s, apitest.Echo, "pay 100").ID()
+		}
+		flushAndWantEvicted(t, s, id)
+		time.Sleep(5 * time.Second)
+		synctest.Wait()
+		overwriteStored(t, c.Dirs[leader], "pay 100", "pay 900")
+		c.Net.SetCut(map[string]string{"a": "b", "b": "a", "c": "a"}[leader], leader, true) // the first peer queried
+		defer c.Net.Heal()
+
+		started := time.Now()
+		if r := apitest.Get(t, s, id); string(r.Input) != `"pay 100"` || time.Since(started) > 3*time.Second {
+			t.Errorf("got input %s after %v of virtual time", r.Input, time.Since(started))
+		}
+	})
+}
