@@ -131,7 +131,7 @@ var mutants = []struct {
 		{"internal/dispatch/preempt.go", `run.Interrupts >= maxPreemptions, `, ``},
 	}},
 	{"key permits leak", singleNode, []patch{
-		{"store/table_meter.go", `m.busy--; s.idle(m)`, `m.busy -= r.Attempt & 1; s.idle(m)`},
+		{"store/table_limit_usage.go", `m.busy--; s.idle(m)`, `m.busy -= r.Attempt & 1; s.idle(m)`},
 	}},
 	{"tenant usage is not counted", shares, []patch{
 		{"internal/dispatch/fair_share.go", `t.used += float64(t.permits[store.PlaceHeld]) *`, `t.used += 0 *`},
