@@ -136,7 +136,7 @@ func (as *llmAssistant) spend(ctx context.Context, day string, tokens int) error
 // fallbackAnswer analyzes the subject, or lists the top findings, without a model.
 func (as *llmAssistant) fallbackAnswer(ctx context.Context, c Caller, about Subject) string {
 	if c.Tenant != "" {
-		return "The model is unavailable, and rule findings cover all tenants. Try again later."
+		return "The model is unavailable, and the built-in analysis requires access to all tenants. Try again later."
 	}
 	if r, err := as.reports.build(ctx, about); about != (Subject{}) && err == nil {
 		return as.redact.clean(r.Text)

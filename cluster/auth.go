@@ -27,8 +27,8 @@ import (
 //	TLS handshake     ◀─▶
 //	magic, proof ─▶
 //	                  ◀─ magic, proof
-//	hello ─▶                            checked against the dialer's certificate
-//	                  ◀─ welcome
+//	handshakeRequest ─▶                 checked against the dialer's certificate
+//	                  ◀─ handshakeResponse
 //
 // A proof is an HMAC, keyed with the secret, of TLS keying material unique to the
 // connection and direction. It cannot be replayed, reflected or relayed.

@@ -73,7 +73,7 @@ type pendingProposal struct {
 	cmd    store.Command
 	size   int
 	adds   bool // see addsWork
-	queued bool // in a proposalQueue; guarded by batcher.mu
+	queued bool // in a proposalQueue; guarded by commandBatcher.mu
 	done   chan proposalResult
 }
 
@@ -89,8 +89,8 @@ type proposalBatch struct {
 	waiters   []*pendingProposal
 	data      []byte // the encoding submitted to Raft
 	started   time.Time
-	claimed   bool // results will be delivered; guarded by batcher.mu
-	abandoned bool // callers got ErrOutcomeUnknown; guarded by batcher.mu
+	claimed   bool // results will be delivered; guarded by commandBatcher.mu
+	abandoned bool // callers got ErrOutcomeUnknown; guarded by commandBatcher.mu
 
 	released chan struct{} // closed on claim or failure, so the next entry may be written
 }

@@ -19,11 +19,11 @@ import (
 // harmlessly until the supervisor restarts it on a reopened log.
 //
 //   - Once latched, all writes fail, so no vote is granted and no entry stored.
-//   - Raft panics if it cannot save a term or read a committed entry, so the guard
+//   - Raft panics if it cannot save a term or read a committed entry, so the wrapper
 //     pretends to save terms and substitutes no-ops for entries. This is safe
 //     because nothing is voted for, applied or sent afterward.
 //   - Raft keeps its old last index after installing a snapshot
-//     (hashicorp/raft#697). If the log reached the snapshot's index, the guard
+//     (hashicorp/raft#697). If the log reached the snapshot's index, the wrapper
 //     latches to force a restart.
 //   - A hung write also latches, since Raft would wait forever and remain leader.
 type faultHandlingLogStore struct {

@@ -38,7 +38,7 @@ type logStoreOpener struct {
 	stop <-chan struct{}                    // closed on shutdown
 }
 
-func newLogSource(cfg *Setup, stop <-chan struct{}) logStoreOpener {
+func newLogStoreOpener(cfg *Setup, stop <-chan struct{}) logStoreOpener {
 	s := logStoreOpener{dir: cfg.Dir, from: cfg.OpenLog, wrap: cfg.wrapLog, stop: stop}
 	if cfg.Dir == "" && cfg.OpenLog == nil {
 		s.mem = newMemoryLogStore()

@@ -20,7 +20,7 @@ type raftSupervisor struct {
 }
 
 func newRaftSupervisor(n *Node) *raftSupervisor {
-	return &raftSupervisor{node: n, log: newLogSource(&n.cfg, n.stop)}
+	return &raftSupervisor{node: n, log: newLogStoreOpener(&n.cfg, n.stop)}
 }
 
 func (s *raftSupervisor) start() error {

@@ -14,12 +14,9 @@ import (
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file wire.go -unexported -io=false -tests=false -o wire_gen.go
 
 // Each stream has its own connection. After authentication (auth.go), the dialer
-// sends a hello and the acceptor responds with a welcome. Raft streams then use
-// Raft's encoding, and this package's streams use frames.
-//
-//	hello  ─▶
-//	       ◀─ welcome      both close on rejection
-//	stream ◀─▶ stream
+// sends a handshakeRequest and the acceptor a handshakeResponse. Both close the
+// connection on rejection. Raft streams then use Raft's encoding, and this
+// package's streams use frames.
 //
 // A frame is the length of the remainder (4 bytes, big endian), a kind byte and a body.
 
@@ -86,7 +83,7 @@ type handshakeResponse struct {
 	Elapsed       int64  `msg:"e,omitempty"` // cluster elapsed time in ns, or 0 if unknown
 }
 
-// Values of welcome.Rejection.
+// Values of handshakeResponse.Rejection.
 const (
 	accepted uint8 = iota
 	rejectedCluster

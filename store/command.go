@@ -491,7 +491,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 
 	for i := range b.Commands {
 		if c := &b.Commands[i]; c.Cluster != nil && c.Cluster.Level > FormatLevel {
-			return nil, fmt.Errorf("%w: %w: the cluster's format level becomes %d, this build reads up to %d",
+			return nil, fmt.Errorf("%w: %w: entry upgrades the cluster to data format level %d, but this build reads up to %d",
 				ErrFormat, ErrNewer, c.Cluster.Level, FormatLevel)
 		}
 		if !b.Commands[i].complete() {

@@ -7,7 +7,7 @@ const legacyMaxRevivals = 256
 func (s legacyCommandHandler) enqueue(e Enqueue) Result {
 	e.Specs = slices.Clone(e.Specs)
 	for i, raw := range e.Specs {
-		spec, _ := s.specs.Intern(raw) // enqueuer reports the error
+		spec, _ := s.specs.Intern(raw) // enqueueCommandHandler reports the error
 		if converted := s.meta.Legacy.ConvertSpec(spec); converted != spec {
 			e.Specs[i] = converted.Encode()
 		}

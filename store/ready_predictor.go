@@ -2,7 +2,7 @@ package store
 
 import "iter"
 
-// An readyRunPredictor predicts which runs a batch of completions will unblock, so
+// A readyRunPredictor predicts which runs a batch of completions will unblock, so
 // the leader can lease them in the same log entry. It does not change the state. If
 // another command invalidates the prediction, Apply rejects the lease.
 type readyRunPredictor struct {

@@ -15,8 +15,8 @@ type keyIndex struct {
 	rest  map[keyHash][]runSortKey // the runs after the first, sorted
 }
 
-// A keyHash identifies a key. With 128 randomly seeded bits, a collision is less
-// likely than one between run IDs.
+// A keyHash is the hash of a concurrency key. With 128 randomly seeded bits, a
+// collision is less likely than one between run IDs.
 type keyHash [2]uint64
 
 // A keyStateHeader holds a concurrency key's run counts and its first run.
@@ -32,7 +32,7 @@ type keyIndexEntry struct {
 	hash keyHash
 }
 
-// An runSortKey is a run's position among those with its key in an ordered queue.
+// A runSortKey is a run's position among those with its key in an ordered queue.
 type runSortKey struct {
 	position int64
 	id       RunID

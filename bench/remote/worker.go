@@ -50,8 +50,8 @@ type childRequest struct {
 	End     bool
 }
 
-// A childEvent is a message from a worker process.
-type childEvent struct {
+// A workerProcessEvent is a message from a worker process.
+type workerProcessEvent struct {
 	Attached bool      // all workers are connected
 	Held     time.Time // when a hold run started
 	Usage    *resourceUsage
@@ -72,7 +72,7 @@ func work(c *harness.ParentConn) error {
 	var all []*remote.Worker
 	failed := make(chan error, len(p.Names))
 	for _, name := range p.Names {
-		opts := append(handlers(func() { c.Report(childEvent{Held: time.Now()}) }),
+		opts := append(handlers(func() { c.Report(workerProcessEvent{Held: time.Now()}) }),
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))))
 		if p.Slots > 0 {
 			opts = append(opts, scheduler.WithConcurrency(p.Slots))
@@ -93,7 +93,7 @@ func work(c *harness.ParentConn) error {
 			}
 		}
 	}
-	c.Report(childEvent{Attached: true})
+	c.Report(workerProcessEvent{Attached: true})
 
 	stop := func() {}
 	for o := (childRequest{}); c.Receive(&o); o = (childRequest{}) {
@@ -106,7 +106,7 @@ func work(c *harness.ParentConn) error {
 				return err
 			}
 		default:
-			c.Report(childEvent{Usage: &resourceUsage{conditions.CPU(), conditions.ReadMemory()}})
+			c.Report(workerProcessEvent{Usage: &resourceUsage{conditions.CPU(), conditions.ReadMemory()}})
 		}
 	}
 	return nil
@@ -115,15 +115,15 @@ func work(c *harness.ParentConn) error {
 // A workerProcess is the parent's handle to a child that runs remote workers.
 type workerProcess struct {
 	*harness.Process
-	events chan childEvent
+	events chan workerProcessEvent
 }
 
 // spawn starts a process, and waits until its workers are attached.
 func spawn(ctx context.Context, p childConfig) (*workerProcess, error) {
-	c := &workerProcess{events: make(chan childEvent, 16)} // exceeds any burst of events
+	c := &workerProcess{events: make(chan workerProcessEvent, 16)} // exceeds any burst of events
 	var err error
 	c.Process, err = harness.Spawn("", "worker", p, func(line []byte) {
-		var w childEvent
+		var w workerProcessEvent
 		if json.Unmarshal(line, &w) == nil {
 			c.events <- w
 		}
@@ -138,14 +138,14 @@ func spawn(ctx context.Context, p childConfig) (*workerProcess, error) {
 	return c, nil
 }
 
-func (c *workerProcess) next(ctx context.Context) (childEvent, error) {
+func (c *workerProcess) next(ctx context.Context) (workerProcessEvent, error) {
 	select {
 	case w := <-c.events:
 		return w, nil
 	case <-c.Done():
-		return childEvent{}, fmt.Errorf("worker: %w\n%s", c.Err(), c.Log())
+		return workerProcessEvent{}, fmt.Errorf("worker: %w\n%s", c.Err(), c.Log())
 	case <-ctx.Done():
-		return childEvent{}, context.Cause(ctx)
+		return workerProcessEvent{}, context.Cause(ctx)
 	}
 }
 

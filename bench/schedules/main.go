@@ -128,7 +128,7 @@ func waitFinished(ctx context.Context, s *scheduler.Scheduler, n int64) error {
 	}
 }
 
-// waitFlushed waits until all rows are in the database.
+// waitFlushed waits until the scheduler has flushed all state changes to its database file.
 func waitFlushed(ctx context.Context, s *scheduler.Scheduler) error {
 	for {
 		st, err := s.Stats(ctx)

@@ -11,14 +11,14 @@ import (
 
 // BenchmarkDispatcher_Grant measures one report and grant with 20,000 due runs.
 func BenchmarkDispatcher_Grant(b *testing.B) {
-	for _, lanes := range []int{1, 10, 4_000} {
-		b.Run(fmt.Sprintf("lanes=%d", lanes), func(b *testing.B) { benchmarkGrant(b, lanes) })
+	for _, partitions := range []int{1, 10, 4_000} {
+		b.Run(fmt.Sprintf("partitions=%d", partitions), func(b *testing.B) { benchmarkGrant(b, partitions) })
 	}
 }
 
-func benchmarkGrant(b *testing.B, lanes int) {
+func benchmarkGrant(b *testing.B, partitions int) {
 	b.Helper()
-	specs := make([][]byte, lanes)
+	specs := make([][]byte, partitions)
 	for i := range specs {
 		specs[i] = spec(func(s *store.Spec) { s.Queue = fmt.Sprint("q", i) }).Encode()
 	}

@@ -299,7 +299,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	sleep = d.shards.next(now, sleep)
 	sleep = min(sleep, d.pruner.by-now.elapsed)
 	sleep = d.nextPreempt(now, sleep)
-	if s := &d.ready.reservation; s.lane != nil {
+	if s := &d.ready.reservation; s.partition != nil {
 		sleep = min(sleep, s.until-now.elapsed)
 	}
 	if sleep > 0 {

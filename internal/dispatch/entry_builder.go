@@ -51,7 +51,8 @@ type logEntryBuilder struct {
 	fresh     []uncommittedRun
 }
 
-// An uncommittedRun is a run that the draft entry creates or unblocks, and may also lease.
+// An uncommittedRun is a run that the log entry being built creates or unblocks,
+// and may also lease.
 type uncommittedRun struct {
 	id    store.RunID
 	spec  *store.Spec

@@ -61,7 +61,7 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.limits.advance(b.Elapsed)
-	g := d.newGrantPass(&logEntryBuilder{clockReading: clockReading{b.Wall, b.Elapsed}, b: b, st: st})
+	g := d.newSchedulingPass(&logEntryBuilder{clockReading: clockReading{b.Wall, b.Elapsed}, b: b, st: st})
 	for g.left > 0 {
 		want, got := g.scan(), g.pick()
 		if got.heap != want.heap || got.runSortKey != want.runSortKey {
@@ -79,7 +79,7 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 // scan is a brute-force pick.
 func (g *schedulingPass) scan() leaseCandidate {
 	best := leaseCandidate{runSortKey: leastUrgent}
-	for _, l := range g.ready.lanes {
+	for _, l := range g.ready.partitions {
 		for c := range l.heaps {
 			w := &l.heaps[c]
 			if len(w.entries) == 0 {
@@ -106,8 +106,8 @@ func (w *runHeap) where() string {
 	fronts := ""
 	if g.tier.groups.Len() > 0 {
 		f := g.tier.groups[0].shares[0].heaps[0]
-		fronts = fmt.Sprintf("; tier head %+v, prefetch %v, due %v", f.lane.at, f.prefetch(), f.head())
+		fronts = fmt.Sprintf("; tier head %+v, prefetch %v, due %v", f.partition.at, f.prefetch(), f.head())
 	}
 	return fmt.Sprintf("blocked by %T, share %v, group %v; positions %d, %d, %d; prefetch %v, correct tier %v%s",
-		w.blockedBy, s.held, g.held, w.at, s.at, g.at, w.prefetch(), w.lane.group.tier(w) == g.tier, fronts)
+		w.blockedBy, s.held, g.held, w.at, s.at, g.at, w.prefetch(), w.partition.group.tier(w) == g.tier, fronts)
 }

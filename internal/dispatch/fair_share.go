@@ -30,9 +30,9 @@ func (f *fairShareScheduler) reset() {
 // Deficit round robin was rejected: it needs a run's cost up front, and would
 // otherwise favor tenants with long runs.
 type tenantState struct {
-	queueState // effective limits; see [store.TenantQueue]
-	shares     []*tenantReadyRuns
-	laneList   []*pendingRunPartition // in no order
+	queueState    // effective limits; see [store.TenantQueue]
+	shares        []*tenantReadyRuns
+	partitionList []*pendingRunPartition // in no order
 
 	own       store.Queue // configuration before inheritance
 	inherited bool        // other tenants may inherit from it
@@ -167,7 +167,7 @@ func (f *fairShareScheduler) firstServed(groups fairShareHeap[*queueReadyRuns], 
 	if at >= len(groups) {
 		return best
 	}
-	l := groups[at].shares[0].heaps[0].lane
+	l := groups[at].shares[0].heaps[0].partition
 	if l.group.locks || len(l.group.workers) == 0 { // true for the whole tier
 		return nil
 	}
@@ -195,7 +195,7 @@ func (f *fairShareScheduler) join(t *tenantState) {
 	}
 
 	f.accrue(t)
-	if t.permits[store.PlaceHeld] == 0 || t.lanes > 0 {
+	if t.permits[store.PlaceHeld] == 0 || t.partitions > 0 {
 		t.used = max(t.used, least)
 	}
 	t.used = min(t.used, least+f.maxLead())

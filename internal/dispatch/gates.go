@@ -61,7 +61,7 @@ func prefetchPolicyOf(q *queueState, t *tenantState, lastChance bool) prefetchPo
 }
 
 func (w *runHeap) prefetch() prefetchPolicy {
-	return prefetchPolicyOf(w.lane.queue, w.lane.tenant, w.head().lastAttempt)
+	return prefetchPolicyOf(w.partition.queue, w.partition.tenant, w.head().lastAttempt)
 }
 
 // inputFor returns the precondition input for a run that is not queued. The
@@ -81,7 +81,7 @@ func (l *preconditionInput) setKey(lim *limitTracker, key store.KeyID) {
 	l.key, l.at.key = nil, nil
 	if l.queue.Keyed() {
 		l.key = lim.key(key)
-		l.at.key = l.queue.laneKeyFor(l.key, l.elapsed)
+		l.at.key = l.queue.partitionKeyFor(l.key, l.elapsed)
 	}
 }
 
@@ -89,7 +89,7 @@ func (l *preconditionInput) setKey(lim *limitTracker, key store.KeyID) {
 func (b *readyQueue) headInput(w *runHeap, now clockReading) preconditionInput {
 	e := w.head()
 	return preconditionInput{
-		clockReading: now, slots: b.limits.slots, at: w.lane.at, queue: w.lane.queue, tenant: w.lane.tenant, key: w.lane.at.key, group: w.lane.group, class: w.class, clock: e.clock, due: e.due,
+		clockReading: now, slots: b.limits.slots, at: w.partition.at, queue: w.partition.queue, tenant: w.partition.tenant, key: w.partition.at.key, group: w.partition.group, class: w.class, clock: e.clock, due: e.due,
 		prefetch: w.prefetch(), avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }
@@ -125,9 +125,9 @@ type leasePrecondition struct {
 	listed func(*queueState) bool
 }
 
-func queueBlocker(w *runHeap) blockingCondition  { return w.lane.queue }
-func tenantBlocker(w *runHeap) blockingCondition { return w.lane.tenant }
-func keyBlocker(w *runHeap) blockingCondition    { return w.lane.at.key }
+func queueBlocker(w *runHeap) blockingCondition  { return w.partition.queue }
+func tenantBlocker(w *runHeap) blockingCondition { return w.partition.tenant }
+func keyBlocker(w *runHeap) blockingCondition    { return w.partition.at.key }
 func heapBlocker(w *runHeap) blockingCondition   { return w }
 
 // gates lists the conditions for leasing a run, in evaluation order. Explain uses it too.
@@ -249,8 +249,10 @@ var gates = [...]leasePrecondition{
 		reason: func(l *preconditionInput) string {
 			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.describeRate(l.queue.Rate, l.queue.rateOpens(l.queue.Rate, l))) + l.describeCost()
 		},
-		opens:   func(l *preconditionInput) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
-		reserve: func(lim *limitTracker, w *runHeap) { lim.reserveRate(w, &w.lane.queue.limitUsage, w.lane.queue.Rate) },
+		opens: func(l *preconditionInput) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
+		reserve: func(lim *limitTracker, w *runHeap) {
+			lim.reserveRate(w, &w.partition.queue.limitUsage, w.partition.queue.Rate)
+		},
 	},
 	{
 		name:    "key_rate",
@@ -261,7 +263,7 @@ var gates = [...]leasePrecondition{
 		},
 		opens: func(l *preconditionInput) int64 { return l.key.rateOpens(l.queue.KeyRate, l) },
 		reserve: func(lim *limitTracker, w *runHeap) {
-			lim.reserveRate(w, &w.lane.at.key.limitUsage, w.lane.queue.KeyRate)
+			lim.reserveRate(w, &w.partition.at.key.limitUsage, w.partition.queue.KeyRate)
 		},
 	},
 	{

@@ -24,7 +24,7 @@ var (
 // urgencyOf returns the dispatch sort key of the first run in w.
 func (f *fairShareScheduler) urgencyOf(w *runHeap, elapsed int64) runSortKey {
 	e := w.head()
-	return runSortKey{f.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
+	return runSortKey{f.orderOf(w.partition.tenant), e.rank(w.class, w.partition.at.within, elapsed), e.since, e.id}
 }
 
 func (u *runSortKey) before(v *runSortKey) bool {
@@ -61,7 +61,7 @@ type schedulingPass struct {
 	claimed map[store.KeyID]bool // see claimTurn
 }
 
-func (d *Dispatcher) newGrantPass(e *logEntryBuilder) *schedulingPass {
+func (d *Dispatcher) newSchedulingPass(e *logEntryBuilder) *schedulingPass {
 	for _, w := range d.tracker.workers {
 		w.expireEarly(e.elapsed)
 		w.prefetch = prefetchFull
@@ -74,7 +74,7 @@ func (d *Dispatcher) newGrantPass(e *logEntryBuilder) *schedulingPass {
 
 // grant adds lease commands to e, for queued runs and for those that calls create.
 func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) {
-	g := d.newGrantPass(e)
+	g := d.newSchedulingPass(e)
 	for i := range calls {
 		if c := calls[i].Enqueue; c != nil {
 			g.grantEnqueued(c)
@@ -167,7 +167,7 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 		return
 	}
 
-	l := g.ready.lanes[g.input.at]
+	l := g.ready.partitions[g.input.at]
 	if l != nil && len(l.heaps[r.spec.Priority].entries) > 0 || g.input.blocked() != nil {
 		if g.input.left() <= 0 && g.input.at.key == nil {
 			g.held = r.spec

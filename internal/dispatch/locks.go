@@ -10,7 +10,7 @@ import (
 // strayLocks reports whether a lock request may belong to a process that is gone.
 func (b *readyQueue) strayLocks() bool {
 	q := b.limits.queues[store.Locks]
-	return b.strays && q != nil && q.lanes > 0
+	return b.strays && q != nil && q.partitions > 0
 }
 
 // dropLocks cancels the lock requests of ended sessions, which no worker could execute.
@@ -21,7 +21,7 @@ func (b *readyQueue) dropLocks(e *logEntryBuilder) {
 	}
 
 	var gone []store.RunID
-	for at, l := range b.lanes {
+	for at, l := range b.partitions {
 		if at.queue != store.Locks || at.requires == nil || len(l.group.workers) > 0 {
 			continue
 		}

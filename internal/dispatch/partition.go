@@ -12,7 +12,7 @@ type runPartitionKey struct {
 	queue    string
 	task     string
 	tenant   string
-	key      *keyLimitUsage      // see [queueState.laneKeyFor]
+	key      *keyLimitUsage      // see [queueState.partitionKeyFor]
 	within   int64               // [store.Spec.Within]
 	requires *workerRequirements // nil if only a handler is required
 
@@ -27,7 +27,7 @@ func (k *runPartitionKey) uses() []store.Use {
 	return k.requires.uses
 }
 
-// A pendingRunPartition, or lane, holds the pending runs that have the same queue,
+// A pendingRunPartition holds the pending runs that have the same queue,
 // task, tenant and other runPartitionKey fields, with one heap per priority.
 type pendingRunPartition struct {
 	at     runPartitionKey
@@ -36,7 +36,7 @@ type pendingRunPartition struct {
 	group  *workerGroup
 	heaps  [store.NumPriorities]runHeap // by class
 
-	tenantPos int // index in tenant.laneList
+	tenantPos int // index in tenantState.partitionList
 }
 
 // A runHeap is a min-heap, by due time, of pending runs with the same priority and
@@ -44,7 +44,7 @@ type pendingRunPartition struct {
 type runHeap struct {
 	heapPosition
 	entries   []queuedRun
-	lane      *pendingRunPartition
+	partition *pendingRunPartition
 	class     store.Priority
 	share     *tenantReadyRuns  // nil until first ranked
 	blockedBy blockingCondition // the blocking key, the heap itself if its head is not due, or nil
@@ -68,30 +68,30 @@ type queuedRun struct {
 // isCurrent reports whether e, an entry of w, still describes the live run r.
 func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 	return r != nil && r.State == store.Scheduled && r.Due == e.due && r.Clock == e.clock &&
-		r.Spec.Priority == w.class && r.Spec.Queue == w.lane.at.queue && r.Spec.Cost == e.cost
+		r.Spec.Priority == w.class && r.Spec.Queue == w.partition.at.queue && r.Spec.Cost == e.cost
 }
 
 // retain increments the reference counts of the partition's queue, tenant and key.
 func (l *pendingRunPartition) retain() {
-	l.queue.lanes++
-	l.tenant.lanes++
-	l.tenantPos, l.tenant.laneList = len(l.tenant.laneList), append(l.tenant.laneList, l)
+	l.queue.partitions++
+	l.tenant.partitions++
+	l.tenantPos, l.tenant.partitionList = len(l.tenant.partitionList), append(l.tenant.partitionList, l)
 	if l.at.key != nil {
-		l.at.key.lanes++
+		l.at.key.partitions++
 	}
 }
 
 func (l *pendingRunPartition) release() {
-	l.queue.lanes--
-	l.tenant.lanes--
+	l.queue.partitions--
+	l.tenant.partitions--
 	if l.at.key != nil {
-		l.at.key.lanes--
+		l.at.key.partitions--
 	}
 
-	list := l.tenant.laneList
+	list := l.tenant.partitionList
 	last := len(list) - 1
 	list[l.tenantPos], list[last].tenantPos = list[last], l.tenantPos
-	list[last], l.tenant.laneList = nil, list[:last]
+	list[last], l.tenant.partitionList = nil, list[:last]
 }
 
 // reposition updates the dispatch order of the partition's runs after a settings change.
@@ -163,8 +163,8 @@ func (w *runHeap) count(at, limit int, first func(*queuedRun) bool) int {
 // countCritical adjusts the counts of pending Critical runs.
 func (w *runHeap) countCritical(n int) {
 	if w.class == store.Critical {
-		w.lane.queue.urgent += n
-		w.lane.tenant.urgent += n
+		w.partition.queue.urgent += n
+		w.partition.tenant.urgent += n
 	}
 }
 

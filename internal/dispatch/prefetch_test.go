@@ -73,7 +73,7 @@ func TestLimit_AppliesAfterWorkerJoins(t *testing.T) {
 	}
 }
 
-// Lowering KeyLimit must affect runs that are already in the keyless lane.
+// Lowering KeyLimit must affect runs that are already in the keyless partition.
 func TestKeyLimit_AppliesToQueuedRuns(t *testing.T) {
 	w := newFixture(t, 0)
 	keys := func(n uint32) {

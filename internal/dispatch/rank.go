@@ -39,7 +39,7 @@ type heapPosition struct {
 func (r *heapPosition) place() *heapPosition { return r }
 
 func (w *runHeap) head() *queuedRun            { return &w.entries[0] }
-func (w *runHeap) owner() *tenantState         { return w.lane.tenant }
+func (w *runHeap) owner() *tenantState         { return w.partition.tenant }
 func (s *tenantReadyRuns) head() *queuedRun    { return s.heaps[0].head() }
 func (s *tenantReadyRuns) owner() *tenantState { return s.tenant }
 func (g *queueReadyRuns) head() *queuedRun     { return g.shares[0].head() }
@@ -144,27 +144,27 @@ func (g *queueReadyRuns) block(held bool) {
 // findShare returns the [tenantReadyRuns] for w's tenant, queue and priority, creating
 // it if needed.
 func (w *runHeap) findShare() *tenantReadyRuns {
-	t := w.lane.group.tier(w)
+	t := w.partition.group.tier(w)
 	g := t.free
-	if w.lane.queue.mayBlock() {
-		g = w.lane.queue.group(t, w.lane.at.activates)
+	if w.partition.queue.mayBlock() {
+		g = w.partition.queue.group(t, w.partition.at.activates)
 	} else if g == nil {
-		g = newGroup(t)
+		g = newQueueReadyRuns(t)
 		t.free = g
 	}
 	if w.share != nil && w.share.group == g {
 		return w.share
 	}
 
-	s := g.of[w.lane.tenant]
+	s := g.of[w.partition.tenant]
 	if s == nil {
-		s = &tenantReadyRuns{heapPosition: heapPosition{at: -1}, group: g, tenant: w.lane.tenant}
+		s = &tenantReadyRuns{heapPosition: heapPosition{at: -1}, group: g, tenant: w.partition.tenant}
 		g.of[s.tenant] = s
 		s.tenant.shares = append(s.tenant.shares, s)
 	}
 	return s
 }
 
-func newGroup(t *priorityTier) *queueReadyRuns {
+func newQueueReadyRuns(t *priorityTier) *queueReadyRuns {
 	return &queueReadyRuns{heapPosition: heapPosition{at: -1}, tier: t, of: make(map[*tenantState]*tenantReadyRuns)}
 }

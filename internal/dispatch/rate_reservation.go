@@ -26,7 +26,7 @@ func (lim *limitTracker) reserveRate(w *runHeap, u *limitUsage, rate store.Rate)
 		u.reserved = new(rateLimitReservation)
 	}
 	head := w.head()
-	for class := range head.rank(w.class, w.lane.at.within, lim.elapsed) + 1 {
+	for class := range head.rank(w.class, w.partition.at.within, lim.elapsed) + 1 {
 		u.reserved[class] = max(u.reserved[class], rate.OpensFor(u.next, head.cost))
 	}
 	lim.reservations++

@@ -25,7 +25,7 @@ type readyQueue struct {
 	fair   *fairShareScheduler
 	index  *workerIndex
 
-	lanes       map[runPartitionKey]*pendingRunPartition // non-empty lanes only
+	partitions  map[runPartitionKey]*pendingRunPartition // non-empty partitions only
 	reservation resourceReservation
 	strays      bool // see strayLocks
 	specs       store.Specs
@@ -33,7 +33,7 @@ type readyQueue struct {
 }
 
 func (b *readyQueue) clear(workers map[uint64]*workerState) {
-	for _, l := range b.lanes {
+	for _, l := range b.partitions {
 		l.release()
 		for c := range l.heaps {
 			l.heaps[c].countCritical(-len(l.heaps[c].entries))
@@ -44,7 +44,7 @@ func (b *readyQueue) clear(workers map[uint64]*workerState) {
 		k.loose = 0
 	}
 	b.looseKeys = keyInterner{}
-	b.lanes, b.index.interned, b.reservation = make(map[runPartitionKey]*pendingRunPartition), make(map[string]*workerRequirements), resourceReservation{}
+	b.partitions, b.index.interned, b.reservation = make(map[runPartitionKey]*pendingRunPartition), make(map[string]*workerRequirements), resourceReservation{}
 	b.setWorkers(workers)
 }
 
@@ -63,7 +63,7 @@ func (b *readyQueue) rankAll() {
 	for _, t := range b.fair.tenants {
 		t.shares = nil
 	}
-	for _, l := range b.lanes {
+	for _, l := range b.partitions {
 		l.group = b.index.group(l.at.task, l.at.requires)
 		for c := range l.heaps {
 			l.heaps[c].share, l.heaps[c].at = nil, -1
@@ -100,48 +100,48 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 			k.unblock()
 		}
 	}
-	if held != q.mayBlock() || was.Rate != set.Rate || was.KeyRate != set.KeyRate { // its lanes belong to different tiers or groups now
-		for _, l := range b.lanes {
+	if held != q.mayBlock() || was.Rate != set.Rate || was.KeyRate != set.KeyRate { // its partitions belong to different tiers or groups now
+		for _, l := range b.partitions {
 			if l.queue == q {
 				l.reposition()
 			}
 		}
 	}
 	q.unblock()
-	return was.Keyed() != set.Keyed() || lanePerKey(&was) != lanePerKey(set) || !was.SameAdmission(set)
+	return was.Keyed() != set.Keyed() || partitionPerKey(&was) != partitionPerKey(set) || !was.SameAdmission(set)
 }
 
-func (b *readyQueue) lane(at runPartitionKey) *pendingRunPartition {
-	l := b.lanes[at]
+func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
+	l := b.partitions[at]
 	if l == nil {
 		l = &pendingRunPartition{at: at, queue: b.limits.queue(at.queue), tenant: b.fair.tenant(at.tenant), group: b.index.group(at.task, at.requires)}
-		if l.tenant.lanes == 0 && b.fair.contested() {
+		if l.tenant.partitions == 0 && b.fair.contested() {
 			b.fair.join(l.tenant)
 		}
 		l.retain()
 		for c := range l.heaps {
-			l.heaps[c].lane, l.heaps[c].class, l.heaps[c].at = l, store.Priority(c), -1
+			l.heaps[c].partition, l.heaps[c].class, l.heaps[c].at = l, store.Priority(c), -1
 		}
-		b.lanes[at] = l
+		b.partitions[at] = l
 	}
 	return l
 }
 
-func (b *readyQueue) laneOf(r *store.Run, q *queueState, k *keyLimitUsage) runPartitionKey {
+func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *keyLimitUsage) runPartitionKey {
 	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID), q.activates(r)}
 }
 
 // push adds a run that is due or nearly due.
 func (b *readyQueue) push(r *store.Run, now clockReading) {
 	e, q, k := entryOf(r, now), b.limits.queue(r.Spec.Queue), b.limits.keyOf(r)
-	at := q.laneKeyFor(k, now.elapsed)
-	if e.cost > 1 && q.KeyRate.N > 0 { // laneKeyFor assumes one unit per run
+	at := q.partitionKeyFor(k, now.elapsed)
+	if e.cost > 1 && q.KeyRate.N > 0 { // partitionKeyFor assumes one unit per run
 		at = k
 	}
 	if k != at {
 		e.loose = b.looseKeys.retain(k)
 	}
-	l := b.lane(b.laneOf(r, q, at))
+	l := b.partition(b.partitionOf(r, q, at))
 	l.heaps[r.Spec.Priority].push(e)
 	if l.group.locks && len(l.group.workers) == 0 {
 		b.strays = true // the process that requested the lock may be gone
@@ -158,7 +158,7 @@ func (b *readyQueue) admitKey(key *keyLimitUsage, r *store.Run, l *preconditionI
 	if !l.key.full(l.queue.KeyLimit) && !l.keyRateLimited() && !l.keyAtMaxActive() && !l.keyTripped() {
 		return true
 	}
-	b.lane(b.laneOf(r, l.queue, key)).heaps[r.Spec.Priority].push(entryOf(r, l.clockReading))
+	b.partition(b.partitionOf(r, l.queue, key)).heaps[r.Spec.Priority].push(entryOf(r, l.clockReading))
 	return false
 }
 
@@ -183,9 +183,9 @@ func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyLimitUsage) {
 	if e.loose != 0 {
 		key = b.looseKeys.release(e.loose)
 	}
-	if w.lane.empty() {
-		w.lane.release()
-		delete(b.lanes, w.lane.at)
+	if w.partition.empty() {
+		w.partition.release()
+		delete(b.partitions, w.partition.at)
 	}
 	return e, key
 }
@@ -201,7 +201,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 		b.reservation = resourceReservation{}
 	}
 	for _, k := range [...]*keyLimitUsage{nil, b.limits.keyOf(r)} {
-		if l := b.lanes[b.laneOf(r, b.limits.queue(r.Spec.Queue), k)]; l != nil {
+		if l := b.partitions[b.partitionOf(r, b.limits.queue(r.Spec.Queue), k)]; l != nil {
 			for w := &l.heaps[r.Spec.Priority]; len(w.entries) > 0 && !w.isCurrent(w.head(), st.LiveRun(w.head().id)); {
 				b.pop(w)
 			}
@@ -214,7 +214,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, preconditionInput, *leasePrecondition) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
-		if own := w.lane.tenant; own.asOf != b.limits.elapsed && b.fair.contested() {
+		if own := w.partition.tenant; own.asOf != b.limits.elapsed && b.fair.contested() {
 			b.fair.reorder(own) // it may no longer be first
 			continue
 		}
@@ -257,7 +257,7 @@ func (b *readyQueue) pruneRequirements() {
 		return
 	}
 	wanted := make(map[*workerRequirements]bool)
-	for at := range b.lanes {
+	for at := range b.partitions {
 		wanted[at.requires] = true
 	}
 	maps.DeleteFunc(b.index.interned, func(_ string, n *workerRequirements) bool { return !wanted[n] })
@@ -276,7 +276,7 @@ func (b *readyQueue) drainChanged() {
 func (b *readyQueue) setTenant(st *store.State, set *store.Queue) {
 	for _, t := range b.fair.setTenant(set) {
 		t.next = st.NextStart(store.KeyID{Queue: t.Name})
-		for _, l := range t.laneList { // rate-limited runs belong to different tiers
+		for _, l := range t.partitionList { // rate-limited runs belong to different tiers
 			l.reposition()
 		}
 	}

@@ -161,7 +161,7 @@ func (c *randomFixture) completeSome() {
 	c.running = append(kept, c.take()...)
 }
 
-// Fresh runs must not overtake equally urgent queued runs in other lanes.
+// Fresh runs must not overtake equally urgent queued runs in other partitions.
 func TestDispatcher_NewRunsTakeTheirTurn(t *testing.T) {
 	low := func(s *store.Spec) { s.Priority = store.Low }
 	elsewhere := func(s *store.Spec) { s.Queue = "elsewhere" }

@@ -14,11 +14,11 @@ import (
 // alternates between on and off, doubling the period each cycle. It eventually
 // outlasts the worker's runs, and idles at most half of its capacity.
 type resourceReservation struct {
-	run    store.RunID
-	lane   *pendingRunPartition // the run's lane; unlike its group, it survives worker changes
-	worker *workerState         // nil during the off phase
-	phase  int64                // length of this phase, ns
-	until  int64                // end of this phase, elapsed ns
+	run       store.RunID
+	partition *pendingRunPartition // the run's partition; unlike its group, it survives worker changes
+	worker    *workerState         // nil during the off phase
+	phase     int64                // length of this phase, ns
+	until     int64                // end of this phase, elapsed ns
 }
 
 const firstPhase = int64(30 * time.Second)
@@ -35,7 +35,7 @@ func (b *readyQueue) updateReservation(now clockReading) {
 			continue
 		}
 		if u := b.fair.urgencyOf(w, now.elapsed); u.before(&first) {
-			first, needs, in = u, &lk, w.lane
+			first, needs, in = u, &lk, w.partition
 		}
 	}
 
@@ -43,8 +43,8 @@ func (b *readyQueue) updateReservation(now clockReading) {
 	switch {
 	case needs == nil:
 		*s = resourceReservation{}
-	case s.run != first.id || s.lane != in:
-		*s = resourceReservation{run: first.id, lane: in, worker: needs.nearest(), phase: firstPhase, until: now.elapsed + firstPhase}
+	case s.run != first.id || s.partition != in:
+		*s = resourceReservation{run: first.id, partition: in, worker: needs.nearest(), phase: firstPhase, until: now.elapsed + firstPhase}
 	case s.worker != nil && !slices.Contains(needs.group.workers, s.worker): // it detached
 		s.worker = needs.nearest()
 	case now.elapsed < s.until:
@@ -77,10 +77,10 @@ func (l *preconditionInput) nearest() (best *workerState) {
 
 // excludes reports whether the run would use resources reserved on w.
 func (s *resourceReservation) excludes(w *workerState, l *preconditionInput) bool {
-	if s.worker != w || s.lane.group == l.group && slices.Equal(s.lane.at.uses(), l.at.uses()) {
+	if s.worker != w || s.partition.group == l.group && slices.Equal(s.partition.at.uses(), l.at.uses()) {
 		return false
 	}
 	return slices.ContainsFunc(l.at.uses(), func(u store.Use) bool {
-		return slices.ContainsFunc(s.lane.at.uses(), func(kept store.Use) bool { return kept.Name == u.Name })
+		return slices.ContainsFunc(s.partition.at.uses(), func(kept store.Use) bool { return kept.Name == u.Name })
 	})
 }

@@ -18,7 +18,7 @@ func (d *Dispatcher) Unschedulable() map[UnschedulableRuns]int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	runs := make(map[UnschedulableRuns]int)
-	for key, l := range d.ready.lanes {
+	for key, l := range d.ready.partitions {
 		if len(l.group.workers) > 0 {
 			continue
 		}
@@ -44,7 +44,7 @@ type ReadyRunStats struct {
 	// Gates counts the runs by blocking gate; "worker" means they only need a slot.
 	Gates map[string]int `json:"gates,omitempty"`
 
-	// Unschedulable lists the first run of each lane without an eligible worker.
+	// Unschedulable lists the first run of each partition without an eligible worker.
 	Unschedulable []store.RunID `json:"unmanned,omitempty"`
 }
 
@@ -60,10 +60,10 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 
 	ready := make(map[string]ReadyRunStats)
 	open := make(map[*queueState]*spareCapacity)
-	for _, l := range d.ready.lanes {
+	for _, l := range d.ready.partitions {
 		l.addDemand(now.elapsed, d.limits.slots, open)
 	}
-	for key, l := range d.ready.lanes {
+	for key, l := range d.ready.partitions {
 		r := ready[key.queue]
 		if r.Gates == nil {
 			r.Gates = make(map[string]int)
@@ -243,7 +243,7 @@ func (d *Dispatcher) Ahead(r *store.Run) int {
 
 	run, n := entryOf(r, now), 0
 	rank := run.rank(r.Spec.Priority, r.Spec.Within, now.elapsed)
-	for key, l := range d.ready.lanes {
+	for key, l := range d.ready.partitions {
 		if key.queue != r.Spec.Queue || key.tenant != r.Spec.Tenant {
 			continue
 		}

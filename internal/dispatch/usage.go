@@ -16,9 +16,9 @@ type blockingCondition interface {
 // limitUsage counts the permits and rate budget used by a queue or key. A lease counts
 // from the moment it is proposed.
 type limitUsage struct {
-	permits [store.PlaceResuming + 1]int32 // leases by permit state
-	lanes   int32
-	next    int64 // see [store.Rate.Opens]
+	permits    [store.PlaceResuming + 1]int32 // leases by permit state
+	partitions int32
+	next       int64 // see [store.Rate.Opens]
 
 	active   activeRunCount
 	reserved *rateLimitReservation // usually nil
@@ -55,7 +55,7 @@ func (q *queueState) executing(slots uint64) int {
 	return int(min(uint64(q.permits[store.PlaceHeld]), slots+uint64(q.critical)))
 }
 
-func (u *limitUsage) unused() bool { return u.lanes == 0 && u.permits == [len(u.permits)]int32{} }
+func (u *limitUsage) unused() bool { return u.partitions == 0 && u.permits == [len(u.permits)]int32{} }
 
 // queueState is the configuration and usage of a queue, as seen by the gates.
 type queueState struct {
@@ -89,7 +89,7 @@ func (q *queueState) group(t *priorityTier, activates bool) *queueReadyRuns {
 			return g
 		}
 	}
-	g := newGroup(t)
+	g := newQueueReadyRuns(t)
 	g.activates = activates
 	q.groups = append(q.groups, g)
 	return g
@@ -108,7 +108,7 @@ func (q *queueState) unblock() {
 // run, so keep it small.
 type keyLimitUsage struct {
 	limitUsage
-	loose  int32         // runs waiting in shared partitions; see [queueState.laneKeyFor]
+	loose  int32         // runs waiting in shared partitions; see [queueState.partitionKeyFor]
 	handle internedKeyID // valid while loose > 0
 	store.Keyed
 	last  store.RunID // the last run that was leased
@@ -137,11 +137,11 @@ func (k *keyLimitUsage) unblock() {
 	}
 }
 
-// laneKeyFor returns k if that key's limits may block its runs, which then need a
+// partitionKeyFor returns k if that key's limits may block its runs, which then need a
 // [pendingRunPartition] of their own. Otherwise it returns nil and the runs share one, so that
 // many keys with a run or two each cost almost nothing.
-func (q *queueState) laneKeyFor(k *keyLimitUsage, elapsed int64) *keyLimitUsage {
-	if k == nil || !lanePerKey(&q.Queue) && k.lanes == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
+func (q *queueState) partitionKeyFor(k *keyLimitUsage, elapsed int64) *keyLimitUsage {
+	if k == nil || !partitionPerKey(&q.Queue) && k.partitions == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
 		return nil
 	}
 	return k
@@ -163,5 +163,5 @@ func (q *queueState) keyCapacity(k *keyLimitUsage, elapsed int64) int {
 	return min(n, maxLooseWithBreaker)
 }
 
-// lanePerKey reports whether the queue's runs must always be grouped by concurrency key.
-func lanePerKey(q *store.Queue) bool { return q.Routing == store.RouteByKey }
+// partitionPerKey reports whether the queue's runs must always be grouped by concurrency key.
+func partitionPerKey(q *store.Queue) bool { return q.Routing == store.RouteByKey }

@@ -122,11 +122,11 @@ type priorityAgingGroup struct {
 
 func (c *workerGroup) tier(w *runHeap) *priorityTier {
 	for _, l := range c.aging {
-		if l.within == w.lane.at.within {
+		if l.within == w.partition.at.within {
 			return &l.tiers[w.class][w.prefetch()]
 		}
 	}
-	l := &priorityAgingGroup{within: w.lane.at.within}
+	l := &priorityAgingGroup{within: w.partition.at.within}
 	c.aging = append(c.aging, l)
 	return &l.tiers[w.class][w.prefetch()]
 }

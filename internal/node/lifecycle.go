@@ -97,7 +97,7 @@ func (l *lifecycle) tryAdd(group *sync.WaitGroup) bool {
 	return true
 }
 
-// setStep records the current step for Health.
+// setStep records the startup or shutdown step in progress, which Health reports.
 func (l *lifecycle) setStep(step string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

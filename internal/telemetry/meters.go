@@ -60,17 +60,17 @@ func newTaskCounters(name string) *taskCounters {
 // newMetricRegistry creates the instruments and registers the collection callbacks.
 func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 	m := &metricRegistry{
-		tasks:       newTable(maxNames, newTaskCounters),
+		tasks:       newBoundedLabelMap(maxNames, newTaskCounters),
 		leases:      newCountersByEnum[store.Outcome](outcomePlaces, "outcome"),
 		ticks:       newCountersByEnum[store.TickOutcome](tickPlaces, "outcome"),
-		duplicates:  newTable(maxNames, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
+		duplicates:  newBoundedLabelMap(maxNames, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
 		flushErrors: newSeries(),
 		leadChanges: newSeries(),
 		used:        newSeries(attribute.String("state", "used")),
 		free:        newSeries(attribute.String("state", "free")),
-		queues:      newTable(maxNames, newQueueMetricAttributes),
-		schedules:   newTable(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("schedule", id)) }),
-		nodes:       newTable(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
+		queues:      newBoundedLabelMap(maxNames, newQueueMetricAttributes),
+		schedules:   newBoundedLabelMap(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("schedule", id)) }),
+		nodes:       newBoundedLabelMap(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
 	}
 	m.samples = newQueue(maxSamples, m.record)
 	m.samples.gather = gatherFor

@@ -94,7 +94,7 @@ type labelMapSnapshot[V any] struct {
 	full   bool // the overflow entry is in use, and comes last
 }
 
-func newTable[V any](limit int, build func(name string) V) *boundedLabelMap[V] {
+func newBoundedLabelMap[V any](limit int, build func(name string) V) *boundedLabelMap[V] {
 	t := &boundedLabelMap[V]{limit: limit, other: build(Other), build: build}
 	t.snap.Store(new(labelMapSnapshot[V]))
 	return t

@@ -46,7 +46,7 @@ func (s *Store) Image() (*store.Image, error) {
 	}, nil
 }
 
-func recordsOf[T any, P recordPointer[T]](s *Store, index uint64, bucket string) func(func(*T) error) error {
+func recordsOf[T any, P msgpUnmarshaler[T]](s *Store, index uint64, bucket string) func(func(*T) error) error {
 	return rowsOf(s, index, bucket, func(key, row []byte) (*T, error) { return read[T, P](bucket, key, row) })
 }
 

@@ -307,7 +307,7 @@ func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 }
 
 func reencode[T any, P interface {
-	recordPointer[T]
+	msgpUnmarshaler[T]
 	sizedMarshaler
 }](body []byte, convert func(P)) ([]byte, error) {
 	rec := P(new(T))

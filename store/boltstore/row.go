@@ -44,14 +44,14 @@ func open(bucket string, key, row []byte) ([]byte, error) {
 	return row[rowHeader:], nil
 }
 
-// recordPointer is a pointer to a record with a generated codec.
-type recordPointer[T any] interface {
+// msgpUnmarshaler is a pointer to a record with a generated codec.
+type msgpUnmarshaler[T any] interface {
 	*T
 	msgp.Unmarshaler
 }
 
 // read verifies and decodes a row without aliasing it.
-func read[T any, P recordPointer[T]](bucket string, key, row []byte) (*T, error) {
+func read[T any, P msgpUnmarshaler[T]](bucket string, key, row []byte) (*T, error) {
 	body, err := open(bucket, key, row)
 	if err != nil {
 		return nil, err

@@ -11,8 +11,8 @@ import (
 // A period is an hour of finished runs or a day of ticks, stored as one bucket per
 // part. If several parts have the same ledger key, the newest wins.
 
-// nextPeriod returns the first hour or day, starting at from, for which group has a
-// nested bucket. With reverse, it searches backward.
+// nextPeriod returns the first hour of run history or day of tick history, starting
+// at from, that has data in the bucket group. With reverse, it searches backward.
 func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	c := group.Cursor()
 	seek := segmentName(from, 0)

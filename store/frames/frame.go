@@ -94,7 +94,7 @@ func GoesOn(rest []byte, kind byte) bool {
 	return false
 }
 
-// A Reader reads frames.
+// A Reader reads length-prefixed, checksummed records (frames) from a stream.
 type Reader struct {
 	Rest func() // optional throttling hook, called periodically while reading a live state
 

@@ -13,7 +13,7 @@ import (
 
 // WriteLive writes an image, which excludes the history, as frames.
 func WriteLive(w io.Writer, img *store.Image) error {
-	l := &liveStateWriter{w: bufio.NewWriterSize(w, 256<<10)}
+	l := &snapshotWriter{w: bufio.NewWriterSize(w, 256<<10)}
 	for _, write := range []func() error{
 		func() error { return l.record(Meta, &img.Meta) },
 		func() error { return section(l, Arrivals, img.Arrivals) },
@@ -41,12 +41,12 @@ func WriteLive(w io.Writer, img *store.Image) error {
 	return nil
 }
 
-type liveStateWriter struct {
+type snapshotWriter struct {
 	w   *bufio.Writer
 	buf []byte
 }
 
-func (l *liveStateWriter) frame(kind byte, put func([]byte) ([]byte, error)) (err error) {
+func (l *snapshotWriter) frame(kind byte, put func([]byte) ([]byte, error)) (err error) {
 	if l.buf, err = Append(l.buf[:0], kind, put); err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (l *liveStateWriter) frame(kind byte, put func([]byte) ([]byte, error)) (er
 	return err
 }
 
-func (l *liveStateWriter) record(kind byte, rec msgp.Marshaler) error {
+func (l *snapshotWriter) record(kind byte, rec msgp.Marshaler) error {
 	return l.frame(kind, rec.MarshalMsg)
 }
 
@@ -63,14 +63,14 @@ func Bytes(data []byte) func([]byte) ([]byte, error) {
 	return func(b []byte) ([]byte, error) { return append(b, data...), nil }
 }
 
-// recordPointer is a pointer to a record with a generated codec.
-type recordPointer[T any] interface {
+// msgpCodec is a pointer to a record with a generated codec.
+type msgpCodec[T any] interface {
 	*T
 	msgp.Marshaler
 	msgp.Unmarshaler
 }
 
-func section[T any, P recordPointer[T]](l *liveStateWriter, kind byte, all func(func(*T) error) error) error {
+func section[T any, P msgpCodec[T]](l *snapshotWriter, kind byte, all func(func(*T) error) error) error {
 	return all(func(rec *T) error { return l.record(kind, P(rec)) })
 }
 
@@ -159,7 +159,7 @@ func bodies(f *Reader, kind byte) func(func([]byte) error) error {
 	}
 }
 
-func read[T any, P recordPointer[T]](f *Reader, kind byte) func(func(*T) error) error {
+func read[T any, P msgpCodec[T]](f *Reader, kind byte) func(func(*T) error) error {
 	return func(yield func(*T) error) error {
 		return bodies(f, kind)(func(body []byte) error {
 			rec := P(new(T))

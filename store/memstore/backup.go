@@ -229,14 +229,14 @@ func (k *database) decodeRow(kind byte, body []byte) error {
 	return err
 }
 
-// recordPointer is a pointer to a record with a generated codec.
-type recordPointer[T any] interface {
+// msgpCodec is a pointer to a record with a generated codec.
+type msgpCodec[T any] interface {
 	*T
 	msgp.Marshaler
 	msgp.Unmarshaler
 }
 
-func decode[T any, P recordPointer[T]](body []byte) (P, error) {
+func decode[T any, P msgpCodec[T]](body []byte) (P, error) {
 	rec := P(new(T))
 	if _, err := rec.UnmarshalMsg(body); err != nil {
 		return nil, corrupt(err.Error())
@@ -244,7 +244,7 @@ func decode[T any, P recordPointer[T]](body []byte) (P, error) {
 	return rec, nil
 }
 
-func clone[T any, P recordPointer[T]](rec P) (*T, error) {
+func clone[T any, P msgpCodec[T]](rec P) (*T, error) {
 	b, err := rec.MarshalMsg(nil)
 	if err != nil {
 		return nil, err

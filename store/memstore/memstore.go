@@ -298,7 +298,7 @@ func (k *database) image(deepCopy bool) *store.Image {
 	}
 }
 
-func encoded[K comparable, T any, P recordPointer[T]](recs map[K]P) func(func([]byte) error) error {
+func encoded[K comparable, T any, P msgpCodec[T]](recs map[K]P) func(func([]byte) error) error {
 	all := slices.Collect(maps.Values(recs)) // later commits modify the map
 	return func(yield func([]byte) error) error {
 		var buf []byte
@@ -315,7 +315,7 @@ func encoded[K comparable, T any, P recordPointer[T]](recs map[K]P) func(func([]
 	}
 }
 
-func records[K comparable, T any, P recordPointer[T]](recs map[K]P, deepCopy bool) func(func(*T) error) error {
+func records[K comparable, T any, P msgpCodec[T]](recs map[K]P, deepCopy bool) func(func(*T) error) error {
 	all := slices.Collect(maps.Values(recs)) // later commits modify the map
 	return func(yield func(*T) error) error {
 		for _, rec := range all {

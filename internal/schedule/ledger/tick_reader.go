@@ -36,8 +36,8 @@ func (v *TickReader) Now() int64 {
 	return v.Elapsed
 }
 
-// AddUndecided synthesizes a row for overdue ticks that have none yet, because the
-// schedule is paused or its trigger cannot be evaluated.
+// AddUndecided adds a placeholder to the listing for overdue ticks that have no recorded
+// outcome, because the schedule is paused or its trigger cannot be evaluated.
 func (v *TickReader) AddUndecided() {
 	sc := v.Schedule
 	if sc.Next == 0 || sc.Next > v.Now() {

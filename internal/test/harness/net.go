@@ -25,7 +25,7 @@ type nodePair struct{ from, to string }
 func NewProxyNetwork(ids ...string) (*ProxyNetwork, error) {
 	n := &ProxyNetwork{ids: ids, links: make(map[nodePair]*tcpProxy), gates: make(map[nodePair]*trafficBlocker)}
 	for p := range n.pairs() {
-		n.gates[p] = newGate()
+		n.gates[p] = newTrafficBlocker()
 	}
 	for p := range n.pairs() {
 		l, err := newTCPProxy(n.gates[p], n.gates[nodePair{p.to, p.from}])
@@ -107,7 +107,7 @@ type trafficBlocker struct {
 	free bool // way is closed
 }
 
-func newGate() *trafficBlocker {
+func newTrafficBlocker() *trafficBlocker {
 	g := &trafficBlocker{way: make(chan struct{})}
 	g.open()
 	return g
