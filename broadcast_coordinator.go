@@ -40,7 +40,7 @@ type broadcastCoordinator struct {
 	sessions map[runspec.WorkerID]uint64 // current session of each live worker
 }
 
-// coordinateBroadcast is a workflow that declares the shards and joins their results.
+// coordinateBroadcast is a workflow that runs one step per worker and collects the results.
 func coordinateBroadcast(ctx context.Context, input json.RawMessage) ([]ShardResult[json.RawMessage], error) {
 	f, err := flowOf(ctx)
 	if err != nil {
@@ -60,8 +60,8 @@ func coordinateBroadcast(ctx context.Context, input json.RawMessage) ([]ShardRes
 	return c.join(ctx, shards)
 }
 
-// selectWorkers chooses the workers that get a shard, and records the choice as a
-// step so that replays use the same ones.
+// selectWorkers chooses the workers that execute a broadcast, and records the
+// choice as a step so that replays use the same ones.
 func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 	targets, err := c.flow.log.BroadcastTargets(ctx)
 	if err != nil {
@@ -85,8 +85,9 @@ func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 	return err
 }
 
-// runShards starts one shard per worker and returns their finished runs, by index.
-// The attempt is suspended meanwhile, since this worker's shard may need its resources.
+// runShards starts one broadcast step per worker and returns their finished runs,
+// by index. The attempt is suspended meanwhile, since this worker's shard may need
+// its resources.
 func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.Run, err error) {
 	labels := runspec.ReplaceLabel(c.flow.attempt.Run().Spec.Labels, runspec.BroadcastLabel)
 	ids := make([]store.RunID, len(c.workers))
@@ -135,7 +136,7 @@ func (c *broadcastCoordinator) declareShard(ctx context.Context, name string, in
 	return c.flow.Declare(ctx, step, &set.spec)
 }
 
-// join returns the results of the finished shards, or all their errors.
+// join returns the results of a broadcast's per-worker runs, or all their errors.
 func (c *broadcastCoordinator) join(ctx context.Context, shards []*store.Run) ([]ShardResult[json.RawMessage], error) {
 	results := make([]ShardResult[json.RawMessage], len(shards))
 	errs := make([]error, len(shards))
@@ -149,5 +150,6 @@ func (c *broadcastCoordinator) join(ctx context.Context, shards []*store.Run) ([
 	return results, errors.Join(errs...)
 }
 
-// lostShard reports whether r is a shard that was canceled because its worker was lost.
+// lostShard reports whether r is a broadcast step that was canceled because its
+// worker was lost.
 func (r *Run) lostShard() bool { return r.State == Canceled && r.Error == runspec.LostShardError }

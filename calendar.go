@@ -39,7 +39,7 @@ func (c Calendar) withSources() []store.Exclusion {
 }
 
 // Except excludes the times in the calendars from a trigger. Excluded times are not
-// recorded in the ledger. Interval triggers do not support it.
+// recorded in the tick history. Interval triggers do not support it.
 func Except(calendars ...Calendar) TriggerOption {
 	return triggerOption(func(t *Trigger) {
 		c := Calendars(calendars...)

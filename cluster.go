@@ -169,10 +169,8 @@ func Linearizable(ctx context.Context) context.Context { return node.Linearizabl
 // first, which delays runs. Relaxed queries read the last flush instead.
 func Relaxed(ctx context.Context) context.Context { return node.Relaxed(ctx) }
 
-// isBuiltinTask reports whether task is built into every node.
 func isBuiltinTask(task string) bool { return task == StepsTask || task == store.Locks }
 
-// put sets a map entry, allocating the map if necessary.
 func put[V any](in *map[string]V, key string, v V) {
 	if *in == nil {
 		*in = make(map[string]V)

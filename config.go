@@ -23,7 +23,6 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// schedulerConfig holds the resolved options passed to New.
 type schedulerConfig struct {
 	node.Config
 
@@ -103,7 +102,7 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 	return c, errors.Join(c.errs...)
 }
 
-// nodeConfig returns the node configuration for s, which is nil for a remote worker.
+// nodeConfig returns the node configuration for s. s is nil for a remote worker.
 func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 	p := c.Config
 	p.Host, p.Zone, p.DrainTimeout = s, cmp.Or(c.zone, "UTC"), c.drainTimeout
@@ -194,7 +193,6 @@ func (c *schedulerConfig) addError(err error) {
 	}
 }
 
-// withOverrides replaces node components in tests.
 func withOverrides(p bridge.TestOverrides) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if p.Clock != nil {

@@ -44,14 +44,15 @@ func DebounceMaxDelay(d time.Duration) RunOption {
 	})
 }
 
-// debounceOption has its own type so that [Call.withShared] can detect it.
+// debounceOption implements [Debounce] as a type that [Call.withShared] can detect.
 type debounceOption store.Debounce
 
 func (o *debounceOption) applyRun(s *runSettings)          { s.debounce = (*store.Debounce)(o) }
 func (o *debounceOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, o) }
 func (o *debounceOption) applyStep(s *stepSettings)        { s.run = append(s.run, o) }
 
-// checkDebounce validates d, which may be nil, against the other options in s.
+// checkDebounce validates the debounce settings d, which may be nil, against the
+// other options in s.
 func (s *runSettings) checkDebounce(d *store.Debounce) error {
 	switch {
 	case d == nil:
@@ -76,7 +77,7 @@ func debounceConflict(other, reason string) error {
 	return &OptionConflictError{Option: "Debounce", Other: other, Reason: reason}
 }
 
-// storedDebounce returns the call's debounce settings for a command, or nil.
+// storedDebounce returns the call's debounce settings in stored form, or nil.
 func (c *Call) storedDebounce() *store.Debounce {
 	d := cmp.Or(c.debounce, c.settings.debounce)
 	if d != nil && c.settings.debounceMax > 0 {

@@ -66,7 +66,7 @@ type ScheduleFinding = Finding
 // Deprecated: Use [Canary] directly as a schedule option.
 type Trial = Canary
 
-// Load is one minute of a [Scheduler.Forecast].
+// Load is the tick count for one minute of a [Scheduler.Forecast].
 //
 // Deprecated: Use [Count].
 type Load = Count
@@ -173,7 +173,8 @@ func (x *Execution) Yield() (resume func(ctx context.Context) error) { return x.
 // an unset ID.
 func (id RunID) Valid() bool { return store.RunID(id).Valid() }
 
-// setClosedGate fills the deprecated fields Gate and Until.
+// setClosedGate copies the first condition that blocks the run into the deprecated
+// fields Gate and Until.
 func (e *Explanation) setClosedGate() {
 	for _, g := range e.Gates {
 		if !g.Open {

@@ -87,8 +87,8 @@ func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueRes
 	return results, nil
 }
 
-// submit enqueues calls in one log entry and returns the runs with their IDs. After
-// an error, runs is nil unless the entry may have been committed.
+// submit enqueues calls in one Raft log entry and returns the runs with their IDs.
+// After an error, runs is nil unless the entry may have been committed.
 func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates bool) (runs []store.NewRun, res store.Result, err error) {
 	if err := s.checkAndSync(ctx); err != nil {
 		return nil, res, opError(err, "enqueue")
@@ -114,7 +114,7 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	return e.Runs, res, err
 }
 
-// inheritTenant makes calls from a handler inherit its tenant unless they set one.
+// inheritTenant gives runs enqueued by a handler its tenant, unless they set one.
 func inheritTenant(ctx context.Context, calls []Call) []Call {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Spec.Tenant == "" {

@@ -264,7 +264,6 @@ type rewordedError struct {
 func (e rewordedError) Error() string { return e.text }
 func (e rewordedError) Unwrap() error { return e.error }
 
-// lostWorker reports whether the run failed because its last worker was lost.
 func (r *Run) lostWorker() bool {
 	n := len(r.Attempts)
 	return r.State == Failed && n > 0 && r.Attempts[n-1].Outcome == store.OutcomeCrashed.String()

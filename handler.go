@@ -24,7 +24,6 @@ func checkDecodes[In any](input []byte) error {
 	return json.Unmarshal(input, &in)
 }
 
-// handler adapts a typed function to a worker.Handler.
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
 	decode, lost := fastjson.Decoder[In](), new(unknownFieldWarner)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -81,7 +80,8 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
-// handlerError returns the error to report for a handler that returned err.
+// handlerError prepares a handler's error for storage. It makes a decoding error
+// permanent if the run is [AtMostOnce].
 func handlerError(x *worker.Execution, err error) error {
 	// Unreadable input is retried because the handler never started. This handler
 	// did start, and failed to decode something else, such as another run's result.
@@ -91,7 +91,8 @@ func handlerError(x *worker.Execution, err error) error {
 	return shortenRunErrors(err)
 }
 
-// callHandler calls a handler and commits its cleanup steps even if it panics.
+// callHandler calls a handler and commits the [Undo] and [Finally] steps it
+// declared, even if it panics.
 func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
@@ -148,7 +149,7 @@ func (l *unknownFieldWarner) warn(x *worker.Execution, in reflect.Type, names []
 	}
 }
 
-// inputOf returns the handler's input, which may be another step's result.
+// inputOf returns the handler's input, which may be another workflow step's result.
 func inputOf(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	r := x.Run()
 	if r.Step == nil || !bytes.HasPrefix(r.Input, []byte(resultOf)) {
@@ -367,7 +368,8 @@ func (e BatchError) Error() string {
 // Unwrap returns the errors.
 func (e BatchError) Unwrap() []error { return e }
 
-// perInputErrors adapts f to return either one error per input or one for the whole batch.
+// perInputErrors adapts the batch handler f to return either one error per input or
+// one for the whole batch.
 func perInputErrors[In, Out any](f func(context.Context, []In) ([]Out, error)) func(context.Context, []In) ([]Out, []error) {
 	return func(ctx context.Context, in []In) ([]Out, []error) {
 		out, err := f(ctx, in)

@@ -143,7 +143,7 @@ func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (
 	return found, nil
 }
 
-// plan computes the schedules that would exist if declared were applied.
+// plan computes the schedules that would exist if the options in declared were applied.
 func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Plan, started bool, err error) {
 	if started = componentsOf(s).node.Started(); started {
 		if err := s.awaitReadable(ctx); err != nil {

@@ -17,7 +17,6 @@ type optionFunc func(*schedulerConfig)
 
 func (f optionFunc) applyScheduler(c any) { f(c.(*schedulerConfig)) }
 
-// errorOption returns an option that makes [New] fail with err.
 func errorOption(err error) Option { return optionFunc(func(c *schedulerConfig) { c.addError(err) }) }
 
 // WithLogger sets the logger. By default, the scheduler's warnings and errors and

@@ -60,8 +60,8 @@ type Retention struct {
 
 var defaultRetention = Retention{MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000, MaxTicks: 20_000_000, MaxBytes: 8 << 30}
 
-// WithRetention limits the history. The default is 7 days, 10 million runs, 20
-// million ledger rows or 8 GiB, whichever is reached first.
+// WithRetention limits the history of finished runs and ticks. The default is 7
+// days, 10 million runs, 20 million tick records or 8 GiB, whichever is reached first.
 func WithRetention(r Retention) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if r.MaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {

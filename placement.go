@@ -56,8 +56,8 @@ func Uses(resource string, n int) RunOption {
 	})
 }
 
-// Preemptible allows a [Critical] run to take this run's slot when none is free.
-// Use it for long tasks that can resume from a checkpoint.
+// Preemptible allows a [Critical] run to take this run's worker slot when none is
+// free. Use it for long tasks that can resume from a checkpoint.
 //
 // The handler's context is canceled with [ErrPreempted], and it has 10 seconds to
 // checkpoint and return. The run keeps its queue position and retry budget. A

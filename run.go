@@ -339,8 +339,8 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	return v
 }
 
-// withOptions returns v with the Options of r. It is separate from [view] so that
-// executing a run and reading its result do not pay for building the map.
+// withOptions fills v.Options from the stored run r. It is separate from [view] so
+// that executing a run and reading its result do not pay for building the map.
 func withOptions(v Run, r *store.Run) Run {
 	if v.StepKind == "" { // inline, signal and timer steps do not run a task
 		v.Options = runspec.Describe(r.Spec)
@@ -348,7 +348,7 @@ func withOptions(v Run, r *store.Run) Run {
 	return v
 }
 
-// mergeProgress merges the worker's live report on the current attempt into r.
+// mergeProgress copies a running handler's progress and start time into r.
 func (r *Run) mergeProgress(h worker.Running) {
 	r.Progress, r.Note = h.Progress, h.Note
 	if !h.Since.IsZero() {

@@ -90,8 +90,8 @@ func (s *runSettings) due() (store.Clock, int64) {
 	return store.Wall, s.at.UnixNano()
 }
 
-// encode caches the encoded spec in s.raw, without the concurrency key so that many
-// runs can share it.
+// encode caches the encoded run options in s.raw, without the concurrency key so
+// that many runs can share it.
 func (s *runSettings) encode() {
 	bare := s.spec
 	bare.Key = ""
@@ -149,7 +149,7 @@ func (c Call) withShared(opts []RunOption) (Call, bool) {
 	return c, c.settings.raw != nil
 }
 
-// tenantCache caches a task's settings for recently used tenants.
+// tenantCache caches a task's resolved run options for recently used tenants.
 type tenantCache struct {
 	seed maphash.Seed
 	sets [64]atomic.Pointer[runSettings]

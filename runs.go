@@ -232,7 +232,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	return s.Enqueue(ctx, Call{settings: set.with(opts), input: input})
 }
 
-// callOf rebuilds the Call for one run of an enqueue command.
+// callOf rebuilds a Call from a new run and its options in stored form.
 func callOf(spec *store.Spec, n *store.NewRun) Call {
 	set := &runSettings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried, debounce: n.Debounce}
 	set.spec.Key = n.Key
@@ -328,13 +328,12 @@ func (f *RunFilter) check() error {
 	return err
 }
 
-// hasCondition reports whether f has any condition besides Limit.
 func (f *RunFilter) hasCondition() bool {
 	return len(f.Tasks)+len(f.Queues)+len(f.Tenants)+len(f.States)+len(f.Meta)+len(f.Workers) > 0 ||
 		f.Schedule != "" || !f.Parent.IsZero() || f.Text != "" || f.Cause != "" || f.Took > 0 || f.Retrying || !f.FinishedSince.IsZero() || !f.From.IsZero() || !f.To.IsZero() || !f.Before.IsZero()
 }
 
-// query converts f to a store query at the given clock readings.
+// query converts f to a store query at the given wall and monotonic times.
 func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	q := &store.Query{
 		Wall: wall, Elapsed: elapsed,

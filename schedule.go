@@ -99,7 +99,7 @@ func (p CatchUpPolicy) String() string { return store.CatchUp(p).String() }
 
 // CatchUp is a [ScheduleOption] that configures the handling of missed ticks. The
 // default is [CatchUpLatest] with no age limit. Any number of ticks that do not run
-// share one ledger row.
+// share one tick history entry.
 type CatchUp struct {
 	Policy   CatchUpPolicy
 	MaxAge   time.Duration // older ticks are missed, or merged under CatchUpLatest; 0 means no limit
@@ -429,7 +429,7 @@ func setPaused(ctx context.Context, s *Scheduler, verb, id string, paused bool) 
 }
 
 // RunNow starts a manual run of a schedule, even a paused one, subject to its
-// overlap policy. The run has no ledger entry, [Run].Nominal is zero, and
+// overlap policy. The run has no tick history entry, [Run].Nominal is zero, and
 // [Execution.ScheduledAt] is the time of the call. A run queued by [OverlapQueue]
 // uses the definition current when it starts, and is canceled if the schedule is
 // deleted first.
@@ -450,9 +450,9 @@ func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error
 }
 
 // DeleteSchedule deletes a schedule; no tick fires after it returns. Existing runs
-// continue, but queued manual runs, retries and backfills are canceled. The ledger
-// remains until retention removes it. A later schedule with the same ID continues
-// the version history and ledger, so no tick is repeated. Errors: [ErrNotFound].
+// continue, but queued manual runs, retries and backfills are canceled. The tick
+// history remains until retention removes it. A later schedule with the same ID
+// continues the version and tick histories, so no tick is repeated. Errors: [ErrNotFound].
 func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	defer annotate(&err, "delete schedule %q", id)
 	if err := s.check(); err != nil {

@@ -182,7 +182,8 @@ func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 	})
 }
 
-// restore creates dir from the plan that open returns. source names it in errors.
+// restore creates the data directory dir from the backup that open selects. source
+// names the backup in errors.
 func restore(dir, source, nodeID string, open func(context.Context) (*backup.RestorePlan, error)) (err error) {
 	defer annotate(&err, "restore %s", dir)
 	if nodeID != "" {

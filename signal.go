@@ -35,7 +35,7 @@ type Signal[T any] struct {
 	key   string
 }
 
-// NewSignal declares a signal.
+// NewSignal declares a named type of message that can be sent to a run.
 func NewSignal[T any](name string) Signal[T] {
 	shape, exact := workflow.ShapeOf(reflect.TypeFor[T]())
 	return Signal[T]{name: name, shape: shape, exact: exact}
@@ -89,7 +89,6 @@ func ValidateAfterReturn() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.validateAfterReturn = true })
 }
 
-// decoder returns a validator that checks whether a signal's value decodes as T.
 func (g Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
 	d := workflow.SignalDecoder{Guard: store.GuardShape, Decode: func(value []byte) error {
 		_, err := decodeResult[T](value)
@@ -214,7 +213,8 @@ func sealSignal(ctx context.Context, c Client, id RunID, value []byte) ([]byte, 
 	return worker.Seal(ctx, c.Codec(), run, value)
 }
 
-// A SignalRequest is an untyped signal. Exactly one of Run and Start is set.
+// A SignalRequest sends an untyped signal to an existing or new run. Exactly one of
+// Run and Start is set.
 type SignalRequest struct {
 	Run   RunID // see [Signal.Send]
 	Start *Call // see [Signal.SendOrStart]

@@ -119,7 +119,7 @@ type Gate struct {
 }
 
 // Explain reports why a run has not started, its progress, or how it finished. For
-// a pending run, it evaluates the same gates as the dispatcher.
+// a pending run, it evaluates the same start conditions as the dispatcher.
 //
 // Errors: [ErrNotFound]; [ErrNoLeader] if the run is pending and no leader responds
 // before ctx is done.

@@ -145,7 +145,8 @@ func (c Call) with(opts []RunOption) Call {
 	return c
 }
 
-// mergedSettings returns the settings with the call's keys merged in.
+// mergedSettings returns the call's run options, including its concurrency and
+// debounce keys.
 func (c Call) mergedSettings() *runSettings {
 	if c.key == "" && c.debounce == nil {
 		return c.settings

@@ -92,12 +92,12 @@ func viewTick(row *store.Tick, zone *time.Location) Tick {
 	return t
 }
 
-// Ticks yields, in order, a schedule's ledger: the outcome of each retained tick
-// with a nominal time in [from, to). A zero time means no bound. Interval ticks use
-// the cluster's monotonic clock. The ledger outlives a deleted schedule.
+// Ticks yields, in order, a schedule's tick history (ledger): the outcome of each
+// retained tick with a nominal time in [from, to). A zero time means no bound.
+// Interval ticks use the cluster's monotonic clock. The ledger outlives a deleted schedule.
 //
-// Errors: [ErrNotFound]; [ErrTriggerUnavailable] if expanding a span needs an
-// unavailable [Custom] trigger.
+// Errors: [ErrNotFound]; [ErrTriggerUnavailable] if listing a range of ticks needs
+// an unavailable [Custom] trigger.
 func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) iter.Seq2[Tick, error] {
 	lo, hi := max(nanos(from), 0), int64(math.MaxInt64)
 	if !to.IsZero() {
@@ -131,8 +131,8 @@ func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.TickReade
 }
 
 // ExplainTick explains, in the result's Reason, why a schedule did or did not run
-// at the given time. If the ledger has no entry for that time, Outcome is zero and
-// the reason is derived from the trigger and current state. Errors: [ErrNotFound].
+// at the given time. If the tick history has no entry for that time, Outcome is
+// zero and the reason is derived from the trigger and current state. Errors: [ErrNotFound].
 func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (tick Tick, err error) {
 	defer annotate(&err, "explain a tick of schedule %q", id)
 	if err := runspec.CheckTime(at); err != nil {

@@ -88,7 +88,7 @@ func Times(times ...time.Time) Trigger {
 //
 // The leader computes each tick in advance, locally or on a node that has the
 // function. If the function is unavailable, panics or hangs, only this schedule is
-// blocked, as reported by the leader's [Scheduler.Health], the ledger and
+// blocked, as reported by the leader's [Scheduler.Health], [Scheduler.Ticks] and
 // [Scheduler.ExplainTick]. Calls that need its ticks return
 // [ErrTriggerUnavailable]. Evaluation is retried at least every 30 seconds, and the
 // catch-up policy applies on recovery.

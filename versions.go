@@ -26,7 +26,7 @@ func By(ctx context.Context, author, note string) context.Context {
 
 type changeAuthor struct{ author, note string }
 
-// attributionOf returns the validated attribution set by [By], if any.
+// attributionOf returns the validated author and note set by [By], if any.
 func attributionOf(ctx context.Context) (changeAuthor, error) {
 	by := cluster.AuthorOf(ctx)
 	if by == nil {
@@ -126,7 +126,7 @@ func changes(a, b *store.Schedule) (list []Change) {
 	return list
 }
 
-// fields formats a definition's fields for comparison and display.
+// fields formats a schedule's fields for comparison and display.
 func fields(sc *store.Schedule) map[string]string {
 	t := triggerOf(sc)
 	spec, err := json.Marshal(sc.Spec)

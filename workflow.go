@@ -15,10 +15,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A StepOption configures a step. Every [RunOption] except [Unique] and [WithID] is
-// accepted. [In] counts from when the step's dependencies have succeeded. With
-// [At], which requires format level 2, the step waits for both its dependencies and
-// the time.
+// A StepOption configures a workflow step. Every [RunOption] except [Unique] and
+// [WithID] is accepted. [In] counts from when the step's dependencies have
+// succeeded. With [At], which requires format level 2, the step waits for both its
+// dependencies and the time.
 type StepOption interface{ applyStep(*stepSettings) }
 
 type stepOptionFunc func(*stepSettings)
@@ -108,7 +108,7 @@ func (t Task[In, Out]) Step(ctx context.Context, name string, in In, opts ...Ste
 	return declareStep[Out](ctx, "step", name, t.With(in, o.run...), o)
 }
 
-// From is [Task.Step] with the result of another step as the input.
+// From is [Task.Step] with the result of another workflow step as the input.
 func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opts ...StepOption) Future[Out] {
 	if in.given != nil {
 		return t.Step(ctx, name, *in.given, opts...)
@@ -124,7 +124,7 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 // ID follows.
 const resultOf = `{"$result":"`
 
-// from returns the call with the result of another step as its input.
+// from returns the call with the result of a workflow step as its input.
 func (c Call) from(id RunID, o *stepSettings) Call {
 	c.input = fmt.Appendf(nil, `%s%v"}`, resultOf, id)
 	o.step.Needs = append(o.step.Needs, store.RunID(id))
@@ -232,7 +232,8 @@ func graphHandler[In, Out any](f func(ctx context.Context, in In) (Future[Out], 
 // (see [WithScheduleFile]), and of their runs.
 const StepsTask = reconcile.StepsTask
 
-// declareFileSteps is the handler of [StepsTask].
+// declareFileSteps runs a workflow whose steps are listed in a schedule file. It is
+// the handler of [StepsTask].
 func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[json.RawMessage], err error) {
 	steps, err := reconcile.ReadSteps(input)
 	if err != nil {

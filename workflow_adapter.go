@@ -19,7 +19,7 @@ var errNoHandler = fmt.Errorf("not called by a handler of this scheduler: %w", E
 // inlineSettings are shared by all inline steps.
 var inlineSettings = newSettings("step")
 
-// A remoteWorkflowAdapter is a remote worker, whose handlers reach their steps over RPC.
+// A remoteWorkflowAdapter lets a remote worker's handlers access workflow steps over RPC.
 type remoteWorkflowAdapter interface {
 	Client
 	StepLog(x *worker.Execution) workflow.StepLog
@@ -93,10 +93,10 @@ func (*workflowAdapter) AttemptError(err error) error {
 	return err
 }
 
-// ended converts the record of a finished run to a Run.
 func ended(r *store.Run) Run { return view(r, 0, 0) }
 
-// declareStep declares a task or a timer. noun describes it in errors.
+// declareStep adds a task or timer step to the calling handler's workflow. noun
+// names the kind of step in errors.
 func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *stepSettings) Future[Out] {
 	f, err := flowOf(ctx)
 	if err != nil {
@@ -152,7 +152,7 @@ func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o
 	return n, &set.spec, f.Check(ctx, err)
 }
 
-// encodeInput applies the codec to the input of a step. A reference to the
+// encodeInput applies the codec to the input of a workflow step. A reference to the
 // result of another step stays readable.
 func (f *workflowAdapter) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
 	if f.client.Codec() == nil || bytes.HasPrefix(call.input, []byte(resultOf)) {
@@ -192,8 +192,9 @@ func (f *workflowAdapter) encode(ctx context.Context, r Run, plain []byte) ([]by
 	return worker.Seal(final, f.client.Codec(), r, plain)
 }
 
-// undecodable returns the error for a step result that the handler cannot decode.
-// The run is retried without using an attempt, since another release may succeed.
+// undecodable returns the error for a workflow step's result that the handler
+// cannot decode. The run is retried without using an attempt, since another release
+// may succeed.
 func (f *workflowAdapter) undecodable(step string, err error) error {
 	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
 }

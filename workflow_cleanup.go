@@ -77,7 +77,8 @@ func (s *Scheduler) unresolved(steps *store.Steps) (failed []FailedCleanup) {
 }
 
 // retriedAlone reports whether [Scheduler.RetryMany] must retry step directly: it
-// is a failed cleanup step, and its top-level workflow is not being retried under f.
+// is a failed cleanup step, and its top-level workflow is not being retried by the
+// filter f.
 func (s *Scheduler) retriedAlone(step *Run, f *RunFilter) bool {
 	if !step.Undo && !step.Finally || !slices.Contains([]RunState{Failed, Expired}, step.State) {
 		return false

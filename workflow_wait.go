@@ -73,7 +73,7 @@ func waitForStep[Out any](ctx context.Context, f *workflowAdapter, id RunID) (ou
 	return out, nil
 }
 
-// waitForRun returns the result of a run that is not a step of the caller.
+// waitForRun returns the result of a run that is not a step of the caller's workflow.
 func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([]byte, error) {
 	await := func() ([]byte, error) {
 		run, err := awaitYielding(ctx, client, id)
@@ -96,7 +96,7 @@ func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([
 	return await()
 }
 
-// awaitYielding waits for a run, and releases a calling handler's slot meanwhile.
+// awaitYielding waits for a run, and releases a calling handler's worker slot meanwhile.
 func awaitYielding(ctx context.Context, client Client, id RunID) (Run, error) {
 	x := worker.Current(ctx)
 	if x == nil {
@@ -110,7 +110,6 @@ func awaitYielding(ctx context.Context, client Client, id RunID) (Run, error) {
 	return run, cmp.Or(err, resume(ctx))
 }
 
-// outcome returns the decoded result of a finished run, or its error.
 func (r Run) outcome(ctx context.Context, c Client) ([]byte, error) {
 	if r.State != Succeeded {
 		return nil, newRunError(r)

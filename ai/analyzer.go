@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
-// A Finding is a likely problem detected by a rule.
+// A Finding is a likely problem detected by one of the advisor's analysis rules.
 type Finding struct {
 	Rule     string `json:"rule"`
 	Severity string `json:"severity"` // fault, warning or note
@@ -35,7 +35,7 @@ type Fact struct {
 
 var severities = []string{"fault", "warning", "note"}
 
-// ruleInput is the data that is loaded once and shared by all rules.
+// ruleInput holds the schedules and run statistics that all analysis rules read.
 type ruleInput struct {
 	now       time.Time
 	schedules []scheduler.Schedule
@@ -59,7 +59,8 @@ var rules = []analysisRule{
 	{"narrow", (*ruleAnalyzer).checkQueueLimits},
 }
 
-// ruleAnalyzer evaluates the rules and forecasts load. It never changes the scheduler.
+// ruleAnalyzer evaluates the analysis rules and forecasts load. It never changes
+// the scheduler.
 type ruleAnalyzer struct {
 	sched     *scheduler.Scheduler
 	log       *slog.Logger
@@ -119,7 +120,7 @@ type ruleEvaluation struct {
 
 func (l *ruleEvaluation) done() bool { return l.input != nil && l.next == len(rules) }
 
-// evaluate returns cached findings or runs the rules, one caller at a time.
+// evaluate returns cached findings or runs the analysis rules, one caller at a time.
 func (a *ruleAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	const cacheFactor, maxResumeAge = 9, time.Hour
 	var l ruleEvaluation
@@ -186,7 +187,7 @@ func (a *ruleAnalyzer) loadInput(ctx context.Context) (*ruleInput, error) {
 	return s, nil
 }
 
-// runRule evaluates one rule. A rule that panics is disabled for a day.
+// runRule evaluates one analysis rule. A rule that panics is disabled for a day.
 func (a *ruleAnalyzer) runRule(ctx context.Context, r analysisRule, s *ruleInput) (found []Finding, err error) {
 	a.mu.Lock()
 	disabled := s.now.Before(a.disabledUntil[r.name])

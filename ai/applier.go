@@ -56,7 +56,7 @@ func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Propos
 	return r.Value, err
 }
 
-// revert restores the previous values and closes the proposal.
+// revert undoes a proposal's schedule or queue change and closes the proposal.
 func (ca *proposalApplier) revert(ctx context.Context, r records.Record[Proposal], by, why string) (Proposal, error) {
 	p := &r.Value
 	if p.Queue != "" {
@@ -81,8 +81,9 @@ func (ca *proposalApplier) revert(ctx context.Context, r records.Record[Proposal
 	return ca.proposals.close(ctx, r, Reverted, by, why)
 }
 
-// changeSchedule applies the fields in set to p's schedule, which must be at
-// version at, and returns the new version. The change note serves as an idempotency key.
+// changeSchedule applies the fields in set to the proposal's schedule, which must
+// be at version at, and returns the new version. The change note serves as an
+// idempotency key.
 func (ca *proposalApplier) changeSchedule(ctx context.Context, p *Proposal, at int, set json.RawMessage, note, by string) (version int, err error) {
 	if version, err := ca.versionWithNote(ctx, p.Schedule, at, note); version > 0 || err != nil {
 		return version, err
@@ -151,8 +152,8 @@ func (ca *proposalApplier) checkUnchanged(ctx context.Context, p *Proposal) erro
 	return err
 }
 
-// execute performs an action and returns the number of successes. A failure on one
-// run does not stop the others.
+// execute performs a proposal's one-time action, such as retrying runs, and returns
+// the number of successes. One failure does not stop the rest.
 func (ca *proposalApplier) execute(ctx context.Context, p *Proposal) (done int, err error) {
 	s, id := ca.sched, p.Schedule
 	switch p.Action.Do {

@@ -26,7 +26,7 @@ type Question struct {
 	Before []Turn          // earlier turns, oldest first; used only with Text
 }
 
-// A Turn is a question and its answer.
+// A Turn is an earlier question to the advisor and its answer.
 type Turn struct {
 	Question string `json:"question"`
 	Answer   string `json:"answer"`
@@ -116,7 +116,7 @@ func (as *llmAssistant) ask(ctx context.Context, q Question) iter.Seq2[Step, err
 	}
 }
 
-// spend adds tokens to a day's usage. A negative count is a refund.
+// spend adds model tokens to a day's usage. A negative count is a refund.
 func (as *llmAssistant) spend(ctx context.Context, day string, tokens int) error {
 	for {
 		r, err := as.spent.Get(ctx, day)
@@ -133,7 +133,7 @@ func (as *llmAssistant) spend(ctx context.Context, day string, tokens int) error
 	}
 }
 
-// fallbackAnswer analyzes the subject, or lists the top findings, without a model.
+// fallbackAnswer answers a question from the analysis rules alone, without a model.
 func (as *llmAssistant) fallbackAnswer(ctx context.Context, c Caller, about Subject) string {
 	if c.Tenant != "" {
 		return "The model is unavailable, and the built-in analysis requires access to all tenants. Try again later."

@@ -39,7 +39,7 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// A Budget limits the cost of questions. Zero fields take their defaults.
+// A Budget limits the model usage of [Advisor.Ask]. Zero fields take their defaults.
 type Budget struct {
 	Rounds int           // tool-calling rounds per question. Default: 10
 	Tokens int           // per question. Default: 60,000

@@ -31,7 +31,7 @@ type Failure struct {
 	Recovered int             `json:"recovered,omitzero"` // retried runs that succeeded
 }
 
-// Shared is a trait of runs that fail more often than others.
+// Shared is a run attribute, such as the worker, that correlates with failure.
 type Shared struct {
 	What      string `json:"what"`      // such as "worker b"
 	Failed    string `json:"failed"`    // failure rate with the trait

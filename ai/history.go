@@ -177,7 +177,7 @@ func (sh *statsHistory) lastDays(ctx context.Context, now time.Time, n int) (day
 	return append(days, d), err
 }
 
-// persist stores recent aggregates and deletes expired ones.
+// persist stores recent hourly and daily run statistics and deletes expired ones.
 func (sh *statsHistory) persist(ctx context.Context, now time.Time) error {
 	today := now.UTC().Truncate(24 * time.Hour)
 	errs := []error{sh.hours.persist(ctx, now.Truncate(time.Hour)), sh.hours.prune(ctx, now), sh.days.prune(ctx, now)}

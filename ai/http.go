@@ -237,7 +237,7 @@ func statusOf(err error) int {
 	return http.StatusServiceUnavailable
 }
 
-// serveAsk streams the steps of an answer.
+// serveAsk streams the output of [Advisor.Ask] as server-sent events.
 func (h *httpAPI) serveAsk(w http.ResponseWriter, r *http.Request, who func(r *http.Request) (Caller, error)) {
 	var in struct {
 		Right string `query:"right"`

@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// proposalPlanner validates and dry-runs drafts, and stores them as proposals.
+// proposalPlanner validates and dry-runs draft changes, and stores them as proposals.
 type proposalPlanner struct {
 	sched     *scheduler.Scheduler
 	budget    *cpubudget.Budget
@@ -194,7 +194,7 @@ func (pl *proposalPlanner) checkMagnitude(ctx context.Context, p *Proposal, befo
 	return nil
 }
 
-// numericValue returns a field's number or duration, or 0.
+// numericValue parses a JSON integer or duration string (as ns), or returns 0.
 func numericValue(value json.RawMessage) (n int64) {
 	var span string
 	if json.Unmarshal(value, &span) == nil {
@@ -245,7 +245,7 @@ func diffDefinitions(before map[string]json.RawMessage, definition json.RawMessa
 	return changes, nil
 }
 
-// displayValue formats a field for review, with invisible characters escaped.
+// displayValue formats a schedule field for review, with invisible characters escaped.
 func displayValue(value json.RawMessage) (s string) {
 	if value == nil {
 		return "default"
@@ -274,7 +274,8 @@ func (pl *proposalPlanner) replay(ctx context.Context, p *Proposal, prev *schedu
 	return nil
 }
 
-// previousValues returns the current values of the fields in set, with null for defaults.
+// previousValues returns the current values of the schedule fields named in set,
+// with null for defaults.
 func previousValues(before map[string]json.RawMessage, set map[string]json.RawMessage) json.RawMessage {
 	old := make(map[string]json.RawMessage, len(set))
 	for name := range set {

@@ -49,14 +49,14 @@ type Proposal struct {
 	Watch *Watch  `json:"watch,omitempty"`
 }
 
-// A Change is the current and proposed value of a field.
+// A Change is the current and proposed value of a schedule or queue field.
 type Change struct {
 	Field string `json:"field"`
 	From  string `json:"from"`
 	To    string `json:"to"`
 }
 
-// An Effect is the result of a dry run of a change.
+// An Effect is the predicted result of a proposed change.
 type Effect struct {
 	Next   []time.Time   `json:"next,omitempty"` // upcoming ticks
 	New    []string      `json:"new,omitempty"`  // lint findings introduced
@@ -65,7 +65,7 @@ type Effect struct {
 	After  *stat.Outcome `json:"after,omitempty"` // last week's ticks, simulated with the change
 }
 
-// An Entry is an event in a proposal's log.
+// An Entry is an event in a proposal's history, such as its approval.
 type Entry struct {
 	Time time.Time `json:"time"`
 	By   string    `json:"by"`
@@ -94,7 +94,7 @@ const (
 	maxWhy            = 2000 // bytes
 )
 
-// digest hashes the immutable fields that a reviewer approves.
+// digest hashes the immutable proposal fields that a reviewer approves.
 func (p *Proposal) digest() string {
 	shown := *p
 	shown.Digest, shown.State, shown.Log, shown.Watch = "", "", nil, nil

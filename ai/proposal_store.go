@@ -86,8 +86,8 @@ func (ps *proposalStore) getOpen(ctx context.Context, id, by string) (r records.
 	return r, nil
 }
 
-// write stores a proposal with a new log entry. It fails if the proposal was
-// modified after it was read.
+// write stores a proposal and appends an event to its history. It fails if the
+// proposal was modified after it was read.
 func (ps *proposalStore) write(ctx context.Context, r records.Record[Proposal], by, what string) (records.Record[Proposal], error) {
 	r.Value.Log = append(slices.Clip(r.Value.Log), Entry{time.Now().UTC().Round(0), by, what})
 	version, err := ps.records.Put(ctx, r.Key, r.Value, r.Version)
@@ -105,7 +105,6 @@ func (ps *proposalStore) close(ctx context.Context, r records.Record[Proposal], 
 	return r.Value, err
 }
 
-// closeStale marks a proposal as stale and returns err.
 func (ps *proposalStore) closeStale(ctx context.Context, r records.Record[Proposal], err error) (Proposal, error) {
 	p, opErr := ps.close(ctx, r, Stale, "advisor", "the schedule changed before the proposal was applied")
 	return p, errors.Join(err, opErr)

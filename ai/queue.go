@@ -31,7 +31,7 @@ func findQueue(ctx context.Context, sched *scheduler.Scheduler, name string) (sc
 	return q, err
 }
 
-// limitOf returns the limit in a queue change, or 0.
+// limitOf returns the concurrency limit in a proposed queue change, or 0.
 func limitOf(set json.RawMessage) int {
 	var q struct{ Limit int }
 	_ = json.Unmarshal(set, &q) // callers reject 0
@@ -40,7 +40,6 @@ func limitOf(set json.RawMessage) int {
 
 func limitChange(n int) json.RawMessage { return definitionFields{"limit": n}.json() }
 
-// planQueue validates a change to a queue's limit.
 func (pl *proposalPlanner) planQueue(ctx context.Context, p *Proposal) error {
 	q, err := findQueue(ctx, pl.sched, p.Queue)
 	if err != nil {

@@ -37,8 +37,8 @@ func (rd *redactor) clean(text string) string {
 	return text
 }
 
-// excerpt cleans text and truncates it to at most limit bytes of whole characters.
-// It cleans first, because a truncated secret may no longer match its pattern.
+// excerpt redacts text and truncates it to at most limit bytes of whole characters.
+// It redacts first, because a truncated secret may no longer match its pattern.
 func (rd *redactor) excerpt(text string, limit int) string {
 	text = rd.clean(text)
 	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
@@ -72,7 +72,7 @@ func isSecretField(name string) bool {
 	return false
 }
 
-// cleanAll cleans every string in a decoded JSON value, in place.
+// cleanAll redacts every string in a decoded JSON value, in place.
 func (rd *redactor) cleanAll(v any) any {
 	switch v := v.(type) {
 	case string:

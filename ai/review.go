@@ -12,7 +12,6 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// proposalReviewer validates and records decisions on proposals.
 type proposalReviewer struct {
 	sched     *scheduler.Scheduler
 	budget    *cpubudget.Budget

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A rollupStore holds one immutable aggregate per period. A busy cluster retains
-// only hours of run history, so the leader persists aggregates as records. A
+// A rollupStore holds immutable run statistics per hour or day. A busy cluster
+// retains only hours of run history, so the leader persists them as records. A
 // missing record is computed from the remaining history.
 type rollupStore[T any] struct {
 	space      *records.Space[T]
@@ -33,7 +33,7 @@ func newRollupStore[T any](s *scheduler.Scheduler, space string, keeps, settles 
 	return &rollupStore[T]{space: records.Open[T](s, space), retention: keeps, finalAfter: settles, compute: read, cache: make(map[string]rollupEntry[T])}
 }
 
-// periodKey returns a record key that sorts chronologically.
+// periodKey returns the sortable storage key of an hour's or day's statistics.
 func periodKey(at time.Time) string { return at.UTC().Format("2006-01-02T15") }
 
 func (m *rollupStore[T]) get(ctx context.Context, at time.Time) (T, error) {
@@ -76,7 +76,7 @@ func (m *rollupStore[T]) evictLocked(now time.Time) {
 	maps.DeleteFunc(m.cache, func(key string, _ rollupEntry[T]) bool { return key < oldest })
 }
 
-// persist stores a period's aggregate once it is final.
+// persist stores an hour's or day's run statistics once they are final.
 func (m *rollupStore[T]) persist(ctx context.Context, at time.Time) error {
 	k, err := m.find(ctx, at)
 	if err != nil || k.persisted || time.Since(at) < m.finalAfter {

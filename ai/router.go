@@ -71,7 +71,8 @@ func (r *fastestWorkerRouter) score(_ context.Context, task string, candidates [
 	return scores, nil
 }
 
-// A workerSpeed holds exponentially weighted totals for one task on one worker.
+// A workerSpeed holds exponentially weighted attempt counts and durations for one
+// task on one worker.
 type workerSpeed struct {
 	attempts, successes float64
 	seconds             float64 // spent on the successes

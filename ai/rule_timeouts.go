@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// suggestTimeout derives a timeout from the last two weeks. It returns 0 if there
-// are too few runs or their durations are heavy-tailed.
+// suggestTimeout derives a task's timeout from two weeks of run durations. It
+// returns 0 if there are too few runs or their durations are heavy-tailed.
 func (s *ruleInput) suggestTimeout(task string) (time.Duration, []Fact) {
 	const least, far = 10 * time.Second, 100
 	n := 0

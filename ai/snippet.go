@@ -36,7 +36,8 @@ var goConstants = map[string]string{
 	"catch_up latest": "scheduler.CatchUpLatest", "catch_up none": "scheduler.CatchUpNone", "catch_up all": "scheduler.CatchUpAll",
 }
 
-// declarationHints renders a change for Go code and for a schedule file.
+// declarationHints formats changed schedule fields as Go options and as schedule
+// file entries, for the user to copy.
 func declarationHints(set map[string]json.RawMessage) []Fact {
 	var code, file []string
 	for _, name := range slices.Sorted(maps.Keys(set)) {

@@ -37,8 +37,8 @@ func (s Scope) contains(tenant, queue string) bool {
 
 func (s Scope) unrestricted() bool { return len(s.Tenants)+len(s.Queues) == 0 }
 
-// intersectScope returns the requested names that scope allows, where an empty list
-// means "any". It returns false if scope allows none of them.
+// intersectScope returns the requested tenant or queue names that scope allows,
+// where an empty list means "any". It returns false if scope allows none of them.
 func intersectScope(asked, scope []string) ([]string, bool) {
 	switch {
 	case len(scope) == 0:
@@ -83,7 +83,6 @@ func (c *Config) runAuthorizer(r *http.Request, action Action) func(*scheduler.R
 	}
 }
 
-// matchesAny reports whether names is empty or contains name.
 func matchesAny(names []string, name string) bool {
 	_, some := intersectScope([]string{name}, names)
 	return some

@@ -26,7 +26,7 @@ type admissionController struct {
 // requestTimeout applies to all routes except streams.
 const requestTimeout = 30 * time.Second
 
-// begin creates the state of a request. The caller must call end.
+// begin identifies a request's user and sets its timeout. The caller must call end.
 func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *http.Request) (q *apiRequest, end func()) {
 	limit := requestTimeout
 	if route.streams() {
@@ -58,7 +58,7 @@ func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *ht
 	}
 }
 
-// check applies the checks that do not depend on the target: CSRF, content type,
+// check applies the request checks common to all resources: CSRF, content type,
 // read-only mode and the write rate limit.
 func (a *admissionController) check(q *apiRequest) error {
 	if q.route.method != http.MethodGet {
@@ -83,8 +83,8 @@ func (a *admissionController) check(q *apiRequest) error {
 	return a.catchUp(q.http)
 }
 
-// catchUp waits up to two seconds for this node to apply the log index that the
-// client has seen. This provides monotonic reads behind a load balancer.
+// catchUp waits up to two seconds for this node to apply the Raft log index that
+// the client has seen. This provides monotonic reads behind a load balancer.
 func (a *admissionController) catchUp(r *http.Request) error {
 	text := r.Header.Get("Escapement-Index")
 	if text == "" {

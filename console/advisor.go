@@ -137,7 +137,6 @@ func (p *advisorProxy) authorizeProposal(q *apiRequest) error {
 	return nil
 }
 
-// authorizeSchedule authorizes a proposal that changes or runs a schedule.
 func (p *advisorProxy) authorizeSchedule(q *apiRequest, id string, set Fields, do string) error {
 	prev, err := findSchedule(q.ctx(), p.sched, id)
 	if errors.Is(err, scheduler.ErrNotFound) {
@@ -153,7 +152,6 @@ func (p *advisorProxy) authorizeSchedule(q *apiRequest, id string, set Fields, d
 	return q.authorizeWithSteps(action, set.targetAfter(&prev), parseSteps(set["steps"]))
 }
 
-// A bufferedResponse captures an HTTP response for inspection.
 type bufferedResponse struct {
 	bytes.Buffer
 	header http.Header

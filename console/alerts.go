@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// alertInput is the state that alert rules evaluate.
+// alertInput is the scheduler state that alert rules evaluate.
 type alertInput struct {
 	now           time.Time
 	health        scheduler.Health
@@ -206,7 +206,7 @@ func queueAlerts(s *alertInput) (found []Need) {
 	return found
 }
 
-// signalAlerts raises one alert per awaited signal name.
+// signalAlerts raises one alert per signal name that workflows are waiting for.
 func signalAlerts(s *alertInput) (found []Need) {
 	for _, r := range s.signalWaits {
 		i := slices.IndexFunc(found, func(n Need) bool { return n.Values.Signal == r.Signal })

@@ -34,7 +34,6 @@ type bulkActionInput struct {
 	Body bulkOptions `body:""`
 }
 
-// bulkOptions holds the options of a bulk action.
 type bulkOptions struct {
 	First int    `json:"first,omitempty"` // retry this many first, and the rest only if they succeed; 0 retries all
 	Rate  int    `json:"rate,omitempty"`  // maximum runs per second; 0 is unlimited

@@ -49,7 +49,7 @@ type NeedAbout struct {
 	Usual    string          `json:"usual,omitempty"` // for ticks, the median run duration
 }
 
-// Figures holds metrics for the last 15 minutes.
+// Figures holds run metrics for the last 15 minutes.
 type Figures struct {
 	PerSecond   float64 `json:"per_second"`   // runs finished per second
 	FailedShare float64 `json:"failed_share"` // fraction of them that failed, from 0 to 1
@@ -94,7 +94,7 @@ type Minute struct {
 	FailedAttempts int `json:"failed_attempts,omitempty"` // of all the runs
 }
 
-// Coming counts the ticks in one upcoming minute.
+// Coming counts the schedule ticks in one upcoming minute.
 type Coming struct {
 	At time.Time `json:"at"`
 	N  int       `json:"n"`

@@ -114,7 +114,7 @@ type calendarInput struct {
 	Body calendarDefinition `body:""`
 }
 
-// calendarDefinition excludes the union of its parts.
+// calendarDefinition lists the times that a named calendar excludes from schedules.
 type calendarDefinition struct {
 	Except []calendarExclusion `json:"except"`
 }

@@ -32,13 +32,13 @@ type Schedule struct {
 	Definition Fields `json:"definition,omitempty"` // full definition; omitted in lists
 }
 
-// Words holds one description in each supported language.
+// Words holds the same text in English and Chinese.
 type Words struct {
 	English string `json:"en"`
 	Chinese string `json:"zh"`
 }
 
-// A Mark is the summary of a tick shown in timelines.
+// A Mark summarizes one tick of a schedule for display in a timeline.
 type Mark struct {
 	At      time.Time             `json:"at"`
 	Outcome scheduler.TickOutcome `json:"outcome"`
@@ -83,7 +83,7 @@ type backfillInput struct {
 	Body backfillRequest `body:""`
 }
 
-// backfillRequest is a time range whose ticks should run.
+// backfillRequest is a past time range in which to run a schedule's ticks.
 type backfillRequest struct {
 	From time.Time `json:"from"`           // start of the range
 	To   time.Time `json:"to"`             // end of the range, exclusive
@@ -100,7 +100,7 @@ type rollbackInput struct {
 	Body rollbackRequest `body:""`
 }
 
-// rollbackRequest names the version to restore.
+// rollbackRequest names the schedule version to restore.
 type rollbackRequest struct {
 	Version int `json:"version"`
 }
@@ -126,7 +126,7 @@ type Version struct {
 	Changes []Change          `json:"changes,omitempty"` // differences from the previous version
 }
 
-// A Change is the old and new value of a field.
+// A Change is the old and new value of a schedule field.
 type Change struct {
 	Field string `json:"field"`
 	From  string `json:"from"`

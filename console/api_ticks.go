@@ -8,7 +8,7 @@ type ticksQuery struct {
 	To   time.Time `query:"to"`   // end of the range, exclusive; default: now
 }
 
-// Ticks is a range of a schedule's ledger, oldest first.
+// Ticks is a range of a schedule's tick history, oldest first.
 type Ticks struct {
 	Zone  string      `json:"zone"` // the trigger's time zone
 	Ticks []Tick      `json:"ticks"`
@@ -27,13 +27,13 @@ type Tick struct {
 	Took       string    `json:"took,omitempty"` // duration of its run, once finished
 }
 
-// Days holds daily tick counts, oldest first.
+// Days holds a schedule's daily tick counts, oldest first.
 type Days struct {
 	Zone string `json:"zone"`
 	Days []Day  `json:"days"`
 }
 
-// A Day counts the ticks of one day in the trigger's zone.
+// A Day counts a schedule's ticks on one day in the trigger's zone.
 type Day struct {
 	Day      time.Time      `json:"day"`      // start of the day
 	Outcomes map[string]int `json:"outcomes"` // tick counts; a tick whose run failed counts as "failed"
@@ -108,7 +108,7 @@ type Forecast struct {
 	Most   Load   `json:"most,omitzero"` // the busiest minute
 }
 
-// A Load counts the ticks due in one minute.
+// A Load counts the schedule ticks due in one minute.
 type Load struct {
 	Time      time.Time `json:"time"`
 	N         int       `json:"n"`

@@ -43,7 +43,7 @@ type Step struct {
 	Parts  []Part   `json:"parts,omitempty"` // members of a collapsed group
 }
 
-// A Part is one member of a collapsed group of steps.
+// A Part is one of several similar workflow steps that are drawn as one [Step].
 type Part struct {
 	Run   scheduler.RunID `json:"run"`
 	Name  string          `json:"name"`

@@ -29,7 +29,7 @@ type Audit struct {
 	Next    uint64    `json:"next,omitempty"` // cursor for the next page; omitted on the last
 }
 
-// Changed is an audit row: a change, a bulk operation or a denied request.
+// Changed is an audit log entry: a change, a bulk operation or a denied request.
 type Changed struct {
 	Index   uint64    `json:"index"`
 	Time    time.Time `json:"time"`
@@ -92,7 +92,7 @@ type exportQuery struct {
 	To   time.Time `query:"to"` // default: now
 }
 
-// export returns a recording for schedulertest.Replay.
+// export returns a recording of scheduling decisions for schedulertest.Replay.
 func (h *auditHandler) export(q *apiRequest, in exportQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, fmt.Errorf("%w: export requires an unrestricted scope", errForbidden)

@@ -12,7 +12,7 @@ import (
 // quoted, and the last value may be truncated.
 var filterTerm = regexp.MustCompile(`("(?:\\.|[^"\\])*"|[^\s="]+)=("(?:\\.|[^"\\])*"?|\S*)`)
 
-// redactEvent returns e without the parts that the caller may not see.
+// redactEvent returns an event without the parts that the caller may not see.
 func redactEvent(q *apiRequest, e scheduler.Event) scheduler.Event {
 	// A search text is a fragment of an input, from any task.
 	e.Filter = filterTerm.ReplaceAllStringFunc(e.Filter, func(term string) string {

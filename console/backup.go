@@ -58,7 +58,6 @@ func (h *backupHandler) download(q *apiRequest, _ noContent) (*streamResponse, e
 	return &streamResponse{media: "application/octet-stream", file: name, write: write}, nil
 }
 
-// A writeTracker records whether it has been written to.
 type writeTracker struct {
 	w    io.Writer
 	used bool

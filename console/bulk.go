@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// bulkHandler previews and authorizes bulk actions, then passes them to the runner.
+// bulkHandler previews, authorizes and starts bulk retries and cancellations of runs.
 type bulkHandler struct {
 	sched  *scheduler.Scheduler
 	config *Config
@@ -163,7 +163,6 @@ func (h *bulkHandler) cancel(q *apiRequest, in bulkActionInput) (Operation, erro
 // confirmThreshold is the largest bulk cancel that needs no confirming count.
 const confirmThreshold = 100
 
-// start validates a bulk action and starts it in the background.
 func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (Operation, error) {
 	if in.runsFilter.empty() {
 		return Operation{}, invalid("a bulk action requires at least one filter")
@@ -216,7 +215,7 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 	return o.snapshot(), nil
 }
 
-// existing returns the operation that an earlier request started with the same
+// existing returns the bulk operation that an earlier request started with the same
 // idempotency key.
 func (h *bulkHandler) existing(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
 	o, err := h.runner.status(q, operationPathParams{ID: id})

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// trackOutcomes polls the runs that a finished operation retried and publishes
+// trackOutcomes polls the runs that a finished bulk operation retried and publishes
 // their results. It returns when all have finished, the scheduler stops, or
 // operationRetention has passed.
 func (b *bulkOperationRunner) trackOutcomes(ctx context.Context, o *bulkOperation) {

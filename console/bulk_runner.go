@@ -53,7 +53,7 @@ func (o *bulkOperation) snapshot() Operation {
 	return o.state
 }
 
-// run executes an operation, newest runs first, and publishes its outcome.
+// run executes a bulk operation, newest runs first, and publishes its outcome.
 func (b *bulkOperationRunner) run(o *bulkOperation, f runMatcher) {
 	err := b.applyAll(o, f)
 	o.finish(err)
@@ -62,8 +62,8 @@ func (b *bulkOperationRunner) run(o *bulkOperation, f runMatcher) {
 	b.trackOutcomes(context.WithoutCancel(o.ctx), o)
 }
 
-// publish stores an operation's progress so that any node can report it. A version
-// conflict usually means that another node has requested a stop.
+// publish stores a bulk operation's progress so that any node can report it. A
+// version conflict usually means that another node has requested a stop.
 func (b *bulkOperationRunner) publish(ctx context.Context, o *bulkOperation) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -140,8 +140,8 @@ func (o *bulkOperation) batchSize() int {
 	}
 }
 
-// applyBatch applies the action and waits until the next batch may start. Runs
-// whose state changed in the meantime are not counted.
+// applyBatch retries or cancels the given runs and waits until the next batch may
+// start. Runs whose state changed in the meantime are not counted.
 func (b *bulkOperationRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID) error {
 	first := o.state.Done == 0 && len(ids) == o.first
 	done, err := node.ChangeMany(o.ctx, func(yield func(scheduler.RunID, error) bool) {
@@ -216,8 +216,8 @@ func (b *bulkOperationRunner) awaitSuccess(o *bulkOperation, ids []scheduler.Run
 	return nil
 }
 
-// A bulkOperationRunner executes this node's bulk operations and shares their progress with
-// other nodes through records.
+// A bulkOperationRunner executes this node's bulk operations and shares their
+// progress with other nodes through replicated records.
 type bulkOperationRunner struct {
 	sched   *scheduler.Scheduler
 	records *records.Space[Operation]
@@ -237,7 +237,7 @@ func (b *bulkOperationRunner) find(id scheduler.RunID) *bulkOperation {
 	return b.all[id]
 }
 
-// register claims an operation's ID by creating its record. It returns false if a
+// register claims a bulk operation's ID cluster-wide. It returns false if a
 // duplicate request on any node did so first.
 func (b *bulkOperationRunner) register(ctx context.Context, o *bulkOperation) (bool, error) {
 	added, err := b.add(o)
@@ -253,8 +253,8 @@ func (b *bulkOperationRunner) register(ctx context.Context, o *bulkOperation) (b
 	return false, nil
 }
 
-// add tracks o and returns true, unless o is a duplicate or too many operations are
-// running.
+// add tracks a bulk operation and returns true, unless it is a duplicate or too
+// many are running.
 func (b *bulkOperationRunner) add(o *bulkOperation) (added bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -283,7 +283,7 @@ func (b *bulkOperationRunner) add(o *bulkOperation) (added bool, err error) {
 	return true, nil
 }
 
-// prune deletes the records of operations that have not been updated for a day.
+// prune deletes the records of bulk operations that have not been updated for a day.
 func (b *bulkOperationRunner) prune(ctx context.Context) {
 	for r, err := range b.records.All(ctx) {
 		if err == nil && time.Since(r.Changed) > 24*time.Hour {
@@ -304,8 +304,8 @@ func (b *bulkOperationRunner) status(q *apiRequest, in operationPathParams) (Ope
 	return r.Value, err
 }
 
-// lookup returns an operation's record, and the operation itself if it runs on this
-// node. Users with a restricted scope find only their own.
+// lookup returns a bulk operation's progress, and the operation itself if it runs
+// on this node. Users with a restricted scope find only their own.
 func (b *bulkOperationRunner) lookup(q *apiRequest, id scheduler.RunID) (*bulkOperation, records.Record[Operation], error) {
 	var r records.Record[Operation]
 	var err error

@@ -15,7 +15,7 @@ import (
 // wait for a single refresh.
 type cachedValue[T any] struct{ untypedCache }
 
-// get is the typed form of [untypedCache.get].
+// get returns the cached value, refreshing it as in [untypedCache.get].
 func (c *cachedValue[T]) get(q *apiRequest, ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
 	found, err := c.untypedCache.get(q, ttl, func(ctx context.Context) (any, error) { return load(ctx) })
 	value, _ := found.(T) // nil before the first refresh
@@ -93,8 +93,8 @@ func (c *untypedCache) ttlLocked(ttl time.Duration) time.Duration {
 	return max(ttl, min(time.Duration(float64(c.cost)/cpuBudget), maxTTL))
 }
 
-// refresh loads the value. It converts a panic to an error, since a panic on a
-// background goroutine would crash the application.
+// refresh reloads the cached value. It converts a panic to an error, since a panic
+// on a background goroutine would crash the application.
 func (c *untypedCache) refresh(ctx context.Context, budget *cacheRefreshBudget, ttl time.Duration, load func(context.Context) (any, error)) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -126,7 +126,7 @@ const (
 	keyStack = "stack"
 )
 
-// finish records the outcome of a refresh and wakes its waiters.
+// finish records the outcome of a cache refresh and wakes its waiters.
 func (c *untypedCache) finish(busy chan struct{}, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -148,7 +148,7 @@ func cachedIfUnrestricted[T any](q *apiRequest, c *cachedValue[T], ttl time.Dura
 // maxCacheWait is the total time a request waits for cache refreshes.
 const maxCacheWait = 2 * time.Second
 
-// awaitRefresh reports whether a refresh finished within the request's wait limit.
+// awaitRefresh reports whether a cache refresh finished within the request's wait limit.
 func (q *apiRequest) awaitRefresh(busy <-chan struct{}) bool {
 	select {
 	case <-busy:

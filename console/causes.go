@@ -25,8 +25,8 @@ func (h *statsHandler) causes(q *apiRequest, in failureCausesQuery) (Causes, err
 	return Causes{Causes: all}, err
 }
 
-// groupByCause returns the most frequent causes among matching failed and retrying
-// runs. FinishedSince does not apply to retrying runs.
+// groupByCause returns the most frequent failure causes among matching failed and
+// retrying runs. FinishedSince does not apply to retrying runs.
 func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, limit int) ([]Cause, error) {
 	if !f.native() {
 		return scanCauses(ctx, sched, f, limit)
@@ -90,7 +90,7 @@ func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filt
 	return look(first, 0)
 }
 
-// scanCauses implements groupByCause for filters that require a scan.
+// scanCauses groups runs by failure cause, for filters that require reading each run.
 func scanCauses(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, limit int) ([]Cause, error) {
 	all := make(map[string]*Cause)
 	for _, filter := range failureFilters(f.RunFilter) {
@@ -128,7 +128,7 @@ func failureFilters(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 	return filters
 }
 
-// observe updates the cause's time range and newest run.
+// observe updates a failure cause's time range and newest run from r.
 func (c *Cause) observe(r *scheduler.Run) {
 	at := r.ID.Time()
 	if c.Run.IsZero() || at.After(c.Last) {

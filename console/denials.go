@@ -58,8 +58,8 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 	}
 }
 
-// count records a denied request. It returns the target it was counted under ("" if
-// too many are tracked) and whether this is that target's first denial.
+// count records a denied request. It returns the resource name it was counted under
+// ("" if too many are tracked) and whether this is that resource's first denial.
 func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -86,8 +86,8 @@ func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, f
 	return target, !tracked
 }
 
-// flushRepeats periodically logs the number of repeated denials for a target, until
-// they stop. It flushes immediately on shutdown.
+// flushRepeats periodically logs the number of repeated access denials for a
+// resource, until they stop. It flushes immediately on shutdown.
 func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key accessDenialKey, target string) {
 	wait := time.NewTicker(denialFlushInterval)
 	defer wait.Stop()
@@ -104,8 +104,8 @@ func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reaso
 	}
 }
 
-// take returns and resets the number of unlogged denials for a target. If there are
-// none, it stops tracking the target.
+// take returns and resets the number of unlogged access denials for a resource. If
+// there are none, it stops tracking it.
 func (d *accessDenialLog) take(key accessDenialKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -6,8 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
-// parseDuration parses a field or parameter as in a schedule file. The caller checks
-// its sign.
+// parseDuration parses a duration in schedule file syntax. The caller checks its sign.
 func parseDuration(name, text string) (time.Duration, error) {
 	d, err := textparse.SignedDuration(text)
 	if err != nil {

@@ -96,7 +96,7 @@ func (h *enqueueHandler) result(q *apiRequest, key, id scheduler.RunID, same fun
 	return reloadRun(q, h.sched, id, nil)
 }
 
-// repeated returns the run that an earlier request with the same key enqueued.
+// repeated returns the run that an earlier request with the same idempotency key enqueued.
 func (h *enqueueHandler) repeated(q *apiRequest, key scheduler.RunID, same func(*scheduler.Run) bool) (Run, error) {
 	r, err := h.sched.Get(q.ctx(), key)
 	if err != nil {
@@ -216,7 +216,6 @@ func (h *enqueueHandler) repeatedBatch(q *apiRequest, key scheduler.RunID, batch
 	return out, nil
 }
 
-// isIDConflict reports whether an enqueue failed because its run ID is taken.
 func isIDConflict(err error) bool {
 	return errors.Is(err, scheduler.ErrConflict) && !errors.As(err, new(*scheduler.UniqueError))
 }

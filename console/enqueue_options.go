@@ -30,8 +30,9 @@ func (s *enqueueRequest) UnmarshalJSON(data []byte) error {
 	return errors.Join(json.Unmarshal(data, (*declaredFields)(s)), json.Unmarshal(data, &s.fields))
 }
 
-// parseTableOptions parses the request's [tableOptions]. Null and false keep the
-// task's default. prefix is the request's path in the body.
+// parseTableOptions parses the request's run options that are listed in
+// [tableOptions]. Null and false keep the task's default. prefix is the request's
+// path in the body.
 func (s *enqueueRequest) parseTableOptions(prefix string) (runspec.OptionValues, error) {
 	values := runspec.OptionValues{}
 	for _, f := range tableOptions {

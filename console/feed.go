@@ -23,8 +23,8 @@ const (
 	floodPollInterval = time.Second
 )
 
-// A changeFeed polls the event journal once on behalf of all streams. It has no
-// goroutine: the first subscriber to find a poll due performs it.
+// A changeFeed polls the scheduler's events once for all server-sent event streams.
+// It has no goroutine: the first subscriber to find a poll due performs it.
 type changeFeed struct {
 	sched   *scheduler.Scheduler
 	limiter streamLimiter
@@ -37,13 +37,14 @@ type changeFeed struct {
 	health      string    // see healthSummary
 }
 
-// A feedSubscriber is the feed's state for one stream.
+// A feedSubscriber holds the subscriptions of one server-sent event stream.
 type feedSubscriber struct {
 	topics  []*topicSubscription
 	release func() // releases its stream permit
 }
 
-// A topicSubscription tracks whether a topic has changes not yet sent to a stream.
+// A topicSubscription tracks whether a watched resource, such as a run, has changes
+// not yet sent to the client.
 type topicSubscription struct {
 	name     string
 	run      scheduler.RunID // set for "run:{id}"
@@ -84,8 +85,8 @@ func (t *topicSubscription) matches(e *scheduler.Event) bool {
 	}
 }
 
-// subscribe adds a stream that has seen the log up to the given index, or 0 if it
-// is new. The caller must unsubscribe.
+// subscribe adds an event stream that has seen the Raft log up to the given index,
+// or 0 if it is new. The caller must unsubscribe.
 func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topicSubscription, seen uint64) (*feedSubscriber, error) {
 	release, err := f.limiter.acquire(user)
 	if err != nil {
@@ -116,8 +117,8 @@ func (f *changeFeed) unsubscribe(l *feedSubscriber) {
 	delete(f.subscribers, l)
 }
 
-// next returns the topics that changed since the previous call, and the log index
-// read so far.
+// next returns the subscribed topics that changed since the previous call, and the
+// Raft log index read so far.
 func (f *changeFeed) next(ctx context.Context, l *feedSubscriber) (changed []*Message, index uint64, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -42,7 +42,8 @@ func newIdempotencyTable(s *scheduler.Scheduler) *idempotencyTable {
 	return &idempotencyTable{buckets: records.Open[[]byte](s, "console.idempotency")}
 }
 
-// resolve returns the ID for a request's key, or a new ID if it has none.
+// resolve returns the run or operation ID for a request's idempotency key, or a new
+// ID if it has no key.
 func (t *idempotencyTable) resolve(q *apiRequest) (scheduler.RunID, error) {
 	if q.idempotencyKey() == "" {
 		return scheduler.NewRunID(), nil
@@ -57,7 +58,7 @@ func (t *idempotencyTable) resolve(q *apiRequest) (scheduler.RunID, error) {
 	return id, nil
 }
 
-// reserve returns the ID stored for a user's key, creating it if necessary.
+// reserve returns the run ID for a user's idempotency key, creating it if necessary.
 func (t *idempotencyTable) reserve(ctx context.Context, user, key string) (scheduler.RunID, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s%s", len(user), user, key))
 	hash, name := [keyHashSize]byte(sum[:]), strconv.Itoa(int(binary.BigEndian.Uint16(sum[keyHashSize:])%keyBuckets))
@@ -84,8 +85,9 @@ func (t *idempotencyTable) reserve(ctx context.Context, user, key string) (sched
 	}
 }
 
-// findOrAddKey returns the run ID stored for hash in bucket. If there is none, it
-// generates an ID and also returns the updated bucket.
+// findOrAddKey returns the run ID that a hash table bucket stores for an
+// idempotency key's hash. If there is none, it generates an ID and also returns the
+// updated bucket.
 func findOrAddKey(bucket []byte, hash [keyHashSize]byte) (id scheduler.RunID, updated []byte) {
 	for ; len(bucket) >= keyEntrySize; bucket = bucket[keyEntrySize:] {
 		if id = scheduler.RunID(bucket[keyHashSize:]); keyExpired(id) {

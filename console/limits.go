@@ -71,14 +71,15 @@ const (
 	maxUserStreams = 16
 )
 
-// A streamLimiter limits concurrent streams, in total and per user.
+// A streamLimiter limits concurrent streaming responses, in total and per user.
 type streamLimiter struct {
 	mu      sync.Mutex // guards the fields below
 	total   int
 	perUser map[string]int // unnamed users are not counted
 }
 
-// acquire takes a permit or returns errBusy. Call release exactly once.
+// acquire counts a user's new streaming response, or returns errBusy. Call release
+// exactly once.
 func (s *streamLimiter) acquire(user string) (release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,7 +11,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
-// metadataHandler describes the server, its configuration and its API.
 type metadataHandler struct {
 	sched    *scheduler.Scheduler
 	now      func() time.Time

@@ -112,7 +112,8 @@ func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertInput) (err erro
 	return q.allowPartial(err)
 }
 
-// A stepAwaitingSignal is a step that awaits a signal, with the name of its workflow.
+// A stepAwaitingSignal is a workflow step that awaits a signal, with the name of
+// its workflow.
 type stepAwaitingSignal struct {
 	step     scheduler.Run
 	workflow string
@@ -199,7 +200,6 @@ func (h *overviewHandler) addMetrics(q *apiRequest, out *Overview) error {
 	return q.allowPartial(err)
 }
 
-// A pendingProposal is an advisor proposal that awaits review.
 type pendingProposal struct {
 	Created time.Time
 }

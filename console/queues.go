@@ -156,8 +156,8 @@ func (h *queueHandler) loadHeads(ctx context.Context) (oldestReadyRuns, error) {
 	return f, nil
 }
 
-// backlog returns the queues in scope, and the oldest run of each task that no
-// worker can run.
+// backlog returns the queues that the caller may see, and the oldest run of each
+// task that no worker can run.
 func (h *queueHandler) backlog(q *apiRequest) (queues []Queue, unschedulable []Run, err error) {
 	stats, err := h.sched.Stats(q.ctx())
 	if err != nil {

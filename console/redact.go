@@ -190,7 +190,8 @@ func (rd *redactor) input(authorize func(Action, Target) error, on Target, input
 	return data
 }
 
-// steps redacts secrets, and the inputs of steps that the caller may not read.
+// steps redacts a schedule's workflow steps: secrets, and inputs that the caller
+// may not read.
 func (rd *redactor) steps(authorize func(Action, Target) error, on Target, list json.RawMessage) json.RawMessage {
 	steps := parseSteps(list)
 	for _, s := range steps {

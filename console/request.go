@@ -58,7 +58,6 @@ func remoteHost(r *http.Request) string {
 	return r.RemoteAddr
 }
 
-// withAuthor attributes the changes made with ctx to the request's user.
 func (q *apiRequest) withAuthor(ctx context.Context, note string) context.Context {
 	return node.WithAuthor(ctx, q.user, note, q.from)
 }

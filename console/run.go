@@ -23,7 +23,7 @@ func (p *runPathParams) target(v *handlerSet, q *apiRequest) (Target, error) {
 	return p.load(q, v.sched)
 }
 
-// load fetches the run, treating an out-of-scope run as not found.
+// load fetches the run, treating one that the caller may not see as not found.
 func (p *runPathParams) load(q *apiRequest, sched *scheduler.Scheduler) (Target, error) {
 	r, err := sched.Get(q.ctx(), p.ID)
 	if err != nil {

@@ -75,7 +75,7 @@ func (c Count) plus(runs, failedAttempts, everFailed int) Count {
 	return c
 }
 
-// groupOfCount returns the grouping fields of c.
+// groupOfCount returns the values, such as task and state, that c was grouped by.
 func groupOfCount(c *scheduler.Count, by []string) Count {
 	row := Count{Time: c.Time.UTC(), Task: c.Task, Queue: c.Queue, Tenant: c.Tenant, Cause: c.Cause}
 	if slices.Contains(by, "state") {
@@ -84,7 +84,7 @@ func groupOfCount(c *scheduler.Count, by []string) Count {
 	return row
 }
 
-// scanCounts implements countRuns for filters that require a scan.
+// scanCounts counts runs by group, for filters that require reading each run.
 func scanCounts(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by ...string) ([]Count, error) {
 	sums, times := make(map[Count]Count), make(map[Count][]time.Duration)
 	for r, err := range sched.Runs(ctx, f.RunFilter) {
@@ -113,7 +113,7 @@ func scanCounts(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, b
 	return all, nil
 }
 
-// groupOfRun returns the grouping fields of r.
+// groupOfRun returns r's values for the group-by fields, such as task and state.
 func groupOfRun(r *scheduler.Run, by []string) (key Count) {
 	for _, field := range by {
 		switch field {

@@ -119,7 +119,6 @@ func (c *runMatcher) aggregated() bool {
 	return c.native() && c.Schedule == "" && c.Parent.IsZero() && len(c.Meta) == 0 && len(c.Workers) == 0
 }
 
-// empty reports whether no parameter is set.
 func (f *runsFilter) empty() bool { return reflect.ValueOf(*f).IsZero() }
 
 func (f runsFilter) hash() string {

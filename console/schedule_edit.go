@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// scheduleEditor serves the routes that change schedules.
 type scheduleEditor struct {
 	sched     *scheduler.Scheduler
 	schedules *scheduleHandler // renders the result
@@ -27,7 +26,6 @@ func (in *upsertScheduleInput) target(*handlerSet, *apiRequest) (Target, error) 
 	return in.Body.targetAfter(&scheduler.Schedule{ID: in.id}), nil
 }
 
-// upsert creates a schedule or updates the one with the same ID.
 func (h *scheduleEditor) upsert(q *apiRequest, in upsertScheduleInput) (Schedule, error) {
 	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just created it
 	prev, err := findSchedule(q.ctx(), h.sched, in.id)
@@ -147,7 +145,6 @@ func (h *scheduleEditor) rollback(q *apiRequest, in rollbackInput) (Schedule, er
 	return h.reload(q, in.ID, h.sched.RollbackSchedule(q.ctx(), in.ID, in.Body.Version))
 }
 
-// authorizeVersion checks that the caller may activate a version of a schedule.
 func (h *scheduleEditor) authorizeVersion(q *apiRequest, s *scheduler.Schedule, version int) error {
 	for v, err := range h.sched.ScheduleVersions(q.ctx(), s.ID) {
 		if err != nil {

@@ -12,8 +12,8 @@ import (
 // Fields is a schedule definition, with the field names and values used in schedule files.
 type Fields map[string]json.RawMessage
 
-// text returns a field as a string, as the scheduler parses it: numbers are
-// converted and null is empty.
+// text returns a schedule field as a string, as the scheduler parses it: numbers
+// are converted and null is empty.
 func (f Fields) text(name string) (text string) {
 	if json.Unmarshal(f[name], &text) != nil {
 		return string(f[name])
@@ -21,7 +21,7 @@ func (f Fields) text(name string) (text string) {
 	return text
 }
 
-// resolveAlias moves the value of alias to its canonical name.
+// resolveAlias renames the schedule field alias to its canonical name.
 func (f Fields) resolveAlias(alias, name string) error {
 	value, given := f[alias]
 	if !given {
@@ -35,7 +35,8 @@ func (f Fields) resolveAlias(alias, name string) error {
 	return nil
 }
 
-// targetAfter returns the authorization target of schedule prev once f is applied.
+// targetAfter returns the authorization target of schedule prev once the fields in
+// f are applied.
 func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
 	on := Target{Schedule: prev.ID, Task: prev.Task, Queue: prev.Queue, Tenant: prev.Tenant}
 	for name, to := range map[string]*string{"task": &on.Task, "queue": &on.Queue, "tenant": &on.Tenant} {

@@ -44,7 +44,7 @@ func (in *restoreInput) target(v *handlerSet, q *apiRequest) (Target, error) {
 	return scheduleTarget(&in.historical), nil
 }
 
-// restore recreates or reverts a schedule from a historical view.
+// restore recreates or reverts a schedule from its definition at an earlier time.
 func (h *scheduleEditor) restore(q *apiRequest, in restoreInput) (Schedule, error) {
 	var fields Fields
 	_ = json.Unmarshal(in.historical.Definition(), &fields)      // always valid

@@ -11,8 +11,8 @@ import (
 // A schedule may define steps instead of a task. Each step enqueues its own runs,
 // so each is authorized and redacted separately.
 
-// parseSteps decodes a schedule's steps. It ignores errors, which the scheduler
-// reports more precisely.
+// parseSteps decodes a schedule's workflow steps. It ignores errors, which the
+// scheduler reports more precisely.
 func parseSteps(list json.RawMessage) (steps []Fields) {
 	_ = json.Unmarshal(list, &steps)
 	return steps
@@ -22,7 +22,8 @@ func (f Fields) stepTarget(of Target) Target {
 	return f.targetAfter(&scheduler.Schedule{ID: of.Schedule})
 }
 
-// authorizeWithSteps checks scope and permission for a target and each of its steps.
+// authorizeWithSteps checks scope and permission for a resource and each of its
+// workflow steps.
 func (q *apiRequest) authorizeWithSteps(action Action, on Target, steps []Fields) error {
 	all := []Target{on}
 	for _, s := range steps {

@@ -30,7 +30,7 @@ func (p *schedulePathParams) target(v *handlerSet, q *apiRequest) (Target, error
 	return p.load(q, v.sched)
 }
 
-// load fetches the schedule, treating an out-of-scope schedule as not found.
+// load fetches the schedule, treating one that the caller may not see as not found.
 func (p *schedulePathParams) load(q *apiRequest, sched *scheduler.Scheduler) (Target, error) {
 	s, err := findSchedule(q.ctx(), sched, p.ID)
 	if err == nil && !q.scope.contains(s.Tenant, s.Queue) {
@@ -46,7 +46,7 @@ func scheduleTarget(s *scheduler.Schedule) Target {
 	return Target{Schedule: s.ID, Task: s.Task, Queue: s.Queue, Tenant: s.Tenant}
 }
 
-// findSchedule loads a schedule regardless of scope.
+// findSchedule loads a schedule without checking access.
 func findSchedule(ctx context.Context, sched *scheduler.Scheduler, id string) (scheduler.Schedule, error) {
 	for s, err := range sched.Schedules(ctx, id) {
 		return s, err
@@ -145,7 +145,7 @@ func describeTrigger(t scheduler.Trigger) Words {
 	return Words{English: t.DescribeIn(cron.English), Chinese: t.DescribeIn(cron.Chinese)}
 }
 
-// versions returns the retained versions that are in scope, newest first.
+// versions returns the schedule versions that the caller may see, newest first.
 func (h *scheduleHandler) versions(q *apiRequest, in schedulePathParams) (Versions, error) {
 	out := Versions{Versions: []Version{}}
 	before := Target{Schedule: in.ID} // target of the previous version

@@ -39,7 +39,7 @@ func goSnippet(action string, states []string, f *runMatcher) string {
 	return b.String()
 }
 
-// goFilterFields renders all filter fields except the states.
+// goFilterFields renders a run filter's fields, except the states, as Go code.
 func goFilterFields(f *runMatcher) string {
 	var b strings.Builder
 	for _, field := range []struct {

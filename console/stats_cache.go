@@ -9,7 +9,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// statsCache computes and caches the run statistics that several handlers use.
 type statsCache struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
@@ -22,7 +21,7 @@ type statsCache struct {
 	baselineFailures cachedValue[map[string]int] // by cause
 }
 
-// count is countRuns, cached by filter where possible.
+// count returns grouped run counts, cached by filter where possible.
 func (sc *statsCache) count(q *apiRequest, filter *runsFilter, f runMatcher, by ...string) ([]Count, error) {
 	if !f.native() {
 		return countRuns(q.ctx(), sc.sched, f, by...)
@@ -84,8 +83,8 @@ const baselineTTL = 10 * time.Minute
 
 const baselineDays = 7
 
-// baseline returns the metrics for this hour on previous days, or nil without a day
-// of history.
+// baseline returns the run metrics for this hour on previous days, or nil without a
+// day of history.
 func (sc *statsCache) baseline(q *apiRequest, f runMatcher) (*UsualFigures, error) {
 	hour := sc.now().UTC().Truncate(time.Hour)
 	f.From, f.To = hour.AddDate(0, 0, -baselineDays), hour
@@ -108,8 +107,8 @@ func (sc *statsCache) baselineCauses(q *apiRequest) (map[string]int, error) {
 	})
 }
 
-// computeBaseline averages the same hour over previous days. It skips the earliest
-// hour on record, which may be incomplete.
+// computeBaseline averages run counts for the same hour on previous days. It skips
+// the earliest hour on record, which may be incomplete.
 func computeBaseline(counts []Count, hour time.Time) *UsualFigures {
 	if len(counts) == 0 {
 		return nil

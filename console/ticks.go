@@ -17,9 +17,9 @@ type tickHandler struct {
 // maxTicks limits one response. Clients use daily counts for frequent schedules.
 const maxTicks = 2000
 
-// lastTicks returns a schedule's last n recorded ticks, oldest first. The ledger is
-// read forward only, so it estimates a start from the tick interval and widens the
-// range until it has enough.
+// lastTicks returns a schedule's last n recorded ticks, oldest first. The tick
+// history is read forward only, so it estimates a start from the tick interval and
+// widens the range until it has enough.
 func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
 	if n == 0 {
 		return nil, nil
@@ -56,7 +56,7 @@ func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n in
 	}
 }
 
-// withRun returns the API form of t, including its run's state, and the run's
+// withRun returns the API form of a tick, including its run's state, and the run's
 // duration if it has finished.
 func (h *tickHandler) withRun(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick) (Tick, time.Duration, error) {
 	out := Tick{

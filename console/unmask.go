@@ -37,7 +37,7 @@ func (f Fields) unmask(prev *scheduler.Schedule) error {
 	return nil
 }
 
-// unmask returns sent with each placeholder replaced by its value in stored.
+// unmask returns sent with each redaction placeholder replaced by its value in stored.
 func unmask(sent, stored json.RawMessage) (json.RawMessage, error) {
 	dec := json.NewDecoder(bytes.NewReader(sent))
 	dec.UseNumber()
@@ -102,8 +102,9 @@ func unmaskFields(dec *json.Decoder, stored json.RawMessage, found func(start, e
 	return same && n == len(parts), nil
 }
 
-// unmaskList restores secrets only in elements that are otherwise unchanged and at
-// the same index. After a reordering, elements would get each other's secrets.
+// unmaskList restores redacted secrets only in array elements that are otherwise
+// unchanged and at the same index. After a reordering, elements would get each
+// other's secrets.
 func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
 	var parts []json.RawMessage
 	_ = json.Unmarshal(stored, &parts)
@@ -134,8 +135,8 @@ func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end
 	return same && n == len(parts), nil
 }
 
-// unmaskSteps is like unmask, but matches steps by name and task so that they can
-// be reordered.
+// unmaskSteps restores redacted secrets in workflow steps, matching them by name
+// and task so that they can be reordered.
 func unmaskSteps(sent, stored json.RawMessage) (json.RawMessage, error) {
 	steps, prev := parseSteps(sent), parseSteps(stored)
 	if steps == nil {

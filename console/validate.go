@@ -29,7 +29,7 @@ func (in *enqueueManyInput) validate() error {
 	return nil
 }
 
-// validate checks one submission. prefix is its path in the request body.
+// validate checks one enqueue request. prefix is its path in the request body.
 func (s *enqueueRequest) validate(prefix string) error {
 	switch {
 	case s.Task != "" && s.Name != "":
@@ -48,7 +48,7 @@ func (s *enqueueRequest) validate(prefix string) error {
 }
 
 // checkNewNames rejects surrounding whitespace in the name of a queue or tenant
-// that the submission would create. Existing names stay valid.
+// that the request would create. Existing names stay valid.
 func (s *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.Scheduler, prefix string) error {
 	queue, tenant := checkTrimmed(prefix+"queue", s.Queue), checkTrimmed(prefix+"tenant", s.Tenant)
 	if queue == nil && tenant == nil {

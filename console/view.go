@@ -59,7 +59,6 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *handlerSet {
 	return v
 }
 
-// newView creates the API handlers for s.
 func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSet {
 	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, new(shutdownWatcher)
 	v := &handlerSet{

@@ -30,8 +30,8 @@ const (
 	viewTTL  = 5 * time.Minute // since last use
 )
 
-// open returns the view at t. Concurrent requests share one load, which does not
-// block views that are already cached.
+// open returns a read-only view of the scheduler at time t. Concurrent requests
+// share one load, which does not block views that are already cached.
 func (p *historicalViewCache) open(ctx context.Context, t time.Time) (*handlerSet, error) {
 	x, first := p.entry(t)
 	if first {
@@ -71,7 +71,8 @@ func (p *historicalViewCache) entry(t time.Time) (x *historicalViewEntry, first 
 	return x, true
 }
 
-// fill loads a view, even if the request that triggered it is canceled.
+// fill loads a historical view of the scheduler, even if the request that triggered
+// it is canceled.
 func (p *historicalViewCache) fill(ctx context.Context, x *historicalViewEntry) {
 	defer close(x.ready)
 	p.loading.Lock()

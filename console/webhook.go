@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A Webhook receives the overview's alerts; see [WithWebhook].
+// A Webhook receives the console's alerts; see [WithWebhook].
 type Webhook struct {
 	// URL receives POST requests. It is never logged or stored.
 	URL string

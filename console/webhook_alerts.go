@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/notify"
 )
 
-// An alertEvaluator evaluates the overview's alert rules outside of a request.
+// An alertEvaluator evaluates the console's alert rules outside of a request.
 type alertEvaluator struct {
 	sched     *scheduler.Scheduler
 	overview  *overviewHandler
@@ -51,7 +51,7 @@ func (o *alertEvaluator) observeReadiness(ctx context.Context) (seen notify.Acti
 	return seen, nil
 }
 
-// observeCluster returns the overview's alerts and the warnings of all ready nodes.
+// observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
 func (o *alertEvaluator) observeCluster(ctx context.Context) (seen notify.ActiveProblems[Need], err error) {
 	alerts, err := o.workloadAlerts(ctx)
 	if err != nil {

@@ -27,7 +27,7 @@ const (
 	keyWebhookError = "error"
 )
 
-// A webhookNotifier serves one webhook on one node.
+// A webhookNotifier sends alerts from this node to one webhook.
 type webhookNotifier struct {
 	sched *scheduler.Scheduler
 	hook  Webhook
@@ -40,7 +40,7 @@ type alertSource struct {
 	observe func(context.Context) (notify.ActiveProblems[Need], error)
 }
 
-// run watches the cluster and this node until ctx is done. The two are
+// run sends alerts about the cluster and this node until ctx is done. The two are
 // independent, because replicated writes block without a quorum.
 func (n *webhookNotifier) run(ctx context.Context) {
 	observer := newAlertEvaluator(n.sched)
@@ -62,7 +62,7 @@ func (n *webhookNotifier) isSettledLeader(ctx context.Context) bool {
 	return h.OK && h.Role == "leader" && !h.LeaderSince.IsZero() && time.Since(h.LeaderSince).Abs() >= takeoverDelay
 }
 
-// watch checks a source periodically and delivers its notifications.
+// watch polls source for alerts and posts them to the webhook.
 func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 	// A request in flight at shutdown gets a moment to finish and be recorded.
 	deliveryCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))

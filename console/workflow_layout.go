@@ -13,7 +13,7 @@ import (
 )
 
 // A graphLayout assigns each workflow step a column by dependency depth, and a lane
-// that keeps its edges short.
+// (row) that keeps its edges short.
 type graphLayout struct {
 	steps map[string]*Step // by name
 	names []string         // in creation order
@@ -93,8 +93,8 @@ func inferDependencies(runs []scheduler.Run) map[scheduler.RunID][]scheduler.Run
 	return needs
 }
 
-// collapse creates the graph's nodes and maps each run to its node. Steps with the
-// same task, name stem and dependencies share a node.
+// collapse creates the workflow graph's nodes and maps each run to its node. Steps
+// with the same task, name stem and dependencies share a node.
 func (d *graphLayout) collapse(runs []scheduler.Run, needs map[scheduler.RunID][]scheduler.RunID, row func(scheduler.Run) Run) map[scheduler.RunID]string {
 	similar := make(map[string][]scheduler.Run)
 	var order []string
@@ -126,7 +126,7 @@ func (d *graphLayout) collapse(runs []scheduler.Run, needs map[scheduler.RunID][
 	return of
 }
 
-// add stores a step and returns its name, made unique.
+// add adds a step to the workflow graph and returns its name, made unique.
 func (d *graphLayout) add(name string, s Step) string {
 	for d.steps[name] != nil {
 		name += "'"
@@ -172,8 +172,8 @@ func mergeSteps(group []scheduler.Run, row func(scheduler.Run) Run) Step {
 	return all
 }
 
-// assignLanes orders each column with the barycenter heuristic and returns the
-// number of lanes.
+// assignLanes orders each column of the workflow graph with the barycenter
+// heuristic and returns the number of rows.
 func (d *graphLayout) assignLanes(levels [][]string) (lanes int) {
 	for column, names := range levels {
 		lanes = max(lanes, len(names))
@@ -199,8 +199,8 @@ func (d *graphLayout) assignLanes(levels [][]string) (lanes int) {
 	return lanes
 }
 
-// sort orders a column by the mean lane of each step's neighbors. Steps without
-// neighbors keep their lane.
+// sort orders a column of the workflow graph by the mean row of each step's
+// neighbors. Steps without neighbors keep their row.
 func (d *graphLayout) sort(names []string, neighbors func(string) iter.Seq[string]) {
 	mean := make(map[string]float64, len(names))
 	for _, name := range names {

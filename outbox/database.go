@@ -159,7 +159,7 @@ func (b *Box) sql(statement string) string {
 	}
 }
 
-// claim begins a transaction for claiming rows exclusively.
+// claim begins a transaction for claiming outbox rows exclusively.
 func (b *Box) claim(ctx context.Context, db *sql.DB) (*sql.Tx, error) {
 	opts := &sql.TxOptions{Isolation: sql.LevelReadCommitted} // stricter levels take MySQL gap locks, which block inserts
 	if b.database == SQLite {
@@ -181,7 +181,6 @@ func (b *Box) explainClaimError(ctx context.Context, db *sql.DB, err error) erro
 	return err
 }
 
-// begin begins a write transaction.
 func (b *Box) begin(ctx context.Context, db *sql.DB, opts *sql.TxOptions) (*sql.Tx, error) {
 	tx, err := db.BeginTx(ctx, opts)
 	if err != nil || b.database != SQLite {
@@ -196,7 +195,7 @@ func (b *Box) begin(ctx context.Context, db *sql.DB, opts *sql.TxOptions) (*sql.
 	return tx, nil
 }
 
-// lockClause returns the locking suffix for a query in a claim transaction.
+// lockClause returns the SQL suffix that locks the selected outbox rows.
 func (b *Box) lockClause() string {
 	if b.database == SQLite {
 		return ""
@@ -204,8 +203,8 @@ func (b *Box) lockClause() string {
 	return " FOR UPDATE SKIP LOCKED"
 }
 
-// idCondition returns an IN condition that matches rows. It pads the list to a
-// power of two to limit the number of distinct prepared statements.
+// idCondition returns a SQL IN condition on the outbox rows' IDs. It pads the list
+// to a power of two to limit the number of distinct prepared statements.
 func idCondition(rows []claimedRow) (condition string, args []any) {
 	size := 1
 	for size < len(rows) {

@@ -28,8 +28,8 @@ func dropDuplicates(rows []*claimedRow, holder scheduler.RunID) []*claimedRow {
 
 const duplicateWarningInterval = time.Minute
 
-// A duplicateReporter counts and logs rows dropped because of [scheduler.Unique].
-// Applications may produce them constantly, so warnings are aggregated.
+// A duplicateReporter counts and logs outbox rows dropped because of
+// [scheduler.Unique]. Applications may produce them constantly, so warnings are aggregated.
 type duplicateReporter struct {
 	log     *slog.Logger
 	metrics *telemetry.Telemetry // nil for a remote client
@@ -65,7 +65,7 @@ func (d *duplicateReporter) flushIfDue() {
 	}
 }
 
-// flush logs one warning for each task with unreported duplicates.
+// flush logs one warning for each task with newly dropped duplicate calls.
 func (d *duplicateReporter) flush() {
 	for task, s := range d.unreported {
 		d.log.Warn("outbox rows dropped because another run holds their unique key",

@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// sqlQuerier is a [sql.DB] or a [sql.Tx].
 type sqlQuerier interface {
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 }
@@ -89,7 +88,7 @@ func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f
 	return none, failed(err)
 }
 
-// loadResult decodes a stored result into out and reports whether one exists.
+// loadResult decodes a stored [Once] result into out and reports whether one exists.
 func (b *Box) loadResult(ctx context.Context, from sqlQuerier, run scheduler.RunID, name string, out any) (known bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

@@ -20,7 +20,7 @@ type idempotencyKeyTracker struct {
 	counts map[weak.Pointer[worker.Execution]]map[idempotencyKey]int
 }
 
-// An idempotencyKey identifies a stored result within a run.
+// An idempotencyKey identifies a stored [Once] result within a run.
 type idempotencyKey struct {
 	db   *sql.DB
 	name string

@@ -49,8 +49,8 @@ type relay struct {
 	rejected []string   // health messages about rejected rows
 }
 
-// Relay delivers committed rows to a scheduler or remote client until ctx is done,
-// then returns nil. Run it with [scheduler.WithBackground] in one or more
+// Relay delivers committed outbox rows to a scheduler or remote client until ctx is
+// done, then returns nil. Run it with [scheduler.WithBackground] in one or more
 // processes. Relays share the work and take over a dead relay's rows after 15
 // seconds. Delivered rows are deleted, so the scheduler needs [scheduler.WithDataDir].
 //
@@ -115,7 +115,6 @@ func (r *relay) wake() {
 // now estimates the database's time, the only clock that all relays share.
 func (r *relay) now() time.Time { return r.dbTime.Add(time.Since(r.localTime)) }
 
-// syncClock samples the database's clock.
 func (r *relay) syncClock(ctx context.Context) error {
 	var now int64
 	err := r.db.QueryRowContext(ctx, r.box.sql("SELECT {now}")).Scan(&now)
@@ -125,7 +124,7 @@ func (r *relay) syncClock(ctx context.Context) error {
 	return err
 }
 
-// run polls for rows, backing off while the table is idle.
+// run polls the outbox table, backing off while it is idle.
 func (r *relay) run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -160,7 +159,7 @@ func (r *relay) run(ctx context.Context) {
 	}
 }
 
-// round claims and delivers one batch, and returns its size.
+// round claims and delivers one batch of outbox rows, and returns its size.
 func (r *relay) round(ctx context.Context) (int, error) {
 	queryCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

@@ -37,8 +37,8 @@ const (
 // never is the due time of a rejected row that is no longer retried.
 const never = math.MaxInt64
 
-// claimRows claims due rows, oldest first. It durably marks them as tried, so that
-// later relays can tell that their runs may exist.
+// claimRows claims due outbox rows, oldest first. It durably marks them as tried,
+// so that later relays can tell that their runs may exist.
 func (r *relay) claimRows(ctx context.Context) ([]claimedRow, error) {
 	// The table is usually empty, so check before starting a transaction.
 	now := r.now()
@@ -72,8 +72,8 @@ func (r *relay) claimRows(ctx context.Context) ([]claimedRow, error) {
 	return rows, tx.Commit()
 }
 
-// read selects a batch and then loads its bodies. A single query would transfer all
-// 1,000 bodies even if only a few fit, and could time out.
+// read selects due outbox rows and then loads their bodies. A single query would
+// transfer all 1,000 bodies even if only a few fit, and could time out.
 func (r *relay) read(ctx context.Context, tx sqlQuerier, now time.Time) ([]claimedRow, error) {
 	rows, err := r.selectDue(ctx, tx, now)
 	if err != nil || len(rows) == 0 {
@@ -104,7 +104,7 @@ func (r *relay) read(ctx context.Context, tx sqlQuerier, now time.Time) ([]claim
 	return rows, found.Err()
 }
 
-// selectDue locks due rows and returns one batch of them, without bodies.
+// selectDue locks due outbox rows and returns one batch of them, without bodies.
 func (r *relay) selectDue(ctx context.Context, tx sqlQuerier, now time.Time) ([]claimedRow, error) {
 	found, err := tx.QueryContext(ctx,
 		r.box.sql("SELECT id, task, length(body), tried, tries FROM {box} WHERE due <= ? ORDER BY due, id LIMIT ?")+r.box.lockClause(), now.UnixMilli(), r.batchSize)
@@ -125,8 +125,8 @@ func (r *relay) selectDue(ctx context.Context, tx sqlQuerier, now time.Time) ([]
 	return rows, found.Err()
 }
 
-// earliestDelivery converts the time of a row's first delivery attempt from ms to
-// ns, subtracting a minute to allow for clock skew between database and scheduler.
+// earliestDelivery converts the time of an outbox row's first delivery attempt from
+// ms to ns, subtracting a minute to allow for clock skew between database and scheduler.
 func earliestDelivery(tried int64) int64 {
 	if tried == 0 {
 		return 0
@@ -134,7 +134,7 @@ func earliestDelivery(tried int64) int64 {
 	return time.UnixMilli(tried).Add(-time.Minute).UnixNano()
 }
 
-// deliver enqueues rows and records their outcomes.
+// deliver enqueues the calls in outbox rows and records their outcomes.
 func (r *relay) deliver(ctx context.Context, rows []claimedRow) error {
 	enqueueCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -148,9 +148,9 @@ func (r *relay) deliver(ctx context.Context, rows []claimedRow) error {
 // errDeferred marks a row that was claimed but not submitted.
 var errDeferred = errors.New("delivery deferred to the next batch")
 
-// enqueue submits rows strictly in order and records each outcome in its row. The
-// scheduler rejects a batch as a whole, so the batch size is halved until the
-// offending row is isolated, and doubled after each success.
+// enqueue submits outbox rows strictly in order and records each outcome in its
+// row. The scheduler rejects a batch as a whole, so the batch size is halved until
+// the offending row is isolated, and doubled after each success.
 func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
 	var pending []*claimedRow
 	for i := range rows {
@@ -194,7 +194,7 @@ func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
 	return nil
 }
 
-// resolve sets the outcome of the first n rows and returns the rest.
+// resolve sets the delivery error of the first n outbox rows and returns the rest.
 func resolve(rows []*claimedRow, n int, err error) []*claimedRow {
 	for _, row := range rows[:n] {
 		row.err = err
@@ -202,7 +202,7 @@ func resolve(rows []*claimedRow, n int, err error) []*claimedRow {
 	return rows[n:]
 }
 
-// settle deletes delivered rows and reschedules the rest.
+// settle deletes delivered outbox rows and reschedules the rest.
 func (r *relay) settle(ctx context.Context, rows []claimedRow) error {
 	var done, later, unsure []claimedRow
 	rejected := make(map[rowRetryState][]claimedRow)
@@ -239,7 +239,7 @@ func (r *relay) settle(ctx context.Context, rows []claimedRow) error {
 // it. It is for deliveries that certainly created no run.
 const untried = "tried = CASE WHEN tried = ? THEN 0 ELSE tried END"
 
-// execRows executes a statement that ends in WHERE on the given rows.
+// execRows executes a SQL statement that ends in WHERE, appending a match on the rows' IDs.
 func (r *relay) execRows(ctx context.Context, statement string, rows []claimedRow, args ...any) error {
 	if len(rows) == 0 {
 		return nil
@@ -255,16 +255,16 @@ const (
 	maxReason = 1000        // bytes
 )
 
-// A rowRetryState is the retry state stored for a rejected row.
+// A rowRetryState records when to retry an outbox row that the scheduler rejected.
 type rowRetryState struct {
 	due    int64 // next try in Unix milliseconds
 	tries  int
 	reason string
 }
 
-// rejectionOf returns a rejected row's retry state, with exponential backoff from
-// one second. Even an unknown task is retried for a while, since a deploy may be
-// adding its handler. Temporary errors are retried indefinitely.
+// rejectionOf returns a rejected outbox row's retry state, with exponential backoff
+// from one second. Even an unknown task is retried for a while, since a deploy may
+// be adding its handler. Temporary errors are retried indefinitely.
 func rejectionOf(row claimedRow, now time.Time) rowRetryState {
 	reason := strings.ReplaceAll(row.err.Error(), "\x00", "")
 	reason = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
@@ -282,14 +282,14 @@ func rejectionOf(row claimedRow, now time.Time) rowRetryState {
 	return rej
 }
 
-// isPermanent reports whether retrying a rejected row cannot help. A row in a newer
-// format is not permanent: during a rolling upgrade, another relay can read it.
+// isPermanent reports whether retrying a rejected outbox row cannot help. A row in
+// a newer format is not permanent: during a rolling upgrade, another relay can read it.
 func isPermanent(err error) bool {
 	return errors.Is(err, scheduler.ErrUnknownTask) || errors.Is(err, scheduler.ErrInvalid) || errors.Is(err, scheduler.ErrPayloadTooLarge) ||
 		errors.Is(err, store.ErrFormat) && !errors.Is(err, store.ErrNewer)
 }
 
-// reject logs and stores a rejection.
+// reject logs outbox rows that the scheduler rejected and stores their retry state.
 func (r *relay) reject(ctx context.Context, rej rowRetryState, rows []claimedRow) error {
 	first := rows[0]
 	switch {

@@ -24,7 +24,7 @@ import (
 
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
-// A Space is a namespace of records. It is safe for concurrent use.
+// A Space is a namespace of replicated key-value records. It is safe for concurrent use.
 type Space[T any] struct {
 	s    *scheduler.Scheduler
 	name string

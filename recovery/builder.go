@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A dataDirBuilder creates a new data directory from a source.
+// A dataDirBuilder creates a new data directory from a backup or an old data directory.
 type dataDirBuilder struct {
 	dir, source string
 	opts        Options

@@ -62,7 +62,7 @@ type Options struct {
 	Progress func(Progress)
 }
 
-// Progress describes the current step of an operation.
+// Progress reports how far a restore, recovery or verification has advanced.
 type Progress struct {
 	Step        string
 	Done, Total int64 // bytes, files or log entries; Total is 0 if unknown
@@ -112,8 +112,9 @@ func rebuild(ctx context.Context, op, dir, source string, opts Options) (*Report
 	return &b.report, nil
 }
 
-// Inspect describes a source by running [Recover] or [Restore] into a temporary
-// directory. It reports corruption in [Report.Problems] and not as an error.
+// Inspect describes a data directory or backup location by running [Recover] or
+// [Restore] into a temporary directory. It reports corruption in [Report.Problems]
+// and not as an error.
 func Inspect(ctx context.Context, source string, opts Options) (*Report, error) {
 	report, err := dryRun(ctx, source, opts)
 	return report, opError("inspect", source, err)

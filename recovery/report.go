@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A Report describes the state found in a source.
+// A Report describes the scheduler state found in a data directory or backup.
 type Report struct {
 	Node    string   `json:"node,omitzero"`
 	Cluster string   `json:"cluster,omitzero"`  // ID of the source's cluster
@@ -31,7 +31,7 @@ type Report struct {
 	Warnings []string `json:"warnings,omitempty"` // what a recovery or restore may lose or repeat
 }
 
-// A History is one sequence of backups and log entries in a backup location.
+// A History is one sequence of backups and Raft log entries in a backup location.
 // Every restore starts a new one.
 type History struct {
 	ID        string     `json:"id"`
@@ -49,7 +49,6 @@ type Snapshot struct {
 	Bytes int64     `json:"bytes"`
 }
 
-// describe fills in the report from a rebuilt database.
 func (r *Report) describe(db *boltstore.Store) error {
 	img, err := db.Image()
 	if err != nil {
@@ -81,7 +80,7 @@ func (r *Report) warnf(format string, args ...any) {
 	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
 }
 
-// warnOfLoss records that the source may lack the latest writes.
+// warnOfLoss records that the recovered data may lack the latest writes.
 func (r *Report) warnOfLoss() {
 	r.warnf("any writes acknowledged after %s (log index %d) are lost, and runs that finished since then execute again",
 		r.Time.Format(time.RFC3339Nano), r.Index)

@@ -20,8 +20,8 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A stateRebuilder rebuilds the latest state that a data directory allows: it loads the
-// best available base state and applies the log to it.
+// A stateRebuilder rebuilds the latest state that a data directory allows: it loads
+// the best available base state and applies the Raft log to it.
 type stateRebuilder struct {
 	*dataDirBuilder
 	from dataDirReader
@@ -88,8 +88,8 @@ func (s *stateRebuilder) rebuildState(ctx context.Context) (err error) {
 	return err
 }
 
-// loadBase loads the state to which the log will be applied. That is state.db or,
-// if it is corrupt, an empty state (if the log is complete) or a backup.
+// loadBase loads the state to which the Raft log will be applied. That is state.db
+// or, if it is corrupt, an empty state (if the log is complete) or a backup.
 func (s *stateRebuilder) loadBase(ctx context.Context) error {
 	var empty bytes.Buffer
 	if _, _, err := s.db.Backup(&empty); err != nil {
@@ -133,7 +133,7 @@ func (s *stateRebuilder) logIsComplete() bool {
 	return err == nil && first == 1
 }
 
-// loadBackup restores the latest backup, and checks that the log belongs to it.
+// loadBackup restores the latest backup, and checks that the Raft log belongs to it.
 func (s *stateRebuilder) loadBackup(ctx context.Context) error {
 	plan, err := s.openBackup(ctx, s.opts.Backups)
 	if err == nil {
@@ -154,7 +154,7 @@ func (s *stateRebuilder) loadBackup(ctx context.Context) error {
 	return nil
 }
 
-// logEntries yields the log up to the first corrupt entry.
+// logEntries yields the Raft log up to the first corrupt entry.
 func (s *stateRebuilder) logEntries(after store.Meta) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		if s.log == nil {
@@ -173,8 +173,8 @@ func (s *stateRebuilder) logEntries(after store.Meta) iter.Seq2[store.Entry, err
 	}
 }
 
-// finish completes the report and copies the run logs. It also marks the old
-// cluster and its predecessors as replaced, so that their nodes halt on contact.
+// finish completes the recovery report and copies the run logs. It also marks the
+// old cluster and its predecessors as replaced, so that their nodes halt on contact.
 func (s *stateRebuilder) finish(ctx context.Context) error {
 	r := &s.report
 	if s.db.Stats().Index == 0 {

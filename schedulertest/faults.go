@@ -24,7 +24,6 @@ func (s *Scheduler) FailNext(task string, err error) {
 	s.failing[task] = append(s.failing[task], err)
 }
 
-// wantFailed fails the test if a failure requested by FailNext was not injected.
 func (s *Scheduler) wantFailed() {
 	s.t.Helper()
 	s.mu.Lock()
@@ -36,7 +35,6 @@ func (s *Scheduler) wantFailed() {
 	}
 }
 
-// injectFailure is the middleware that implements FailNext.
 func (s *Scheduler) injectFailure(ctx context.Context, next func(ctx context.Context) error) error {
 	if err := next(ctx); err != nil {
 		return err

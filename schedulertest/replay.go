@@ -10,7 +10,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A Difference is a scheduling decision that differs from the recording.
+// A Difference is a scheduling decision that differs between a [Replay] and the
+// recorded original.
 type Difference struct {
 	Time      time.Time // time of the decision
 	Schedule  string    // empty for an enqueued run

@@ -39,7 +39,8 @@ type attemptBatchKey struct {
 	exclusive bool
 }
 
-// An attemptBatch is the set of attempts in one call. The pool's mu guards it.
+// An attemptBatch is the set of attempts in one call of a batch handler. The pool's
+// mu guards it.
 type attemptBatch[In, Out any] struct {
 	like    attemptBatchKey
 	members []*batchMember[In, Out] // in arrival order; fixed once begun
@@ -133,7 +134,7 @@ func (x *Execution) lastTry() bool {
 	return r.Failures > 0 && r.Failures+1 >= r.Spec.Retry.Attempts || r.Crashes > 0 && r.Spec.LastChance(r.Crashes)
 }
 
-// closeLocked stops g from accepting members.
+// closeLocked stops batch g from accepting more attempts.
 func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
 	if b.open[g.like] == g { // otherwise slots.seats describes another group
 		delete(b.open, g.like)
@@ -147,8 +148,8 @@ func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
 	}
 }
 
-// leave removes a canceled attempt from g unless the batch function has started.
-// last reports that no uncanceled member remains.
+// leave removes a canceled attempt from batch g unless the batch function has
+// started. last reports that no uncanceled member remains.
 func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchMember[In, Out]) (left, last bool) {
 	p := m.x.pool
 	p.mu.Lock()
@@ -167,7 +168,7 @@ func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchMember[In, Out]
 	return true, true
 }
 
-// execute waits for the group to fill or time out, then calls the batch function.
+// execute waits for batch g to fill or time out, then calls the batch function.
 func (b *Batch[In, Out]) execute(g *attemptBatch[In, Out]) {
 	b.takeSlot(g)
 	timer := time.NewTimer(b.wait)
@@ -213,7 +214,7 @@ func (b *Batch[In, Out]) takeSlot(g *attemptBatch[In, Out]) {
 	}
 }
 
-// begin closes g to new attempts and returns the inputs for the batch function.
+// begin closes batch g to new attempts and returns the inputs for the batch function.
 func (b *Batch[In, Out]) begin(g *attemptBatch[In, Out]) (in []In) {
 	p := g.call.pool
 	p.mu.Lock()
@@ -242,7 +243,7 @@ func (b *Batch[In, Out]) releaseSlotLocked(g *attemptBatch[In, Out]) {
 	}
 }
 
-// finish gives each member its result and releases the group's slot.
+// finish gives each attempt in the batch its result and releases the worker slot.
 func (b *Batch[In, Out]) finish(g *attemptBatch[In, Out], out []Out, errs []error) {
 	for i, m := range g.members {
 		if m.err = errs[min(i, len(errs)-1)]; m.err == nil {

@@ -24,8 +24,8 @@ var sealed = []byte(`"\u0024codec:`)
 
 var errSealed = errors.New("payload is encoded, but this process has no codec: set WithCodec")
 
-// Seal encodes plain with c. It returns plain unchanged if c is nil or plain is
-// already encoded.
+// Seal encodes a payload with the codec c. It returns plain unchanged if c is nil
+// or plain is already encoded.
 func Seal[R any](ctx context.Context, c interface {
 	Encode(ctx context.Context, r R, plain []byte) ([]byte, error)
 }, r R, plain []byte,

@@ -110,7 +110,7 @@ func (p *Pool) closeLocked() bool {
 }
 
 // end completes a drain. It logs the handlers that are still running, waits for
-// report delivery to stop and sets drainErr.
+// result delivery to stop and sets drainErr.
 func (p *Pool) end() {
 	now := p.now()
 
@@ -134,7 +134,7 @@ func (p *Pool) end() {
 	close(p.ended)
 }
 
-// lossLocked returns a *DrainError for running handlers and unsent reports, or nil.
+// lossLocked returns a *DrainError for running handlers and unsent results, or nil.
 func (p *Pool) lossLocked() error {
 	e := new(DrainError)
 	p.running.all(func(x *Execution) { e.Running = append(e.Running, x.snapshotLocked()) })

@@ -84,7 +84,8 @@ func newExecution(p *Pool, a *Assignment, now int64) *Execution {
 	}
 }
 
-// begin marks the attempt as running on g and sets its deadline. It requires pool.mu.
+// begin marks the attempt as running on executor g and sets its deadline. It
+// requires pool.mu.
 func (x *Execution) begin(g *executor, now clockReading) {
 	x.state, x.started, x.g = stateRunning, now, g
 	if t, _ := x.run.Timeout(); t > 0 && t < never/2 { // avoid overflow

@@ -21,8 +21,8 @@ type executor struct {
 	reported bool          // wake the reporter after unlocking
 }
 
-// wakeReporter wakes the goroutine that delivers results, if g has queued one. Call
-// it after unlocking pool.mu.
+// wakeReporter wakes the goroutine that delivers results, if this executor has
+// queued one. Call it after unlocking pool.mu.
 func (g *executor) wakeReporter(p *Pool) {
 	if g.reported {
 		g.reported = false
@@ -30,7 +30,7 @@ func (g *executor) wakeReporter(p *Pool) {
 	}
 }
 
-// startableLocked reports whether an attempt is ready and has a free slot.
+// startableLocked reports whether an attempt is ready and has a free worker slot.
 func (p *Pool) startableLocked(now int64) bool {
 	if p.state != open {
 		return false
@@ -106,7 +106,7 @@ func (p *Pool) exitExecutor(g *executor) {
 	p.notifyLocked()
 }
 
-// nextLocked waits for g's next attempt. It returns nil if g should exit.
+// nextLocked waits for an attempt for executor g to run. It returns nil if g should exit.
 func (p *Pool) nextLocked(g *executor, now clockReading) *Execution {
 	for {
 		if x := p.takeLocked(g, now); x != nil {
@@ -186,7 +186,6 @@ func (p *Pool) startLocked(x *Execution, g *executor, now clockReading) {
 	}
 }
 
-// readyLocked queues an attempt that is due.
 func (p *Pool) readyLocked(x *Execution) {
 	if x.Task() == store.Locks { // locks need no slot
 		p.joining.push(x)
@@ -239,8 +238,8 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 	return x.call()
 }
 
-// finish releases the slot of x, whose handler returned, and queues its report. It
-// returns the next attempt for executor g to run, or nil if g is nil.
+// finish releases the worker slot of attempt x, whose handler returned, and queues
+// its result. It returns the next attempt for executor g to run, or nil if g is nil.
 func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Execution {
 	x.closeLog()
 	now := p.now()

@@ -44,7 +44,7 @@ func score(x, good, bad float64) int {
 	return int(100 - 90*min(max((x-good)/(bad-good), 0), 1))
 }
 
-// wait returns the p99 scheduling latency since the previous call, in seconds.
+// wait returns the p99 goroutine scheduling latency since the previous call, in seconds.
 func (v *healthSampler) wait(h *metrics.Float64Histogram) float64 {
 	all, since := uint64(0), slices.Clone(h.Counts)
 	for i := range since {

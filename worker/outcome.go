@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// unstarted returns the outcome of an attempt canceled before it started, or 0 for
-// no report.
+// unstarted returns the outcome of an attempt canceled before it started, or 0 if
+// none should be reported.
 func unstarted(cause error) store.Outcome {
 	switch {
 	case errors.Is(cause, ErrLeaseLost):
@@ -26,8 +26,8 @@ func unstarted(cause error) store.Outcome {
 	return store.OutcomeCanceled
 }
 
-// conclude cancels the handler's context and builds the report. Its outcome is 0 if
-// the lease was lost.
+// conclude cancels the handler's context and builds the attempt's result for the
+// scheduler. Its outcome is 0 if the lease was lost.
 func (x *Execution) conclude(result []byte, err error, now clockReading) store.Report {
 	rep := store.Report{Run: x.run.ID, Fence: x.fence, Started: x.started.wall, Finished: now.wall}
 

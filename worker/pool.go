@@ -295,7 +295,8 @@ func (p *Pool) dropAllLocked(now clockReading) {
 	p.delayed, p.ready, p.joining = delayQueue{}, readyQueue{}, executionQueue{}
 }
 
-// forgetLocked removes an attempt, remembering its fence to detect duplicates.
+// forgetLocked removes an attempt, remembering its fencing token to detect
+// duplicate assignments.
 func (p *Pool) forgetLocked(fence uint64) {
 	delete(p.live, fence)
 	p.seen.add(fence)

@@ -98,7 +98,7 @@ func (p *Pool) openSeatsLocked(task string, n int) {
 	p.offerLocked()
 }
 
-// measureLocked records how long (ns) a handler held its slot.
+// measureLocked records how long (ns) a handler held its worker slot.
 func (p *Pool) measureLocked(took int64) {
 	p.prefetch.measure(took)
 	p.offerLocked()

@@ -85,7 +85,7 @@ func (w *dueTimeHeap) pop() *Execution {
 	}
 }
 
-// readyQueue holds the due attempts that need a slot, by priority. Canceled
+// readyQueue holds the due attempts that need a worker slot, by priority. Canceled
 // attempts remain until popped.
 type readyQueue struct {
 	queues [store.NumPriorities]fairQueue
@@ -169,7 +169,6 @@ func (l *fairQueue) push(x *Execution) {
 	l.n++
 }
 
-// queueOf returns a tenant's queue, creating it if needed.
 func (l *fairQueue) queueOf(tenant string) *tenantQueue {
 	switch {
 	case l.last != nil && l.last.tenant == tenant:
@@ -267,7 +266,6 @@ func (q *executionQueue) pop() *Execution {
 	return x
 }
 
-// putBefore prepends other to q.
 func (q *executionQueue) putBefore(other *executionQueue) {
 	switch {
 	case other.first == nil:

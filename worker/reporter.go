@@ -19,7 +19,7 @@ const (
 	maxSpare      = 4 * maxBatch // largest slice capacity retained for reuse
 )
 
-// A resultReporter batches the reports of finished attempts and delivers them in order.
+// A resultReporter batches the results of finished attempts and delivers them in order.
 type resultReporter struct {
 	cfg             *Config
 	now             func() clockReading
@@ -39,21 +39,22 @@ type resultReporter struct {
 func (r *resultReporter) lenLocked() int                { return len(r.inFlight) + len(r.out) }
 func (r *resultReporter) pendingLocked() []store.Report { return slices.Concat(r.inFlight, r.out) }
 
-// sendLocked queues a report and wakes the reporter.
+// sendLocked queues an attempt's result and wakes the delivery goroutine.
 func (r *resultReporter) sendLocked(rep store.Report) {
 	if r.gatherLocked(rep) {
 		wake(r.wake)
 	}
 }
 
-// gatherLocked queues a report, and returns true if the reporter must be woken. The
-// queue is bounded, because unacknowledged attempts count against the pool's capacity.
+// gatherLocked queues an attempt's result, and returns true if the delivery
+// goroutine must be woken. The queue is bounded, because unacknowledged attempts
+// count against the pool's capacity.
 func (r *resultReporter) gatherLocked(rep store.Report) (first bool) {
 	r.out = append(r.out, rep)
 	return len(r.out) == 1
 }
 
-// run delivers reports until ctx is done. Undelivered ones remain queued.
+// run delivers attempt results until ctx is done. Undelivered ones remain queued.
 func (r *resultReporter) run(ctx context.Context) {
 	defer close(r.done)
 	for {
@@ -81,7 +82,7 @@ func (r *resultReporter) run(ctx context.Context) {
 	}
 }
 
-// collect waits for a batch. It returns nil once ctx is done.
+// collect waits for attempt results to deliver. It returns nil once ctx is done.
 func (r *resultReporter) collect(ctx context.Context) []store.Report {
 	for {
 		r.mu.Lock()
@@ -105,7 +106,7 @@ func (r *resultReporter) collect(ctx context.Context) []store.Report {
 	}
 }
 
-// batchLen returns the number of reports that fit in one call.
+// batchLen returns how many attempt results fit in one call of Config.Report.
 func batchLen(reports []store.Report) int {
 	size := 0
 	for i := range reports {
@@ -117,8 +118,8 @@ func batchLen(reports []store.Report) int {
 	return len(reports)
 }
 
-// deliver retries Report until it succeeds, and returns the duration (ns) of the
-// last call. ok is false if ctx is done first.
+// deliver passes attempt results to Config.Report until it succeeds, and returns
+// the duration (ns) of the last call. ok is false if ctx is done first.
 func (r *resultReporter) deliver(ctx context.Context, batch []store.Report) (took int64, ok bool) {
 	for wait := firstBackoff; ; wait = min(2*wait, maxBackoff) {
 		begin := time.Now()

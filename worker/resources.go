@@ -33,7 +33,7 @@ func newUnits(all []store.Use) resourceAllocator {
 	return u
 }
 
-// take allocates x's resources, or returns false if they are in use.
+// take allocates an attempt's resources, such as GPUs, or returns false if they are in use.
 func (u *resourceAllocator) take(x *Execution) bool {
 	uses := x.run.Spec.Uses
 	if len(uses) == 0 {

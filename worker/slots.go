@@ -7,7 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A slotManager accounts for a pool's slots. The pool's mu guards it.
+// A slotManager tracks a pool's slots, each of which runs one handler. The pool's
+// mu guards it.
 type slotManager struct {
 	limit    int // Config.Slots
 	reserved int // additional slots for critical runs
@@ -24,13 +25,14 @@ type slotManager struct {
 	fillPausedUntil int64          // see batchFillPause
 }
 
-// A slotWaiter is a handler queued to reacquire a slot.
+// A slotWaiter is a handler queued to reacquire a worker slot after waiting.
 type slotWaiter struct {
 	x     *Execution
 	ready chan struct{} // closed when it may continue
 }
 
-// reservedOf returns the number of critical slots added to n ordinary ones.
+// reservedOf returns how many extra worker slots a pool of size n reserves for
+// critical-priority runs.
 func reservedOf(n int) int {
 	if n < 4 {
 		return 0
@@ -38,7 +40,7 @@ func reservedOf(n int) int {
 	return max(1, n/8)
 }
 
-// admits reports whether a slot is free for the given priority.
+// admits reports whether a worker slot is free for the given priority.
 func (s *slotManager) admits(class store.Priority) bool {
 	if s.used >= s.limit+s.reserved {
 		return false
@@ -78,7 +80,7 @@ func (s *slotManager) markLost(x *Execution) {
 	s.lost++
 }
 
-// release frees the slot of a handler that returned and updates the counters.
+// release frees the worker slot of a handler that returned.
 func (s *slotManager) release(x *Execution, now int64) {
 	if x.lost {
 		s.lost--
@@ -96,7 +98,7 @@ func (s *slotManager) release(x *Execution, now int64) {
 	}
 }
 
-// resumeWaiters hands free slots to resuming handlers.
+// resumeWaiters gives free worker slots to handlers that released theirs to wait.
 func (s *slotManager) resumeWaiters(now int64) {
 	s.resuming = slices.DeleteFunc(s.resuming, func(r *slotWaiter) bool {
 		x := r.x
@@ -112,7 +114,7 @@ func (s *slotManager) resumeWaiters(now int64) {
 	})
 }
 
-// cancelWait removes x from the slot queue and wakes it without granting a slot.
+// cancelWait wakes a handler that is waiting for a worker slot, without granting one.
 func (s *slotManager) cancelWait(x *Execution) {
 	if x.waiter == nil {
 		return

@@ -109,7 +109,7 @@ func (x *Execution) snapshotLocked() Running {
 	return r
 }
 
-// Unreported returns the uncommitted reports in delivery order.
+// Unreported returns the uncommitted attempt results in delivery order.
 func (p *Pool) Unreported() []store.Report {
 	p.mu.Lock()
 	defer p.mu.Unlock()

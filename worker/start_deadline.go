@@ -2,7 +2,8 @@ package worker
 
 import "time"
 
-// A startDeadline implements [Pool.StartUntil]. The pool's mu guards it.
+// A startDeadline is the time after which a pool starts no attempts; see
+// [Pool.StartUntil]. The pool's mu guards it.
 type startDeadline struct {
 	sample    func() time.Duration // Config.Asleep
 	at        int64                // ns on the pool's clock, or never

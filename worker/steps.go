@@ -7,7 +7,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// workflowState is the workflow-related state of an attempt.
 type workflowState struct {
 	flow any // owned by the host
 
@@ -59,9 +58,9 @@ func (x *Execution) LeaveForAny(awaits ...store.RunID) {
 // Context returns the context that the pool passed to the handler.
 func (x *Execution) Context() context.Context { return (*handlerContext)(x) }
 
-// Follow makes the run take its result from the step with the given ID. Set
-// followed if that step has already succeeded. It must be called on the handler's
-// goroutine, after [Execution.Flow].
+// Follow makes the run take its result from the workflow step with the given ID.
+// Set followed if that step has already succeeded. It must be called on the
+// handler's goroutine, after [Execution.Flow].
 func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
@@ -90,7 +89,7 @@ func (x *Execution) Bounded(ctx context.Context) bool {
 // Host returns [Config.Host] of the attempt's pool.
 func (x *Execution) Host() any { return x.pool.cfg.Host }
 
-// Left reports whether the handler exited through Leave.
+// Left reports whether the handler exited through [Execution.Leave] instead of returning.
 func (x *Execution) Left() bool { return x.steps != nil && x.steps.left }
 
 // waits reports whether the handler exited to wait for other runs, and the attempt

@@ -97,7 +97,7 @@ func (p *Pool) nextCheck() int64 {
 	return min(p.timers.overdueAt, p.watchdog.checkAt)
 }
 
-// watchOverdueLocked schedules a check for attempts that wait too long for a slot.
+// watchOverdueLocked schedules a check for attempts that wait too long for a worker slot.
 func (p *Pool) watchOverdueLocked(now int64) {
 	if p.timers.overdueAt == never {
 		p.timers.overdueAt, p.timers.mark = now+maxSlotWait, p.slots.started
@@ -105,9 +105,9 @@ func (p *Pool) watchOverdueLocked(now int64) {
 	}
 }
 
-// releaseOverdueLocked returns attempts that waited too long for a slot to the
-// scheduler, so that other workers can take them. If n attempts started since the
-// last check, it keeps the next n, which will probably start soon.
+// releaseOverdueLocked returns attempts that waited too long for a worker slot to
+// the scheduler, so that other workers can take them. If n attempts started since
+// the last check, it keeps the next n, which will probably start soon.
 func (p *Pool) releaseOverdueLocked(now clockReading) (released int) {
 	if now.at < p.timers.overdueAt {
 		return 0

@@ -133,7 +133,7 @@ func (x *Execution) resume(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// awaitSlotLocked queues a handler for a slot.
+// awaitSlotLocked queues a handler for a worker slot.
 func (p *Pool) awaitSlotLocked(x *Execution) *slotWaiter {
 	r := &slotWaiter{x, make(chan struct{})}
 	x.waiter = r

@@ -18,7 +18,6 @@ import (
 	"github.com/escapement-go/scheduler/ai"
 )
 
-// A chatAttempt holds the state of one Chat Completions request.
 type chatAttempt struct {
 	request *ai.Request
 	quirks  serverQuirks
@@ -99,8 +98,8 @@ func (t *chatAttempt) cost(reply ai.Reply) int {
 	return size / 3
 }
 
-// tokens splits usage into input and output. Some servers count reasoning only in
-// the total.
+// tokens splits token usage into input and output. Some servers count reasoning
+// only in the total.
 func tokens(u openai.CompletionUsage) (in, out int) {
 	return int(u.PromptTokens), int(max(u.CompletionTokens, u.TotalTokens-u.PromptTokens))
 }
@@ -168,8 +167,8 @@ func (t *chatAttempt) stream(ctx context.Context, m *Model, p openai.ChatComplet
 	return reply, s.Err()
 }
 
-// mergeDelta adds a streamed fragment to its call. Some servers omit indexes and
-// distinguish calls only by ID.
+// mergeDelta adds a streamed fragment to its tool call. Some servers omit indexes
+// and distinguish calls only by ID.
 func mergeDelta(calls []ai.Call, chunk openai.ChatCompletionChunkChoiceDeltaToolCall) []ai.Call {
 	i := int(chunk.Index)
 	if last := len(calls) - 1; last >= 0 && chunk.ID != "" && chunk.ID != calls[last].ID && chunk.Function.Name != "" {
@@ -245,7 +244,8 @@ func (t *chatAttempt) assistant(m ai.Message) openai.ChatCompletionMessageParamU
 	return msg
 }
 
-// extraFields returns the vendor-specific fields to send back. It is never nil.
+// extraFields returns the vendor-specific fields of an earlier reply, to echo to
+// the server. It is never nil.
 func (t *chatAttempt) extraFields(extra json.RawMessage) map[string]any {
 	fields := make(map[string]any)
 	var decoded vendorFields

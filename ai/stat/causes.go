@@ -12,7 +12,7 @@ type Case struct {
 	Traits []string // distinct attributes, such as "worker b" and "hour 3"
 }
 
-// A Cause is a trait that correlates with failure.
+// A Cause is a run attribute, such as the worker, that correlates with failure.
 type Cause struct {
 	Trait     string
 	Failed    int     // failed runs with the trait
@@ -83,8 +83,8 @@ func Worse(before, after Share) bool {
 	return float64(after.Bad) >= baseline+5 && after.rate() >= 1.5*before.rate() && likelihoodRatio(before, after) >= 11
 }
 
-// likelihoodRatio returns the G statistic for the hypothesis that both shares have
-// the same rate.
+// likelihoodRatio returns the G statistic for the hypothesis that a and b have the
+// same failure rate.
 func likelihoodRatio(a, b Share) float64 {
 	part := func(counts ...int) (sum float64) {
 		total := 0

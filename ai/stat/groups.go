@@ -58,7 +58,7 @@ func (g *Groups) Add(text string) int {
 	return len(g.templates) - 1
 }
 
-// Text returns a group's template, with "…" where its messages differ.
+// Text returns the common text of a group of error messages, with "…" where they differ.
 func (g *Groups) Text(i int) string { return strings.Join(g.templates[i], " ") }
 
 func matchingWords(a, b []string) (n int) {

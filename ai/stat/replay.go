@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A Start is a tick and the actual or estimated duration of its run.
+// A Start is a schedule's firing time and the actual or estimated duration of its run.
 type Start struct {
 	At   time.Time
 	Took time.Duration
@@ -26,7 +26,7 @@ type Outcome struct {
 	Ended   int `json:"ended"` // successful runs that would time out or be replaced
 }
 
-// Replay simulates chronologically ordered ticks under a policy.
+// Replay simulates a schedule's ticks, oldest first, under an overlap policy and timeout.
 func Replay(ticks []Start, p Policy) (o Outcome) {
 	var runs []activeRun // active at the current tick, in start order
 	end := func(good bool) {

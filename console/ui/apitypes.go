@@ -31,7 +31,6 @@ func (s *jsonSchema) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*schemaWithoutUnmarshaler)(s))
 }
 
-// typeScript returns the TypeScript type for s, nested at the given indent.
 func (s *jsonSchema) typeScript(indent string) string {
 	if s == nil {
 		return "unknown"

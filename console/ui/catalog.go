@@ -35,8 +35,8 @@ var verbPatterns = map[string]string{
 	"v": `\S+`,
 }
 
-// loadCatalog returns all messages in matching order: those with the most
-// literal text come first, so that a generic message cannot shadow them.
+// loadCatalog returns all translatable messages in matching order: those with the
+// most literal text come first, so that a generic message cannot shadow them.
 func loadCatalog() ([]catalogMessage, error) {
 	paths, err := filepath.Glob(filepath.Join(catalogDir, "*.go"))
 	if err != nil {

@@ -54,7 +54,7 @@ const (
 	statEnvEnd    = 48 // env_end
 )
 
-// stat returns the stat fields of a process, or nil if it is gone or a zombie.
+// stat returns the /proc stat fields of a process, or nil if it is gone or a zombie.
 func stat(pid string) []string {
 	text, _ := os.ReadFile("/proc/" + pid + "/stat")
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])) // the command name may contain any character
@@ -88,7 +88,8 @@ func environPending(pid string) bool {
 	return err == nil && flags&(exiting|kernel) == 0
 }
 
-// orphaned reports whether the tag belongs to a dead scheduler in this namespace.
+// orphaned reports whether the scheduler process that started the tagged attempt,
+// in this PID namespace, has died.
 func (m attemptTag) orphaned() bool {
 	owner := strings.Split(string(m), ".")
 	namespace, _, _ := strings.Cut(string(processTag()), ".")
@@ -102,7 +103,7 @@ func (m attemptTag) orphaned() bool {
 	return start != owner[2] && !hidden
 }
 
-// tagOf returns the tag in a process's environment, or "" if none is readable.
+// tagOf returns the [attemptTag] in a process's environment, or "" if none is readable.
 func tagOf(pid string) attemptTag {
 	environment, err := os.ReadFile("/proc/" + pid + "/environ")
 	for wait := (pollBackoff{}); err == nil && len(environment) == 0 && environPending(pid); {
@@ -118,7 +119,7 @@ func tagOf(pid string) attemptTag {
 	return ""
 }
 
-// taggedPIDs returns the processes whose tags match.
+// taggedPIDs returns the processes whose environment has a matching [attemptTag].
 func taggedPIDs(match func(attemptTag) bool) (pids []string) {
 	entries, _ := os.ReadDir("/proc")
 	for _, e := range entries {
@@ -135,7 +136,8 @@ func (m attemptTag) processes() []string {
 	return taggedPIDs(func(other attemptTag) bool { return other == m })
 }
 
-// killTagged kills the processes whose tags match and waits until they exit or ctx is done.
+// killTagged kills the processes whose environment has a matching [attemptTag], and
+// waits until they exit or ctx is done.
 //
 // It requires two consecutive empty scans, because a process can fork and exit
 // between being listed and being inspected, as daemons do.
@@ -149,7 +151,8 @@ func killTagged(ctx context.Context, match func(attemptTag) bool) {
 	}
 }
 
-// killOnce kills the processes whose tags match, and reports whether it found any.
+// killOnce kills the processes whose environment has a matching [attemptTag], and
+// reports whether it found any.
 func killOnce(match func(attemptTag) bool) bool {
 	pids := taggedPIDs(match)
 	for _, pid := range pids {

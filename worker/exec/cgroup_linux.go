@@ -109,7 +109,8 @@ func limitingCgroup(l Limits) (string, error) {
 		scheduler.ErrInvalid)
 }
 
-// enableControllers enables the controllers that l needs for path's children.
+// enableControllers enables the cgroup controllers that the limits need for path's
+// children.
 func enableControllers(path string, l Limits) bool {
 	var needed []string
 	if l.Memory > 0 {
@@ -154,7 +155,6 @@ func (g *cgroup) limit(l Limits) error {
 	return errors.Join(errs...)
 }
 
-// attach configures a process to start in the cgroup.
 func (g *cgroup) attach(attributes *syscall.SysProcAttr) {
 	if g != nil {
 		attributes.UseCgroupFD, attributes.CgroupFD = true, int(g.dir.Fd())

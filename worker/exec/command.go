@@ -78,13 +78,11 @@ func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 // pipes open.
 const pipeDrainTimeout = 10 * time.Second
 
-// A terminationCause records whether and why a program was forced to exit.
 type terminationCause struct {
 	stopped   bool // its attempt was canceled
 	oomKilled bool // it exceeded its memory limit
 }
 
-// exitError converts a program's exit into the attempt's error.
 func exitError(ctx context.Context, p *Program, exit Exit, end terminationCause, errs *outputWriter) error {
 	var err error
 	switch {

@@ -71,7 +71,7 @@ type signalState struct {
 	waitingIn string
 }
 
-// readSignalState samples a container's main process.
+// readSignalState reads how a container's main process handles signals.
 func readSignalState(ctx context.Context, e *dockerClient, info *containerInfo) (p signalState, ok bool) {
 	var fields []string
 	if e.podman { // its top endpoint would need ps in the image
@@ -83,7 +83,8 @@ func readSignalState(ctx context.Context, e *dockerClient, info *containerInfo) 
 	return p, err == nil
 }
 
-// signalFieldsFromTop has Docker run ps on its host. It returns nil on failure.
+// signalFieldsFromTop has Docker run ps on its host to read a container's signal
+// masks. It returns nil on failure.
 func signalFieldsFromTop(ctx context.Context, e *dockerClient, info *containerInfo) []string {
 	var top struct{ Processes [][]string }
 	args := url.QueryEscape("-e -o pid,state,caught:16,ignored:16,blocked:16,wchan:64")
@@ -98,7 +99,8 @@ func signalFieldsFromTop(ctx context.Context, e *dockerClient, info *containerIn
 	return nil
 }
 
-// signalFieldsFromProc reads the same fields as signalFieldsFromTop from /proc.
+// signalFieldsFromProc reads a process's signal handling state from /proc, in the
+// format of signalFieldsFromTop.
 func signalFieldsFromProc(info *containerInfo) []string {
 	read := func(file string) string {
 		data, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", info.State.Pid, file)) // missing fields fail to parse

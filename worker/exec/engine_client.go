@@ -44,7 +44,6 @@ func (e *dockerClient) dial(ctx context.Context) (net.Conn, error) {
 	return d.DialContext(ctx, "unix", e.socket)
 }
 
-// negotiateVersion fetches the API version to use in later requests.
 func (e *dockerClient) negotiateVersion(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -270,13 +269,11 @@ func (e *dockerClient) attach(ctx context.Context, id string, stdin bool) (*cont
 	return &containerAttachConn{conn, from}, conn.SetDeadline(time.Time{})
 }
 
-// A containerAttachConn carries a container's standard streams.
 type containerAttachConn struct {
 	net.Conn
 	reader *bufio.Reader
 }
 
-// writeStdin writes text to the container's standard input and closes it.
 func (a *containerAttachConn) writeStdin(text string) {
 	_, _ = io.WriteString(a, text) // a program need not read its input
 	if half, ok := a.Conn.(interface{ CloseWrite() error }); ok {

@@ -188,7 +188,6 @@ func (c *httpRunner) run(ctx context.Context, in Request) (Response, error) {
 	return response, honorRetryAfter(ctx, err, resp.Header)
 }
 
-// readResponse reads, redacts and classifies a response.
 func (c *httpRunner) readResponse(ctx context.Context, resp *http.Response, secretFilter *redactor) (Response, error) {
 	limit := maxBody + secretFilter.longest
 	text, err := io.ReadAll(io.LimitReader(resp.Body, int64(limit)))
@@ -209,7 +208,6 @@ func (c *httpRunner) readResponse(ctx context.Context, resp *http.Response, secr
 	return response, judgeStatus(resp, body, scheduler.Current(ctx).Attempt())
 }
 
-// request builds the HTTP request from the caller's input and the secrets.
 func (c *httpRunner) request(ctx context.Context, in Request, secrets map[string]string) (*http.Request, error) {
 	value := func(name string) string { return cmp.Or(in.Params[name], secrets[name]) }
 
@@ -326,7 +324,7 @@ func quote(text string) []byte {
 	return quoted[1 : len(quoted)-1]
 }
 
-// judgeStatus is the default [Endpoint].Judge.
+// judgeStatus converts an HTTP status to an error. It is the default [Endpoint].Judge.
 func judgeStatus(resp *http.Response, body []byte, attempt int) error {
 	const maxExcerpt = 1 << 10
 	code := resp.StatusCode

@@ -84,7 +84,7 @@ func (s *outputWriter) emit(text []byte) {
 	}
 }
 
-// last returns up to maxTail trailing bytes.
+// last returns up to maxTail trailing bytes of the program's output.
 func (s *outputWriter) last() string {
 	tail := s.tail[max(len(s.tail)-maxTail, 0):]
 	for len(tail) > 0 && !utf8.RuneStart(tail[0]) {

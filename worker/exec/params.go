@@ -75,7 +75,6 @@ func (p Params) compile() (Params, error) {
 	return compiled, errors.Join(errs...)
 }
 
-// checkPlaceholders returns an error if text refers to an undeclared parameter.
 func (p Params) checkPlaceholders(text string) error {
 	for _, name := range placeholders(text) {
 		if p[name] == nil {
@@ -85,7 +84,7 @@ func (p Params) checkPlaceholders(text string) error {
 	return nil
 }
 
-// check validates a caller's values. Errors never include the values.
+// check validates a caller's parameter values. Errors never include the values.
 func (p Params) check(values map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if p[name] == nil {

@@ -106,7 +106,6 @@ func WithCommand(task scheduler.Task[Args, Exit], p Program) scheduler.Option {
 // root gives access to internals of package scheduler.
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
-// findProgram returns the absolute path of a program.
 func findProgram(path string) (string, error) {
 	if path == "" {
 		return "", fmt.Errorf("program requires a Path: %w", scheduler.ErrInvalid)
@@ -259,7 +258,7 @@ func (p *Program) arguments(in Args) ([]string, error) {
 	return append(args, in.Extra...), nil
 }
 
-// environment returns the variables shared by commands and containers.
+// environment returns the environment variables shared by commands and containers.
 func (p *Program) environment(ctx context.Context, in Args, secrets map[string]string) []string {
 	env := make([]string, 0, len(p.Env)+len(secrets)+len(in.Params)+8)
 	add := func(name, value string) { env = append(env, name+"="+value) }

@@ -35,7 +35,7 @@ type defaultRetryDelayError struct {
 
 func (e *defaultRetryDelayError) Error() string { return e.err.Error() }
 
-// Unwrap lists err first, because the first delay in the tree applies.
+// Unwrap lists err first, because the first retry delay in an error tree applies.
 func (e *defaultRetryDelayError) Unwrap() []error {
 	return []error{e.err, scheduler.RetryAfter(e.err, e.delay)}
 }

@@ -14,7 +14,7 @@ type wrappedBase64Matcher []string
 // line in streamed output. It keeps ordinary lines from being buffered.
 const minWrapWidth = 16
 
-// redact replaces each fragment of a wrapped secret with *** and preserves the
+// redact replaces each fragment of a line-wrapped secret with *** and preserves the
 // separators. It returns s unchanged if no secret in it is wrapped.
 func (m wrappedBase64Matcher) redact(s string) string {
 	if len(m) == 0 {
@@ -98,7 +98,8 @@ func stripSeparators(s string) string {
 	return out.String()
 }
 
-// separatorLen returns the length of the separator that starts s, or 0.
+// separatorLen returns the length of the whitespace byte or escaped line break that
+// starts s, or 0.
 func separatorLen(s string) int {
 	switch {
 	case s[0] == '\n', s[0] == '\r', s[0] == ' ', s[0] == '\t':

@@ -31,7 +31,7 @@ func Command(name string, defaults ...scheduler.RunOption) scheduler.Task[Args, 
 	return scheduler.NewTask[Args, Exit](name, defaults...)
 }
 
-// judge is the default [Program].Judge.
+// judge converts an exit code to an error. It is the default [Program].Judge.
 func judge(e Exit) error {
 	err := fmt.Errorf("exit code %d", e.Code)
 	switch e.Code {

@@ -101,8 +101,8 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 	return results, err
 }
 
-// mergedEarlier reports whether an earlier try merged call into another run, given
-// that the node skipped its retry as a duplicate of existing.
+// mergedEarlier reports whether an earlier request debounced call into another run,
+// given that the node skipped its retry as a duplicate of existing.
 func (c *Client) mergedEarlier(ctx context.Context, call *store.NewRun, existing scheduler.RunID) bool {
 	if call.Debounce == nil {
 		return false
@@ -114,8 +114,9 @@ func (c *Client) mergedEarlier(ctx context.Context, call *store.NewRun, existing
 	return errors.Is(err, scheduler.ErrNotFound)
 }
 
-// commit sends e. If a retry fails with an ID conflict, it checks whether an
-// earlier try succeeded. Set generated if this client generated all of e's run IDs.
+// commit sends an enqueue command. If a retry fails with an ID conflict, it checks
+// whether an earlier try succeeded. Set generated if this client generated all of
+// e's run IDs.
 func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) ([]*pb.ExistingRun, error) {
 	existing, uncertain, err := c.send(ctx, e)
 	switch {
@@ -143,8 +144,8 @@ func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) (
 	return nil, fmt.Errorf("%w: %v", scheduler.ErrOutcomeUnknown, err)
 }
 
-// send sends e until a node responds. uncertain reports whether an unanswered try
-// may have taken effect.
+// send sends an enqueue command until a node responds. uncertain reports whether an
+// unanswered try may have taken effect.
 func (c *Client) send(ctx context.Context, e *store.Enqueue) (existing []*pb.ExistingRun, uncertain bool, err error) {
 	data, err := store.EncodeCommand(store.Command{Kind: store.KindEnqueue, Enqueue: e})
 	if err != nil {

@@ -51,7 +51,6 @@ const (
 	levelsKey = "required=%d active=%d"
 )
 
-// statusOf converts err to a gRPC status error.
 func statusOf(err error) error {
 	if _, ok := status.FromError(err); ok { // nil, or already a status
 		return err
@@ -159,7 +158,6 @@ func inconclusive(err error) bool {
 	return shouldFailOver(err) || ok && (st.Code() == codes.Internal || st.Code() == codes.Unknown)
 }
 
-// overloaded reports whether a node rejected the call because of load.
 func overloaded(err error) bool {
 	return errors.Is(err, scheduler.ErrOverloaded) || status.Code(err) == codes.ResourceExhausted && !tooLarge(err)
 }

@@ -114,10 +114,10 @@ func newFailoverConn(cfg Config) (*failoverConn, error) {
 	return n, nil
 }
 
-// current returns the connection for calls to the selected address.
+// current returns the connection for RPCs to the selected node.
 func (n *failoverConn) current() (*grpc.ClientConn, error) { return n.connect(&n.calls) }
 
-// currentWork returns the connection for the Work stream.
+// currentWork returns the connection for the Work RPC, which streams assignments.
 func (n *failoverConn) currentWork() (*grpc.ClientConn, error) { return n.connect(&n.work) }
 
 func (n *failoverConn) connect(slot **grpc.ClientConn) (*grpc.ClientConn, error) {
@@ -216,8 +216,8 @@ func (n *failoverConn) invoke(ctx context.Context, limit time.Duration, method s
 // invokeWithRetry tries each node in turn until one responds or ctx is done.
 // uncertain reports whether an unanswered try may have taken effect.
 //
-// The limit doubles whenever a request that was sent times out. A dead node is thus
-// detected quickly, and a large request or response still crosses a slow link.
+// The timeout, limit, doubles whenever a request that was sent times out. A dead
+// node is thus detected quickly, and a large request or response still crosses a slow link.
 func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
 	loop := n.stalls.Loop(path.Base(method))
 	defer loop.Record(nil)

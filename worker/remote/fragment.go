@@ -45,7 +45,7 @@ func (s *fragmentingStream) sendGrace() time.Duration {
 	return transferTime(flowWindow + 2*maxPayload)
 }
 
-// A messageReassembler joins the fragments of one stream.
+// A messageReassembler rebuilds large messages that a node sent in fragments.
 type messageReassembler struct{ data []byte }
 
 // add returns the message that f completes, or nil if more fragments follow.

@@ -39,7 +39,8 @@ func fromWorker(m *pb.FromWorker) session.Frame {
 	return nil
 }
 
-// toCredit converts c, clamping values that could overflow the dispatcher's counters.
+// toCredit decodes a worker's capacity update, clamping values that could overflow
+// the dispatcher's counters.
 func toCredit(c *pb.Credit) *session.CapacityUpdate {
 	const limit = 1 << 20
 	return &session.CapacityUpdate{Capacity: int(min(c.GetAny(), limit)), Reserved: int(min(c.GetCritical(), limit)), Slots: int(min(c.GetSlots(), limit))}

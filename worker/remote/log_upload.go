@@ -46,7 +46,8 @@ func (w *Worker) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
 	return nil
 }
 
-// logBatch converts the leading chunks that fit in limit bytes, and at least one.
+// logBatch converts as many run log chunks as fit in limit bytes, and at least one,
+// to protobuf.
 func logBatch(chunks []runlog.Chunk, limit int) (batch []*pb.Speech) {
 	for _, c := range chunks {
 		chunk := &pb.Speech{Run: c.Run[:], Fence: c.Fence, Attempt: uint32(c.Attempt), Offset: c.Offset}

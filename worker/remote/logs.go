@@ -68,8 +68,8 @@ type logReader struct {
 	first   uint64           // the fence of the first line
 }
 
-// read streams from the current node. It returns nil at the end of the log or when
-// the consumer stops.
+// read streams a run's log from the current node. It returns nil at the end of the
+// log or when the consumer stops.
 func (l *logReader) read(ctx context.Context) error {
 	conn, err := l.nodes.current()
 	if err != nil {
@@ -101,7 +101,7 @@ func (l *logReader) read(ctx context.Context) error {
 	return err
 }
 
-// emit yields new lines and reports whether the consumer wants more.
+// emit yields new log lines and reports whether the consumer wants more.
 func (l *logReader) emit(chunks []*pb.Speech) (more bool) {
 	for _, s := range chunks {
 		for _, line := range s.Lines {
@@ -166,7 +166,7 @@ func (r runsServer) Logs(q *pb.LogsRequest, stream grpc.ServerStreamingServer[pb
 	return statusOf(readErr)
 }
 
-// streamLogs sends lines and keepalives until the channel is closed.
+// streamLogs sends a run's log lines and keepalives until the channel is closed.
 func streamLogs(to grpc.ServerStreamingServer[pb.LogsResponse], lines <-chan runlog.Entry) error {
 	idle := time.NewTicker(logKeepalive)
 	defer idle.Stop()

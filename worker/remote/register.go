@@ -64,7 +64,6 @@ func Authorize(f func(ctx context.Context, a Access) error) ServerOption {
 // then read inputs and results, and anyone who reaches the server can execute runs.
 func Insecure() ServerOption { return func(s *service) { s.insecure = true } }
 
-// service is the state shared by the gRPC services.
 type service struct {
 	s         *scheduler.Scheduler
 	node      *node.Node
@@ -91,7 +90,6 @@ func (s *service) checkConn(ctx context.Context) error {
 	return s.tokens.verify(ctx)
 }
 
-// admit checks the connection and authorizes the request.
 func (s *service) admit(ctx context.Context, worker string, tasks ...string) error {
 	if err := s.checkConn(ctx); err != nil {
 		return err

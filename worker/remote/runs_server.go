@@ -55,8 +55,8 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 	return out, nil
 }
 
-// readCalls decodes and validates an enqueue command before it enters the log. It
-// also returns the task names.
+// readCalls decodes and validates an enqueue command before it enters the Raft log.
+// It also returns the task names.
 func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 	invalid := func(err error) (*store.Enqueue, []string, error) {
 		return nil, nil, fmt.Errorf("decode enqueue request: %w: %w", scheduler.ErrInvalid, err)
@@ -92,7 +92,8 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 	return e, tasks, nil
 }
 
-// checkKeys validates a run's keys. A control character could escape a key's scope.
+// checkKeys validates a run's keys, such as its unique key. A control character
+// could escape a key's scope.
 func checkKeys(run *store.NewRun) error {
 	err := checkOptionalName("key", run.Key)
 	if run.Unique != "" {
@@ -111,7 +112,7 @@ func checkOptionalName(what, name string) error {
 	return runspec.CheckUnreservedName(what, name)
 }
 
-// readSpecs validates encoded specs and returns their task names.
+// readSpecs validates encoded run options and returns their task names.
 func readSpecs(encoded [][]byte) ([]string, error) {
 	var specs store.Specs
 	tasks := make([]string, len(encoded))
@@ -196,7 +197,7 @@ func (r runsServer) catchUp(ctx context.Context) error {
 // errSearch reports a search that timed out without a match. Retrying cannot help.
 var errSearch = fmt.Errorf("no run found within %v; narrow the filter, for example with Tasks or From: %w", maxLongPoll, scheduler.ErrInvalid)
 
-// pageOf returns the first page of a search, or a partial page on timeout.
+// pageOf returns the first page of a run search, or a partial page on timeout.
 func pageOf(searchCtx context.Context, found iter.Seq2[scheduler.Run, error]) (*pb.ListResponse, error) {
 	page, size := new(pb.ListResponse), 0
 	for run, err := range found {

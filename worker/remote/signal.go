@@ -93,7 +93,6 @@ func (r runsServer) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.Signal
 	return &pb.SignalResponse{Run: id[:]}, nil
 }
 
-// readSignal decodes and authorizes a request.
 func (r runsServer) readSignal(ctx context.Context, q *pb.SignalRequest) (scheduler.SignalRequest, error) {
 	req := scheduler.SignalRequest{Run: scheduler.RunID(runID(q.Run)), Name: q.Name, Value: q.Value}
 	if q.Extended != nil {

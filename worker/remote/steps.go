@@ -17,7 +17,7 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A handlerClient gives handlers access to the scheduler and their runs' steps.
+// A handlerClient gives handlers access to the scheduler and their workflow steps.
 type handlerClient struct {
 	*Client
 	w          *Worker
@@ -37,7 +37,7 @@ type workflowStepClient struct {
 	fence uint64
 }
 
-// call sends an idempotent Steps request, failing over between nodes.
+// call sends an idempotent request about workflow steps, failing over between nodes.
 func (l workflowStepClient) call(ctx context.Context, limit time.Duration, req *pb.StepsRequest) (*pb.StepsResponse, error) {
 	req.Session, req.Run, req.Fence = l.w.session.Load(), l.run[:], l.fence
 	res := new(pb.StepsResponse)
@@ -209,7 +209,8 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 	return res, err
 }
 
-// readSteps decodes and validates a worker's command before it enters the log.
+// readSteps decodes and validates a worker's command to add workflow steps before
+// it enters the Raft log.
 func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte) (*store.AddSteps, error) {
 	invalid := func(err error) (*store.AddSteps, error) {
 		return nil, fmt.Errorf("steps of run %v: %w: %w", runID(q.Run), scheduler.ErrInvalid, err)

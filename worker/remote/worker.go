@@ -187,7 +187,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	return errors.Join(cause, err)
 }
 
-// start opens the first session and creates the pool.
+// start opens the worker's first session with the cluster and creates its pool.
 func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 	// Deliver spooled results first: opening a session ends the previous one's leases.
 	if err := w.deliver(ctx); err != nil {
@@ -221,7 +221,7 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 	return pool, nil
 }
 
-// open opens a session. last is the previous session, or 0.
+// open opens a worker session with the cluster. last is the previous session, or 0.
 func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error) {
 	res := new(pb.OpenResponse)
 	req := &pb.OpenRequest{

@@ -156,7 +156,7 @@ func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.Rep
 	return resp, nil
 }
 
-// alreadyApplied reports whether a rejected report is a retry of a recorded one.
+// alreadyApplied reports whether a rejected attempt result duplicates a recorded one.
 func (w workersServer) alreadyApplied(ctx context.Context, session uint64, r *store.Report) bool {
 	run, err := w.node.Runs.Get(ctx, r.Run)
 	if err != nil || r.Started == 0 {
@@ -170,7 +170,7 @@ func (w workersServer) alreadyApplied(ctx context.Context, session uint64, r *st
 	})
 }
 
-// reports decodes and validates the reports in either wire format.
+// reports decodes and validates the attempt results in a worker's request.
 func (w workersServer) reports(q *pb.ReportRequest) ([]store.Report, error) {
 	var reports []store.Report
 	if len(q.Records) > 0 {
@@ -198,7 +198,7 @@ func reportOf(r *pb.Report) store.Report {
 	}
 }
 
-// check validates and sanitizes a report before it enters the log.
+// check validates and sanitizes an attempt result before it enters the Raft log.
 func (w workersServer) check(r *store.Report) error {
 	if _, ok := pb.Report_Outcome_name[int32(r.Outcome)]; !ok || r.Outcome == 0 {
 		return fmt.Errorf("unknown attempt outcome %d: %w", r.Outcome, scheduler.ErrInvalid)

@@ -40,7 +40,6 @@ var (
 
 var kinds = []string{"none", "busy", "hung"}
 
-// A benchmarkResult holds the results of one measurement.
 type benchmarkResult struct {
 	p50, p99, p999 time.Duration // lateness
 	rate           float64       // runs per second
@@ -195,7 +194,7 @@ func advise(ctx context.Context, s *scheduler.Scheduler, kind string) (answers *
 	return answers, work.Wait, nil
 }
 
-// enqueue submits batches of 1,000, retrying on overload.
+// enqueue submits n runs in batches of 1,000, retrying on overload.
 func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, call func(i int) scheduler.Call) error {
 	for from := 0; from < n; {
 		calls := make([]scheduler.Call, min(1000, n-from))

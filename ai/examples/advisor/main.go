@@ -121,7 +121,7 @@ func ask(ctx context.Context, advisor *ai.Advisor, question string) error {
 	return nil
 }
 
-// scripted calls one tool and quotes its result.
+// scripted is a fake model that calls one tool and quotes its result.
 func scripted(_ context.Context, r ai.Request) (ai.Reply, error) {
 	last := r.Messages[len(r.Messages)-1]
 	if last.Role != ai.Result {

@@ -70,7 +70,7 @@ func (c *meteredContext) Err() error {
 	return c.Context.Err()
 }
 
-// charge deducts the current time slice from the budget and returns how long to
+// charge deducts the current time slice from the CPU budget and returns how long to
 // pause. It returns zero if the slice is not used up.
 func (c *meteredContext) charge() time.Duration {
 	b, now := c.budget, time.Now()

@@ -30,7 +30,6 @@ var (
 	Ship = scheduler.NewTask[Order, string]("ship")
 )
 
-// buy inserts an order and enqueues its shipment.
 func buy(ctx context.Context, db *sql.DB, item string, pays bool) (id scheduler.RunID, err error) {
 	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {
