@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// A benchmarkDriver drives the node processes of one case. After the first error its
-// methods do nothing.
+// A benchmarkDriver controls the node processes of one benchmark case. After the
+// first error its methods do nothing.
 type benchmarkDriver struct {
 	ctx   context.Context
 	nodes []*nodeProcess
@@ -43,7 +43,7 @@ func (x *benchmarkDriver) start(cfg nodeConfig) (*nodeProcess, time.Duration) {
 	return n, x.call(n, "start").Took
 }
 
-// call performs one of the operations of [serve] on a node.
+// call runs a named benchmark step, such as "fill", in the node process n.
 func (x *benchmarkDriver) call(n *nodeProcess, op string) (r operationResult) {
 	if x.err != nil {
 		return r
@@ -61,7 +61,7 @@ func (x *benchmarkDriver) call(n *nodeProcess, op string) (r operationResult) {
 	return r
 }
 
-// report performs operations, and prints the time and memory of each.
+// report runs the named benchmark steps on n, printing their time and peak heap.
 func (x *benchmarkDriver) report(n *nodeProcess, ops ...string) {
 	for _, op := range ops {
 		r := x.call(n, op)

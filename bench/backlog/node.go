@@ -35,7 +35,7 @@ type nodeConfig struct {
 	Self, Seed   cluster.Peer // zero for a single node
 }
 
-// An operationResult describes a completed operation.
+// An operationResult holds the measurements of one benchmark step.
 type operationResult struct {
 	Took           time.Duration
 	Heap, PeakHeap uint64 // live bytes: afterward, and the most during it
@@ -61,7 +61,7 @@ type benchmarkNode struct {
 	handled atomic.Int64 // runs that received a complete input
 }
 
-// serve is the entry point of a child process. It performs the parent's operations.
+// serve runs a node in a child process and executes the parent's commands.
 func serve(c *harness.ParentConn) (err error) {
 	n := new(benchmarkNode)
 	if err := c.Parse(&n.nodeConfig); err != nil {
@@ -208,7 +208,7 @@ func (n *benchmarkNode) probe(ctx context.Context) error {
 	return err
 }
 
-// view builds and searches a historical view.
+// view loads the scheduler's state with Scheduler.At and searches its runs.
 func (n *benchmarkNode) view(ctx context.Context) error {
 	then, err := n.s.At(ctx, time.Now())
 	if err != nil {
@@ -217,7 +217,7 @@ func (n *benchmarkNode) view(ctx context.Context) error {
 	return search(ctx, then)
 }
 
-// search scans every input for the needle.
+// search checks that a text search of all run inputs finds exactly one run.
 func search(ctx context.Context, s *scheduler.Scheduler) error {
 	found := 0
 	for _, err := range s.Runs(ctx, scheduler.RunFilter{Text: needle}) {

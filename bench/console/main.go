@@ -181,7 +181,7 @@ const (
 	perFlush  = 50_000
 )
 
-// A dataset is a week of synthetic history.
+// A dataset is a week of synthetic run history.
 type dataset struct {
 	rng        *rand.Rand
 	begin, end time.Time

@@ -94,7 +94,7 @@ func firstOf(ctx context.Context, h http.Handler, path string) (first, known tim
 	}
 }
 
-// get returns a response body and whether its counts are complete.
+// get returns a console API response and whether its run counts were fully loaded.
 func get(ctx context.Context, h http.Handler, path string) (text string, whole bool, err error) {
 	r := httptest.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/api/v1/"+path, nil)
 	r.RemoteAddr = "127.0.0.1:1"

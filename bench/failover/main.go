@@ -46,7 +46,6 @@ type nodeConfig struct {
 	Skip                bool
 }
 
-// A nodeEvent is a message from a child process.
 type nodeEvent struct {
 	Started bool               `json:",omitempty"` // the scheduler is ready
 	Leader  string             `json:",omitempty"` // observed leader, or "none"
@@ -115,7 +114,7 @@ func node(c *harness.ParentConn) error {
 	return nil // exit without a graceful shutdown
 }
 
-// watch reports leader changes.
+// watch reports Raft leader changes to the parent process.
 func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.ParentConn) {
 	for seen := "?"; ; time.Sleep(5 * time.Millisecond) {
 		h := s.Health(ctx)
@@ -162,7 +161,6 @@ type handlerStartEvent struct {
 	tick int64
 }
 
-// A testCluster is the cluster under test and the events received from it.
 type testCluster struct {
 	*harness.ProcessCluster
 	ids []string
@@ -350,7 +348,7 @@ func (t *testCluster) pause(leader string, ended time.Time, gracefully bool) (lo
 	return until.Sub(ended)
 }
 
-// verify compares handler invocations with the ledger.
+// verify compares handler invocations with the schedule's tick history.
 func (t *testCluster) verify(ctx context.Context) error {
 	if _, err := t.steady(ctx); err != nil {
 		return err

@@ -86,8 +86,8 @@ func median(of []benchmarkResult, value func(benchmarkResult) float64) float64 {
 	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
 }
 
-// build compiles the schedules benchmark with and without ledger rows and returns
-// the paths of the binaries.
+// build compiles the schedules benchmark with and without tick history recording
+// and returns the paths of the binaries.
 func build(ctx context.Context, dir string) (with, without string, err error) {
 	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/escapement-go/scheduler").Output()
 	if err != nil {

@@ -74,7 +74,7 @@ func main() {
 	})
 }
 
-// newConfig returns the default configuration for an empty prefix.
+// newConfig returns an off-site backup configuration with a fresh S3 key prefix.
 func (b *benchmark) newConfig() offsite.Config {
 	return offsite.Config{URL: s3test.WithPrefix(b.server, rand.Text()), Credentials: s3test.Credentials()}
 }
@@ -167,8 +167,8 @@ func (b *benchmark) measureCPU(ctx context.Context) error {
 	)
 }
 
-// compareCPU alternates passes without and with streaming. Each includes shutdown,
-// and thus the final upload.
+// compareCPU compares CPU use without and with off-site backups. Each measurement
+// includes shutdown, and thus the final upload.
 func (b *benchmark) compareCPU(ctx context.Context, name string, runs int, load func(*scheduler.Scheduler) error) error {
 	var perRun [2][]time.Duration
 	for pass := range 2 * program.Pick(b.BenchmarkConfig, *repeat, 1) {

@@ -62,7 +62,7 @@ func (s *startDelayRecorder) during(ctx context.Context, on *scheduler.Scheduler
 	return spread.Of(s.late), nil
 }
 
-// measureRecovery measures At and RestoreAt.
+// measureRecovery times point-in-time reads (At) and recovery (RestoreAt).
 func measureRecovery(ctx context.Context, p *program.BenchmarkConfig) error {
 	backups, err := p.TempDir("backups")
 	if err != nil {

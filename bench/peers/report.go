@@ -21,12 +21,12 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-// A metric is a row of the table and a panel of the chart.
+// A metric is a quantity, such as throughput, on which the systems are compared.
 type metric struct{ title, unit string }
 
 func (m metric) higherIsBetter() bool { return strings.HasSuffix(m.unit, "/s") }
 
-// A benchmarkReport collects the results of all passes.
+// A benchmarkReport collects the measurements of all systems under test.
 type benchmarkReport struct {
 	conditions string   // versions, sizes and machine load
 	metrics    []metric // in the order measured

@@ -37,14 +37,14 @@ func handlers(held func()) []scheduler.Option {
 	}
 }
 
-// A childConfig configures a process with one worker per name.
 type childConfig struct {
 	Address string
 	Names   []string
 	Slots   int // 0: the default
 }
 
-// A childRequest starts or stops a profile or, if empty, requests resource usage.
+// A childRequest makes a worker process start or stop profiling or, if empty,
+// report its resource usage.
 type childRequest struct {
 	Profile string // the file
 	End     bool
@@ -112,7 +112,6 @@ func work(c *harness.ParentConn) error {
 	return nil
 }
 
-// A workerProcess is the parent's handle to a child that runs remote workers.
 type workerProcess struct {
 	*harness.Process
 	events chan workerProcessEvent

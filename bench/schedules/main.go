@@ -141,7 +141,7 @@ func waitFlushed(ctx context.Context, s *scheduler.Scheduler) error {
 	}
 }
 
-// outcomes verifies that each schedule recorded exactly one outcome.
+// outcomes verifies that each schedule recorded exactly one tick at time due.
 func outcomes(ctx context.Context, s *scheduler.Scheduler, due time.Time, all time.Duration) error {
 	decided := make([]time.Duration, 0, *number)
 	kinds := make(map[string]int)

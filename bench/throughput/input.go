@@ -32,7 +32,6 @@ var inputs = map[string]workload{
 	}},
 }
 
-// A workload provides the calls and handler for one payload type.
 type workload interface {
 	call(opts ...scheduler.RunOption) scheduler.Call
 	handler(done *cpuSampler) scheduler.Option
@@ -91,7 +90,7 @@ func (w *cpuSampler) add() {
 	w.last = now
 }
 
-// String returns the 20th percentile of the readings, "" if there is none.
+// String returns the 20th percentile of the CPU samples, or "" if there are none.
 func (w *cpuSampler) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

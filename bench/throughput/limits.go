@@ -19,7 +19,7 @@ var under = flag.String("limits", "", "comma-separated configurations to compare
 
 var debounceDelay = flag.Duration("debounce", 0, "delay of the debounced and delayed configurations")
 
-// A limitConfig selects the limits that apply to a pass.
+// A limitConfig selects the queue and tenant limits to benchmark.
 type limitConfig struct {
 	name          string
 	bounded       bool // queue limit equal to the slot count
@@ -73,7 +73,7 @@ func (l limitConfig) options() []scheduler.Option {
 	return opts
 }
 
-// tenant returns a random tenant option, or nil.
+// tenant returns an option that picks a random tenant, or nil if none are used.
 func (l limitConfig) tenant() scheduler.RunOption {
 	if l.tenants == 0 {
 		return nil

@@ -222,7 +222,7 @@ func (k *scenario) options(done *cpuSampler) []scheduler.Option {
 	return opts
 }
 
-// A stopCondition limits a pass by run count or deadline.
+// A stopCondition ends a measurement after a number of runs or at a deadline.
 type stopCondition struct {
 	left  atomic.Int64
 	end   time.Time // zero: none
@@ -243,7 +243,7 @@ func quota(n int, d time.Duration) *stopCondition {
 	return a
 }
 
-// take reserves up to n runs and returns how many it got.
+// take returns how many of n more runs the benchmark may still enqueue.
 func (a *stopCondition) take(n int) int {
 	if !a.end.IsZero() {
 		if time.Now().After(a.end) {
@@ -254,7 +254,6 @@ func (a *stopCondition) take(n int) int {
 	return max(0, min(n, n+int(a.left.Add(-int64(n)))))
 }
 
-// enqueueRecorder records the latencies and run IDs of a benchmark's enqueue calls.
 type enqueueRecorder struct {
 	rejected atomic.Int64
 	merged   int // debounced calls that created no run; they do not count as throughput

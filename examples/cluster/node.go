@@ -77,7 +77,6 @@ func runNode(id, dir string, where []string) error {
 
 func printLine(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 
-// watch prints this node's leadership changes.
 func watch(ctx context.Context, s *scheduler.Scheduler) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()

@@ -74,7 +74,6 @@ func work(ctx context.Context, name, address string) error {
 	return w.Run(ctx)
 }
 
-// serve runs the scheduler and its gRPC server.
 func serve(ctx context.Context, once bool) error {
 	// In production, add WithDataDir so that runs survive a restart.
 	s, err := scheduler.New(scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(Resize.Name()))
@@ -113,7 +112,6 @@ func serve(ctx context.Context, once bool) error {
 	return err
 }
 
-// listen executes commands from standard input.
 func listen(ctx context.Context, s *scheduler.Scheduler, f *workerSupervisor) error {
 	fmt.Println("kill N, stop N, start N, enqueue, quit")
 	lines := make(chan string)

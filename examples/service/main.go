@@ -88,7 +88,6 @@ func newHTTPServer(h http.Handler) *http.Server {
 	return &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute}
 }
 
-// A serverEndpoint is an HTTP or gRPC server with its listen address.
 type serverEndpoint struct {
 	addr  string
 	serve func(net.Listener) error

@@ -18,7 +18,6 @@ type EchoInput struct {
 // Echo returns its input's message.
 var Echo = scheduler.NewTask[EchoInput, string]("echo")
 
-// handlers returns the task handlers, for nodes and workers.
 func handlers() []scheduler.Option {
 	return []scheduler.Option{scheduler.WithHandler(Echo, echo)}
 }

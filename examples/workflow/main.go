@@ -179,7 +179,6 @@ func run(ctx context.Context, dir string, once bool) error {
 	return err
 }
 
-// ask prompts for an approval on the terminal.
 func ask(ctx context.Context) (scheduler.Approval, error) {
 	fmt.Print("Release version 2? [y/n] ")
 	said := make(chan string, 1)

@@ -76,7 +76,6 @@ func (a *logArchiver) archived() uint64 {
 	return a.safeIndex.Load()
 }
 
-// run archives the log until ctx is done.
 func (a *logArchiver) run(ctx context.Context) {
 	ticker := time.NewTicker(archiveInterval)
 	defer ticker.Stop()
@@ -103,7 +102,7 @@ func (a *logArchiver) run(ctx context.Context) {
 	}
 }
 
-// report records the result of a pass, and logs when archiving fails or recovers.
+// report records an archiving attempt's result, and logs failure and recovery.
 func (a *logArchiver) report(ctx context.Context, err error) {
 	if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) || errors.Is(err, store.ErrClosed) {
 		return
@@ -120,7 +119,7 @@ func (a *logArchiver) report(ctx context.Context, err error) {
 	}
 }
 
-// catchUp archives all applied entries.
+// catchUp archives all Raft log entries applied so far.
 func (a *logArchiver) catchUp(ctx context.Context) error {
 	if err := a.lock(ctx); err != nil {
 		return err
@@ -272,7 +271,7 @@ func (a *logArchiver) beginSegment(ctx context.Context, contiguous bool) (err er
 	return err
 }
 
-// appendUpTo extends the newest segment through index.
+// appendUpTo appends the Raft log through index to the newest archive file.
 func (a *logArchiver) appendUpTo(index uint64) error {
 	for a.w.Last() < index {
 		entries, err := a.replica.Log().Entries(a.w.Last(), archiveBytes)
@@ -289,8 +288,8 @@ func (a *logArchiver) appendUpTo(index uint64) error {
 	return nil
 }
 
-// mayRotate reports whether enough time has passed to start another segment, given
-// the cost of its state snapshot.
+// mayRotate reports whether enough time has passed to start another archive file,
+// given the cost of the state snapshot that begins it.
 func (a *logArchiver) mayRotate() bool {
 	return time.Since(a.rotatedAt) > rotationCostRatio*a.rotateCost
 }
@@ -303,10 +302,10 @@ func (a *logArchiver) rescan() {
 	}
 }
 
-// verify replays a random segment once a day and compares the result with the next
-// segment's live state. This detects disk corruption and builds that apply old logs
-// differently. A failure requests a new backup, and that segment is checked each
-// day until it is deleted.
+// verify replays a random archive file once a day and compares the result with the
+// next file's snapshot. This detects disk corruption and builds that apply old logs
+// differently. A failure requests a new backup, and that file is checked each day
+// until it is deleted.
 func (a *logArchiver) verify(ctx context.Context) {
 	if !a.verifiedAt.IsZero() && time.Since(a.verifiedAt) < verifyInterval {
 		return

@@ -163,7 +163,7 @@ func (s *Service) write(ctx context.Context) (done Status, err error) {
 	return done, err
 }
 
-// prune deletes excess backups and the segments that precede the remaining ones.
+// prune deletes excess backups and the archived log older than all that remain.
 func (s *Service) prune(dir string) error {
 	backups, err := s.list()
 	if len(backups) == 0 {

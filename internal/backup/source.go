@@ -58,15 +58,16 @@ type RestorePlan struct {
 	Fallbacks []func() (io.ReadCloser, error)
 }
 
-// An EntryReader yields the log entries that follow a state. Each is valid only
-// until the next iteration.
+// An EntryReader yields the Raft log entries after the given position. Each is
+// valid only until the next iteration.
 type EntryReader func(after store.Meta) iter.Seq2[store.Entry, error]
 
 // IDHighWaterMarks bounds the fencing tokens and session IDs issued so far. A
 // restored cluster must issue higher ones, even if its clock is behind.
 type IDHighWaterMarks struct{ Fence, Session uint64 }
 
-// ProgressFunc receives the progress of a step; total is 0 if unknown. It may be nil.
+// ProgressFunc receives the progress of one phase of a restore or verification;
+// total is 0 if unknown. It may be nil.
 type ProgressFunc func(step string, done, total int64)
 
 // Report calls p unless it is nil.

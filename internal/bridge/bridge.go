@@ -55,7 +55,7 @@ type TypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Error func(err error, format string, args ...any) error
 }
 
-// A Setting is the effective value of an option.
+// A Setting is the effective value of a scheduler option.
 type Setting struct {
 	Name  string `json:"name"`            // for example "WithZone"
 	Value string `json:"value,omitempty"` // empty if unset

@@ -104,8 +104,8 @@ func (a *app) fillPath(ctx context.Context, r *apiRequest, args []string) (rest 
 	return args, nil
 }
 
-// fillFields sets r's query and body from the flags that were given, and from the
-// arguments that correspond to argFields.
+// fillFields sets r's query and body from the command's flags and its remaining
+// positional arguments.
 func (a *app) fillFields(r *apiRequest, flags []*apiFlag, argFields, args []string) error {
 	body := make(map[string]any)
 	for _, f := range flags {

@@ -27,7 +27,7 @@ type Env struct {
 	Transport      http.RoundTripper     // nil uses the network
 }
 
-// An app holds the state of one invocation.
+// An app holds the state of one CLI invocation.
 type app struct {
 	Env
 	client *apiClient
@@ -97,7 +97,6 @@ ESCAPEMENT_PASSWORD. Offline commands never modify their source.`,
 	return root
 }
 
-// addSection adds commands under a heading of the help text.
 func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {
 	root.AddGroup(&cobra.Group{ID: title, Title: title})
 	for _, cmd := range commands {

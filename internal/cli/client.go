@@ -41,7 +41,6 @@ type apiClient struct {
 	index     uint64 // highest log index seen, for monotonic reads behind a load balancer
 }
 
-// An apiRequest is one API call.
 type apiRequest struct {
 	method string
 	path   string // escaped, and relative to api/v1

@@ -22,7 +22,6 @@ const (
 	exitInterrupted    = 130
 )
 
-// An exitError is an error with an explicit exit code.
 type exitError struct {
 	error
 	code int

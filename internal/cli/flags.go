@@ -28,7 +28,6 @@ type apiFlag struct {
 
 func (f *apiFlag) name() string { return strings.ReplaceAll(f.field, "_", "-") }
 
-// register adds the flag, with its help text and completions, to cmd.
 func (f *apiFlag) register(cmd *cobra.Command) {
 	usage, choices := f.schema.Description, f.schema.choices()
 	if usage == "" {
@@ -236,7 +235,6 @@ func parseTime(text string) (time.Time, error) {
 	return textparse.Time(text)
 }
 
-// timeFlag defines a flag in the syntax of parseTime.
 func timeFlag(cmd *cobra.Command, t *time.Time, name, usage string) {
 	cmd.Flags().Func(name, usage, func(text string) (err error) {
 		*t, err = parseTime(text)

@@ -81,7 +81,7 @@ func (a *app) importFiles(paths []string, o importOptions) error {
 	return nil
 }
 
-// writeImport creates both output files, or neither.
+// writeImport creates both the schedule file and the Go file, or neither.
 func (a *app) writeImport(im *importer.Importer, o importOptions) error {
 	schedules, err := im.ScheduleFile()
 	if err != nil {

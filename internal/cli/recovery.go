@@ -25,7 +25,6 @@ type recoveryCommands struct {
 	options recovery.Options
 }
 
-// A reportFunc is recovery.Inspect or recovery.Verify.
 type reportFunc func(ctx context.Context, source string, o recovery.Options) (*recovery.Report, error)
 
 func (c *recoveryCommands) commands() []*cobra.Command {

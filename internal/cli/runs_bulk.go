@@ -101,7 +101,8 @@ func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest
 	return fmt.Errorf("operation %s: %s", op.State, op.Reason)
 }
 
-// waitForOperation updates op until it ends. If ctx is done, it stops the operation.
+// waitForOperation polls a bulk retry or cancellation until it ends, updating op.
+// If ctx is done, it stops the operation.
 func (a *app) waitForOperation(ctx context.Context, op *console.Operation) error {
 	var done atomic.Int64
 	path, total := "operations/"+op.ID.String(), op.Expected

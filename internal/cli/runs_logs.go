@@ -47,7 +47,8 @@ func (p *logPrinter) run(ctx context.Context, r *apiRequest) error {
 	})
 }
 
-// stream prints one response, and reports whether it contained the "end" event.
+// stream requests and prints a run's log, and reports whether the server marked it
+// as complete.
 func (p *logPrinter) stream(ctx context.Context, r *apiRequest, media string) (ended bool, err error) {
 	body, err := p.app.client.open(ctx, r, media)
 	if err != nil {
@@ -80,7 +81,7 @@ func (p *logPrinter) stream(ctx context.Context, r *apiRequest, media string) (e
 	return false, nil
 }
 
-// print prints a line unless an earlier response contained it.
+// print prints a log line, unless it was printed before reconnecting.
 func (p *logPrinter) print(line scheduler.LogLine, encoded string) error {
 	if line.Number < p.next[line.Attempt] {
 		return nil

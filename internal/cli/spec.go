@@ -26,7 +26,6 @@ type apiSpec struct {
 	Components struct{ Schemas map[string]jsonSchema }
 }
 
-// A jsonSchema is a JSON Schema.
 type jsonSchema struct {
 	Ref                  string `json:"$ref"`
 	Type                 any    // a name or a list of names

@@ -5,7 +5,6 @@ import (
 	"time"
 )
 
-// runtimeTimer wraps a time.Timer, which delivers no stale values since Go 1.23.
 type runtimeTimer struct {
 	timer *time.Timer
 

@@ -37,7 +37,6 @@ const (
 
 var order = binary.NativeEndian
 
-// A pageChecker validates the page tree of a bbolt file.
 type pageChecker struct {
 	pages *pageCache
 	end   uint64   // pages from here on are not in use
@@ -280,7 +279,7 @@ func (c *pageChecker) leaf(path string, id uint64, p, low, high []byte) error {
 	return nil
 }
 
-// element validates a leaf element: it counts a row or descends into a bucket.
+// element validates a bbolt leaf element: a key-value pair or a nested bucket.
 func (c *pageChecker) element(path string, flags uint32, key, value []byte) error {
 	switch {
 	case flags == 0 && path != "":

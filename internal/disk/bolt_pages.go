@@ -49,7 +49,7 @@ func (p *pageCache) read(id, n uint64) ([]byte, error) {
 	return b.data[at-start : at-start+size], nil
 }
 
-// fill reads b, zeroing any part beyond the end of the file.
+// fill reads into b from offset at, zeroing any part beyond the end of the file.
 func (p *pageCache) fill(b []byte, at int64) error {
 	n, err := p.f.ReadAt(b, at)
 	if errors.Is(err, io.EOF) {

@@ -55,10 +55,12 @@ type IncidentTracker[T any] struct {
 	changing map[string]time.Time // by key, since when observations have differed from Store
 }
 
-// Reset restarts the delays. Call it after a gap in the observations.
+// Reset restarts the delays before incidents open or resolve. Call it after a gap
+// in the calls to Observe.
 func (t *IncidentTracker[T]) Reset() { t.changing = nil }
 
-// Observe opens and resolves the incidents whose delay has elapsed.
+// Observe opens an incident for each problem that has lasted for t.Delay, and
+// resolves those whose problem has been absent that long.
 func (t *IncidentTracker[T]) Observe(ctx context.Context, o ActiveProblems[T]) error {
 	now, previous := time.Now(), t.changing
 	t.changing = make(map[string]time.Time)
@@ -125,8 +127,8 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 // notifications are still retried.
 const rejectionTimeout = time.Hour
 
-// dropIfExpired deletes a resolved incident that the receiver keeps rejecting. It
-// would otherwise hold its slot and hide recurrences of the problem permanently.
+// dropIfExpired deletes a resolved incident that the webhook keeps rejecting. It
+// would otherwise count toward the incident limit and hide recurrences forever.
 func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]]) error {
 	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < rejectionTimeout {
 		return nil

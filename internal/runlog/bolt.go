@@ -14,7 +14,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// A boltFile is an open bbolt database with one bucket.
 type boltFile struct {
 	db *bbolt.DB
 	f  *os.File // owned by db
@@ -22,7 +21,6 @@ type boltFile struct {
 
 var linesBucket = []byte("lines")
 
-// A boltTable implements kvTable with a bbolt bucket.
 type boltTable struct{ *bbolt.Bucket }
 
 func (b boltTable) cursor() kvCursor { return b.Cursor() }

@@ -29,7 +29,7 @@ const lineOverhead = 48
 
 func (l *Line) size() int64 { return int64(len(l.Text)) + lineOverhead }
 
-// A Chunk holds consecutive lines of one attempt.
+// A Chunk holds consecutive log lines of one attempt.
 type Chunk struct {
 	Run     store.RunID `json:"-"`
 	Fence   uint64      `json:"f"`

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// An Entry is a line together with the attempt that logged it.
+// An Entry is a log line together with the attempt that wrote it.
 type Entry struct {
 	Fence   uint64
 	Attempt int
@@ -39,7 +39,7 @@ func NewPageMerger(newest int) *PageMerger {
 	return &PageMerger{newest: newest, returned: make(map[uint64]int64)}
 }
 
-// Add adds a page read from a store.
+// Add adds a page of log lines read from one node.
 func (m *PageMerger) Add(p *Page) {
 	var last Entry
 	for i := range p.Chunks {
@@ -117,7 +117,7 @@ func (m *PageMerger) unreachableReason() string {
 	return fmt.Sprintf("nodes %s are unreachable", strings.Join(m.Unreachable, ", "))
 }
 
-// gap returns a placeholder for missing lines of l's attempt.
+// gap returns a placeholder for missing log lines of l's attempt.
 func gap(l Entry, from, to int64, reason string) Entry {
 	l.Number, l.Source, l.Level = to, Gap, 0
 	l.Text = fmt.Sprintf("lines %d to %d are missing: %s", from, to, reason)
@@ -127,7 +127,7 @@ func gap(l Entry, from, to int64, reason string) Entry {
 	return l
 }
 
-// End returns a final gap entry if more lines may be missing.
+// End returns a closing notice if the log may be incomplete.
 func (m *PageMerger) End() (l Entry, missing bool) {
 	l = m.last
 	l.Source, l.Level = Gap, 0

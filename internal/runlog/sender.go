@@ -31,8 +31,8 @@ const (
 	maxChunk      = 64 << 10               // bytes, or a single line
 )
 
-// NewSender returns a Sender that passes chunks to put. A failed batch is retried
-// unchanged, so put must be idempotent.
+// NewSender returns a Sender that passes batches of log lines to put. A failed
+// batch is retried unchanged, so put must be idempotent.
 func NewSender(put func(ctx context.Context, chunks []Chunk) error) *Sender {
 	return &Sender{put: put, wake: make(chan struct{}, 1), sending: make(ctxMutex, 1)}
 }

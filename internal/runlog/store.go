@@ -51,7 +51,7 @@ func NewStore(path string, log *slog.Logger) *Store {
 	return s
 }
 
-// Put stores chunks, ignoring those that already exist.
+// Put stores chunks of log lines, ignoring those that already exist.
 func (s *Store) Put(chunks []Chunk) error {
 	if len(chunks) == 0 {
 		return nil
@@ -88,7 +88,6 @@ func (s *Store) Put(chunks []Chunk) error {
 	return nil
 }
 
-// wake closes the channel returned by Changed.
 func (s *Store) wake() {
 	s.changedMu.Lock()
 	defer s.changedMu.Unlock()
@@ -159,7 +158,7 @@ type Query struct {
 	Last    int         `json:"last,omitzero"`    // return only the newest n lines; 0: all
 }
 
-// A Page is one batch of query results.
+// A Page is the part of a run's log that one [Store.Read] returns.
 type Page struct {
 	Chunks  []Chunk  `json:"chunks,omitempty"`
 	End     Position `json:"end,omitzero"`  // last chunk scanned; pass as Query.After to continue
@@ -195,8 +194,8 @@ func (s *Store) Read(q Query) (p Page, err error) {
 	return p, err
 }
 
-// add appends a chunk that matches q and returns its line count. An undecodable
-// chunk is skipped and appears as a gap.
+// add appends the log lines encoded in value, if they match q, and returns their
+// count. Undecodable lines are skipped and appear as a gap.
 func (p *Page) add(q Query, value []byte) (lines int) {
 	c := Chunk{Run: q.Run}
 	if json.Unmarshal(value, &c) != nil || q.Attempt != 0 && c.Attempt != q.Attempt {

@@ -27,7 +27,6 @@ type kvCursor interface {
 	Prev() (key, value []byte)
 }
 
-// A memoryTable implements kvTable with a sorted slice.
 type memoryTable struct {
 	rows     []kvPair
 	bytes    int64

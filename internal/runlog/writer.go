@@ -27,7 +27,7 @@ type Voice struct {
 	droppedAt int64  // time of the last dropped line; 0 if none
 }
 
-// Say adds a line, splitting it if it is too long. It never blocks.
+// Say logs a line, splitting it if it is too long. It never blocks.
 func (v *Voice) Say(l Line) {
 	l.Text = strings.ToValidUTF8(l.Text, "\uFFFD")
 	for rest := l.Text; ; {

@@ -32,7 +32,7 @@ const (
 	LostShardError  = "canceled by " + LostShardAuthor + ": " + LostShardNote
 )
 
-// A BroadcastTarget is a worker that is eligible for a shard.
+// A BroadcastTarget is one of the workers that a broadcast run fans out to.
 type BroadcastTarget struct {
 	WorkerID
 	Session   uint64 `json:"session"`
@@ -45,11 +45,11 @@ type WorkerID struct {
 	Remote bool   `json:"remote,omitempty"`
 }
 
-// BroadcastPolicy returns a broadcast's policy for lost workers, or "" for the
-// spec of any other run.
+// BroadcastPolicy returns how a run that fans out to all workers handles a lost
+// worker, or "" for any other run.
 func BroadcastPolicy(spec *store.Spec) string { return labelValue(spec.Labels, BroadcastLabel) }
 
-// SetBroadcast turns spec into that of a broadcast with the given policy.
+// SetBroadcast makes a run fan out to all workers; policy handles lost workers.
 func SetBroadcast(spec *store.Spec, policy string) error {
 	if !slices.Contains(broadcastPolicies, policy) {
 		return fmt.Errorf("broadcast policy %q: want %s, %s or %s: %w", policy, FailIfLost, SkipIfLost, ReassignIfLost, store.ErrInvalid)

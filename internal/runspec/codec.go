@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Decoder reads one value of a document. It records type and range errors
-// itself, so that it can report all of them with their positions.
+// A Decoder reads one YAML or JSON value. It records type and range errors itself,
+// so that it can report all of them with their positions.
 type Decoder interface {
 	Is(keyword string) bool
 	Text() string

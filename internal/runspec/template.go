@@ -17,13 +17,13 @@ import (
 // DefaultQueue is the queue of runs that do not specify one.
 const DefaultQueue = "default"
 
-// Default returns a spec with the default options.
+// Default returns the default run options.
 func Default(task string) store.Spec {
 	retry, _ := Backoff{}.Retry() // the defaults are valid
 	return store.Spec{Task: task, Queue: DefaultQueue, Priority: store.Normal, Retry: retry}
 }
 
-// A RunTemplate describes the runs that a schedule or step creates.
+// A RunTemplate describes the runs that a schedule or workflow step creates.
 type RunTemplate struct {
 	*store.Spec
 	Input []byte // JSON
@@ -69,8 +69,8 @@ func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTempla
 
 var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f OptionField) bool { return f.rule == nil })
 
-// Resolve applies every option's rule to spec; see [withRule]. On an error it also
-// returns the name of the invalid field.
+// Resolve validates and adjusts the combined run options in spec; see [withRule].
+// On an error it also returns the name of the invalid field.
 func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
 	for i := range fieldsWithRules {
 		if err := fieldsWithRules[i].rule(spec, attempts); err != nil {
@@ -80,8 +80,8 @@ func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
 	return "", nil
 }
 
-// MarshalJSON renders the task, the input and the options in table order. The
-// result for a step is part of its schedule's hash, so it must not change.
+// MarshalJSON renders the task, the input and the options in [Fields] order. A
+// workflow step's JSON is part of its schedule's hash, so it must not change.
 func (t RunTemplate) MarshalJSON() ([]byte, error) {
 	b, err := json.Marshal(struct {
 		Task  string          `json:"task,omitempty"`

@@ -55,8 +55,8 @@ func CheckUnreservedName(what, name string) error {
 	return CheckName(what, name)
 }
 
-// CheckRequirements checks that a spec's labels, resources and start deadline
-// are in canonical form, so that equal requirements have equal encodings.
+// CheckRequirements checks that a run's labels, resources and start deadline are in
+// canonical form, so that equal requirements have equal encodings.
 func CheckRequirements(spec *store.Spec) (err error) {
 	if spec.Within != 0 && spec.Within != RoundUp(spec.Within) {
 		err = fmt.Errorf("StartWithin %v must be 1, 2 or 5 times a power of ten, in ns: %w", time.Duration(spec.Within), store.ErrInvalid)

@@ -194,7 +194,7 @@ func (c *Client) Redial() {
 	}
 }
 
-// DisconnectedSince returns the start of the outage, or zero while connected.
+// DisconnectedSince returns when the leader was lost, or zero while connected.
 func (c *Client) DisconnectedSince() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -232,7 +232,7 @@ func (c *Client) Retire(ctx context.Context) error {
 	}
 }
 
-// credit returns the pool's capacity, which is zero once it is retiring.
+// credit returns how many runs the worker can hold, which is zero when draining.
 func (c *Client) credit() (want CapacityUpdate, retiring bool) {
 	c.mu.Lock()
 	retiring = c.retiring

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A clientConn is the worker side of one connection.
+// A clientConn is a worker's end of its connection to the leader.
 type clientConn struct {
 	*Client
 	conn       Conn
@@ -132,7 +132,7 @@ func (k *clientConn) ping() *Ping {
 	return p
 }
 
-// read handles the leader's frames until the connection closes.
+// read handles the leader's messages until the connection closes.
 func (k *clientConn) read() error {
 	for {
 		f, err := k.conn.Receive()
@@ -168,7 +168,7 @@ func (k *clientConn) read() error {
 	}
 }
 
-// shouldDefer reports whether too little of the TTL remains to start a new run.
+// shouldDefer reports whether the session is too near expiry to start a new run.
 func (k *clientConn) shouldDefer() bool {
 	return k.cfg.DeferLateRuns && time.Duration(k.clock.now()-k.renewed) > k.cfg.TTL*9/10
 }

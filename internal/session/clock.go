@@ -15,7 +15,7 @@ type monotonicClock struct {
 
 func newMonotonicClock() monotonicClock { return monotonicClock{time.Now(), clock.Asleep()} }
 
-// now returns nanoseconds since the epoch.
+// now returns nanoseconds since the clock was created, including suspended time.
 func (s monotonicClock) now() int64 { return int64(time.Since(s.epoch) + clock.Asleep() - s.suspended) }
 
 // A clockOffset is a lower bound on the leader's monotonic clock minus the

@@ -31,14 +31,14 @@ type IdleTimeoutExtension struct{ pause atomic.Int64 }
 // maxIdleGrace caps the delay that a worker can announce.
 const maxIdleGrace = 10 * time.Second
 
-// Observe records a sent or received frame.
+// Observe records the delay until the next ping, if f is a [*Ping].
 func (c *IdleTimeoutExtension) Observe(f Frame) {
 	if p, ok := f.(*Ping); ok {
 		c.pause.Store(min(max(p.Pause, 0), int64(maxIdleGrace)))
 	}
 }
 
-// Extend returns d plus the announced delay.
+// Extend returns the timeout d plus the delay announced in the last ping.
 func (c *IdleTimeoutExtension) Extend(d time.Duration) time.Duration {
 	return d + time.Duration(c.pause.Load())
 }

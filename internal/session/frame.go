@@ -23,7 +23,7 @@ const (
 	maxReusedBuffer = 1 << 20 // largest buffer to reuse, in bytes
 )
 
-// A wireFrame is a Frame with a msgp encoding.
+// A wireFrame is a protocol message with a MessagePack encoding.
 type wireFrame interface {
 	Frame
 	msgp.Marshaler
@@ -43,7 +43,7 @@ func (*LeaseRevocation) kind() frameKind   { return kindCancel }
 func (*Pong) kind() frameKind              { return kindPong }
 func (*DrainResponse) kind() frameKind     { return kindDrainResponse }
 
-// newFrame returns an empty frame, or nil if k is unknown.
+// newFrame returns an empty protocol message of kind k, or nil if k is unknown.
 func newFrame(k frameKind) wireFrame {
 	switch k {
 	case kindAttach:
@@ -70,8 +70,8 @@ func newFrame(k frameKind) wireFrame {
 	return nil
 }
 
-// check validates the capacity. It allows session 0, which the leader rejects as
-// unknown so that the worker opens a new session.
+// check validates the worker's capacity. It allows session 0, which the leader
+// rejects as unknown so that the worker opens a new session.
 func (a *AttachRequest) check() error { return checkCapacity(a.Capacity, a.Reserved) }
 
 func (c *CapacityUpdate) check() error {
@@ -108,7 +108,7 @@ func (a *encodedAssignment) check() error {
 	return nil
 }
 
-// pack converts f to its wire form, deduplicating specs by pointer.
+// pack converts f to its wire form, listing shared run options only once.
 func pack(f *AssignmentFrame) *encodedAssignment {
 	a := &encodedAssignment{At: f.At, Grants: make([]encodedLeaseGrant, len(f.Grants))}
 	specs := make(map[*store.Spec]uint32)
@@ -126,13 +126,14 @@ func pack(f *AssignmentFrame) *encodedAssignment {
 	return a
 }
 
-// Encode returns the frame's msgp body.
+// Encode returns the assignment encoded as MessagePack.
 func (a *AssignmentFrame) Encode() ([]byte, error) { return pack(a).MarshalMsg(nil) }
 
-// An AssignmentDecoder reverses [AssignmentFrame.Encode], interning specs across calls.
+// An AssignmentDecoder reverses [AssignmentFrame.Encode], interning run options
+// across calls.
 type AssignmentDecoder struct{ specs store.Specs }
 
-// Decode decodes one frame without retaining data. Errors wrap [ErrProtocol].
+// Decode decodes an assignment without retaining data. Errors wrap [ErrProtocol].
 func (d *AssignmentDecoder) Decode(data []byte) (*AssignmentFrame, error) {
 	f, err := decode(kindAssign, data)
 	if err != nil {
@@ -187,7 +188,7 @@ type frameReader struct {
 
 func newFrameReader(r io.Reader) *frameReader { return &frameReader{r: bufio.NewReaderSize(r, 64<<10)} }
 
-// next reads a frame. It returns io.EOF, [ErrProtocol] or a connection error.
+// next reads a message. It returns io.EOF, [ErrProtocol] or a connection error.
 func (r *frameReader) next() (wireFrame, error) {
 	var head [headerLen]byte
 	if _, err := io.ReadFull(r.r, head[:]); err != nil {
@@ -215,7 +216,7 @@ func (r *frameReader) next() (wireFrame, error) {
 	return f, err
 }
 
-// decode decodes a frame without retaining body.
+// decode decodes a protocol message without retaining body.
 func decode(k frameKind, body []byte) (wireFrame, error) {
 	f := newFrame(k)
 	if f == nil {

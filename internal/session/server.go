@@ -98,7 +98,7 @@ func (s *Server) Serve(ctx context.Context, conn Conn) error {
 	return nil
 }
 
-// readLoop handles the worker's frames until the connection closes.
+// readLoop handles the worker's messages until the connection closes.
 func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup) error {
 	f, err := l.conn.Receive()
 	if err != nil {
@@ -166,7 +166,7 @@ func (s *Server) Progress(session uint64) []HandlerProgress {
 	return nil
 }
 
-// attach binds l to its session and returns the response or a refusal.
+// attach binds a worker's connection to its session, or returns why it cannot.
 func (s *Server) attach(l *serverConn, a *AttachRequest) (*AttachResponse, RejectionReason) {
 	l.session, l.term, l.held = a.Session, s.cfg.Term(), make(map[Lease]struct{}, len(a.Held))
 	for _, h := range a.Held {
@@ -199,7 +199,7 @@ func (s *Server) attach(l *serverConn, a *AttachRequest) (*AttachResponse, Rejec
 	return greeting, 0
 }
 
-// checkSession returns the reason to refuse l, or 0 if there is none.
+// checkSession returns the reason to reject a worker's connection, or 0.
 func (s *Server) checkSession(l *serverConn) (reason RejectionReason) {
 	if term := s.cfg.Term(); term == 0 || term != l.term {
 		return RefusedNotLeading

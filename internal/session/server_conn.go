@@ -30,7 +30,6 @@ type serverConn struct {
 	queue []queuedMessage
 }
 
-// A queuedMessage is an entry in a connection's send queue.
 type queuedMessage struct {
 	run   *store.Run   // an assignment
 	due   int64        // ns on the leader's monotonic clock
@@ -145,7 +144,7 @@ func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 	}
 }
 
-// refuse sends a final RejectionFrame.
+// refuse sends the worker the reason that its connection is rejected.
 func (l *serverConn) refuse(reason RejectionReason) error {
 	return cmp.Or(l.conn.Send(&RejectionFrame{reason}), fmt.Errorf("%w: %v", ErrRefused, reason))
 }

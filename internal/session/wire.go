@@ -12,7 +12,7 @@ import "github.com/escapement-go/scheduler/store"
 // maxListed limits list lengths. It must match the msgp limit above.
 const maxListed = 131072
 
-// A frameKind identifies a frame's type on the wire.
+// A frameKind identifies a protocol message's type on the wire.
 type frameKind uint8
 
 const (
@@ -28,7 +28,7 @@ const (
 	kindDrainResponse
 )
 
-// AttachRequest binds a connection to a session. It is the worker's first frame.
+// AttachRequest, a worker's first message, binds its connection to its session.
 type AttachRequest struct {
 	Session  uint64   `msg:"s"`
 	Term     uint64   `msg:"t"` // highest leader term the worker has seen
@@ -97,7 +97,7 @@ const (
 	CausePreempted                             // still leased, but a higher-priority run needs the slot
 )
 
-// RejectionFrame is the last frame of a rejected connection.
+// RejectionFrame is the leader's last message on a connection that it rejects.
 type RejectionFrame struct {
 	Reason RejectionReason `msg:"w"`
 }
@@ -124,7 +124,8 @@ type LeaseGrant struct {
 	Run *store.Run
 }
 
-// encodedAssignment is the encoded form of [AssignmentFrame], with each spec listed once.
+// encodedAssignment is the encoded form of [AssignmentFrame], with shared run
+// options listed once.
 type encodedAssignment struct {
 	At     int64               `msg:"a"` // send time, ns on the leader's monotonic clock
 	Specs  [][]byte            `msg:"p"`

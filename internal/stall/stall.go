@@ -18,7 +18,6 @@ type Tracker struct {
 	failing map[*RetryLoopMonitor]failureStreak
 }
 
-// A failureStreak describes a loop's consecutive failures.
 type failureStreak struct {
 	since   time.Time
 	span    time.Duration // from the first failure to the latest

@@ -52,7 +52,7 @@ func (l *asyncLog) enabled(level slog.Level) bool {
 	return int64(level) >= l.lowest.Load()
 }
 
-// refreshLevel queries the handler's level if a refresh was requested.
+// refreshLevel queries the log handler's level if a refresh was requested.
 func (l *asyncLog) refreshLevel() {
 	if l.levelState.Load() != refreshing {
 		return
@@ -72,7 +72,7 @@ func (l *asyncLog) write(v logEntry) { write(v.from.target(), v.record) }
 
 const keyLines = "lines" // a count
 
-// logDropped reports records lost to a full queue.
+// logDropped reports log records lost to a full queue.
 func (l *asyncLog) logDropped(n int) {
 	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log records dropped", 0)
 	r.AddAttrs(slog.Int(keyLines, n))

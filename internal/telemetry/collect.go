@@ -100,7 +100,6 @@ func (m *metricRegistry) reportScheduleFiles(o metric.Observer) {
 	o.ObserveInt64(m.filesRejected, n)
 }
 
-// queueMetricAttributes holds the precomputed metric attributes of one queue.
 type queueMetricAttributes struct {
 	depth [store.Running + 1][]metric.ObserveOption // by live state
 	age   []metric.ObserveOption
@@ -115,7 +114,6 @@ func newQueueMetricAttributes(name string) *queueMetricAttributes {
 	return q
 }
 
-// reportCounters observes all counters during a metric collection.
 func (m *metricRegistry) reportCounters(_ context.Context, o metric.Observer) error {
 	for _, t := range m.tasks.all() {
 		t.enqueued.report(o, m.enqueued)
@@ -134,7 +132,6 @@ func (m *metricRegistry) reportCounters(_ context.Context, o metric.Observer) er
 	return nil
 }
 
-// reportGauges observes all gauges during a metric collection.
 func (m *metricRegistry) reportGauges(_ context.Context, o metric.Observer) error {
 	var leading int64
 	if m.leading.Load() {

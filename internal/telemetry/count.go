@@ -100,7 +100,7 @@ func (t *Telemetry) LeaseEnded(outcome store.Outcome) {
 
 func (m *metricRegistry) leaseEnded(outcome store.Outcome) { m.leases.at(outcome).n.Add(1) }
 
-// Tick counts a schedule's ledger row by outcome. A zero outcome is ignored.
+// Tick counts a schedule's tick history entry by outcome, unless that is zero.
 func (t *Telemetry) Tick(outcome store.TickOutcome) {
 	if t == nil || t.meters == nil || outcome == 0 {
 		return
@@ -110,7 +110,7 @@ func (t *Telemetry) Tick(outcome store.TickOutcome) {
 
 func (m *metricRegistry) ticked(outcome store.TickOutcome) { m.ticks.at(outcome).n.Add(1) }
 
-// Committed records the size and commit latency of a batch.
+// Committed records the size and commit latency of a Raft log entry.
 func (t *Telemetry) Committed(commands, bytes int, took time.Duration) {
 	if t == nil || t.meters == nil {
 		return

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 )
 
-// defaultLogHandler writes to [slog.Default].
 type defaultLogHandler struct {
 	lowest slog.Level
 	target func() slog.Handler // applies attributes and groups to the current default

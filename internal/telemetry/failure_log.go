@@ -20,7 +20,6 @@ type failureLog struct {
 	recent map[failureDedupKey]*suppressedFailures // failures logged within the last second; nil once closed
 }
 
-// A failureDedupKey identifies duplicate failures.
 type failureDedupKey struct{ message, task, text string }
 
 type suppressedFailures struct {
@@ -133,7 +132,7 @@ func (l *failureLog) add(f failedAttempt) {
 	time.AfterFunc(failuresEvery, func() { l.secondOver(kind) })
 }
 
-// secondOver flushes a key's suppressed failures and starts the next interval.
+// secondOver logs the duplicates of a failure suppressed in the last second.
 func (l *failureLog) secondOver(kind failureDedupKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -148,7 +147,7 @@ func (l *failureLog) secondOver(kind failureDedupKey) {
 	}
 }
 
-// close flushes all suppressed failures.
+// close logs the failures that rate limiting has suppressed.
 func (l *failureLog) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// metricRegistry holds the instruments and the counters behind them.
 type metricRegistry struct {
 	instruments
 	samples *callbackQueue[histogramSample] // for the histograms
@@ -38,7 +37,6 @@ type metricRegistry struct {
 	used, free *metricSeries // slots
 }
 
-// taskCounters holds one task's counters.
 type taskCounters struct {
 	enqueued, started *metricSeries
 	failed            *metricSeries // attempts
@@ -57,7 +55,6 @@ func newTaskCounters(name string) *taskCounters {
 	}
 }
 
-// newMetricRegistry creates the instruments and registers the collection callbacks.
 func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 	m := &metricRegistry{
 		tasks:       newBoundedLabelMap(maxNames, newTaskCounters),

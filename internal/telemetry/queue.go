@@ -55,7 +55,7 @@ func (q *callbackQueue[T]) wake() {
 	}
 }
 
-// run delivers until the queue is closed and empty, or abandoned.
+// run passes values to the callback until the queue is drained after close, or abandoned.
 func (q *callbackQueue[T]) run() {
 	defer close(q.ended)
 	var batch []T
@@ -96,7 +96,7 @@ func (q *callbackQueue[T]) deliverAll(rest *[]T) {
 	}
 }
 
-// wait blocks until woken, plus the batching delay.
+// wait blocks until values are queued, and then briefly to let a batch form.
 func (q *callbackQueue[T]) wait() {
 	<-q.woken
 	if q.gather == 0 {

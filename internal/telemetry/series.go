@@ -26,7 +26,6 @@ func newSeries(attrs ...attribute.KeyValue) *metricSeries {
 	return &metricSeries{observe: []metric.ObserveOption{set}, record: []metric.RecordOption{set}}
 }
 
-// report observes the series' count as the value of c.
 func (s *metricSeries) report(o metric.Observer, c metric.Int64Observable) {
 	o.ObserveInt64(c, s.n.Load(), s.observe...)
 }
@@ -38,7 +37,7 @@ const (
 	statePlaces   = int(store.Skipped) + 2
 )
 
-// A countersByEnum holds one lazily created series per outcome or state.
+// A countersByEnum holds one lazily created counter per outcome or run state.
 type countersByEnum[W stringerEnum] struct {
 	key  string               // attribute key of the enum
 	with []attribute.KeyValue // the other attributes
@@ -67,7 +66,6 @@ func (f *countersByEnum[W]) at(w W) *metricSeries {
 	return place.Load()
 }
 
-// report observes the count of every series created so far.
 func (f *countersByEnum[W]) report(o metric.Observer, c metric.Int64Observable) {
 	for i := range f.of {
 		if s := f.of[i].Load(); s != nil {
@@ -87,7 +85,6 @@ type boundedLabelMap[V any] struct {
 	mu   sync.Mutex // serializes the replacing of snap
 }
 
-// A labelMapSnapshot is an immutable version of a boundedLabelMap's contents.
 type labelMapSnapshot[V any] struct {
 	byName map[string]V
 	all    []V  // in insertion order, so the SDK's cardinality limit always affects the same series

@@ -152,7 +152,6 @@ func (s Span) fail(text string, err error) {
 	}
 }
 
-// A traceCarrier adapts a traceparent string to [propagation.TextMapCarrier].
 type traceCarrier string
 
 func (c *traceCarrier) Get(key string) string {

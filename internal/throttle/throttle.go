@@ -31,8 +31,8 @@ type CPUBudget struct {
 	Pause time.Duration // after each slice; timers resolve about a millisecond
 }
 
-// Context returns a context for one goroutine, whose Err method pauses between
-// slices. Long operations call Err regularly without holding a lock, so they
+// Context returns a context for one goroutine, whose Err method sleeps after each
+// time slice. Long operations call Err regularly without holding a lock, so they
 // need no other support for throttling.
 func (b *CPUBudget) Context(ctx context.Context) context.Context {
 	if b == nil {
@@ -49,7 +49,7 @@ type throttledContext struct {
 	sliceEnd time.Time
 }
 
-// Err pauses if the slice has ended, then returns the parent's error.
+// Err sleeps if the CPU time slice is used up, then returns the parent's error.
 func (c *throttledContext) Err() error {
 	now := time.Now()
 	c.mu.Lock()

@@ -31,8 +31,8 @@ var frozenPaths = []frozenFixture{
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 }
 
-// compareFrozen lists the frozen files that are missing or modified in the
-// working tree.
+// compareFrozen lists the released test fixtures that are missing or modified in
+// the working tree.
 func compareFrozen(ctx context.Context, repo string, paths []frozenFixture) (breaks []string, err error) {
 	for _, frozen := range paths {
 		tree, err := commitFS(ctx, repo, frozen.commit, frozen.path)

@@ -102,7 +102,7 @@ func loadLibrary(ctx context.Context, dir string) (map[string]*types.Package, er
 
 func isInternal(path string) bool { return strings.Contains(path+"/", "/internal/") }
 
-// isPackageMove reports whether a type differs only by an entry of packageMoves.
+// isPackageMove reports whether an apidiff message only reflects a known package move.
 func isPackageMove(message string) bool {
 	m := typeChange.FindStringSubmatch(message)
 	return m != nil && m[1] != m[2] && packageMoves.Replace(m[1]) == m[2]

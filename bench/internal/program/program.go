@@ -38,7 +38,8 @@ var (
 // Nodes returns the cluster size set by -nodes.
 func Nodes() int { return nodes }
 
-// Main parses the flags, prints the conditions and calls run. It exits with 1 if run fails.
+// Main parses the flags, prints the machine's hardware and load, and calls run. It
+// exits with 1 if run fails.
 func Main(run func(ctx context.Context, p *BenchmarkConfig) error) {
 	once := flag.Bool("once", false, "run a short smoke test; results are not meaningful")
 	dir := flag.String("dir", os.TempDir(), "parent of the temporary data directory")

@@ -116,7 +116,7 @@ func (l *RaftCluster) Append(data []byte) error {
 	return nil
 }
 
-// Throughput is a log's measured throughput.
+// Throughput is the measured append rate of a Raft log.
 type Throughput struct {
 	Entries float64 // per second
 	Bytes   float64 // per second

@@ -13,7 +13,6 @@ var tenants = []string{"acme", "lotus", "northwind", "hill & co", "qingdao-tea"}
 
 const orderInterval = time.Second
 
-// customers places orders until ctx is done.
 func (h *demoCluster) customers(ctx context.Context) {
 	if n := h.any(); n != nil {
 		_, _ = publishTask.Enqueue(ctx, n.s, 24) // start one workflow now rather than at night

@@ -33,7 +33,7 @@ func seedHistory(ctx context.Context, s *scheduler.Scheduler) error {
 	return nil
 }
 
-// inPastOutage reports whether a sample order's first payment attempt fails.
+// inPastOutage reports whether a backdated order's first payment should fail.
 func inPastOutage(order int) bool { return order > firstLiveOrder-950 && order < firstLiveOrder-750 }
 
 // idAt gives a run a new ID with the timestamp at.
@@ -41,7 +41,7 @@ func idAt(at time.Time) scheduler.RunOption {
 	return scheduler.WithID(scheduler.RunID(store.NewRunID(at, store.Entropy(0, rand.Uint64()))))
 }
 
-// workOnOrder is like work, but returns immediately for sample history.
+// workOnOrder sleeps for a random time, except for the demo's backdated orders.
 func workOnOrder(ctx context.Context, order int, mean time.Duration) error {
 	if order < firstLiveOrder {
 		return nil

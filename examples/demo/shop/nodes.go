@@ -40,7 +40,6 @@ type clusterNode struct {
 	stopAdvisor context.CancelFunc
 }
 
-// open starts the three nodes.
 func (h *demoCluster) open(ctx context.Context) error {
 	var held []net.Listener
 	for _, id := range []string{"a", "b", "c"} {
@@ -89,7 +88,6 @@ func hold() (ln net.Listener, err error) {
 	return ln, err
 }
 
-// start starts or restarts a node from its data directory.
 func (h *demoCluster) start(ctx context.Context, id string) error {
 	h.mu.Lock()
 	running := h.nodes[id] != nil

@@ -34,14 +34,15 @@ func newFrames(r io.Reader, bytes int) (*frames.Reader, error) {
 // errCorruptFrame marks a bad frame followed by valid ones, unlike a torn write.
 var errCorruptFrame = errors.New("corrupt frame")
 
-// hasEntryAfter reports whether a valid entry follows an unreadable offset.
+// hasEntryAfter reports whether f has a valid log entry past the unreadable data at
+// offset end.
 func hasEntryAfter(f *os.File, end int64) bool {
 	rest, err := io.ReadAll(io.NewSectionReader(f, end, 64<<20))
 	return err == nil && frames.GoesOn(rest, frames.Entry)
 }
 
-// A Segment is an archive file: a snapshot of the live state, followed by the log
-// entries after it.
+// A Segment is an archive file: a snapshot of the scheduler's in-memory state,
+// followed by the Raft log entries after it.
 type Segment struct {
 	File
 	Meta store.Meta // of the snapshot
@@ -53,7 +54,8 @@ type Segment struct {
 	prev uint64 // start index of the node's previous segment, or 0
 }
 
-// An Archive lists a cluster's files as of [Open]. Their contents are read on demand.
+// An Archive lists a cluster's backups and archived Raft log files as of [Open].
+// Their contents are read on demand.
 type Archive struct {
 	Dir         string
 	Backups     []File
@@ -63,7 +65,7 @@ type Archive struct {
 	successor *Archive // set by Predecessor: the cluster restored from this one
 }
 
-// An UnreadableSegment is a segment that cannot be read.
+// An UnreadableSegment is an archived log file that cannot be read.
 type UnreadableSegment struct {
 	File
 	Err  error  // includes the path
@@ -106,7 +108,7 @@ func Open(dir string) (*Archive, error) {
 	return a, nil
 }
 
-// markBad records a read error, unless the segment was just pruned.
+// markBad records that an archive file is unreadable, unless it was just pruned.
 func (a *Archive) markBad(f File, next uint64, err error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return
@@ -141,7 +143,7 @@ func (p *Segment) scanEnd() error {
 	return err
 }
 
-// openSegment reads a segment's header and metadata.
+// openSegment reads the header and metadata of an archived log file.
 func openSegment(file File) (p Segment, h segmentHeader, err error) {
 	f, err := os.Open(file.Path)
 	if err != nil {
@@ -169,7 +171,7 @@ func openSegment(file File) (p Segment, h segmentHeader, err error) {
 	return Segment{File: file, Meta: *meta, From: time.Unix(0, from).UTC(), Last: math.MaxUint64, prev: h.Prev}, h, nil
 }
 
-// open returns a reader positioned at the segment's snapshot.
+// open returns a reader at the state snapshot that begins the archive file.
 func (p *Segment) open() (*frames.Reader, *os.File, error) {
 	file, err := os.Open(p.Path)
 	if err != nil {
@@ -196,7 +198,8 @@ func readHeader(f *frames.Reader) (h segmentHeader, err error) {
 	return h, nil
 }
 
-// entries yields the entries after an index. Each is valid only until the next iteration.
+// entries yields the file's Raft log entries after an index. Each is valid only
+// until the next iteration.
 func (p *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		last, err := p.read(after, func(e store.Entry) bool { return yield(e, nil) })
@@ -209,8 +212,8 @@ func (p *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// read passes the entries after an index to yield until it returns false, and
-// returns the last index read.
+// read passes the file's Raft log entries after an index to yield until it returns
+// false, and returns the last index read.
 func (p *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64, err error) {
 	last = p.Index
 	f, err := os.Open(p.Path)
@@ -295,7 +298,8 @@ func (a *Archive) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// gap returns the error for a missing entry, naming the bad segment if there is one.
+// gap returns the error for a log entry missing from the archive, naming the
+// unreadable file if there is one.
 func (a *Archive) gap(after uint64) error {
 	for _, f := range a.BadSegments {
 		if f.Index <= after && f.next > after {
@@ -305,8 +309,8 @@ func (a *Archive) gap(after uint64) error {
 	return fmt.Errorf("the log has a gap after entry %d: %w", after, store.ErrNotFound)
 }
 
-// segmentAt returns the latest segment that starts at or before both t and index.
-// Errors: [store.ErrNotFound].
+// segmentAt returns the latest archived log file that starts at or before both t
+// and index. Errors: [store.ErrNotFound].
 func (a *Archive) segmentAt(t time.Time, index uint64) (*Segment, error) {
 	for i := range slices.Backward(a.Segments) {
 		if p := &a.Segments[i]; !p.From.After(t) && p.Index <= index {

@@ -25,7 +25,7 @@ type FileName struct {
 	Node    string
 }
 
-// File formats the name with a suffix.
+// File returns the file name TIME-INDEX-NODE, followed by suffix.
 func (n FileName) File(suffix string) string {
 	return fmt.Sprintf("%s-%d-%s%s", n.Started.UTC().Format(timeLayout), n.Index, Escape(n.Node), suffix)
 }
@@ -44,7 +44,7 @@ func parse(file, suffix string) (n FileName, ok bool) {
 	return n, errs == [3]error{}
 }
 
-// A File is a backup or a segment on disk.
+// A File is a backup or an archived log segment on disk.
 type File struct {
 	FileName
 	Path string

@@ -25,7 +25,6 @@ type redactor struct {
 	known  store.Specs
 }
 
-// A redactionRule specifies how a field is redacted.
 type redactionRule byte
 
 const (
@@ -64,7 +63,7 @@ func newRedactor() *redactor {
 	return &redactor{secret: secret, rules: make(map[reflect.Type][]redactionRule)}
 }
 
-// redact redacts a record or batch in place, given a pointer to it.
+// redact removes personal data in place from the record or commands pointed to.
 func (v *redactor) redact(record any) { v.walk(reflect.ValueOf(record).Elem(), redactField) }
 
 func (v *redactor) walk(x reflect.Value, m redactionRule) {
@@ -111,7 +110,7 @@ func (v *redactor) slice(x reflect.Value, m redactionRule) {
 	}
 }
 
-// fields returns the rule for each field of a struct.
+// fields returns the redaction rule for each field of a struct.
 func (v *redactor) fields(t reflect.Type) []redactionRule {
 	rules, known := v.rules[t]
 	if !known {
@@ -174,7 +173,7 @@ var timeProperties = map[string]bool{
 // calendar's VTIMEZONE components would be ignored.
 const importedHeader = "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:escapement\n"
 
-// onlyDates strips an iCalendar file down to its timeProperties.
+// onlyDates strips an iCalendar file down to the properties that affect timing.
 func onlyDates(file []byte) (kept []byte) {
 	if body, ok := bytes.CutPrefix(file, []byte(importedHeader)); ok {
 		kept, file = []byte(importedHeader), body

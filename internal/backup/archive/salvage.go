@@ -9,8 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ScanPayloads passes found the encoded records and log entries of the newest segment
-// that may hold the payloads of the given live runs; see [store.Run.SalvagePayloads].
+// ScanPayloads searches the newest archive file for the payloads of the given
+// unfinished runs. It calls found with each encoded record or log entry that may
+// hold one; see [store.Run.SalvagePayloads].
 //
 // Errors: [store.ErrCorrupt], I/O errors, the context's error.
 func (a *Archive) ScanPayloads(ctx context.Context, runs []*store.Run, found func(data []byte)) error {

@@ -15,14 +15,14 @@ import (
 // Newest is the time that selects the latest archived state.
 var Newest = time.Unix(0, math.MaxInt64)
 
-// A TimeRange is a period archived without gaps.
+// A TimeRange is a period for which the Raft log is archived without gaps.
 type TimeRange struct {
 	From, To time.Time // a zero To means now
 
 	first, last uint64 // covers the entries in (first, last]
 }
 
-// Spans returns the ranges that [Archive.State] can rebuild, in order.
+// Spans returns, in order, the time ranges that [Archive.State] can rebuild.
 func (a *Archive) Spans() (list []TimeRange) {
 	segments := slices.SortedStableFunc(slices.Values(a.Segments), func(x, y Segment) int { return cmp.Compare(x.Index, y.Index) })
 	for _, p := range segments {
@@ -72,7 +72,7 @@ func (a *Archive) Restorable() (list []TimeRange) {
 	return list
 }
 
-// has reports whether index is in the span, bounds included.
+// has reports whether the range includes the Raft log entry at index.
 func (s *TimeRange) has(index uint64) bool { return s.first <= index && index <= s.last }
 
 // lineageSpans returns, in order, the time ranges of all archives linked to a by
@@ -94,8 +94,8 @@ func (a *Archive) lineageSpans(spans func(*Archive) []TimeRange) (list []TimeRan
 	return list
 }
 
-// describeSpans lists the newest spans for an error message. It rounds inward, so
-// that every time shown is valid.
+// describeSpans lists the newest time ranges for an error message. It rounds
+// inward, so that every time shown is valid.
 func describeSpans(list []TimeRange, what string) string {
 	const most = 5
 	var parts []string
@@ -117,7 +117,7 @@ func describeSpans(list []TimeRange, what string) string {
 	return "the archive can be " + what + " " + strings.Join(parts, " and ")
 }
 
-// notArchived returns an error for t that lists the available ranges.
+// notArchived reports that the archive lacks time t, and lists the times it has.
 func (a *Archive) notArchived(t time.Time, cause error) error {
 	reach := describeSpans(a.lineageSpans((*Archive).Spans), "opened")
 	if cause != nil && !errors.Is(cause, store.ErrNotFound) {
@@ -154,7 +154,7 @@ func (a *Archive) BackupFor(t time.Time) (from File, index uint64, err error) {
 	return from, index, nil
 }
 
-// scanEnds finds the end of every open-ended segment.
+// scanEnds finds the last log entry of each archive file whose end is unknown.
 func (a *Archive) scanEnds() {
 	for i := range a.Segments {
 		if p := &a.Segments[i]; p.Last == math.MaxUint64 {

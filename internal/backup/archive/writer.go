@@ -19,7 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// A segmentHeader links a segment to the node's previous one.
+// A segmentHeader links an archived log file to the node's previous one.
 type segmentHeader struct {
 	Started int64 `json:"begun"` // Unix ns
 
@@ -36,8 +36,8 @@ type segmentHeader struct {
 // SegmentBytes is the minimum size of a segment's entries before rotation.
 const SegmentBytes = 8 << 20
 
-// A Writer writes one node's segments. Appends are durable on return and can be
-// retried after an error. It is not safe for concurrent use.
+// A Writer archives one node's Raft log in segment files. Appends are durable on
+// return and can be retried after an error. It is not safe for concurrent use.
 type Writer struct {
 	dir, node string
 
@@ -53,10 +53,10 @@ type Writer struct {
 	found uint64 // checksum of the last entry found by Resume, or 0
 }
 
-// New returns a writer that ignores the node's existing segments.
+// New returns a writer that ignores the node's existing archive files.
 func New(dir, node string) *Writer { return &Writer{dir: dir, node: node} }
 
-// Resume returns a writer that continues the node's newest segment, if any.
+// Resume returns a writer that appends to the node's newest archive file, if any.
 func Resume(dir, node string) (*Writer, error) {
 	w := New(dir, node)
 	segments, err := List(dir, segmentSuffix)
@@ -83,7 +83,7 @@ func Resume(dir, node string) (*Writer, error) {
 	return w, nil
 }
 
-// scan finds the end of a segment, ignoring a torn final frame.
+// scan finds the end of an archive file, ignoring a partly written last entry.
 func (w *Writer) scan(f *os.File) error {
 	r, err := newFrames(f, segmentBufferSize)
 	if err != nil {
@@ -147,18 +147,18 @@ func (w *Writer) truncateTorn() error {
 	return nil
 }
 
-// Last returns the last durable index, or 0.
+// Last returns the last durably archived Raft log index, or 0.
 func (w *Writer) Last() uint64 { return w.last }
 
-// Until returns the timestamp of the newest entry.
+// Until returns the timestamp of the newest archived log entry.
 func (w *Writer) Until() time.Time { return time.Unix(0, w.wall).UTC() }
 
 // Full reports whether the segment's entries exceed both SegmentBytes and its snapshot.
 // Rotating then keeps replays short and the archive within twice the log's size.
 func (w *Writer) Full() bool { return w.end-w.live >= max(SegmentBytes, w.live) }
 
-// Begin starts a segment with a live state from [frames.WriteLive]. On error, the
-// previous segment stays active.
+// Begin starts a new archive file with the state snapshot live, as encoded by
+// [frames.WriteLive]. On error, the previous file stays active.
 func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 	if err := os.MkdirAll(w.dir, 0o700); err != nil {
 		return err
@@ -197,7 +197,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 	return nil
 }
 
-// writePreamble writes the header and live state, and returns their size.
+// writePreamble writes an archive file's header and snapshot, returning the size.
 func writePreamble(f *os.File, h segmentHeader, live io.Reader) (int64, error) {
 	data, err := json.Marshal(h)
 	if err != nil {
@@ -214,7 +214,7 @@ func writePreamble(f *os.File, h segmentHeader, live io.Reader) (int64, error) {
 	return int64(len(begin)) + n, errors.Join(err, f.Sync())
 }
 
-// Append writes consecutive entries, skipping those already archived.
+// Append writes consecutive Raft log entries, skipping those already archived.
 func (w *Writer) Append(entries []store.Entry) error {
 	if err := w.truncateTorn(); err != nil {
 		return err
@@ -247,7 +247,7 @@ func (w *Writer) Append(entries []store.Entry) error {
 	return nil
 }
 
-// Close closes the active segment.
+// Close closes the archive file being written.
 func (w *Writer) Close() error {
 	if w.file == nil {
 		return nil
@@ -261,7 +261,7 @@ func appendEntry(b []byte, e store.Entry) []byte {
 	return append(b, e.Data...)
 }
 
-// decodeEntry decodes an entry whose Data aliases body.
+// decodeEntry decodes a Raft log entry whose Data aliases body.
 func decodeEntry(body []byte) (e store.Entry, err error) {
 	var n, m int
 	if e.Index, n = binary.Uvarint(body); n > 0 {
@@ -274,7 +274,7 @@ func decodeEntry(body []byte) (e store.Entry, err error) {
 	return e, nil
 }
 
-// Prune deletes a node's segments that end before a log index.
+// Prune deletes a node's archived log files that end before a log index.
 func Prune(dir, node string, before uint64) error {
 	segments, err := List(dir, segmentSuffix)
 	segments = OfNode(node, segments)

@@ -25,7 +25,7 @@ type Bucket interface {
 	CloseIdleConnections()
 }
 
-// An Object is an entry of a listing.
+// An Object describes a stored object in a bucket listing.
 type Object struct {
 	Key  string
 	Size int64
@@ -45,7 +45,7 @@ func put(ctx context.Context, b Bucket, key string, r io.Reader, size int64) err
 	return b.Put(ctx, key, r, size)
 }
 
-// download reads a manifest or a chunk.
+// download reads a whole object into memory.
 func download(ctx context.Context, b Bucket, key string) ([]byte, error) {
 	r, err := b.Get(ctx, key)
 	if err != nil {

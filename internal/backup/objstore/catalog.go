@@ -36,7 +36,7 @@ type backupStream struct {
 
 var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)
 
-// load reads the manifest, and lists the snapshots and the newest chunk.
+// load reads a backup stream's manifest and finds its snapshots and log end.
 func (s *backupStream) load(ctx context.Context, b Bucket) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -81,7 +81,8 @@ func (s *backupStream) loadManifest(ctx context.Context, b Bucket) error {
 	return nil
 }
 
-// chunks yields the stream's chunks that end at or before last, newest first.
+// chunks yields the uploaded Raft log chunks that end at or before index last,
+// newest first.
 func (s *backupStream) chunks(ctx context.Context, b Bucket, last uint64, pageSize int) iter.Seq2[logChunk, error] {
 	return func(yield func(logChunk, error) bool) {
 		for o, err := range b.List(ctx, s.id+chunksDir, chunkKeyPrefix(s.id, last), pageSize) {
@@ -93,7 +94,8 @@ func (s *backupStream) chunks(ctx context.Context, b Bucket, last uint64, pageSi
 	}
 }
 
-// ancestry yields s and its ancestors, each with the last log index that s takes from it.
+// ancestry yields s and the earlier backup streams that it continues, each with the
+// last log index that s takes from it.
 func (s *backupStream) ancestry() iter.Seq2[*backupStream, uint64] {
 	return func(yield func(*backupStream, uint64) bool) {
 		for a, last := s, uint64(math.MaxUint64); a != nil && yield(a, last); {
@@ -114,7 +116,7 @@ func (s *backupStream) bases() (list []snapshotObject) {
 	return list
 }
 
-// lastWrite returns the time of the stream's newest content, in Unix ns.
+// lastWrite returns the time of the newest data backed up in s, in Unix ns.
 func (s *backupStream) lastWrite() int64 {
 	if n := len(s.snapshots); n > 0 {
 		return max(s.started, s.head.Wall, s.snapshots[n-1].created)
@@ -132,7 +134,7 @@ func (s *backupStream) takeover() int64 {
 	return s.started
 }
 
-// A backupCatalog lists a bucket's streams, oldest first.
+// A backupCatalog lists a bucket's backups, grouped by leader term, oldest first.
 type backupCatalog []*backupStream
 
 func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
@@ -198,12 +200,12 @@ func (c backupCatalog) ofLineage(lineage string) backupCatalog {
 	return slices.DeleteFunc(slices.Clone(c), func(s *backupStream) bool { return s.lineage != lineage })
 }
 
-// current returns the restorable streams that are not superseded.
+// current returns the restorable backup streams that no later one supersedes.
 func (c backupCatalog) current() backupCatalog {
 	return slices.DeleteFunc(slices.Clone(c), func(s *backupStream) bool { return s.superseded || !s.restorable })
 }
 
-// checkVersion returns [store.ErrNewer] if a newer build wrote any stream.
+// checkVersion returns [store.ErrNewer] if a newer build wrote any of the backups.
 func (c backupCatalog) checkVersion() error {
 	for _, s := range c {
 		if errors.Is(s.manifestErr, store.ErrNewer) {

@@ -25,7 +25,7 @@ const (
 	chunksDir    = "/log/"
 )
 
-// A streamManifest is the first object of a stream.
+// A streamManifest describes the backups of one leader term. It is uploaded first.
 type streamManifest struct {
 	Version int         `json:"version"`
 	Cluster string      `json:"cluster"`
@@ -138,7 +138,8 @@ func (c logChunk) key() string {
 	return fmt.Sprintf("%s-%d-%d-%d.s2", chunkKeyPrefix(c.stream, c.last.Index), c.first, c.last.Index, c.last.Wall)
 }
 
-// chunkKeyPrefix sorts just before the keys of all chunks that end at or before last.
+// chunkKeyPrefix returns a string that sorts just before the object keys of all log
+// chunks that end at or before index last.
 func chunkKeyPrefix(stream string, last uint64) string {
 	return fmt.Sprintf("%s%016x", stream+chunksDir, ^last)
 }
@@ -155,7 +156,7 @@ func newSnapshotEncoder(w io.Writer) *zstd.Encoder {
 	return e
 }
 
-// A chunkEncoder encodes chunks, reusing its buffers.
+// A chunkEncoder compresses Raft log entries for upload, reusing its buffers.
 type chunkEncoder struct {
 	out        bytes.Buffer
 	compressor *s2.Writer
@@ -165,7 +166,7 @@ func newChunkEncoder() *chunkEncoder {
 	return &chunkEncoder{compressor: s2.NewWriter(nil, s2.WriterConcurrency(1), s2.WriterBlockSize(64<<10))}
 }
 
-// encode returns a chunk's contents, which are valid until the next call.
+// encode compresses log entries. The result is valid until the next call.
 func (c *chunkEncoder) encode(entries []store.Entry) ([]byte, error) {
 	c.out.Reset()
 	c.compressor.Reset(&c.out)
@@ -180,7 +181,7 @@ func (c *chunkEncoder) encode(entries []store.Entry) ([]byte, error) {
 	return c.out.Bytes(), err
 }
 
-// read downloads a chunk and checks that its entries match its key.
+// read downloads the chunk's log entries and checks them against its object key.
 func (c logChunk) read(ctx context.Context, b Bucket) (entries []store.Entry, err error) {
 	data, err := download(ctx, b, c.key())
 	if err != nil {

@@ -13,12 +13,12 @@ import (
 // holdText is the contents of every hold marker.
 const holdText = "Delete this object to let the backup history of the same name expire.\n"
 
-// holdKey returns the key of the stream's hold marker. It is outside the stream's
-// directory, so that listing the streams finds it without another request.
+// holdKey returns the key of the object that protects s from pruning. It is outside
+// s's directory, so that listing the backup streams also finds it.
 func (s *backupStream) holdKey() string { return s.id + ".hold" }
 
-// holdDivergedStreams writes a hold marker for each current stream of the lineage
-// that has changes this node lacks, as after a start from an outdated data directory.
+// holdDivergedStreams protects from pruning the current backups in lineage that
+// have changes this node lacks, as after a start from an outdated data directory.
 func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
 	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
 		first := slices.IndexFunc(lineage, func(s *backupStream) bool { return s.Cluster == meta.Cluster })
@@ -41,7 +41,7 @@ func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalo
 	return nil
 }
 
-// describeHolds returns a message for each held stream.
+// describeHolds returns a warning for each backup stream protected from pruning.
 func (c backupCatalog) describeHolds(b Bucket) (messages []string) {
 	for _, s := range c {
 		if s.held {

@@ -34,7 +34,7 @@ func (w *streamWriter) startMaintenance(ctx context.Context) {
 	running.Go(func() { w.maintain(ctx) })
 }
 
-// maintain uploads snapshots and prunes until ctx is done.
+// maintain uploads snapshots and deletes expired backups until ctx is done.
 func (w *streamWriter) maintain(ctx context.Context) {
 	attempted := sync.OnceFunc(func() { close(w.firstAttempt) })
 	if w.base.Index > 0 {
@@ -63,7 +63,8 @@ func (w *streamWriter) maintain(ctx context.Context) {
 	}
 }
 
-// finishFirstSnapshot stops maintenance and uploads a snapshot if the stream has none.
+// finishFirstSnapshot stops background uploads and pruning, and uploads a snapshot
+// if the backup has none yet.
 func (w *streamWriter) finishFirstSnapshot(ctx context.Context) error {
 	<-w.firstAttempt // maintenance uses ctx too
 	w.stopMaintenance()
@@ -113,8 +114,8 @@ func (w *streamWriter) setBase(base snapshotObject) {
 	w.update(func(s *uploadStatus) { s.snapshot = utc(base.created) })
 }
 
-// checkAndPrune checks that the stream is still restorable, looks for other
-// writers and applies the retention policy to the stream's lineage.
+// checkAndPrune checks that this leader's backup is still restorable, looks for
+// other writers to the bucket and deletes this scheduler's expired backups.
 func (w *streamWriter) checkAndPrune(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pruneInterval)
 	defer cancel()

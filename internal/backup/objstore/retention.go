@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// prune deletes the objects of c that are needed neither for a time since cutoff
-// (Unix ns) nor for the latest state of a current or held stream.
+// prune deletes the objects not needed to restore any time since cutoff (Unix ns)
+// or the latest state of a backup stream that is current or protected.
 func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
 	if err := c.checkVersion(); err != nil {
 		return err
@@ -33,7 +33,7 @@ func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error 
 	return nil
 }
 
-// oldestNeeded maps each stream that must be retained to its oldest needed
+// oldestNeeded maps each backup stream that must be retained to its oldest needed
 // snapshot. A zero snapshot means that the whole stream is needed.
 func (c backupCatalog) oldestNeeded(cutoff int64) map[*backupStream]snapshotObject {
 	needed := make(map[*backupStream]snapshotObject)

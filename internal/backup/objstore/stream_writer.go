@@ -14,9 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A streamWriter writes the stream of one leader term. The uploader's goroutine
-// writes its chunks, and a maintenance goroutine writes snapshots and prunes, so
-// that a large snapshot does not delay the log.
+// A streamWriter uploads the backups of one leader term. The uploader's goroutine
+// writes the log, and a maintenance goroutine writes snapshots and prunes, so that
+// a large snapshot does not delay the log.
 type streamWriter struct {
 	*Uploader
 	id   string
@@ -34,8 +34,8 @@ type streamWriter struct {
 	stopMaintenance func()
 }
 
-// An encodedChunk is retried unchanged until it is stored. A failed request may
-// have succeeded, and chunks must not overlap.
+// An encodedChunk is a range of the log, ready for upload. It is retried unchanged:
+// a failed request may have succeeded, and ranges must not overlap.
 type encodedChunk struct {
 	logChunk
 	data []byte
@@ -43,8 +43,8 @@ type encodedChunk struct {
 
 var errStreamLost = errors.New("uploaded backup objects were deleted from the bucket")
 
-// startStream writes a new stream's manifest. It returns nil unless the node is
-// the leader of an initialized cluster.
+// startStream begins this leader term's backup by uploading its manifest. It
+// returns nil unless the node is the leader of an initialized cluster.
 func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 	term := u.node.Raft.Term()
 	if !u.leadsIn(term) {
@@ -83,7 +83,8 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 	return w, nil
 }
 
-// newStream describes a new stream for this leader, continuing an earlier one if possible.
+// newStream prepares this leader term's backup, as a continuation of an earlier
+// term's if possible.
 func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *backupStream {
 	s := &backupStream{
 		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),
@@ -130,7 +131,7 @@ func (u *Uploader) logContains(p logPosition) (bool, error) {
 	return false, nil
 }
 
-// uploadLog uploads the entries applied so far, except those of later terms.
+// uploadLog uploads the applied Raft log entries, except those of later terms.
 func (w *streamWriter) uploadLog(ctx context.Context) error {
 	if w.lost.Load() {
 		return errStreamLost
@@ -154,7 +155,7 @@ func (w *streamWriter) uploadLog(ctx context.Context) error {
 	return nil
 }
 
-// encodeNext sets pending to the next chunk, if there are entries for one.
+// encodeNext encodes the next log entries to upload, if any, into w.pending.
 func (w *streamWriter) encodeNext() error {
 	entries, err := w.node.Raft.Entries(w.head.Index, chunkBytes)
 	entries = slices.DeleteFunc(entries, func(e store.Entry) bool { return e.Term > w.term })

@@ -18,12 +18,12 @@ import (
 // fields must be positive.
 type UploadPolicy struct{ SyncInterval, SnapshotInterval, Retention time.Duration }
 
-// An Uploader implements [backup.OffsiteUploader]. It writes a stream whenever its node
-// is the leader.
+// An Uploader implements [backup.OffsiteUploader]. It uploads snapshots and the
+// Raft log whenever its node is the leader.
 //
 // It only reads committed entries and holds no lock of the node during a request,
 // so the store cannot delay runs. If the log is compacted before it is uploaded,
-// a new stream starts with a snapshot.
+// the backup starts over with a snapshot.
 type Uploader struct {
 	RestoreSource
 	policy UploadPolicy
@@ -45,7 +45,7 @@ type uploadStatus struct {
 	otherWriters     []string // health messages
 }
 
-// An operationKind is a kind of work that fails and recovers independently.
+// An operationKind is a backup activity whose failures are tracked separately.
 type operationKind int
 
 const (
@@ -103,7 +103,7 @@ func (u *Uploader) run(ctx context.Context) {
 	}
 }
 
-// sync uploads new entries, and starts or ends the stream as leadership changes.
+// sync uploads new log entries, starting or stopping as leadership changes.
 func (u *Uploader) sync(ctx context.Context) (err error) {
 	if w := u.writer; w != nil {
 		leading := u.leadsIn(w.term) // checked first, so that the last upload is complete
@@ -141,7 +141,7 @@ func (u *Uploader) update(change func(*uploadStatus)) {
 	change(&u.status)
 }
 
-// report records the result of an activity, and logs when it fails or recovers.
+// report records a backup activity's result, and logs its failure and recovery.
 func (u *Uploader) report(ctx context.Context, a operationKind, err error) {
 	if ctx.Err() != nil {
 		return
@@ -156,8 +156,8 @@ func (u *Uploader) report(ctx context.Context, a operationKind, err error) {
 	})
 }
 
-// reportOtherWriters records a health message for each held stream, and for each
-// current stream that would make a restore ambiguous.
+// reportOtherWriters records a health message for each other backup in the bucket
+// that is protected from pruning or would make a restore ambiguous.
 func (u *Uploader) reportOtherWriters(c backupCatalog, own *backupStream) {
 	lineageStart := append(c.ofLineage(own.lineage), own)[0].started
 	problems := c.ofLineage(own.lineage).describeHolds(u.Bucket)

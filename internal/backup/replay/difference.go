@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A DecisionMismatch is a replayed decision that differs from the recorded one.
+// A DecisionMismatch is a run or tick whose outcome changed when it was replayed.
 type DecisionMismatch struct {
 	Time      time.Time // of the decision
 	Schedule  string    // set for ticks and scheduled runs
@@ -44,7 +44,8 @@ func (s *Trace) Differences(now *OutcomeCollector) (all []DecisionMismatch) {
 	return all
 }
 
-// nearEnd reports whether a time is too close to the end of the trace to compare.
+// nearEnd reports whether a time is so near the end of the recording that replayed
+// and recorded outcomes cannot be compared.
 func (s *Trace) nearEnd(elapsed int64) bool { return elapsed > s.end-tolerance }
 
 func (s *Trace) diffTick(all []DecisionMismatch, at tickKey, now *OutcomeCollector) []DecisionMismatch {
@@ -74,8 +75,8 @@ func outcome(t store.Tick, was bool) string {
 	return t.Outcome.String()
 }
 
-// diffRun appends a run's difference, if any. A scheduled run that exists on one
-// side only is reported through its tick.
+// diffRun appends any difference between a run's recorded and replayed outcomes. A
+// scheduled run that exists in only one of them is reported through its tick.
 func (s *Trace) diffRun(all []DecisionMismatch, id store.RunID, now *OutcomeCollector) []DecisionMismatch {
 	a, b := s.Recorded.runs[id], now.runs[id]
 	r := b

@@ -30,7 +30,7 @@ func newOutcomeCollector() *OutcomeCollector {
 	return &OutcomeCollector{ticks: make(map[tickKey]store.Tick), runs: make(map[store.RunID]*runOutcome)}
 }
 
-// Observe records an entry's events. st is the state after the entry.
+// Observe records the events of a Raft log entry. st is the state after it.
 func (f *OutcomeCollector) Observe(st *store.State, events []store.Event) {
 	now := st.Meta()
 	for i := range events {

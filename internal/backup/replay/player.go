@@ -38,7 +38,6 @@ type TracePlayer struct {
 	resized  map[*simulatedWorker]bool // slot changes not yet reported to the dispatcher
 }
 
-// A simulatedAttempt is a lease held by a simulated worker.
 type simulatedAttempt struct {
 	worker  *simulatedWorker
 	began   int64 // ns elapsed
@@ -60,7 +59,7 @@ func NewTracePlayer(s *Trace, initial *store.State, tasks []string) *TracePlayer
 	return p
 }
 
-// Mint implements [dispatch.Config.Mint], reusing each tick's recorded run ID.
+// Mint returns the run ID recorded for a tick; see [dispatch.Config.Mint].
 func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 	id := p.trace.tickRuns[tickKey{schedule, nominal}]
 	if p.Outcomes.runs[id] != nil { // already in use
@@ -69,7 +68,7 @@ func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 	return id
 }
 
-// Override makes the declarations in b replace those in the recording.
+// Override makes the schedules and queues declared in b replace the recorded ones.
 func (p *TracePlayer) Override(b *store.Batch) {
 	for i := range b.Commands {
 		if name := declared(&b.Commands[i]); name != "" {
@@ -78,7 +77,7 @@ func (p *TracePlayer) Override(b *store.Batch) {
 	}
 }
 
-// declared returns a key for the object that c declares, or "".
+// declared identifies the schedule or queue that c declares, or returns "".
 func declared(c *store.Command) string {
 	switch {
 	case c.Schedule != nil && c.Schedule.Declared != 0:
@@ -94,7 +93,7 @@ func declared(c *store.Command) string {
 // minEntryGap is the minimum time between entries in ns, below any disk's latency.
 const minEntryGap = 20_000
 
-// Play replays the whole trace. check is called after each entry and can abort it.
+// Play replays the whole recording. check is called after each log entry and can abort it.
 func (p *TracePlayer) Play(target TargetScheduler, check func(*store.State) error) error {
 	p.target = target
 	for _, ses := range p.initialSessions {
@@ -149,8 +148,8 @@ func (p *TracePlayer) set(elapsed int64) {
 	p.target.Set(p.trace.start.of(p.now).UnixNano())
 }
 
-// enter applies the calls and the due worker actions as one entry, and reports
-// whether it had any commands.
+// enter applies the recorded API calls and the due worker actions as one log entry,
+// and reports whether it had any commands.
 func (p *TracePlayer) enter(calls []externalEvent) (applied bool, err error) {
 	var commands []store.Command
 	opened := make(map[int]*externalEvent)
@@ -304,7 +303,8 @@ func (p *TracePlayer) script(r *store.Run) []workerCommand {
 	return []workerCommand{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
 }
 
-// act returns d's command with the replay's fencing token, or false if its lease ended.
+// act returns a recorded worker command with the replay's fencing token, or false
+// if the attempt's lease has ended.
 func (p *TracePlayer) act(d *scheduledAction) (c store.Command, ok bool) {
 	a := p.attempts[d.fence]
 	if a == nil {
@@ -335,7 +335,7 @@ func (p *TracePlayer) act(d *scheduledAction) (c store.Command, ok bool) {
 	return c, true
 }
 
-// setYielded frees or retakes the attempt's slot.
+// setYielded frees or retakes the worker slot that the attempt occupies.
 func (a *simulatedAttempt) setYielded(yielded bool) {
 	if a.yielded == yielded {
 		return
@@ -350,7 +350,7 @@ func (a *simulatedAttempt) setYielded(yielded bool) {
 	w.player.resized[w] = true
 }
 
-// A scheduledAction is a worker action with an absolute time.
+// A scheduledAction is a recorded worker command and the time to replay it.
 type scheduledAction struct {
 	at      int64 // ns elapsed
 	number  int   // breaks ties

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Trace holds the inputs and outcomes extracted from a range of the log.
+// A Trace holds the commands and run outcomes recorded in part of the Raft log.
 type Trace struct {
 	Recorded *OutcomeCollector
 
@@ -23,7 +23,7 @@ type Trace struct {
 	tickRuns       map[tickKey]store.RunID
 }
 
-// An externalEvent is a command, or a worker disconnecting or reconnecting.
+// An externalEvent is a recorded API call, worker disconnection or reconnection.
 type externalEvent struct {
 	at          int64         // ns elapsed
 	command     store.Command // zero for a worker event
@@ -38,7 +38,6 @@ type recordedAttempt struct {
 	actions []workerCommand
 }
 
-// A workerCommand is a command sent by a worker or handler.
 type workerCommand struct {
 	after   int64 // ns since the attempt started
 	command store.Command
@@ -169,8 +168,8 @@ func isExternal(c *store.Command) bool {
 	}
 }
 
-// recordAction adds c to its attempt. Checkpoints are skipped, since recordings
-// omit their data.
+// recordAction adds a worker's command to the attempt that sent it. Checkpoints are
+// skipped, since recordings omit their data.
 func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *store.Meta) {
 	add := func(fence uint64, c store.Command) {
 		if t := leases[fence]; t != nil {

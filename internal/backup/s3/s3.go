@@ -125,7 +125,6 @@ func (b *Bucket) CloseIdleConnections() {
 	}
 }
 
-// A bucketLocation is a parsed s3:// URL.
 type bucketLocation struct {
 	url            string
 	bucket, prefix string // prefix is empty or ends in a slash

@@ -22,7 +22,7 @@ type Schedule struct {
 	BlockingStep *store.Run // the step that makes it skip ticks, if any
 }
 
-// A PerMinuteLoad holds the tick counts for one minute.
+// A PerMinuteLoad counts the schedule ticks expected in one minute.
 type PerMinuteLoad struct {
 	Time      time.Time // start of the minute
 	Ticks     int
@@ -35,7 +35,7 @@ func Ticks(ctx context.Context, all []Schedule, from, to time.Time) ([]PerMinute
 	return countByMinute(ctx, all, (*Schedule).ticks, from, to)
 }
 
-// countByMinute buckets the wall times yielded for each unpaused schedule.
+// countByMinute counts the unpaused schedules' ticks or run starts per minute.
 func countByMinute(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]PerMinuteLoad, error) {
 	minutes := make([]PerMinuteLoad, (to.Sub(from)+time.Minute-1)/time.Minute)
 	for i := range minutes {

@@ -27,7 +27,7 @@ const (
 	RuleForgotten cron.Rule = "undeclared"
 )
 
-// A LintFinding is a lint result for a schedule or for the whole set.
+// A LintFinding is a likely mistake in one schedule or in their combination.
 type LintFinding struct {
 	Schedule string // "" if it is not about one schedule
 	Where    string // as in [Schedule]
@@ -94,7 +94,6 @@ func Sort(found []LintFinding) {
 	slices.SortStableFunc(found, func(a, b LintFinding) int { return cmp.Compare(b.Severity, a.Severity) })
 }
 
-// A findingReporter appends one schedule's findings to a list.
 type findingReporter struct {
 	sc    *Schedule
 	found *[]LintFinding

@@ -156,7 +156,7 @@ func dayStart(midnight time.Time, days int) time.Time {
 // lastTime is the last date that cron expressions support.
 var lastTime = time.Date(2199, 12, 31, 0, 0, 0, 0, time.UTC)
 
-// between appends the occurrences that overlap [low, high).
+// between appends the event's occurrences that overlap [low, high).
 func (ev *storedEvent) between(all []timeRange, low, high time.Time) []timeRange {
 	length := ev.to.Sub(ev.from)
 

@@ -86,7 +86,7 @@ func (t dateTime) portable() dateTime {
 	return t
 }
 
-// params returns the text between a property's name and [dateTime.text].
+// params returns t's iCalendar parameters and colon, such as ";VALUE=DATE:".
 func (t dateTime) params() string {
 	switch {
 	case t.allDay:
@@ -107,7 +107,7 @@ func (t dateTime) text() string {
 	return t.Format(timeLayout)
 }
 
-// An eventOccurrence is one occurrence of an event. The end is exclusive.
+// An eventOccurrence is the time range of one event instance, excluding its end.
 type eventOccurrence struct {
 	start, end dateTime
 	exact      bool // the length is elapsed time, even if start is a floating time

@@ -16,7 +16,7 @@ const (
 	maxDepth = 16 // nested components
 )
 
-// A component is the text between BEGIN and END.
+// A component is an iCalendar block between BEGIN and END, such as a VEVENT.
 type component struct {
 	name     string
 	line     int

@@ -25,7 +25,7 @@ type encoder struct {
 	size   int // approximate bytes added
 }
 
-// An occurrenceEncoding is the encoding of an occurrence apart from its start.
+// An occurrenceEncoding is an event's iCalendar text apart from its start time.
 type occurrenceEncoding struct{ params, rest string }
 
 func newEncoder() *encoder {
@@ -80,7 +80,7 @@ func (w *encoder) addEvent(props string) {
 	w.size += len(props)
 }
 
-// bytes returns the calendar. It must be called only once.
+// bytes returns the encoded calendar. It must be called only once.
 func (w *encoder) bytes() []byte {
 	for shape, starts := range w.starts {
 		starts = sortedSet(starts)

@@ -78,7 +78,8 @@ func (r *recurrenceEvaluator) period(n int) (from, to epochDay) {
 	}
 }
 
-// periodIndex returns the last period that starts by d. It requires d >= r.first.
+// periodIndex returns the number of whole recurrence intervals before the one that
+// contains d. It requires d >= r.first.
 func (r *recurrenceEvaluator) periodIndex(d epochDay) int {
 	y, m, _ := r.first.utc().Date()
 	now := d.utc()
@@ -125,7 +126,7 @@ func (r *recurrenceEvaluator) walk(from, to epochDay, visit func(epochDay) bool)
 	}
 }
 
-// days appends the matching days in [from, to).
+// days appends the days in [from, to) that match the RRULE.
 func (r *recurrenceEvaluator) days(days []epochDay, from, to epochDay) []epochDay {
 	for d := from; d < to; d++ {
 		r.steps++

@@ -19,7 +19,7 @@ type recurrenceRule struct {
 	until time.Time // zero if there is no UNTIL
 }
 
-// parseRule parses an RRULE and adds its cost to cost.
+// parseRule parses an RRULE and adds the work of expanding it to cost.
 func parseRule(p property, start dateTime, cost *recurrenceExpansionCost) (*recurrenceRule, *Error) {
 	if len(p.value) > maxRuleLength {
 		return nil, p.invalid(fmt.Sprintf("recurrence rule exceeds the limit of %d bytes", maxRuleLength))

@@ -64,7 +64,8 @@ func (m *importer) addSeries(e *event, overrides []*event) (err *Error) {
 	return nil
 }
 
-// readExceptions fills s.removed and s.shifts, and writes the moved occurrences.
+// readExceptions records a recurring event's canceled and moved occurrences in s,
+// and encodes the moved ones.
 func (m *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 	for p := range s.items("EXDATE") {
 		t, err := m.parseOccurrence(p, s.first.start)
@@ -97,8 +98,8 @@ func (m *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 	return nil
 }
 
-// readExclusionRules fills s.ruledOut. RFC 5545 deprecates EXRULE, but older files
-// still use it.
+// readExclusionRules records the times that the event's EXRULEs exclude. RFC 5545
+// deprecates EXRULE, but older files still use it.
 func (m *importer) readExclusionRules(s *eventSeries) *Error {
 	s.ruledOut = make(map[int64]bool)
 	for p := range s.all("EXRULE") {
@@ -117,7 +118,7 @@ func (m *importer) readExclusionRules(s *eventSeries) *Error {
 	return nil
 }
 
-// addRule writes the occurrences of one RRULE.
+// addRule adds the occurrences of one RRULE to the imported calendar.
 func (m *importer) addRule(s *eventSeries, r *recurrenceRule) {
 	if len(s.ruledOut) > 0 { // the stored form supports only EXDATE
 		for t := range r.from(0) {
@@ -140,7 +141,7 @@ func (m *importer) addRule(s *eventSeries, r *recurrenceRule) {
 	}
 }
 
-// addOccurrence writes one occurrence, subject to the exceptions of its series.
+// addOccurrence imports one occurrence of an event, applying its exceptions.
 func (m *importer) addOccurrence(s *eventSeries, p eventOccurrence) {
 	if _, removed := s.removed[p.start.Unix()]; removed || s.ruledOut[p.start.Unix()] {
 		return

@@ -22,7 +22,6 @@ const (
 	maxCountSteps  = 1 << 20 // days examined to resolve all COUNT rules
 )
 
-// A storedEvent is a VEVENT resolved in a time zone.
 type storedEvent struct {
 	from, to time.Time
 	days     int                  // length of an all-day event, or 0
@@ -78,7 +77,6 @@ func parseStored(data []byte, zone *time.Location) (events []storedEvent, icsErr
 	return events, nil
 }
 
-// recurrenceExpansionCost tracks the work needed to expand a file's events.
 type recurrenceExpansionCost struct {
 	occurrences int // occurrences per year
 	yearSteps   int // days examined per year

@@ -26,7 +26,6 @@ type timeZone struct {
 
 var utcZone = &timeZone{loc: time.UTC}
 
-// A timeZoneResolver resolves the TZIDs of one file.
 type timeZoneResolver struct {
 	definitions map[string]*component
 	resolved    map[string]*timeZone

@@ -32,7 +32,6 @@ var bookkeepingFields = []string{
 	"terminationMessagePath", "terminationMessagePolicy",
 }
 
-// A cronJobConverter fills in the Job for one CronJob.
 type cronJobConverter struct {
 	*Importer
 	job *Job

@@ -63,7 +63,7 @@ func unquote(value string) string {
 	return value
 }
 
-// assign sets a variable. Those that configure cron are also passed to commands.
+// assign sets a crontab variable. Commands inherit even those that configure cron.
 func (r *crontabReader) assign(source, name, value string) {
 	r.env[name] = value
 	switch name {

@@ -28,7 +28,7 @@ const (
 	Skipped = "skipped" // the job was not imported
 )
 
-// An Importer accumulates the jobs of one or more sources.
+// An Importer converts crontabs and Kubernetes CronJobs to schedules.
 type Importer struct {
 	Zone string // for jobs that do not specify one
 	User string // owner of user crontabs
@@ -39,7 +39,7 @@ type Importer struct {
 	ids map[string]bool
 }
 
-// A ConversionIssue is a part of the source that could not be converted exactly.
+// A ConversionIssue is a part of a crontab or CronJob with no exact equivalent.
 type ConversionIssue struct {
 	Source string `json:"source"` // file:line
 	Effect string `json:"effect"`

@@ -15,9 +15,9 @@ const (
 // Missing returns a backfill for the ticks in [from, to) that have neither run nor
 // been queued, and their count.
 //
-// sc is the schedule as read before the view was opened; ticks decided since then
-// are excluded. pruned returns the wall time before which retention may have
-// deleted rows. It is called after the ledger is read, so that rows deleted
+// sc is the schedule as read before v was opened; ticks decided since then are
+// excluded. pruned returns the wall time before which retention may have deleted
+// tick history. It is called after the history is read, so that entries deleted
 // concurrently are not mistaken for missed ticks.
 //
 // It returns [store.ErrInvalid] for an interval trigger or too many ticks.
@@ -68,7 +68,7 @@ func (v *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() i
 	return missing, n, rule.Err()
 }
 
-// outcomes maps the nominal times in [from, to) to their recorded outcomes.
+// outcomes maps the scheduled tick times in [from, to) to their recorded outcomes.
 func (v *TickReader) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 	outcomes := make(map[int64]store.TickOutcome)
 	own, _ := v.Schedule.Ledgers()
@@ -86,7 +86,7 @@ func (v *TickReader) outcomes(from, to int64) (map[int64]store.TickOutcome, erro
 // IsQueued reports whether a tick is queued to start.
 func IsQueued(sc *store.Schedule, at int64) bool { return queuedSpan(sc, at) != nil }
 
-// queuedSpan returns the queued span that contains a tick, or nil.
+// queuedSpan returns the range of sc's queued ticks that contains at, or nil.
 func queuedSpan(sc *store.Schedule, at int64) *store.Wait {
 	i := slices.IndexFunc(sc.Waiting, func(w store.Wait) bool { return !w.Kind.OfRun() && w.From <= at && at <= w.To })
 	if i < 0 {

@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A tickRangeExpander expands ledger rows into individual ticks.
+// A tickRangeExpander splits tick history entries into individual ticks.
 //
-// Rows are ordered by their last tick, so a backfill row can precede the span that
-// it overrides. Backfill rows are buffered until that span is expanded.
+// Entries are ordered by their last tick, so a backfill can precede the range that
+// it overrides. Backfills are buffered until that range is expanded.
 type tickRangeExpander struct {
 	view     *TickReader
 	from, to int64
@@ -24,7 +24,7 @@ type tickRangeExpander struct {
 	backfill []*store.Tick // buffered backfill rows, in order
 }
 
-// row consumes the next row. It returns false if iteration has stopped.
+// row consumes a tick history entry. It returns false if iteration has stopped.
 func (r *tickRangeExpander) row(row *store.Tick) bool {
 	if row.Backfill {
 		r.backfill = append(r.backfill, row)
@@ -35,7 +35,7 @@ func (r *tickRangeExpander) row(row *store.Tick) bool {
 	return ok
 }
 
-// flush yields the ticks of r.held, and the backfilled ticks up to the given time.
+// flush yields the buffered history entry's ticks, and backfills up to time to.
 func (r *tickRangeExpander) flush(to int64) bool {
 	row := r.held
 	r.held = nil
@@ -68,7 +68,7 @@ func (r *tickRangeExpander) backfilled(to int64) bool {
 }
 
 // tick yields the outcome of the tick at the given time, or of its backfill if
-// there is one. A row that covers several ticks and cannot be split is yielded unchanged.
+// there is one. A history entry that cannot be split into ticks is yielded whole.
 func (r *tickRangeExpander) tick(row *store.Tick, at int64) bool {
 	t := r.tickAt(row, at)
 	if len(r.backfill) == 0 || r.backfill[0].From != at || t.To != at {
@@ -85,8 +85,8 @@ func (r *tickRangeExpander) tick(row *store.Tick, at int64) bool {
 	return r.yield(t, nil)
 }
 
-// tickAt returns a copy of row that starts at the given tick and, if the row can be
-// expanded, covers only that tick.
+// tickAt returns a copy of a tick history entry that starts at the given tick and,
+// if the entry can be split, covers only that tick.
 func (r *tickRangeExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	t := *row
 	if t.From = at; r.canExpand(row) {
@@ -113,8 +113,8 @@ func shortTime(t, other time.Time) string {
 	return t.Format(layout)
 }
 
-// canExpand reports whether the row's individual ticks can be recomputed, which
-// requires that it was recorded under the current trigger.
+// canExpand reports whether a history entry can be split into individual ticks,
+// which requires that it was recorded under the schedule's current trigger.
 func (r *tickRangeExpander) canExpand(row *store.Tick) bool {
 	return r.view.Rule != nil && row.Version >= r.view.Schedule.Since
 }
@@ -122,8 +122,8 @@ func (r *tickRangeExpander) canExpand(row *store.Tick) bool {
 // errInconsistentTrigger indicates a nondeterministic or modified custom trigger.
 var errInconsistentTrigger = errors.New("the trigger no longer produces its recorded ticks")
 
-// ticks yields a row's ticks within the range, or only its first if the row cannot
-// be expanded.
+// ticks yields the tick times of a history entry within the queried range, or only
+// the first if the entry cannot be split.
 func (r *tickRangeExpander) ticks(row *store.Tick) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		if row.From == row.To || !r.canExpand(row) {

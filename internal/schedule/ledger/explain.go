@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Explain returns the tick at a nominal time and describes its outcome. If none is
-// recorded, the tick is zero and the description explains why.
+// Explain returns the tick scheduled for a time and describes its outcome. If none
+// is recorded, the tick is zero and the description explains why.
 func (v *TickReader) Explain(at int64) (tick store.Tick, why string, err error) {
 	for t, err := range v.Ticks(at, at+1) {
 		if err != nil {
@@ -127,8 +127,8 @@ func (v *TickReader) dueIn(at int64) string {
 	return fmt.Sprintf(message.TickDueIn, time.Duration(at-v.Now()).Round(time.Second))
 }
 
-// upcoming returns an interval's first tick at or after a future time, or 0 if
-// there is none or it depends on when a run finishes.
+// upcoming returns an interval schedule's first tick at or after a future time, or
+// 0 if there is none or it depends on when a run finishes.
 func (v *TickReader) upcoming(at int64) int64 {
 	armed := v.Schedule.Next
 	switch {
@@ -140,7 +140,7 @@ func (v *TickReader) upcoming(at int64) int64 {
 	return v.Rule.Next(v.Rule.Last(armed, at-1))
 }
 
-// noIntervalTick explains why an interval has no tick at a future time.
+// noIntervalTick explains why an interval schedule will not fire at a given time.
 func (v *TickReader) noIntervalTick(at int64) string {
 	if next := v.upcoming(at); next != 0 {
 		return fmt.Sprintf(message.NoTickNextAt, v.formatTime(next))

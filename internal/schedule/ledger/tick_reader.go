@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A TickReader reads one schedule's ledger. It is not safe for concurrent use.
+// A TickReader reads a schedule's tick history. It is not safe for concurrent use.
 type TickReader struct {
 	Schedule *store.Schedule          // or its tombstone, if deleted
 	Rule     *trigger.CompiledTrigger // nil if this node cannot evaluate the trigger
@@ -28,7 +28,7 @@ type TickReader struct {
 	TriggerFailure func() string
 }
 
-// Now returns the current time on the trigger's clock.
+// Now returns the current wall or elapsed time, whichever the schedule uses.
 func (v *TickReader) Now() int64 {
 	if v.Schedule.Trigger.TickClock() == store.Wall {
 		return v.Wall
@@ -62,11 +62,11 @@ func (v *TickReader) AddUndecided() {
 	}
 }
 
-// Ticks yields one row per tick with a nominal time in [from, to), in order. A span
-// recorded under an earlier trigger cannot be expanded and is yielded whole.
+// Ticks yields the outcome of each tick scheduled in [from, to), in order. A range
+// of ticks recorded under an earlier trigger is yielded as one entry.
 //
-// A schedule that switched between cron and interval has a ledger for each clock.
-// They are merged, with the current clock's tick last on a tie.
+// A schedule that switched between cron and interval has a history for each. They
+// are merged, with the current trigger's tick last on a tie.
 func (v *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	own, other := v.Schedule.Ledgers()
 	if other == 0 {
@@ -98,7 +98,7 @@ func (v *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	}
 }
 
-// ledger yields the ticks of the ledger with the given number.
+// ledger yields the ticks in [from, to) of the tick history stored under number.
 func (v *TickReader) ledger(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
 		r := tickRangeExpander{view: v, from: from, to: to, yield: yield}

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// UnflushedRows holds the latest version of rows that may not be on disk yet.
+// UnflushedRows holds the tick history entries that may not be on disk yet.
 type UnflushedRows map[rowKey]*store.Tick
 
 type rowKey struct {
@@ -19,7 +19,7 @@ type rowKey struct {
 
 func keyOf(t *store.Tick) rowKey { return rowKey{t.Schedule, t.To, t.Backfill} }
 
-// compare orders rows as on disk: by last tick, with a backfill after the original.
+// compare orders tick history entries as on disk: by last tick, then backfills last.
 func compare(a, v rowKey) int {
 	order := cmp.Compare(a.to, v.to)
 	switch {
@@ -31,10 +31,10 @@ func compare(a, v rowKey) int {
 	return 1
 }
 
-// Add adds or replaces a row.
+// Add adds or replaces a tick history entry.
 func (r UnflushedRows) Add(t *store.Tick) { r[keyOf(t)] = t }
 
-// merge yields a ledger's stored and unflushed rows in order.
+// merge yields a schedule's tick history in order, from both disk and memory.
 func (r UnflushedRows) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 	var all []*store.Tick
 	for _, t := range r {

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Days excludes whole days, such as "2026-12-25".
+// Days excludes whole days, such as "2026-12-25", from a schedule.
 func Days(days []string) (x store.Exclusion, err error) {
 	for _, text := range days {
 		day, err := time.Parse(time.DateOnly, text)
@@ -29,7 +29,7 @@ func Days(days []string) (x store.Exclusion, err error) {
 	return x, nil
 }
 
-// Blackout excludes the range [from, to).
+// Blackout excludes the times in [from, to) from a schedule.
 func Blackout(from, to time.Time) (x store.Exclusion, err error) {
 	if err := cmp.Or(runspec.CheckTime(from), runspec.CheckTime(to)); err != nil {
 		return x, err
@@ -52,7 +52,8 @@ func checkExclusion(x store.Exclusion) (store.Exclusion, error) {
 	return x, err
 }
 
-// AsWorkingDays returns a copy of list whose entries are working days.
+// AsWorkingDays returns a copy of list that adds working days to a schedule instead
+// of excluding those days.
 func AsWorkingDays(list []store.Exclusion) []store.Exclusion {
 	list = slices.Clone(list)
 	for i := range list {

@@ -26,7 +26,7 @@ type ScheduleDefinition struct {
 	steps        *WorkflowDefinition // set if this definition specifies steps
 }
 
-// Check performs the validation that does not depend on configuration or state.
+// Check validates what does not depend on the scheduler's configuration or state.
 func (d *ScheduleDefinition) Check() error {
 	sc := &d.Schedule
 	if err := runspec.CheckName("schedule ID", sc.ID); err != nil {
@@ -136,7 +136,7 @@ type TaskDefaults struct {
 	CheckInput func(input []byte) error // fails if the handler cannot decode input
 }
 
-// Author returns the default author of changes, "app/generation".
+// Author returns the default author of schedule changes, "app/generation".
 func (c *Config) Author() string {
 	if c.App == "" {
 		return ""

@@ -179,7 +179,7 @@ func MarshalExclusions(all []store.Exclusion) ([]byte, error) {
 	return json.Marshal(list)
 }
 
-// exclusionFields converts x to the file format, with one item per span.
+// exclusionFields converts x to the schedule file format, one item per time range.
 func exclusionFields(x *store.Exclusion) (list []calendarExclusionFields) {
 	for _, span := range x.Spans {
 		list = append(list, calendarExclusionFields{From: instant(span.From), To: instant(span.To)})

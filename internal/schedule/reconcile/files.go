@@ -24,13 +24,13 @@ type DeclaredSchedules struct {
 	icsFingerprint string   // taken before they were read
 }
 
-// InCode returns the schedules declared by options.
+// InCode returns the schedules declared in Go code rather than in files.
 func (c *Config) InCode() *DeclaredSchedules {
 	return &DeclaredSchedules{Owner: c.App, Generation: c.Generation, Prune: c.Prune, Definitions: c.Schedules}
 }
 
-// ReadFiles parses the schedule files at path and the sources' latest contents,
-// without consulting the state. It joins all errors, each with its position.
+// ReadFiles parses the schedule files at path and those last fetched from each
+// [ScheduleFileSource], ignoring stored schedules. It joins all positioned errors.
 func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclaredSchedules, error) {
 	r := &declaredSchedulesBuilder{
 		cfg: c, set: &DeclaredSchedules{Owner: c.App, Generation: c.Generation},
@@ -67,7 +67,6 @@ func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclaredSche
 	return set, schedfile.Join(r.errs...)
 }
 
-// A declaredSchedulesBuilder merges schedule files into one DeclaredSchedules.
 type declaredSchedulesBuilder struct {
 	cfg       *Config
 	set       *DeclaredSchedules
@@ -79,7 +78,7 @@ type declaredSchedulesBuilder struct {
 	icsFingerprint strings.Builder
 }
 
-// add merges a file or records its error. ics resolves its iCalendar references.
+// add merges a schedule file or records its error. ics loads its iCalendar files.
 func (r *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsResolver) {
 	if err != nil {
 		r.errs = append(r.errs, err)
@@ -118,7 +117,7 @@ func (r *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsReso
 	}
 }
 
-// An icsResolver imports the iCalendar file of an exclusion.
+// An icsResolver imports an iCalendar file that a schedule refers to.
 type icsResolver func(*schedfile.Exclusion) (ICSFile, error)
 
 type icsImportResult struct {

@@ -28,7 +28,7 @@ func ImportICS(file []byte, filter icalendar.EventFilter) (f ICSFile, err error)
 	return f, nil
 }
 
-// Exclusion returns an exclusion of the file's events.
+// Exclusion returns a rule that suppresses ticks during the file's events.
 func (f ICSFile) Exclusion() store.Exclusion {
 	return store.Exclusion{ICS: f.Data, DefinesZones: f.DefinesZones}
 }

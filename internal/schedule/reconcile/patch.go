@@ -28,7 +28,7 @@ type schedulePatch struct {
 	icsFiles []ICSFile // imported so far
 }
 
-// define converts a patch to a definition. Errors include their position.
+// define converts a patch to a schedule definition. Errors include their position.
 func (c *Config) define(e *schedulePatch) (*ScheduleDefinition, error) {
 	d := &ScheduleDefinition{At: e.At("id")}
 	d.Note = e.Note
@@ -63,7 +63,7 @@ func (c *Config) define(e *schedulePatch) (*ScheduleDefinition, error) {
 	return d, nil
 }
 
-// resolveTask returns the schedule's task. Steps become the input of [StepsTask].
+// resolveTask returns the schedule's task, which is [StepsTask] for a workflow.
 func (c *Config) resolveTask(d *ScheduleDefinition, e *schedulePatch) (task string, err error) {
 	if len(e.Steps) > 0 {
 		if e.Task != "" || e.Input != nil {
@@ -193,7 +193,7 @@ func (e *schedulePatch) applyTrigger(sc *store.Schedule) error {
 	return e.triggerError(field, CheckTrigger(&t))
 }
 
-// set assigns value if the patch includes field.
+// set stores value in *to if the schedule patch specifies field.
 func set[T any](e *schedulePatch, field string, to *T, value T) {
 	if e.Has(field) {
 		*to = value
@@ -272,7 +272,7 @@ func (e *schedulePatch) applyExclusions(t *store.Trigger) error {
 	return cmp.Or(exceptErr, workingErr)
 }
 
-// exclusions converts the entries of a field, or returns old if the patch omits it.
+// exclusions converts except or working_days, returning old if the patch omits it.
 func (e *schedulePatch) exclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion) (list []store.Exclusion, err error) {
 	if !e.Has(field) {
 		return old, nil

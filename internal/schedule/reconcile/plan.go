@@ -170,7 +170,7 @@ func (p *Plan) TriggerErrors() error {
 	return fmt.Errorf("%d schedules were omitted because of errors: %w", n, errors.Join(errs...))
 }
 
-// A candidateSchedule is a definition that has been checked but not applied.
+// A candidateSchedule is a schedule definition that is checked but not yet stored.
 type candidateSchedule struct {
 	def  *ScheduleDefinition
 	sc   store.Schedule
@@ -179,12 +179,11 @@ type candidateSchedule struct {
 	errs []error         // validation errors, excluding those of the trigger
 }
 
-// unchanged reports whether the candidate repeats the last declaration.
+// unchanged reports whether the schedule is the same as when last declared.
 func (p *candidateSchedule) unchanged() bool {
 	return p.old != nil && p.old.Declared == declarationSum(p.old, &p.sc, p.def.Canary)
 }
 
-// where returns the definition's file position, if any.
 func (p *candidateSchedule) where() string {
 	if p.def.At.File == "" {
 		return ""
@@ -192,7 +191,7 @@ func (p *candidateSchedule) where() string {
 	return p.def.At.String()
 }
 
-// schedule returns the candidate with the runtime state it would have if applied.
+// schedule returns the proposed schedule with the runtime state it would have.
 func (p *candidateSchedule) schedule(wall, elapsed int64) forecast.Schedule {
 	now := clockTime(p.sc.Trigger.TickClock(), wall, elapsed)
 	if p.old != nil {

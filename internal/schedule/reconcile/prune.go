@@ -19,8 +19,8 @@ type orphanedSchedule struct {
 	owner *DeclaredSchedules
 }
 
-// findUndeclared returns, sorted by ID, the schedules that the sets' owners once
-// declared but no longer do. It omits those declared by a newer generation.
+// findUndeclared returns, sorted by ID, the schedules that the owners in sets no
+// longer declare. It omits those declared by a newer application version.
 func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclaredSchedules) (list []orphanedSchedule) {
 	declared := make(map[string]bool)
 	for _, set := range now {
@@ -51,8 +51,8 @@ func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclaredSchedules) (l
 
 const pruneRetryInterval = 10 * time.Second
 
-// prune deletes or logs schedules that are no longer declared. While nodes of an
-// older generation are running, deletion is deferred and retried in the background.
+// prune deletes or logs schedules that are no longer declared. While nodes run an
+// older application version, deletion is deferred and retried in the background.
 func (r *Reconciler) prune(ctx context.Context, files *DeclaredSchedules) error {
 	if r.cancelPrune != nil {
 		r.cancelPrune() // superseded by the new files

@@ -63,7 +63,7 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	return err
 }
 
-// checkStepTasks rejects steps with unknown tasks, which State.Apply does not check.
+// checkStepTasks rejects workflow steps with unknown tasks; State.Apply does not.
 func (r *Reconciler) checkStepTasks(d *ScheduleDefinition) (err error) {
 	if d.steps != nil {
 		r.node.Replica.View(func(st *store.State) { err = d.checkTasks(st.KnownTask) })
@@ -71,8 +71,8 @@ func (r *Reconciler) checkStepTasks(d *ScheduleDefinition) (err error) {
 	return err
 }
 
-// checkStepLevel rejects steps whose options need a higher format level. They are
-// part of the schedule's input, so proposing the schedule does not check them.
+// checkStepLevel rejects workflow steps with options that not all nodes support.
+// Steps are part of the schedule's input, so proposing it does not check them.
 func (r *Reconciler) checkStepLevel(ctx context.Context, d *ScheduleDefinition) error {
 	if d.steps == nil {
 		return nil
@@ -157,9 +157,9 @@ func (r *Reconciler) changedSince(id string, old *store.Schedule) (moved bool) {
 	return moved
 }
 
-// Rollback restores a retained version as a new version. Rolling back to the active
-// definition reverts a running canary. It returns [store.ErrNotFound] or an error
-// from [Reconciler.Put].
+// Rollback restores a schedule's earlier version as a new version. Rolling back to
+// the active definition reverts a running canary. It returns [store.ErrNotFound] or
+// an error from [Reconciler.Put].
 func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, author, note string) error {
 	rows, err := r.Versions(id)
 	if err != nil {

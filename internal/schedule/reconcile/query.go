@@ -81,7 +81,7 @@ func (r *Reconciler) Versions(id string) ([]*store.ScheduleVersion, error) {
 	return rows, nil
 }
 
-// Ledger opens a view of a schedule's ledger, or returns [store.ErrNotFound].
+// Ledger returns a reader of a schedule's tick history, or [store.ErrNotFound].
 func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.TickReader, error) {
 	b := &ledger.TickReader{
 		Zone: time.UTC, Unflushed: make(ledger.UnflushedRows), TriggerFailure: func() string { return r.node.Peers.StallReason(ctx, id) },

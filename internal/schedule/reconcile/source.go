@@ -20,7 +20,6 @@ type ScheduleFileSource struct {
 
 const sourcePollInterval = 10 * time.Second
 
-// A cachedSource is a ScheduleFileSource with its last successful result.
 type cachedSource struct {
 	ScheduleFileSource
 	data     []byte
@@ -41,8 +40,8 @@ func newCachedSources(sources []ScheduleFileSource) []*cachedSource {
 	return list
 }
 
-// refreshSources calls the sources concurrently, with a timeout. A source that
-// fails keeps its previous data.
+// refreshSources calls each [ScheduleFileSource] concurrently, with a timeout. One
+// that fails keeps its previous data.
 func refreshSources(ctx context.Context, all []*cachedSource) error {
 	ctx, cancel := context.WithTimeout(ctx, triggereval.Timeout)
 	defer cancel()
@@ -90,12 +89,12 @@ func (v *cachedSource) call(ctx context.Context) (a sourceReadResult) {
 	return a
 }
 
-// anyUnloaded reports whether some source has never succeeded.
+// anyUnloaded reports whether some [ScheduleFileSource] has never succeeded.
 func anyUnloaded(all []*cachedSource) bool {
 	return slices.ContainsFunc(all, func(v *cachedSource) bool { return v.changes == 0 })
 }
 
-// origins lists the file path and source names, for logging.
+// origins lists where schedule files are loaded from, for logging.
 func (c *Config) origins() string {
 	var names []string
 	if c.File != "" {

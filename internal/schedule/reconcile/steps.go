@@ -15,7 +15,7 @@ import (
 // schedule does not affect runs in progress.
 const StepsTask = "schedule.steps"
 
-// WorkflowDefinition is the decoded input of [StepsTask].
+// WorkflowDefinition holds a schedule's workflow steps, the input of [StepsTask].
 type WorkflowDefinition struct {
 	All    []WorkflowStep // in dependency order, then file order
 	Result string         // last non-cleanup step in the file; provides the run's result
@@ -88,7 +88,7 @@ func (c *Config) steps(e *schedfile.Schedule) (*WorkflowDefinition, error) {
 	return out, nil
 }
 
-// connect records that s depends on the step named need.
+// connect records that workflow step s depends on the step named need.
 func connect(order *dag.Graph, known map[string]*WorkflowStep, s *schedfile.WorkflowStep, field, need string) error {
 	other := known[need]
 	switch {
@@ -103,7 +103,7 @@ func connect(order *dag.Graph, known map[string]*WorkflowStep, s *schedfile.Work
 	return nil
 }
 
-// step validates a step and resolves its run options.
+// step validates a workflow step and resolves its run options.
 func (c *Config) step(written *schedfile.WorkflowStep) (*WorkflowStep, error) {
 	if err := runspec.CheckName("step name", written.Name); err != nil {
 		return nil, written.FieldError("name", err)
@@ -134,7 +134,7 @@ func (c *Config) step(written *schedfile.WorkflowStep) (*WorkflowStep, error) {
 	return s, nil
 }
 
-// stepFields is a step in the schedule file format, without its run options.
+// stepFields is a workflow step in a schedule file, without its run options.
 type stepFields struct {
 	Name     string   `json:"name"`
 	From     string   `json:"from,omitempty"`

@@ -69,7 +69,7 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 	}
 }
 
-// pollSources refreshes the sources, logging an error only if it has changed.
+// pollSources calls each [ScheduleFileSource], logging only new errors.
 func (r *Reconciler) pollSources(ctx context.Context) {
 	err := refreshSources(ctx, r.sources)
 	r.polledAt = time.Now()
@@ -115,7 +115,7 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 	return handled
 }
 
-// A declarationFingerprint identifies a declaration, to detect changes.
+// A declarationFingerprint is used to detect changes to a declared schedule.
 type declarationFingerprint struct {
 	sum    uint64 // see [store.Sum]
 	paused bool   // not covered by sum
@@ -155,8 +155,8 @@ func (r *Reconciler) rejectFiles(err error) {
 	}
 }
 
-// readFiles parses the files and validates them against the state up front, so that
-// invalid files change nothing. It joins all errors.
+// readFiles parses the schedule files and validates them against the stored state
+// up front, so that invalid files change nothing. It joins all errors.
 func (r *Reconciler) readFiles(ctx context.Context) (*DeclaredSchedules, error) {
 	set, err := r.cfg.ReadFiles(r.cfg.File, r.sources...)
 	errs := []error{err}

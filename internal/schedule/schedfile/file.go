@@ -86,7 +86,7 @@ type CustomTrigger struct {
 	Params []byte // JSON, or nil
 }
 
-// CanaryConfig configures the gradual rollout of a change.
+// CanaryConfig configures the gradual rollout of a schedule change.
 type CanaryConfig struct {
 	Share      float64
 	Failures   int
@@ -145,7 +145,6 @@ func Parse(name string, data []byte) (*File, error) {
 	return f, nil
 }
 
-// A parser converts YAML nodes and collects all errors.
 type parser struct {
 	name     string
 	field    string // current top-level field of a schedule
@@ -172,7 +171,7 @@ func (p *parser) warn(n *yaml.Node, format string, args ...any) {
 	}
 }
 
-// schedule parses an entry and checks that the required fields are present.
+// schedule parses one schedule and checks that its required fields are present.
 func (p *parser) schedule(n *yaml.Node, required ...string) *Schedule {
 	s := new(Schedule)
 	text := func(to *string) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.text(n) } }
@@ -275,7 +274,6 @@ func (p *parser) items(n *yaml.Node) iter.Seq[*yaml.Node] {
 	}
 }
 
-// list parses a list of strings.
 func (p *parser) list(n *yaml.Node) (all []string) {
 	for item := range p.items(n) {
 		all = append(all, p.text(item))

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
-// A yamlMappingEntry is an entry of a mapping. Its key is a scalar.
+// A yamlMappingEntry is a key-value pair whose key is a scalar.
 type yamlMappingEntry struct{ key, value *yaml.Node }
 
 // pairs returns the entries of a mapping, with YAML merge keys (<<) expanded. The

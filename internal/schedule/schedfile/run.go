@@ -39,7 +39,7 @@ func (w *RunOptionFields) Has(field string) bool {
 	return ok
 }
 
-// At returns a field's position, or the entry's if the field is absent.
+// At returns a field's file position, or its parent's if the field is absent.
 func (w *RunOptionFields) At(field string) Pos {
 	if p, ok := w.Positions[field]; ok {
 		return p
@@ -127,7 +127,6 @@ func (p *parser) step(n *yaml.Node) *WorkflowStep {
 	return s
 }
 
-// A yamlNodeDecoder implements [runspec.Decoder] for a YAML node.
 type yamlNodeDecoder struct {
 	p *parser
 	n *yaml.Node

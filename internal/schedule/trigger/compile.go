@@ -106,7 +106,7 @@ func Compile(t *store.Trigger, env CompileEnv) (*CompiledTrigger, error) {
 	return r, nil
 }
 
-// shifted converts a start or end time to the elapsed clock. 0 means unset.
+// shifted converts a trigger's start or end from wall to elapsed time. 0 is unset.
 func shifted(limit, shift int64) int64 {
 	if limit == 0 || limit == math.MaxInt64 {
 		return limit

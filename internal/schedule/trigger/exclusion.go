@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An excludedTimeSet is a compiled [store.Exclusion].
+// An excludedTimeSet is a set of times at which a schedule must not fire.
 type excludedTimeSet interface {
 	// Until returns the end of the range that contains t, or the zero Time.
 	Until(t time.Time) time.Time
@@ -43,7 +43,7 @@ func (r *CompiledTrigger) excluded(tick int64) (until int64) {
 	return until
 }
 
-// addTimes compiles x and appends it to sets.
+// addTimes appends the set of times that x describes to sets.
 func (r *CompiledTrigger) addTimes(sets *[]excludedTimeSet, x *store.Exclusion, env *CompileEnv) error {
 	switch {
 	case x.Calendar != "":
@@ -107,7 +107,7 @@ func DayOf(t time.Time) int32 {
 	return int32(time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Unix() / 86_400)
 }
 
-// excludedSpans is a list of half-open ranges, sorted by start.
+// excludedSpans lists half-open time ranges without ticks, sorted by start.
 type excludedSpans []store.Span
 
 func (s excludedSpans) Until(t time.Time) time.Time {

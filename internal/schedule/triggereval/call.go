@@ -33,7 +33,6 @@ type triggerCallKey struct {
 	preview  bool
 }
 
-// A triggerCall is one invocation of a custom trigger, with its eventual result.
 type triggerCall struct {
 	query   *dispatch.TriggerQuery // nil for a preview
 	began   time.Time
@@ -94,7 +93,7 @@ func (c *inFlightCalls) enter(key triggerCallKey, q *dispatch.TriggerQuery, f fu
 	return e, true
 }
 
-// wait reports whether the call finished in time.
+// wait reports whether the call to a custom trigger finished in time.
 func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
 	left := time.NewTimer(min(timeout, Timeout-time.Since(c.began)))
 	defer left.Stop()
@@ -121,7 +120,7 @@ func (c *inFlightCalls) run(key triggerCallKey, e *triggerCall, f func() (dispat
 	e.result, e.err = f()
 }
 
-// drop forgets the finished call e, unless a newer call has taken its key.
+// drop forgets the finished trigger call e, unless a newer one has replaced it.
 func (c *inFlightCalls) drop(key triggerCallKey, e *triggerCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -130,7 +129,7 @@ func (c *inFlightCalls) drop(key triggerCallKey, e *triggerCall) {
 	}
 }
 
-// busy reports whether a call for a different query is in flight.
+// busy reports whether a schedule's trigger is still evaluating another query.
 func (c *inFlightCalls) busy(key triggerCallKey, q *dispatch.TriggerQuery) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -63,7 +63,7 @@ func (a *Evaluator) Start(ctx context.Context) {
 	a.ctx, a.stop = context.WithCancel(context.WithoutCancel(ctx))
 }
 
-// Close cancels pending queries and waits for the workers to exit.
+// Close cancels pending trigger evaluations and waits for their goroutines.
 func (a *Evaluator) Close() {
 	a.mu.Lock()
 	if a.stop != nil {
@@ -73,7 +73,7 @@ func (a *Evaluator) Close() {
 	a.work.Wait()
 }
 
-// A queryQueue is a FIFO of pending queries.
+// A queryQueue is a FIFO of pending custom trigger evaluations.
 type queryQueue struct {
 	queries []*dispatch.TriggerQuery
 	workers int // goroutines serving the queue
@@ -83,7 +83,7 @@ type queryQueue struct {
 // requests per peer.
 const maxWorkers = 128
 
-// Begin evaluates q asynchronously and passes the result to OnResult.
+// Begin evaluates a custom trigger asynchronously; OnResult receives the result.
 func (a *Evaluator) Begin(q *dispatch.TriggerQuery) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -110,7 +110,7 @@ func (a *Evaluator) serve(w *queryQueue) {
 	}
 }
 
-// next pops a query, or returns nil if the worker should exit.
+// next pops a trigger query, or returns nil if the calling goroutine should exit.
 func (a *Evaluator) next(w *queryQueue) *dispatch.TriggerQuery {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -173,7 +173,7 @@ func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dis
 	return result, err
 }
 
-// setHost caches the node that has a trigger. "" clears the entry.
+// setHost caches which node implements a custom trigger. "" clears the entry.
 func (a *Evaluator) setHost(name, node string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -225,7 +225,7 @@ func (a *Evaluator) custom(name string, params []byte) (cron.Schedule, error) {
 	return a.build(name, params)
 }
 
-// An evalFunc evaluates a query on one node.
+// An evalFunc evaluates a custom trigger on one node.
 type evalFunc func(ctx context.Context) (dispatch.TriggerQueryResult, error)
 
 // firstSuccess runs funcs concurrently and returns the first successful result, or

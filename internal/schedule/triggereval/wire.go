@@ -41,7 +41,7 @@ func encodeRequest(q *dispatch.TriggerQuery) (*Request, error) {
 	return &Request{q.Kind, q.Now, sc, q.Excluded}, nil
 }
 
-// Handle evaluates a peer's request.
+// Handle evaluates a custom trigger on behalf of another node.
 func (a *Evaluator) Handle(req *Request) *Response {
 	q := &dispatch.TriggerQuery{Kind: req.Kind, Now: req.Now, Excluded: req.Excluded, Schedule: new(store.Schedule)}
 	if _, err := q.Schedule.UnmarshalMsg(req.Schedule); err != nil || !q.Valid() {

@@ -31,8 +31,8 @@ var Root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, sch
 // WithClock overrides a node's clock.
 func WithClock(c clock.Clock) scheduler.Option { return Root.Override(bridge.TestOverrides{Clock: c}) }
 
-// WithMaxLevel holds a node, and any cluster it belongs to, at a format level.
-// Restarting the node without the option simulates its upgrade.
+// WithMaxLevel caps the data format version of a node and its cluster. Restarting
+// the node without the option simulates its upgrade.
 func WithMaxLevel(level uint16) scheduler.Option {
 	return Root.Override(bridge.TestOverrides{MaxLevel: level})
 }
@@ -122,7 +122,7 @@ func WantState(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want sc
 	}
 }
 
-// ClosedGate returns the first gate blocking a run, or the zero Gate.
+// ClosedGate returns the first condition that blocks a run, or the zero Gate.
 func ClosedGate(e scheduler.Explanation) scheduler.Gate {
 	for _, g := range e.Gates {
 		if !g.Open {

@@ -5,7 +5,7 @@ import (
 	"go/token"
 )
 
-// CheckLocks reports code that iterates over the state inside a View callback,
+// CheckLocks reports code that iterates over store.State inside a View callback,
 // which holds the state lock for too long. Such code must use cluster.Walk.
 func CheckLocks(fset *token.FileSet, sources []SourceFile) []Violation {
 	var store []*ast.File

@@ -48,8 +48,8 @@ func ReadSources(root fs.FS) (*token.FileSet, []SourceFile, error) {
 	return fset, sources, err
 }
 
-// CheckPure reports impure imports, clock reads and goroutines in the non-test
-// files of pure packages.
+// CheckPure reports banned imports, clock reads and goroutines in the non-test files
+// of packages that must be deterministic.
 func CheckPure(t ImportPolicy, fset *token.FileSet, sources []SourceFile) []Violation {
 	var faults []Violation
 	for _, src := range sources {
@@ -79,8 +79,8 @@ func CheckPure(t ImportPolicy, fset *token.FileSet, sources []SourceFile) []Viol
 	return faults
 }
 
-// checkPureImports reports impure imports and returns the local name of package
-// time, if imported.
+// checkPureImports reports imports that deterministic packages may not use, and
+// returns the local name of package time, if imported.
 func checkPureImports(src SourceFile, but []string, say func(token.Pos, string)) (timeName string) {
 	for _, spec := range src.AST.Imports {
 		imp, err := strconv.Unquote(spec.Path.Value)

@@ -214,7 +214,7 @@ func (t ImportPolicy) rel(path string) (rel string, ours bool) {
 	return strings.CutPrefix(path, t.Module+"/")
 }
 
-// row returns a package's rule, preferring an exact match to a wildcard.
+// row returns a package's import rule, preferring an exact match to a wildcard.
 func (t ImportPolicy) row(rel string) (ImportRule, bool) {
 	var tree ImportRule
 	var ok bool

@@ -116,8 +116,8 @@ func (c *historyChecker) checkFinalStates() {
 	}
 }
 
-// checkFences verifies that fences increase with each attempt, are unique, and are
-// not issued after a run finishes.
+// checkFences verifies that fencing tokens increase with each attempt, are unique,
+// and are not issued after a run finishes.
 func (c *historyChecker) checkFences() {
 	last := make(map[scheduler.RunID]HandlerEvent)
 	owner := make(map[uint64]scheduler.RunID)

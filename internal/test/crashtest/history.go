@@ -17,7 +17,7 @@ type History struct {
 	Limits  map[string]int // by queue
 }
 
-// An AckedCall is a call that returned without an error.
+// An AckedCall is a scheduler API call that returned without an error.
 type AckedCall struct {
 	Op    AckedOperation  `json:"op"`
 	Round int             `json:"round"`
@@ -31,7 +31,7 @@ type AckedCall struct {
 	Ended *scheduler.Run `json:"ended,omitempty"` // set for OpEnded
 }
 
-// AckedOperation identifies an acknowledged operation.
+// AckedOperation identifies the scheduler method of an [AckedCall].
 type AckedOperation string
 
 // Operations.
@@ -49,7 +49,7 @@ type RunInput struct {
 	Kind HandlerBehavior `json:"kind"`
 }
 
-// HandlerBehavior selects a handler's behavior.
+// HandlerBehavior selects how the test's task handler treats a run.
 type HandlerBehavior string
 
 // Handler behaviors.

@@ -130,7 +130,7 @@ func (g *trafficBlocker) open() {
 	}
 }
 
-// pass returns a channel that is closed when the gate is open.
+// pass returns a channel that is closed once traffic may flow.
 func (g *trafficBlocker) pass() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -193,7 +193,6 @@ func (l *tcpProxy) close() error {
 	return err
 }
 
-// A proxiedConn is a client connection paired with its connection to the target.
 type proxiedConn struct {
 	over chan struct{} // closed when either side has ended
 
@@ -202,8 +201,8 @@ type proxiedConn struct {
 	ended bool
 }
 
-// add registers c to be closed with r. If r is already closed, add closes c and
-// returns false.
+// add registers c to be closed with the proxy. If that is already closed, add
+// closes c and returns false.
 func (r *proxiedConn) add(c net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -257,7 +256,7 @@ func (l *tcpProxy) serve(conn net.Conn) {
 	back.Wait()
 }
 
-// wait blocks until g lets traffic pass, or returns false if r is closed first.
+// wait blocks until g lets traffic pass, or returns false if the proxy closes.
 func (r *proxiedConn) wait(g *trafficBlocker) bool {
 	select {
 	case <-g.pass():

@@ -20,8 +20,8 @@ const roleVar = "ESCAPEMENT_HARNESS_ROLE"
 // A ChildMainFunc is the main function of a child process.
 type ChildMainFunc func(c *ParentConn) error
 
-// Main runs the role passed to [Spawn] and exits. In a process that Spawn did not
-// start, it just returns. Call it first in main or TestMain.
+// Main runs the child function selected by [Spawn] and exits. In a process that
+// Spawn did not start, it just returns. Call it first in main or TestMain.
 func Main(roles map[string]ChildMainFunc) {
 	name := os.Getenv(roleVar)
 	if name == "" {
@@ -61,7 +61,7 @@ func (c *ParentConn) Report(v any) {
 	}
 }
 
-// Receive waits for the next command. It returns false at the end of input.
+// Receive waits for the parent's next command. It returns false at end of input.
 func (c *ParentConn) Receive(v any) bool {
 	return c.in.Scan() && json.Unmarshal(c.in.Bytes(), v) == nil
 }
@@ -172,7 +172,6 @@ func (p *Process) Panicked() bool {
 	return bytes.Contains(log, []byte("panic:")) || bytes.Contains(log, []byte("fatal error:"))
 }
 
-// tailBuffer retains the most recent output.
 type tailBuffer struct {
 	mu   sync.Mutex
 	kept []byte

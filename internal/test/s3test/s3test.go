@@ -59,7 +59,7 @@ func Start(t *testing.T) (url string) {
 	return url
 }
 
-// WithPrefix returns the URL of another prefix on the same server.
+// WithPrefix returns the URL of another key prefix on the same S3 server.
 func WithPrefix(url, name string) string { return strings.Replace(url, "?", "-"+name+"?", 1) }
 
 // Serve runs a server in dir until stop is called, and returns the URL of an empty

@@ -26,7 +26,7 @@ const (
 	maxCost       = 7
 )
 
-// inAdmissionQueue derives a queue, key and cost from n.
+// inAdmissionQueue derives a run's queue, concurrency key and cost from n.
 func inAdmissionQueue(n int) []scheduler.RunOption {
 	queue := admissionQueues[n%len(admissionQueues)].name
 	return []scheduler.RunOption{scheduler.InQueue(queue), scheduler.Key(fmt.Sprint("k", n%5)), scheduler.Cost(1 + n%maxCost)}

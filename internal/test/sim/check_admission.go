@@ -6,7 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkOrder verifies that only the oldest unfinished run of an ordered key is leased.
+// checkOrder verifies that among unfinished runs with the same ordering key, only
+// the oldest is leased.
 func checkOrder(s *Trace) (b Violations) {
 	followAdmissions(s, func(m *admissionModel, index uint64, r *store.Run) {
 		if r.Key == "" || !m.queues[r.Spec.Queue].Ordered {
@@ -43,8 +44,8 @@ func checkMaxActive(s *Trace) (b Violations) {
 	return b
 }
 
-// admissionModel derives the order of keys and the active runs from events alone.
-// It assumes that a queue is configured before it has runs.
+// admissionModel tracks each ordering key's runs, and all started runs, from events
+// alone. It assumes that a queue is configured before it has runs.
 type admissionModel struct {
 	queues  limitSettingsModel
 	queued  map[store.RunID]*store.Run // unfinished runs that the settings apply to

@@ -49,7 +49,7 @@ func checkSteps(s *Trace) (b Violations) {
 	return b
 }
 
-// rerunOnRetry reports whether a retry repeats a successful step.
+// rerunOnRetry reports whether retrying a workflow repeats a successful step.
 func (m *workflowStepModel) rerunOnRetry(r *store.Run, cleanedUp map[store.RunID]bool) bool {
 	return cleanedUp[r.ID] || slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return cleanedUp[need] })
 }
@@ -197,14 +197,15 @@ func checkSignals(s *Trace) (b Violations) {
 	return b
 }
 
-// workflowStepModel holds the latest record of each step, by parent and name.
+// workflowStepModel holds each workflow step's latest state, by parent and name.
 type workflowStepModel struct {
 	named   map[store.RunID]map[string]*store.Run
 	last    map[store.RunID]*store.Run
 	cancels map[store.RunID]bool
 }
 
-// walkSteps calls fn for each run event, with the model as it was before the event.
+// walkSteps calls fn for each run event, with the workflow steps as they were
+// before the event.
 func (s *Trace) walkSteps(fn func(m *workflowStepModel, a *AppliedEntry, e *store.Event)) {
 	m := &workflowStepModel{
 		named: make(map[store.RunID]map[string]*store.Run), last: make(map[store.RunID]*store.Run), cancels: make(map[store.RunID]bool),

@@ -50,7 +50,7 @@ func checkGates(s *Trace) (b Violations) {
 	return b
 }
 
-// limitUsageModel tracks the usage of queues, tenants and keys.
+// limitUsageModel tracks the usage of queue, tenant and concurrency key limits.
 type limitUsageModel struct {
 	set   limitSettingsModel
 	busy  map[string]int // running or resuming runs

@@ -8,8 +8,8 @@ type heldLease struct {
 	session, fence uint64
 }
 
-// checkLeases verifies that a live run has at most one lease, that fences increase,
-// that only a matching command ends a lease, and that a run finishes once.
+// checkLeases verifies that a run has at most one lease, that fencing tokens
+// increase, that only a matching command ends a lease, and that a run finishes once.
 func checkLeases(s *Trace) (b Violations) {
 	m := leaseModel{leases: make(map[store.RunID]heldLease), states: make(map[store.RunID]store.RunState), out: &b}
 	for i := range s.Applied {
@@ -65,7 +65,7 @@ func (m *leaseModel) lease(a *AppliedEntry, e *store.Event, state store.RunState
 	m.leases[id] = heldLease{e.Session, e.Fence}
 }
 
-// end checks an event that reschedules or finishes a run.
+// end checks that an event that reschedules or finishes a run ends its lease.
 func (m *leaseModel) end(a *AppliedEntry, e *store.Event, state store.RunState) {
 	id := e.Run.ID
 	has, leased := m.leases[id]
@@ -88,8 +88,8 @@ func (m *leaseModel) end(a *AppliedEntry, e *store.Event, state store.RunState) 
 	m.states[id] = e.Run.State
 }
 
-// caused reports whether a command in the entry explains the event. Transitions
-// between steps and their parents, and between debounced runs, have their own checkers.
+// caused reports whether a command in the log entry explains the event. Workflow
+// step and debounce transitions have their own checkers.
 func (m *leaseModel) caused(a *AppliedEntry, e *store.Event) bool {
 	id := e.Run.ID
 	canceled := e.Run.State == store.Canceled || e.Outcome == store.OutcomeCanceled // a run with steps finishes later

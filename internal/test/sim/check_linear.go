@@ -11,7 +11,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// runStatus is a run's state in the linearizability model.
 type runStatus uint8
 
 const (
@@ -121,7 +120,7 @@ var runModel = (&porcupine.NondeterministicModel{
 	Equal: func(a, b any) bool { return a == b },
 }).ToModel()
 
-// step returns the possible states after an operation.
+// step returns the states that a run may be in after a modeled operation.
 func step(is runStatus, in linearizabilityInput, out linearizabilityOutput) []any {
 	if out.outcome == Unknown { // may or may not have taken effect
 		after := []any{is}

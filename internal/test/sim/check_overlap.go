@@ -15,7 +15,8 @@ func checkOverlap(s *Trace) (b Violations) {
 	return b
 }
 
-// overlaps replays the trace, adds overlap policy violations to b and returns the model.
+// overlaps replays the log, adds overlap policy violations to b and returns each
+// schedule's final overlap state.
 func (s *Trace) overlaps(b *Violations) *overlapPolicyModel {
 	m := &overlapPolicyModel{
 		schedules: make(map[string]*scheduleModel), idle: make(map[store.RunID]bool), last: make(map[store.RunID]*store.Run),
@@ -31,7 +32,7 @@ func (s *Trace) overlaps(b *Violations) *overlapPolicyModel {
 	return m
 }
 
-// scheduleModel tracks one schedule's overlap state.
+// scheduleModel tracks a schedule's runs, to check its overlap policy.
 type scheduleModel struct {
 	gone     bool // deleted; its live runs carry over if it is recreated
 	policy   store.Overlap

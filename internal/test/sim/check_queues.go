@@ -127,7 +127,7 @@ func checkRates(s *Trace) (b Violations) {
 	return b
 }
 
-// perUnit returns one copy of the entry's timestamp per rate limit token in cost.
+// perUnit repeats the log entry's timestamp once per rate limit token in cost.
 func perUnit(a *AppliedEntry, cost uint32) []int64 {
 	return slices.Repeat([]int64{a.Elapsed}, int(max(cost, 1)))
 }

@@ -66,7 +66,7 @@ func (b *Violations) checkCatchUpTick(a *AppliedEntry, sc *store.Schedule, t *st
 	}
 }
 
-// rateLimitKey identifies the starts of one kind and schedule that share a rate limit.
+// rateLimitKey identifies a schedule's run starts that share a rate limit.
 type rateLimitKey struct {
 	schedule string
 	kind     store.WaitKind

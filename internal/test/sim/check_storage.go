@@ -24,7 +24,7 @@ func decodeWork(input []byte) (w RunInput, err error) {
 	return w, nil
 }
 
-// checkStorage verifies each node's stored history against the log, row by row.
+// checkStorage verifies each node's stored runs and ticks against the Raft log.
 func checkStorage(s *Trace) (b Violations) {
 	finals := make(map[store.RunID]*store.Run)
 	lateSteps := make(map[*store.Run]uint32) // step counts of final records that were amended

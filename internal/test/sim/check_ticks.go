@@ -15,7 +15,6 @@ type tickHistoryKey struct {
 	clock store.Clock
 }
 
-// tickRecord is a tick outcome and the time it was written.
 type tickRecord struct {
 	store.Tick
 	at time.Time
@@ -33,8 +32,8 @@ type tickHistory struct {
 	schedule    *store.Schedule
 }
 
-// ledgers builds the ledgers of all schedules, including deleted ones, and reports
-// ticks decided twice.
+// ledgers builds the tick histories of all schedules, including deleted ones, and
+// reports ticks with two outcomes.
 func (s *Trace) ledgers(b *Violations) map[tickHistoryKey]*tickHistory {
 	all := make(map[tickHistoryKey]*tickHistory)
 	of := func(sc *store.Schedule) *tickHistory {
@@ -289,7 +288,7 @@ func Match(targets []ExpectedStartWindow, starts []RunStart) (missed []ExpectedS
 }
 
 // checkWindows verifies that each tick of a never-paused schedule starts a run on
-// time. A tick due during faults must start once they end, unless the ledger
+// time. A tick due during faults must start once they end, unless the tick history
 // records why not.
 func checkWindows(s *Trace) (b Violations) {
 	first := make(map[store.RunID]time.Time)
@@ -360,7 +359,7 @@ func (s *Trace) tickWindows(l *tickHistory, p ExpectedTicks, b *Violations) (tar
 }
 
 // tickPhase returns a reference tick (0 for wall clock schedules) and the offset of
-// the schedule's clock from true time in the stable phase.
+// the schedule's clock from simulation time after all faults have ended.
 func (s *Trace) tickPhase(l *tickHistory, p ExpectedTicks) (base int64, ahead time.Duration) {
 	if p.Wall {
 		return 0, 0

@@ -64,7 +64,7 @@ func (c *Clock) change(change func(*ClockSetting)) {
 	c.set = append(c.set, next)
 }
 
-// Settings returns the clock's history.
+// Settings returns every offset and drift that the clock has had.
 func (c *Clock) Settings() []ClockSetting {
 	c.mu.Lock()
 	defer c.mu.Unlock()

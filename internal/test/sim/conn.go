@@ -36,7 +36,7 @@ func newOneWayPipe(n *Network, l networkLink) *oneWayPipe {
 	return &oneWayPipe{net: n, link: l}
 }
 
-// waitLocked returns a channel that is closed on the next change.
+// waitLocked returns a channel that is closed when the pipe's state changes.
 func (f *oneWayPipe) waitLocked() <-chan struct{} {
 	if f.changed == nil {
 		f.changed = make(chan struct{})
@@ -88,7 +88,6 @@ func (f *oneWayPipe) rerouteLocked(cut bool) {
 	f.fireLocked()
 }
 
-// conn is one end of a connection.
 type conn struct {
 	host          *Host
 	local, remote net.Addr

@@ -60,7 +60,6 @@ func (c *workloadClient) changeLimits(ctx context.Context) {
 
 func (c *workloadClient) oneOf(ids ...string) string { return ids[c.rng.IntN(len(ids))] }
 
-// edit creates or updates a schedule.
 func (c *workloadClient) edit(ctx context.Context, id string) {
 	c.n++
 	work := RunInput{Kind: Plain, N: c.n}

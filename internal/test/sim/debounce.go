@@ -14,7 +14,8 @@ import (
 // OpDebounce is an enqueue with a debounce key. Runs holds the run that it returned.
 const OpDebounce CallKind = "debounce"
 
-// debounceLoad sends bursts of calls until ctx is done. All processes share the keys.
+// debounceLoad enqueues bursts of debounced runs until ctx is done. All processes
+// share the debounce keys.
 func (c *workloadClient) debounceLoad(ctx context.Context) {
 	for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(32*c.proc.sim.o.Pace)))) {
 		key := c.oneOf("a", "b")
@@ -87,7 +88,7 @@ func checkDebounce(s *Trace) (b Violations) {
 	return b
 }
 
-// debouncedRuns groups the committed calls by the run that they resolved to.
+// debouncedRuns groups the committed enqueue calls by the run they merged into.
 func (s *Trace) debouncedRuns() map[store.RunID]debouncedRun {
 	runs, seen := make(map[store.RunID]debouncedRun), make(map[store.RunID]bool)
 	for i := range s.Applied {
@@ -113,8 +114,8 @@ func (s *Trace) debouncedRuns() map[store.RunID]debouncedRun {
 	return runs
 }
 
-// debounceModel verifies that a key's runs execute one at a time and in order, and
-// that a new one is created only if no unstarted run could take the call.
+// debounceModel verifies that runs with one debounce key execute serially and in
+// order, and that a new one is created only if none is waiting to start.
 type debounceModel struct {
 	live map[string][]*store.Run // by key, oldest first
 	out  *Violations

@@ -43,7 +43,7 @@ type Disk struct {
 	ended  chan struct{} // closed by the next crash
 }
 
-// durableLogState is the durable content of a log.
+// durableLogState is the part of a Raft log that survives a crash.
 type durableLogState struct {
 	first   uint64 // index of logs[0]
 	logs    []raft.Log
@@ -51,7 +51,7 @@ type durableLogState struct {
 	numbers map[string]uint64
 }
 
-// writeOp is an append, a deletion or a stable store update.
+// writeOp is a Raft log append or deletion, or a stable store update.
 type writeOp struct {
 	logs   []raft.Log // entries to append
 	lo, hi uint64     // range to delete, if hi is not 0
@@ -180,7 +180,6 @@ func (d *Disk) settleLocked() {
 	d.pending = nil
 }
 
-// applyLocked makes a write durable.
 func (d *Disk) applyLocked(op writeOp) {
 	m := &d.durable
 	switch {
@@ -215,15 +214,15 @@ func (d *Disk) installLocked(index uint64) {
 	d.committed = max(d.committed, index)
 }
 
-// Archive returns, by index, all entries ever stored and not overwritten, including
-// compacted ones.
+// Archive returns, by index, all Raft log entries ever stored and not overwritten,
+// including compacted ones.
 func (d *Disk) Archive() map[uint64]raft.Log {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return maps.Clone(d.archive)
 }
 
-// written returns when this disk first started writing an entry.
+// written returns when this disk first started writing a Raft log entry.
 func (d *Disk) written(at entryID) (began time.Time, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -455,7 +454,7 @@ func (m *durableLogState) append(logs []raft.Log) {
 	}
 }
 
-// remove deletes a prefix or suffix.
+// remove deletes a prefix or suffix of the Raft log.
 func (m *durableLogState) remove(lo, hi uint64) {
 	last := m.last()
 	if lo = max(lo, m.first); len(m.logs) == 0 || lo > last || hi < lo {

@@ -76,7 +76,7 @@ type faultEvent struct {
 	amount time.Duration
 }
 
-// faultSchedule derives the faults from the seed.
+// faultSchedule derives the faults to inject from the simulation's random seed.
 func (o Options) faultSchedule() (all []faultEvent) {
 	rng := rand.New(rand.NewPCG(o.Seed, 0x666c7473))
 	if o.Faults.Every < 0 || len(o.Faults.Kinds) == 0 {

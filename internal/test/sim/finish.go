@@ -153,7 +153,7 @@ func (w *simulation) awaitConvergence(ctx context.Context) (index uint64) {
 	return index
 }
 
-// collect builds the history from the recorder and the disks.
+// collect builds the simulation's History from recorded events and the disks.
 func (w *simulation) collect(index uint64, stable, end time.Time) *History {
 	h := &History{
 		Calls: w.rec.calls, HandlerEvents: w.rec.handlerEvents, Samples: w.rec.samples, Health: w.rec.health, GateReports: w.rec.gateReports, Plans: plans(), Stable: stable, End: end,
@@ -184,7 +184,7 @@ func (w *simulation) collect(index uint64, stable, end time.Time) *History {
 	return h
 }
 
-// entry returns a log entry after checking that all copies match.
+// entry returns a Raft log entry after checking that all nodes' copies match.
 func (w *simulation) entry(index uint64, archives map[string]map[uint64]raft.Log) (e CommittedEntry, found bool) {
 	var first raft.Log
 	for _, n := range w.nodes {

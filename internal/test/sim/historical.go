@@ -51,7 +51,7 @@ func (w *simulation) openHistoricalViews(ctx context.Context) {
 var resumed = scheduler.NewTask[emptyPayload, emptyPayload]("resumed")
 
 // restore checks point-in-time recovery: the new cluster has the runs of that time
-// and no later ones, executes work, and issues higher fences than before.
+// and no later ones, executes work, and issues higher fencing tokens.
 func (w *simulation) restore(ctx context.Context, at time.Time, then, now *scheduler.Scheduler) {
 	const name = "restored"
 	failf := func(format string, args ...any) {
@@ -130,8 +130,8 @@ func runsOf(ctx context.Context, s *scheduler.Scheduler) map[scheduler.RunID]sch
 	return all
 }
 
-// checkHistoricalViews verifies that each view ends at the last entry before its
-// time. checkDigests verifies its contents.
+// checkHistoricalViews verifies that each point-in-time read ends at the last log
+// entry before the requested time. checkDigests verifies its contents.
 func checkHistoricalViews(s *Trace) (b Violations) {
 	for _, v := range s.Samples {
 		if v.AsOf.IsZero() {

@@ -100,7 +100,7 @@ type RunInput struct {
 	For  time.Duration   `json:"for,omitempty"`
 }
 
-// HandlerBehavior selects a handler behavior.
+// HandlerBehavior selects how the simulated task handler treats a run.
 type HandlerBehavior string
 
 // Handler behaviors.
@@ -146,7 +146,7 @@ const (
 	Unlocked HandlerEventKind = "unlocked"
 )
 
-// A StateDigestSample is the digest of a node's state at an index.
+// A StateDigestSample is the digest of a node's state at a Raft log index.
 type StateDigestSample struct {
 	Node   string
 	Index  uint64

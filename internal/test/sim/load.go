@@ -45,7 +45,7 @@ func (l *nodeProcess) attempt(ctx context.Context, do func() error) (err error) 
 	return err
 }
 
-// record stores an event unless the process is dead.
+// record adds a handler event to the history, unless the process has crashed.
 func (l *nodeProcess) record(f HandlerEvent) {
 	if f.At = time.Now(); !l.dead.Load() {
 		l.sim.rec.handlerEvent(f)
@@ -87,7 +87,7 @@ func (l *nodeProcess) work(ctx context.Context, x *scheduler.Execution, w RunInp
 	return nil
 }
 
-// wait enqueues a child run with x's queue and key and waits for it to finish.
+// wait enqueues a child run with x's queue and concurrency key, and awaits it.
 func (l *nodeProcess) wait(ctx context.Context, x *scheduler.Execution, w RunInput) error {
 	child, err := job.Enqueue(ctx, l.s, w, inNarrow(x.Run().Key)...)
 	if err != nil {
@@ -154,7 +154,7 @@ func (l *nodeProcess) load(ctx context.Context) {
 	}
 }
 
-// lock acquires the shared lock and holds it briefly.
+// lock acquires the workload's distributed lock and holds it briefly.
 func (c *workloadClient) lock(ctx context.Context) {
 	within, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
@@ -287,7 +287,7 @@ func (c *workloadClient) parent(ctx context.Context) {
 	c.submit(ctx, call, []scheduler.Call{job.With(call.Work, inNarrow(c.key())...)})
 }
 
-// key returns a random key, empty one time in four.
+// key returns a random concurrency key, which is empty one time in four.
 func (c *workloadClient) key() string { return c.oneOf("", "a", "b", "c") }
 
 func inNarrow(key string) []scheduler.RunOption {
@@ -418,13 +418,14 @@ func (c *workloadClient) maybeLinearizable(ctx context.Context) (context.Context
 	return scheduler.Linearizable(ctx), true
 }
 
-// callResult is a call's index and error. The index is negative if the process died.
+// callResult is an API call's error and its index in the recorded history, which is
+// negative if the process died.
 type callResult struct {
 	number int
 	err    error
 }
 
-// do makes a call and records its outcome, unless the process dies first.
+// do makes an API call and records its outcome, unless the process dies first.
 func (c *workloadClient) do(call ClientCall, do func() error) callResult {
 	l := c.proc
 	call.Node = l.node.id

@@ -67,7 +67,6 @@ func blockingCaller() string {
 
 func (l *nodeProcess) logger() *slog.Logger { return slog.New(&timelineLogHandler{proc: l}) }
 
-// timelineLogHandler is a slog.Handler that writes to the simulation's timeline.
 type timelineLogHandler struct {
 	proc  *nodeProcess
 	attrs string

@@ -29,7 +29,6 @@ type Network struct {
 	changed     chan struct{}   // closed on the next topology change
 }
 
-// networkLink is the one-way network route from one node to another.
 type networkLink struct{ from, to string }
 
 // A LinkConfig sets the latency and faults of traffic from one node to another.

@@ -36,7 +36,7 @@ func overloadOptions() []scheduler.Option {
 	}
 }
 
-// overloadCall makes one random call for a tenant.
+// overloadCall makes one random API call on behalf of a tenant.
 func (c *workloadClient) overloadCall(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()

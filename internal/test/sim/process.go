@@ -117,7 +117,7 @@ func (l *nodeProcess) begin() {
 	}
 }
 
-// sample records the state digest and leadership.
+// sample records a digest of the node's state, and whether it is the leader.
 func (l *nodeProcess) sample() {
 	node := l.sim.o.ClusterNode(l.s)
 	if node == nil || l.dead.Load() {

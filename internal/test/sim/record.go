@@ -7,7 +7,6 @@ import (
 	"time"
 )
 
-// historyRecorder collects the events of a running simulation.
 type historyRecorder struct {
 	mu            sync.Mutex
 	began         time.Time
@@ -40,7 +39,7 @@ func (r *historyRecorder) failf(node, format string, args ...any) {
 	r.violations = append(r.violations, node+": "+text)
 }
 
-// begin records the start of a call and returns its index.
+// begin records the start of an API call and returns its index in the history.
 func (r *historyRecorder) begin(c ClientCall) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -250,7 +250,6 @@ func (r *Report) checkCoverage(o Options) (b Violations) {
 	return b
 }
 
-// simulation is the state of one call to Run.
 type simulation struct {
 	o        Options
 	rng      *rand.Rand

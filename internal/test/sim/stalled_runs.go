@@ -13,8 +13,8 @@ import (
 // maxStartDelay is how long an unblocked run may wait in the stable phase.
 const maxStartDelay = 50 * time.Millisecond
 
-// watchStalledRuns reports due runs that do not start although every gate is open.
-// It records the gates of blocked runs for checkGates.
+// watchStalledRuns reports due runs that do not start although nothing blocks them.
+// For blocked runs, it records the reason for checkGates.
 func (w *simulation) watchStalledRuns(ctx context.Context, stable time.Duration) {
 	end := time.Now().Add(stable)
 	for time.Now().Before(end) && clock.Sleep(ctx, min(time.Second, time.Until(end))) {

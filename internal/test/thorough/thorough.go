@@ -27,7 +27,7 @@ func Rounds(t TestingT, few, many int) int {
 	return few
 }
 
-// All reports whether tests should run all rounds.
+// All reports whether randomized tests should run their full number of rounds.
 func All() bool { return os.Getenv(where) == "1" || Whole() }
 
 // Whole reports whether tests should be exhaustive.

@@ -28,7 +28,7 @@ type entry struct {
 	Effect effect
 }
 
-// An effect summarizes everything that replicas must agree on after an entry.
+// An effect summarizes all that replicas must agree on after a Raft log entry.
 type effect struct {
 	Results       string
 	Events, State uint64

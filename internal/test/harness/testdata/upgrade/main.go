@@ -67,7 +67,7 @@ func recordEffect(name, key string) (string, error) {
 	return key, err
 }
 
-// handlers registers the tasks of one site, "node" or "worker".
+// handlers registers the tasks that run on site, which is "node" or "worker".
 func handlers(site string) []scheduler.Option {
 	opts := []scheduler.Option{
 		scheduler.WithLogger(slog.Default()),
@@ -82,8 +82,8 @@ func handlers(site string) []scheduler.Option {
 	return opts
 }
 
-// order is a workflow with steps on both sites. It ships if approved, and
-// otherwise fails and releases its reservation.
+// order is a workflow with steps on nodes and remote workers. It ships if approved,
+// and otherwise fails and releases its reservation.
 func order(ctx context.Context, key string) (string, error) {
 	reserved := task("node.reserve").Step(ctx, "reserve", key)
 	task("worker.release").From(ctx, "release", reserved, scheduler.Undo())

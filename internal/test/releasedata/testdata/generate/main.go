@@ -68,7 +68,7 @@ func main() {
 	}
 }
 
-// reviveAroundFlush retries two failed runs, one before a flush and one after it.
+// reviveAroundFlush retries one failed run before a flush to disk and one after.
 func reviveAroundFlush(s *scheduler.Scheduler) {
 	runs := must(flaky.EnqueueMany(ctx, s, []string{"revived", "revived"}, scheduler.InQueue("limited"), scheduler.Retry(scheduler.Backoff{Attempts: 1})))
 	for _, r := range runs {
