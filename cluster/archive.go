@@ -19,7 +19,7 @@ import (
 // ErrTruncated means that an entry has been compacted out of the log.
 var ErrTruncated = errors.New("log entry has been compacted")
 
-// Entries returns the applied entries that follow index after, in order, up to
+// Entries returns the applied log entries that follow index after, in order, up to
 // about the given number of bytes. It fails with [ErrTruncated], [ErrDamaged] or an
 // error from the log.
 func (n *Node) Entries(after uint64, bytes int) (list []store.Entry, err error) {
@@ -59,9 +59,9 @@ func readEntry(log LogStore, index uint64) (store.Entry, error) {
 	return e, nil
 }
 
-// Image calls fn with the contents of Storage. Flushing and log truncation are
-// blocked meanwhile, so fn must not wait for anything but local I/O. It returns the
-// error of ctx, Storage or fn.
+// Image calls fn with the scheduler state held in Storage. Flushing and log
+// truncation are blocked meanwhile, so fn must not wait for anything but local I/O.
+// It returns the error of ctx, Storage or fn.
 func (n *Node) Image(ctx context.Context, fn func(img *store.Image) error) error {
 	if err := n.flusher.busy.lock(ctx); err != nil {
 		return err

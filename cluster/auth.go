@@ -87,9 +87,9 @@ func (l *connManager) authenticate(ctx context.Context, conn *tls.Conn, dials bo
 	return err
 }
 
-// preambles returns one authentication message per secret. label selects the
-// dialer's or the acceptor's message. An empty secret proves nothing, which leaves
-// authentication to the certificates.
+// preambles returns one authentication message per cluster secret. label selects
+// the dialer's or the acceptor's message. An empty secret proves nothing, which
+// leaves authentication to the certificates.
 func preambles(conn *tls.Conn, label string, secrets []string) ([]authPreamble, error) {
 	state := conn.ConnectionState()
 	unique, err := state.ExportKeyingMaterial(label, nil, sha256.Size)
@@ -107,7 +107,8 @@ func preambles(conn *tls.Conn, label string, secrets []string) ([]authPreamble, 
 	return list, nil
 }
 
-// expectPreamble reads a preamble and returns its index in accepted.
+// expectPreamble reads a peer's proof of the cluster secret and returns its index
+// in accepted.
 func expectPreamble(r io.Reader, accepted ...authPreamble) (int, error) {
 	var got authPreamble
 	if _, err := io.ReadFull(r, got[:]); err != nil {

@@ -8,13 +8,13 @@ import (
 
 type authorContextKey struct{}
 
-// By returns a context that attributes changes to a. The caller must not modify a
-// afterward.
+// By returns a context that attributes changes to a in the audit log. The caller
+// must not modify a afterward.
 func By(ctx context.Context, a *store.Author) context.Context {
 	return context.WithValue(ctx, authorContextKey{}, a)
 }
 
-// AuthorOf returns the author set by [By], or nil.
+// AuthorOf returns the audit log author set by [By], or nil.
 func AuthorOf(ctx context.Context) *store.Author {
 	a, _ := ctx.Value(authorContextKey{}).(*store.Author)
 	return a

@@ -40,8 +40,8 @@ func (c *raftAutopilot) run(ctx context.Context) {
 	}
 }
 
-// reconcile runs one maintenance pass. It checks the disk first because the other
-// steps need to write.
+// reconcile runs one cluster maintenance pass. It checks the disk first because the
+// other steps need to write.
 func (c *raftAutopilot) reconcile(ctx context.Context) error {
 	if err := c.membership.busy.lock(ctx); err != nil {
 		return err

@@ -61,7 +61,6 @@ func (w *availabilityTracker) current() string {
 	return w.reason
 }
 
-// A dialError reports a failed or rejected connection.
 type dialError struct {
 	address string
 	err     error
@@ -92,7 +91,6 @@ func describeUnreachable(id string, err error) string {
 	return name + at + ": " + err.Error()
 }
 
-// describeReachable formats the number of reachable nodes, followed by the failures.
 func describeReachable(here, needed int, missing []string) string {
 	slices.Sort(missing)
 	return strings.Join(append([]string{fmt.Sprintf(message.NodesReachable, here, needed)}, missing...), "; ")

@@ -58,7 +58,7 @@ type batchSenderPool struct {
 	retired chan struct{} // closed when another group takes over
 }
 
-// proposalQueue holds calls waiting to be batched.
+// proposalQueue holds commands waiting to be batched into a Raft log entry.
 type proposalQueue struct {
 	waiters []*pendingProposal
 	bytes   int
@@ -101,7 +101,7 @@ func newCommandBatcher(n *Node) *commandBatcher {
 	return b
 }
 
-// start launches new sender goroutines and tells any previous senders to exit.
+// start launches the goroutines that submit batches, replacing any earlier ones.
 func (b *commandBatcher) start() {
 	s := &batchSenderPool{token: make(chan struct{}, 1), retired: make(chan struct{})}
 	s.token <- struct{}{}
@@ -207,8 +207,8 @@ func sizeOf(cmd *store.Command) (int, error) {
 	return size, nil
 }
 
-// sizeOfSteps estimates the encoded size of steps. Most step fields are omitted, so
-// Msgsize would overestimate severalfold and keep batches small.
+// sizeOfSteps estimates the encoded size of workflow steps. Most step fields are
+// omitted, so Msgsize would overestimate severalfold and keep batches small.
 func sizeOfSteps(a *store.AddSteps) int {
 	const each = 64 // ID, field names and small integers
 	size := each * (1 + len(a.Steps))
@@ -257,8 +257,8 @@ func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingPro
 	return w, nil
 }
 
-// admit queues w and reports whether the queue was empty. If busy is not nil, admit
-// rejects w with that error, unless w will be forwarded to the leader.
+// admit queues a proposal and reports whether the queue was empty. If busy is not
+// nil, admit rejects it with that error, unless it will be forwarded to the leader.
 func (b *commandBatcher) admit(w *pendingProposal, forwarded bool, busy *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.failure()
 	b.mu.Lock()
@@ -291,7 +291,8 @@ func (b *commandBatcher) queueOf(w *pendingProposal) *proposalQueue {
 	return &b.reports
 }
 
-// kick makes the leader build a batch, and so call Prepare, even if no call is queued.
+// kick makes the leader build a log entry, and so call the Prepare hook, even if no
+// command is queued.
 func (b *commandBatcher) kick() {
 	b.mu.Lock()
 	updated := b.raft != nil && !b.kicked
@@ -303,7 +304,6 @@ func (b *commandBatcher) kick() {
 	}
 }
 
-// overloadedLocked returns the error for a full queue, with a retry estimate.
 func (b *commandBatcher) overloadedLocked(w *pendingProposal) error {
 	entries := int64(b.queueOf(w).bytes/b.node.cfg.MaxBatchBytes + 1)
 	delay := min(max(time.Duration(entries*b.commitLatency.Load()), 10*time.Millisecond), 5*time.Second)
@@ -314,14 +314,14 @@ func (b *commandBatcher) overloadedLocked(w *pendingProposal) error {
 	return &OverloadedError{"too many requests are waiting to be written to the Raft log", delay}
 }
 
-// load returns the number of queued calls and in-flight entries.
+// load returns the number of queued commands and in-flight log entries.
 func (b *commandBatcher) load() (waiting, inflight int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.intake.waiters) + len(b.reports.waiters), len(b.inflight)
 }
 
-// withdraw removes w from its queue and reports whether it was still queued.
+// withdraw dequeues a proposal and reports whether it was still queued.
 func (b *commandBatcher) withdraw(w *pendingProposal) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -32,7 +32,7 @@ func (b *commandBatcher) claim(data []byte) *proposalBatch {
 	return nil
 }
 
-// deliver sends the results of a claimed batch to its callers.
+// deliver sends the results of an applied batch to its waiting callers.
 func (b *commandBatcher) deliver(bt *proposalBatch, results []store.Result) {
 	for i, w := range bt.waiters {
 		w.done <- proposalResult{result: results[i]}
@@ -90,7 +90,7 @@ func classify(err error) error {
 	return outcomeUnknown(err)
 }
 
-// lead starts sending batches to r and requests an initial call to Prepare.
+// lead starts sending batches to the local Raft and triggers the Prepare hook.
 func (b *commandBatcher) lead(r *raft.Raft) {
 	b.mu.Lock()
 	b.raft, b.rejectErr, b.kicked = r, nil, true

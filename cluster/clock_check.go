@@ -91,9 +91,9 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 	}
 }
 
-// baseline returns the metadata from whose timestamps downtime is measured. With
-// several voters it omits Known, the last synchronized clock reading, which may
-// come from an old leader and predate timestamps that peers have verified.
+// baseline returns the cluster metadata whose timestamps mark the start of an
+// outage. With several voters it omits Known, the last synchronized clock reading,
+// which may come from an old leader and predate timestamps that peers have verified.
 func (c *clockSkewChecker) baseline() *store.Meta {
 	n := c.node
 	meta := n.replica.meta()
@@ -114,7 +114,6 @@ func (c *clockSkewChecker) verified() bool {
 	return agreed && max(off, -off) <= int64(n.cfg.Cluster.MaxClockSkew)
 }
 
-// A clockSample is one reading of a peer's clocks.
 type clockSample struct {
 	node          string
 	wall, elapsed int64 // elapsed is 0 if the peer does not track it
@@ -164,7 +163,6 @@ func (c *clockSkewChecker) samplePeers(members raft.Configuration) (off int64, a
 	return off, agreed
 }
 
-// samplePeer reads a peer's clocks from its handshake.
 func (c *clockSkewChecker) samplePeer(ctx context.Context, id string) clockSample {
 	n := c.node
 	for _, address := range n.conns.addresses(id) {

@@ -43,7 +43,7 @@ func (o *clockOffsetEstimator) add(sent, theirs, received int64) {
 	o.n++
 }
 
-// best returns the offset and its error margin in ns, or zeros without samples.
+// best returns the clock offset and its error in ns, or zeros without samples.
 func (o *clockOffsetEstimator) best() (by, bound int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -88,8 +88,8 @@ func minimumOffset(offset, by int64) int64 {
 	return max(offset-by, 0)
 }
 
-// median returns the median offset. For an even count it picks the middle value
-// closer to zero, since a tie does not show which clocks are wrong.
+// median returns the median clock offset. For an even count it picks the middle
+// value closer to zero, since a tie does not show which clocks are wrong.
 func median(offsets []int64) int64 {
 	slices.Sort(offsets)
 	low, high := offsets[(len(offsets)-1)/2], offsets[len(offsets)/2]

@@ -141,8 +141,8 @@ func (c *clusterClock) synchronized(b *store.Batch) bool {
 	return synced
 }
 
-// stamp sets b's timestamps. It also flags clock events that are not yet in m: the
-// wall clock is synchronized, or a downtime estimate was added or corrected.
+// stamp timestamps a log entry and flags clock events not yet in the metadata m:
+// the wall clock is synchronized, or a downtime estimate was added or corrected.
 func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
 	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)

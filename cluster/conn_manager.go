@@ -128,7 +128,6 @@ func (l *connManager) addresses(id string) []string {
 	return list
 }
 
-// lookUp returns a node's preferred address, or "".
 func (l *connManager) lookUp(id string) string {
 	if id == l.node.cfg.ID {
 		return l.address
@@ -315,8 +314,8 @@ func (l *connManager) identify(ctx context.Context, conn *tls.Conn) (*handshakeR
 	return h, err
 }
 
-// serve dispatches a connection by stream kind. It blocks until the stream ends or
-// Raft takes it over.
+// serve routes a peer connection to the handler for its purpose. It blocks until
+// the connection ends or Raft takes it over.
 func (l *connManager) serve(conn net.Conn, h *handshakeRequest) {
 	switch streamKind(h.Stream) {
 	case streamRaft:

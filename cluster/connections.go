@@ -62,7 +62,7 @@ func (c *connSet) close() {
 	}
 }
 
-// frameWriter serializes frame writes to one connection.
+// frameWriter serializes the writing of messages to one peer connection.
 type frameWriter struct {
 	conn net.Conn
 	busy chanLock
@@ -79,7 +79,7 @@ const (
 	maxRetainedBuffer = 256 << 10
 )
 
-// send writes a frame and closes the connection on error.
+// send writes a message to the peer and closes the connection on error.
 func (f *frameWriter) send(kind frameKind, body msgpMarshaler) error {
 	f.busy <- struct{}{}
 	defer f.busy.unlock()

@@ -57,7 +57,7 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 	return err
 }
 
-// exceeds reports whether bytes is more than threshold times the run cache's size.
+// exceeds reports whether bytes is over threshold times Eviction.CacheBytes.
 func (f *stateFlusher) exceeds(bytes, threshold int64) bool {
 	e := f.node.cfg.Eviction
 	return e != nil && bytes/threshold > int64(e.CacheBytes)
@@ -97,7 +97,8 @@ func (f *stateFlusher) awaitCapacity() {
 	}
 }
 
-// writeLocked reloads the pending flush's evicted payloads and writes it to Storage.
+// writeLocked writes the collected state changes to Storage, first reloading any
+// run payloads that were evicted from memory.
 func (f *stateFlusher) writeLocked() (err error) {
 	if f.loaded == nil {
 		if f.loaded, err = f.node.cfg.Eviction.LoadFlush(f.pending); err != nil {

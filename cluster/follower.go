@@ -87,8 +87,8 @@ func (f *leaderConnector) wait(changed <-chan struct{}, leaderless bool) {
 	}
 }
 
-// forwardTo forwards calls over r until it closes or another node becomes leader.
-// While no leader is known, it sends nothing but still accepts replies.
+// forwardTo forwards commands to the leader over r until it closes or another node
+// becomes leader. While no leader is known, it sends nothing but still accepts replies.
 func (f *leaderConnector) forwardTo(r *peerConn) {
 	n := f.node
 	var own sync.WaitGroup

@@ -75,7 +75,6 @@ func (b *commandBatcher) request(bt *proposalBatch) (*forwardRequest, error) {
 	return req, nil
 }
 
-// deliverReply sends the leader's results to the callers of a forwarded batch.
 func (b *commandBatcher) deliverReply(bt *proposalBatch, reply *forwardResponse) {
 	if len(reply.Outcomes) != len(bt.waiters) {
 		b.finish(bt, outcomeUnknown(errFrame))
@@ -101,7 +100,6 @@ func (b *commandBatcher) deliverReply(bt *proposalBatch, reply *forwardResponse)
 	b.finish(bt, nil)
 }
 
-// storeMax atomically raises v to at least n.
 func storeMax(v *atomic.Uint64, n uint64) {
 	for {
 		have := v.Load()

@@ -10,7 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// forwardingServer handles one follower's status frames, calls and queries on the leader.
+// forwardingServer runs on the leader and handles one follower's status reports,
+// forwarded commands and queries.
 type forwardingServer struct {
 	node *Node
 	from string // ID of the follower
@@ -169,7 +170,6 @@ func (o *forwardedCommandResult) fail(err error) {
 	}
 }
 
-// err reconstructs the error from its wire form.
 func (o *forwardedCommandResult) err() error {
 	switch o.Failure {
 	case failNone:

@@ -24,8 +24,8 @@ var (
 	_ raft.ConfigurationStore = (*raftFSM)(nil)
 )
 
-// checksum returns the hash stored in an entry's Extensions. Raft itself does not
-// detect corruption.
+// checksum returns the hash stored in a log entry's Extensions. Raft itself does
+// not detect corruption.
 func checksum(data []byte) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, 0, 8), xxhash.Sum64(data))
 }
@@ -67,7 +67,7 @@ func (f *raftFSM) Apply(l *raft.Log) any {
 	return nil
 }
 
-// batch decodes an entry, or reuses the original batch if this node proposed it.
+// batch decodes a log entry's commands, or reuses own if this node proposed it.
 func (f *raftFSM) batch(l *raft.Log, own *proposalBatch) (b *store.Batch, err error) {
 	if own != nil && canSkipDecode(&own.body) {
 		return &own.body, nil

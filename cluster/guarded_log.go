@@ -71,7 +71,7 @@ func newFaultHandlingLogStore(inner LogStore, keep int64) (*faultHandlingLogStor
 // after installing a snapshot, even if the store tolerates gaps.
 func (g *faultHandlingLogStore) IsMonotonic() bool { return true }
 
-// latch records the first fault and disables the log.
+// latch records the first disk error and makes all later log writes fail.
 func (g *faultHandlingLogStore) latch(err error) {
 	g.once.Do(func() {
 		g.fault = err
@@ -89,7 +89,6 @@ func (g *faultHandlingLogStore) failed() error {
 	return g.fault
 }
 
-// stalled reports whether a write has been in progress for longer than limit.
 func (g *faultHandlingLogStore) stalled(limit time.Duration) bool { return g.writes.exceeds(limit) }
 
 // write performs one log write and disables the log if it fails. A write that
@@ -145,7 +144,6 @@ func (g *faultHandlingLogStore) finishInstall(index uint64) {
 	}
 }
 
-// startsBy reports whether the log starts at or before index.
 func (g *faultHandlingLogStore) startsBy(index uint64) bool {
 	first, err := g.inner.FirstIndex()
 	return err == nil && first != 0 && first <= index

@@ -76,7 +76,6 @@ func (g *faultHandlingLogStore) installed(index uint64) bool {
 	return err == nil && at == index
 }
 
-// discard empties a log that a snapshot has superseded.
 func (g *faultHandlingLogStore) discard(first, last uint64) error {
 	if last == 0 {
 		return nil

@@ -51,8 +51,8 @@ func (n *Node) trimLegacyLog() (err error) {
 }
 
 // storeBootstrapEntry writes the first log entry, which holds the initial members,
-// to a Storage that was never flushed. If the log is empty there is nothing to
-// migrate, so it resets Storage instead.
+// to a Storage that was never flushed. An empty log needs no format migration, so
+// then it resets Storage instead.
 func (n *Node) storeBootstrapEntry(log LogStore, empty bool) error {
 	var flush store.Flush
 	var members []byte

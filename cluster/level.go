@@ -14,8 +14,8 @@ func (n *Node) AtLevel(level uint16) bool {
 }
 
 // RequireLevel returns a [store.LevelError] naming the feature unless the given
-// format level is active. Before rejecting, a cluster member catches up with the
-// leader, so it can also return the errors of [Node.Confirmed].
+// data format version is active. Before rejecting, a cluster member catches up with
+// the leader, so it can also return the errors of [Node.Confirmed].
 func (n *Node) RequireLevel(ctx context.Context, level uint16, feature string) error {
 	if n.AtLevel(level) {
 		return nil

@@ -22,8 +22,8 @@ func (c *Config) allowsLocalSecret() bool {
 	return c.Network != nil || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
-// resolveSecret sets Secret to the per-user secret if c has no credentials and
-// is not Insecure. c must be valid.
+// resolveSecret sets Secret to the OS user's generated cluster secret if c has no
+// credentials and is not Insecure. c must be valid.
 func (c *Config) resolveSecret(log *slog.Logger) error {
 	if !c.lacksCredentials() {
 		return nil
@@ -44,7 +44,7 @@ func (c *Config) resolveSecret(log *slog.Logger) error {
 	return nil
 }
 
-// localSecretPath returns the path of the per-user secret and creates its
+// localSecretPath returns the path of the OS user's cluster secret and creates its
 // directory. Service accounts often have no writable home directory, so the
 // temporary directory is the fallback.
 func localSecretPath() (string, error) {
@@ -64,8 +64,6 @@ func localSecretPath() (string, error) {
 	return filepath.Join(dir, "cluster-secret"), checkPrivate(dir, 0o022)
 }
 
-// loadOrCreateSecret returns the secret stored at path, generating it first if
-// the file does not exist.
 func loadOrCreateSecret(path string) (string, error) {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		if err := createSecret(path); err != nil {

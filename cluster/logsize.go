@@ -65,7 +65,7 @@ func (s *logSizeEstimator) add(last uint64, bytes int64) {
 	s.chunks = append(s.chunks, logRangeSize{last, bytes})
 }
 
-// between estimates the size of the retained entries in (after, upTo].
+// between estimates the size of the retained log entries in (after, upTo].
 func (s *logSizeEstimator) between(after, upTo uint64) (bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,8 +77,8 @@ func (s *logSizeEstimator) between(after, upTo uint64) (bytes int64) {
 	return bytes
 }
 
-// cut returns the last index to delete so that about keep bytes remain, or 0. It
-// counts those entries as deleted.
+// cut returns the last log index to delete so that about keep bytes remain, or 0.
+// It counts those entries as deleted.
 func (s *logSizeEstimator) cut() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -130,7 +130,7 @@ func (n *Node) outOfContactFor(id string) time.Duration {
 	return 0
 }
 
-// record returns this node's entry for the cluster metadata.
+// record describes this node for the replicated list of cluster members.
 func (n *Node) record() store.NodeRecord {
 	return store.NodeRecord{
 		ID: n.cfg.ID, Incarnation: n.incarnation, Address: n.conns.address, Level: n.cfg.MaxLevel, Observer: n.cfg.Cluster.Observer,

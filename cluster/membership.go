@@ -125,7 +125,6 @@ func (m *membershipManager) alive(members raft.Configuration, without string) (a
 	return alive, voters
 }
 
-// set commits a change to the cluster metadata.
 func (m *membershipManager) set(ctx context.Context, set *store.SetCluster) error {
 	res, err := m.node.Propose(ctx, store.Command{Kind: store.KindSetCluster, Cluster: set, By: AuthorOf(ctx)})
 	if err == nil && res.Code != store.OK {
@@ -200,7 +199,6 @@ func (n *Node) remove(ctx context.Context, id string) error {
 	return nil
 }
 
-// requestMembership sends a join or removal request to the leader.
 func requestMembership(ctx context.Context, conn net.Conn, req *joinRequest) (joinReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()

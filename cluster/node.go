@@ -40,8 +40,8 @@ const (
 // The Raft library cannot recover from a failed write, so after a disk fault the
 // node reopens the log and restarts Raft while callers wait.
 //
-// A command is batched by the batcher, committed by Raft, applied by the replica
-// and persisted by the flusher. A single node runs no networking components.
+// A command is batched, committed by Raft, applied by the replica and persisted by
+// the flusher. A single node runs no networking components.
 type Node struct {
 	cfg Setup
 	log *slog.Logger
@@ -282,8 +282,8 @@ func (n *Node) LeaderNow() (wall, elapsed int64) {
 	return wall, elapsed
 }
 
-// Kick schedules a call to Prepare even if no commands are queued. Nothing is
-// committed unless Prepare adds a command. It never blocks, does nothing on a
+// Kick schedules a call to [Setup].Prepare even if no commands are queued. Nothing
+// is committed unless Prepare adds a command. It never blocks, does nothing on a
 // follower, and is safe to call from hooks.
 func (n *Node) Kick() { n.batcher.kick() }
 

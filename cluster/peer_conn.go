@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// peerConn is the client side of a call or query stream. If it fails, the outcome
-// of pending requests is unknown.
+// peerConn sends forwarded commands or queries to another node. If it fails, the
+// outcome of pending requests is unknown.
 type peerConn struct {
 	node   *Node
 	conn   net.Conn

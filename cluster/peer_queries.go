@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// peerQueryConn is an on-demand connection for queries to one peer, closed when idle.
-// It is separate from the call stream because a query can run slow application
-// code, such as a custom trigger.
+// peerQueryConn is an on-demand connection for queries to one peer, closed when
+// idle. It is separate from the one that forwards commands because a query can run
+// slow application code, such as a custom trigger.
 type peerQueryConn struct {
 	dialing chanLock
 	r       *peerConn // guarded by dialing; nil before the first query
@@ -62,7 +62,6 @@ func (n *Node) queryNode(ctx context.Context, id string, query []byte) ([]byte, 
 	}
 }
 
-// dialQueries returns the query connection to a node, dialing it if needed.
 func (l *connManager) dialQueries(ctx context.Context, id string) (*peerConn, error) {
 	l.mu.Lock()
 	q := l.queries[id]

@@ -62,7 +62,7 @@ func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	_ = l.to.Handle(ctx, r) // nowhere to report a logging error
 }
 
-// compacted reports whether value is the error for a compacted entry, which is
+// compacted reports whether value is the error for a compacted log entry, which is
 // routine: the peer gets a snapshot.
 func compacted(value any) bool {
 	err, ok := value.(error)

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runRepairer is a [store.RunSource] that can rewrite corrupt live runs, as
-// boltstore does.
+// A runRepairer is a [store.RunSource], such as boltstore, that can rewrite the
+// corrupt records of unfinished runs.
 type runRepairer interface {
 	RepairRuns(cause error, index uint64, rebuild func(after, before store.RunID, data []byte) ([]*store.Run, error)) error
 }
@@ -23,13 +23,13 @@ const (
 	keyRuns = "runs"
 )
 
-// Repair rebuilds the corrupt live runs in Storage after a read failed with cause,
-// and reports whether it rebuilt any. It returns false immediately unless cause is
-// [store.ErrCorrupt]. It requires [Setup].Eviction with a boltstore as its Source.
-// Flushes and [Node.LoadPayloads] repair automatically.
+// Repair rebuilds the corrupt unfinished runs in Storage after a read failed with
+// cause, and reports whether it rebuilt any. It returns false immediately unless
+// cause is [store.ErrCorrupt]. It requires [Setup].Eviction with a boltstore as its
+// Source. Flushes and [Node.LoadPayloads] repair automatically.
 //
-// A corrupt evicted payload is fetched with [Setup].FindPayloads. Only a node without
-// peers gives it up; see [store.Run.PayloadLost].
+// A corrupt evicted payload is fetched with [Setup].FindPayloads. Only a node
+// without peers gives it up; see [store.Run.PayloadLost].
 func (n *Node) Repair(ctx context.Context, cause error) bool {
 	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.busy.lock(ctx) != nil {
 		return false
@@ -68,15 +68,15 @@ func (f *stateFlusher) repairLocked(cause error) bool {
 	return true
 }
 
-// A runRebuilder reconstructs stored runs from the state, the intact parts of their
-// rows, and copies stored elsewhere.
+// A runRebuilder reconstructs corrupt stored runs from memory, the intact parts of
+// their records, and copies on peers or in backups.
 type runRebuilder struct {
 	node    *Node
 	rebuilt int
 	lost    []store.RunID
 }
 
-// rebuild returns the runs that belong in a corrupt range; see runRepairer.
+// rebuild reconstructs the runs between two IDs, whose stored data is corrupt.
 func (b *runRebuilder) rebuild(after, before store.RunID, data []byte) (runs []*store.Run, _ error) {
 	n := b.node
 	runs = slices.Collect(Walk(n, func(st *store.State) iter.Seq[*store.Run] { return st.FlushedRuns(after, before) }))

@@ -47,7 +47,6 @@ func (r *replica) meta() *store.Meta {
 	return new(r.lastMeta)
 }
 
-// publishMetaLocked refreshes the copy that [replica.meta] returns.
 func (r *replica) publishMetaLocked() {
 	r.metaMu.Lock()
 	defer r.metaMu.Unlock()
@@ -115,8 +114,8 @@ func (r *replica) prepare(b *store.Batch) (leading bool) {
 	return true
 }
 
-// initSingleNode adds a command that sets the cluster ID and format level, unless
-// both are current.
+// initSingleNode adds a command that sets the cluster ID and data format version,
+// unless both are current.
 func initSingleNode(b *store.Batch, known store.Meta, level uint16) {
 	if known.Cluster != "" && known.Level >= level {
 		return
@@ -130,7 +129,7 @@ func isSynchronized(c Clock) bool {
 	return knows && s.Synchronised()
 }
 
-// apply applies an entry, converting a panic into an error.
+// apply applies a log entry to the state, converting a panic into an error.
 func (r *replica) apply(l *raft.Log, b *store.Batch) (results []store.Result, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -152,8 +151,8 @@ func (r *replica) apply(l *raft.Log, b *store.Batch) (results []store.Result, er
 	return results, nil
 }
 
-// configure applies a membership entry. If term is unknown (0), the applied index
-// does not advance.
+// configure applies a Raft membership change. If term is unknown (0), the applied
+// index does not advance.
 func (r *replica) configure(index, term uint64, c raft.Configuration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -175,7 +174,7 @@ func (r *replica) advance(index, term uint64) {
 	r.setApplied(r.state.Meta().Index)
 }
 
-// replace swaps in a new state and, except at startup, calls OnReplace.
+// replace swaps the in-memory state and, except at startup, calls OnReplace.
 func (r *replica) replace(state *store.State, configuration []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -137,11 +137,11 @@ func (b *commandBatcher) take() (bt *proposalBatch, r *raft.Raft, to *peerConn) 
 // multiple of MaxBatchBytes. Beyond it, a separate fsync adds little to the write.
 const sharedBatchFactor = 4
 
-// intakeCapacityLocked returns how many bytes of calls may join a batch in which
-// reports left the given capacity, which may be negative.
+// intakeCapacityLocked returns how many bytes of new work, such as enqueues, may
+// join a batch. left is the space after attempt results, and may be negative.
 //
-// If all reports are in the batch, it makes room for the oldest call. Otherwise
-// bulk enqueues and their reports would alternate, doubling the number of fsyncs.
+// If all results are in the batch, it makes room for the oldest command. Otherwise
+// bulk enqueues and their results would alternate, doubling the fsyncs.
 func (b *commandBatcher) intakeCapacityLocked(left int) int {
 	if len(b.reports.waiters) > 0 || len(b.intake.waiters) == 0 {
 		return left
@@ -154,8 +154,8 @@ func (b *commandBatcher) intakeCapacityLocked(left int) int {
 	return max(left, oldest)
 }
 
-// move adds up to capacity bytes of calls to bt, and at least one call if bt is
-// empty. It returns the remaining capacity.
+// move transfers up to capacity bytes of queued commands to a batch, and at least
+// one if the batch is empty. It returns the remaining capacity.
 func (l *proposalQueue) move(bt *proposalBatch, capacity int) (left int) {
 	n := 0
 	for _, w := range l.waiters {
@@ -216,8 +216,8 @@ func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	}
 }
 
-// markSubmitted records bt's encoding just before it goes to Raft. If the senders s
-// have been replaced, it returns false and the caller must not submit bt.
+// markSubmitted records a batch's encoding just before it goes to Raft. If the
+// sender pool s was replaced, it returns false and the batch must not be sent.
 func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -228,7 +228,7 @@ func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, da
 	return true
 }
 
-// outcomeOf waits for an entry and returns its commit or apply error.
+// outcomeOf waits for a Raft log entry and returns its commit or apply error.
 func outcomeOf(future raft.ApplyFuture) error {
 	if err := future.Error(); err != nil {
 		return err

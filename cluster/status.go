@@ -99,7 +99,6 @@ func (n *Node) Term() uint64 { return n.term.Load() }
 // Leading reports whether the node is the leader and accepts proposals.
 func (n *Node) Leading() bool { return n.replica.leading.Load() }
 
-// leader returns the leader's ID and address, if known.
 func (n *Node) leader() (id, address string) {
 	if inst := n.inst.Load(); inst != nil && !inst.guard.latched.Load() {
 		_, leader := inst.raft.LeaderWithID()

@@ -106,8 +106,8 @@ const (
 	maxReopenDelay = 5 * time.Second
 )
 
-// reopen retries with backoff until a new instance starts. It returns nil if the
-// node stops or the log is corrupt.
+// reopen retries with backoff until a new Raft instance starts. It returns nil if
+// the node stops or the log is corrupt.
 func (s *raftSupervisor) reopen() *raftInstance {
 	n := s.node
 	for wait := minReopenDelay; ; wait = min(2*wait, maxReopenDelay) {

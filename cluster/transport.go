@@ -14,7 +14,7 @@ import (
 //
 //   - It disables the heartbeat fast path, which races with the main loop (695).
 //   - It disables pipelining, where one error blocks a replicator forever (611, 612).
-//   - It sends nothing while the log is stalled (503) or latched, so that peers
+//   - It sends nothing while the log is stalled (503) or has failed, so that peers
 //     elect a new leader.
 //   - It holds entries for an unreachable peer until a heartbeat succeeds, avoiding
 //     Raft's backoff of up to 10 s.

@@ -71,7 +71,6 @@ func (w *writeWatchdog) fire() {
 	}
 }
 
-// exceeds reports whether a write has been in progress for longer than limit.
 func (w *writeWatchdog) exceeds(limit time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

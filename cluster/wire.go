@@ -23,7 +23,6 @@ import (
 // magic identifies the protocol and its version.
 var magic = [4]byte{'E', 'S', 'C', 1}
 
-// streamKind identifies the purpose of a connection.
 type streamKind uint8
 
 const (
@@ -54,7 +53,7 @@ const (
 	maxFrame = 2 * MaxEntryBytes
 )
 
-// handshakeRequest is the dialer's handshake request.
+// handshakeRequest identifies a dialing node and the connection's purpose.
 type handshakeRequest struct {
 	Stream      uint8  `msg:"s"`
 	Cluster     string `msg:"c"` // "" before joining
@@ -65,7 +64,7 @@ type handshakeRequest struct {
 	Address     string `msg:"a"`
 }
 
-// handshakeResponse is the acceptor's handshake response.
+// handshakeResponse accepts or rejects a peer's connection.
 type handshakeResponse struct {
 	Rejection     uint8  `msg:"r"`
 	Text          string `msg:"x"`
@@ -95,7 +94,7 @@ const (
 	rejectedReplaced    // the dialer's cluster was replaced; see FenceCluster
 )
 
-// forwardRequest carries forwarded calls, a read index request or a query.
+// forwardRequest carries commands, a read index request or a query to a peer.
 type forwardRequest struct {
 	ID    uint64   `msg:"i"`
 	Read  bool     `msg:"r,omitempty"` // requests the index for a linearizable read
@@ -132,7 +131,7 @@ type peerStatus struct {
 	DiskFails   bool    `msg:"h,omitempty"`
 }
 
-// statusReply carries the leader's clocks.
+// statusReply answers a follower's status report with the leader's clocks.
 type statusReply struct {
 	Sent    int64 `msg:"s"`           // echoed from peerStatus
 	Now     int64 `msg:"n"`           // wall time, ns
@@ -176,7 +175,7 @@ func appendFrame(b []byte, kind frameKind, body msgpMarshaler) []byte {
 	return b
 }
 
-// readFrame reads a frame of at most limit bytes. The caller owns the body.
+// readFrame reads a peer message of up to limit bytes. The caller owns the body.
 func readFrame(r io.Reader, limit int) (frameKind, []byte, error) {
 	var head [5]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -195,7 +194,7 @@ func readFrame(r io.Reader, limit int) (frameKind, []byte, error) {
 	return frameKind(head[4]), body, nil
 }
 
-// expectFrame reads a frame of one kind into v.
+// expectFrame decodes the next peer message, which must be of this kind, into v.
 func expectFrame(r io.Reader, limit int, kind frameKind, v msgpUnmarshaler) error {
 	got, body, err := readFrame(r, limit)
 	if err != nil {

@@ -35,14 +35,14 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// size returns the frame's length, including padding.
+// size returns the batch's length on disk, including header and padding.
 func (f *batchFrame) size() int64 { return roundUp(frameHeader+int64(f.n), frameHeader) }
 
 func headerSum(b []byte, salt uint64, off int64) uint32 {
 	return crc32.Update(uint32(salt)^uint32(off/frameHeader), castagnoli, b[4:frameHeader])
 }
 
-// put encodes the frame header into b. off is the frame's offset in the segment.
+// put encodes the batch's header into b. off is its offset in the segment file.
 func (f *batchFrame) put(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b[4:], f.sum)
 	binary.LittleEndian.PutUint32(b[8:], f.n)
@@ -53,8 +53,8 @@ func (f *batchFrame) put(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b, headerSum(b, salt, off))
 }
 
-// parseFrame parses and validates the frame header at the start of b, which holds
-// the rest of the segment from offset off.
+// parseFrame parses and validates the header of a batch of log entries. b holds the
+// segment file from the header's offset, off, to its end.
 func parseFrame(b []byte, salt uint64, off int64) (f batchFrame, ok bool) {
 	if len(b) < frameHeader || binary.LittleEndian.Uint32(b[28:]) != uint32(salt>>32) ||
 		binary.LittleEndian.Uint32(b) != headerSum(b, salt, off) {
@@ -71,8 +71,8 @@ func parseFrame(b []byte, salt uint64, off int64) (f batchFrame, ok bool) {
 }
 
 // countZeros counts the all-zero sectors of b, which starts at file offset off.
-// Segments start zeroed, so a bad frame with more zero sectors than its header
-// records was torn. Otherwise it was written completely and corrupted later.
+// Segments start zeroed, so an invalid batch of entries with more zero sectors than
+// its header records was torn. Otherwise it was written completely and corrupted later.
 func countZeros(b []byte, off int64) (n uint32) {
 	for len(b) > 0 {
 		part := min(int64(len(b)), sectorSize-off%sectorSize)

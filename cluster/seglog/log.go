@@ -64,7 +64,7 @@ func (l *Log) fail(err error) error {
 	return err
 }
 
-// commit durably updates the manifest.
+// commit durably updates the manifest, the file that lists the log's segments.
 func (l *Log) commit(change func(*manifest)) error {
 	if err := l.usable(); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (l *Log) bounds() (first, last uint64, err error) {
 	return l.first, l.last, nil
 }
 
-// Bytes returns the size of the live entries. Preallocated and partly deleted
+// Bytes returns the size of the log's entries. Preallocated and partly deleted
 // segments add at most three segments on disk. Its cost is linear in the number of
 // segments.
 func (l *Log) Bytes() int64 {
@@ -133,7 +133,7 @@ func (l *Log) GetLog(index uint64, log *raft.Log) error {
 	return errors.Join(err, s.release())
 }
 
-// find locates an entry. The caller must release the segment.
+// find locates a log entry. The caller must release its segment file.
 func (l *Log) find(index uint64) (*segment, entryLocation, bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -206,7 +206,6 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// checkNext rejects entries that are not contiguous with the log.
 func (l *Log) checkNext(logs []*raft.Log) error {
 	_, last, err := l.bounds()
 	if err != nil {
@@ -227,7 +226,7 @@ func (l *Log) checkNext(logs []*raft.Log) error {
 	return nil
 }
 
-// encode serializes logs into l.buf, leaving space for the frame header, and
+// encode serializes logs into l.buf, leaving space for the batch header, and
 // records each entry's position in l.spans.
 func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
 	need := int64(frameHeader)
@@ -255,8 +254,8 @@ func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
 	return f, nil
 }
 
-// segmentFor returns a segment that fits size bytes, and any empty segments skipped
-// as too small.
+// segmentFor returns a segment file that fits size bytes, and any empty segments
+// skipped as too small.
 func (l *Log) segmentFor(size int64) (s *segment, skipped []*segment, err error) {
 	if l.active != nil && l.active.end+size <= l.active.size {
 		return l.active, nil, nil

@@ -7,9 +7,9 @@ import (
 	"hash/crc32"
 )
 
-// doubleWriteFile stores one value in two slots, written and synced in turn. A torn
-// write leaves the other slot intact, and an acknowledged value survives corruption
-// of either.
+// doubleWriteFile stores two copies (slots) of one value, written and synced in
+// turn. A torn write leaves the other copy intact, and an acknowledged value
+// survives corruption of either.
 //
 //	slot, twice:  magic 8 | version 4 | length 4 | sequence 8 | CRC32C of all the rest 4 | value
 type doubleWriteFile struct {
@@ -26,7 +26,7 @@ const (
 	slotValue  = slotSize - slotHeader // maximum value size
 )
 
-// createMirrored atomically creates the file with an initial value.
+// createMirrored atomically creates a [doubleWriteFile] with an initial value.
 func createMirrored(in logDirectory, name string, value []byte) (*doubleWriteFile, error) {
 	tmp := name + ".tmp"
 	f, err := in.Create(tmp)
@@ -54,8 +54,8 @@ func createMirrored(in logDirectory, name string, value []byte) (*doubleWriteFil
 	return s, nil
 }
 
-// openMirrored returns the latest value and repairs both slots. It returns a
-// CorruptError only if both are corrupt.
+// openMirrored opens a file that holds two copies of a value, repairs them and
+// returns the latest. It returns a CorruptError only if both are corrupt.
 func openMirrored(in logDirectory, name string) (*doubleWriteFile, []byte, error) {
 	f, err := in.Open(name)
 	if err != nil {
@@ -101,7 +101,8 @@ func (s *doubleWriteFile) load() ([]byte, error) {
 	return value, s.put(value, good)
 }
 
-// parseSlot returns a slot's value, which aliases b, and its sequence number.
+// parseSlot decodes one of the two copies in a [doubleWriteFile] into its value,
+// which aliases b, and its sequence number.
 func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 	n := int64(binary.LittleEndian.Uint32(b[12:]))
 	if string(b[:8]) != slotMagic || n > slotValue {

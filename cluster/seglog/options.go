@@ -25,7 +25,7 @@ func newSizes(opts []Option) segmentSizes {
 	return s
 }
 
-// after returns the next segment size. prev is 0 for the first segment.
+// after returns the size of the log file to follow one of size prev (0 if none).
 func (s segmentSizes) after(prev int64) int64 {
 	if prev == 0 {
 		return roundUp(min(s.first, s.max), pageSize)

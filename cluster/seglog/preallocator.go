@@ -88,7 +88,7 @@ func (p *segmentPreallocator) run() {
 	}
 }
 
-// requestNext requests a segment unless one is ready or in progress.
+// requestNext starts creating a spare log file unless one is ready or underway.
 func (p *segmentPreallocator) requestNext() {
 	if !p.pending && len(p.queue) == 0 {
 		p.request(p.sizes.after(p.largest), p.sizes.after(0))

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// segmentScanner indexes and verifies one segment.
+// segmentScanner indexes and verifies the entries of one log file.
 type segmentScanner struct {
 	s     *segment
 	mem   *scanBuffers
@@ -95,7 +95,7 @@ func (c *segmentScanner) read(b []byte, off int64) error {
 	return nil
 }
 
-// run scans the segment's frames and indexes their entries, or returns a CorruptError.
+// run indexes the log entries in the segment file, or returns a CorruptError.
 func (c *segmentScanner) run() error {
 	off := int64(pageSize)
 	for off+frameHeader <= c.s.size && (c.limit == 0 || c.next <= c.limit) {
@@ -130,7 +130,8 @@ func (c *segmentScanner) run() error {
 	return c.tail(off)
 }
 
-// frame indexes the entries of the frame at off. It returns false if the frame is torn.
+// frame indexes the batch of log entries at file offset off. It returns false if
+// the batch was only partly written.
 func (c *segmentScanner) frame(f *batchFrame, off int64) (whole bool, err error) {
 	end := off + frameHeader + int64(f.n)
 	body := c.b[off+frameHeader : end]
@@ -166,8 +167,8 @@ func (c *segmentScanner) frame(f *batchFrame, off int64) (whole bool, err error)
 	return true, nil
 }
 
-// checkTorn returns nil if a torn write explains a bad checksum: no frame follows,
-// and the frame has unexpected zero sectors.
+// checkTorn returns nil if a torn write explains a batch's bad checksum: it is the
+// last in its file, and has unexpected zero sectors.
 func (c *segmentScanner) checkTorn(f *batchFrame, off int64) error {
 	if later, ok := c.frameAfter(off + frameHeader); ok {
 		return c.corrupt(off, "corrupt frame precedes a frame at byte %d", later)
@@ -178,7 +179,7 @@ func (c *segmentScanner) checkTorn(f *batchFrame, off int64) error {
 	return nil
 }
 
-// tail checks the bytes after the last valid frame.
+// tail checks the file's bytes after the last valid batch of log entries.
 func (c *segmentScanner) tail(off int64) error {
 	rest := c.b[off:]
 	if allZero(rest) {
@@ -194,8 +195,8 @@ func (c *segmentScanner) tail(off int64) error {
 	return nil
 }
 
-// frameAfter returns the offset of the first valid frame header at or after off.
-// Finding one proves that all earlier frames were synced.
+// frameAfter returns the file offset of the first valid header of a batch of log
+// entries at or after off. One proves that all earlier batches were synced.
 func (c *segmentScanner) frameAfter(off int64) (int64, bool) {
 	for ; off+frameHeader <= c.s.size; off += frameHeader {
 		if _, ok := parseFrame(c.b[off:], c.s.salt, off); ok {
@@ -205,8 +206,8 @@ func (c *segmentScanner) frameAfter(off int64) (int64, bool) {
 	return 0, false
 }
 
-// repairTail zeroes a torn write. It also rewrites the last frame, which may exist
-// only in the page cache if its sync failed.
+// repairTail zeroes a torn write. It also rewrites the last batch of entries, which
+// may exist only in the page cache if its sync failed.
 func (c *segmentScanner) repairTail() error {
 	if c.torn {
 		end := c.s.size

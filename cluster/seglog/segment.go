@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// segment is a fixed-size log file: a header page, frames, then zeros.
+// segment is a fixed-size log file: a header page, entry batches, then zeros.
 //
 //	header:  magic 8 | version 4 | zero 4 | id 8 | salt 8 | size 8 | CRC32C of these 4
 type segment struct {
@@ -31,7 +31,7 @@ type segment struct {
 	spans []entryLocation
 }
 
-// entryLocation locates an entry within a segment.
+// entryLocation locates a log entry within a segment file.
 type entryLocation struct {
 	off uint32
 	n   uint32
@@ -114,8 +114,8 @@ const (
 	largeAppend    = 128 << 10
 )
 
-// zeroAhead returns the number of zeros to write after a frame of n bytes, and
-// counts both as written. typical is the average size of recent frames.
+// zeroAhead returns how many bytes to zero-fill after an append of n bytes, and
+// counts both as written. typical is the average size of recent appends.
 func (s *segment) zeroAhead(n, typical int64) (zeros int64) {
 	free := s.size - s.end - n
 	if free >= s.unwritten {

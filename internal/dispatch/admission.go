@@ -7,7 +7,7 @@ import "github.com/escapement-go/scheduler/store"
 // behind another of its key is not queued here. Runs that MaxActive or KeyMaxActive may
 // block are queued separately, so they never block active runs or their steps.
 
-// activeRunCount counts the runs of a queue or key toward its limit on active runs.
+// activeRunCount counts the started, unfinished runs of a queue or concurrency key.
 type activeRunCount struct {
 	applied  int32 // copied from the state
 	proposed int32 // first leases that are not applied yet
@@ -15,14 +15,15 @@ type activeRunCount struct {
 
 func (a activeRunCount) total() int { return int(a.applied + a.proposed) }
 
-// free returns how many more runs may become active; a limit of 0 is unlimited.
+// free returns how many more runs may start under limit; 0 is unlimited.
 func (a activeRunCount) free(limit uint32) int { return freePermits(limit, a.total()) }
 
-// activates reports whether leasing r must be checked against a limit on active runs.
+// activates reports whether r is subject to, and not yet counted toward, the
+// queue's limits on started, unfinished runs.
 func (q *queueState) activates(r *store.Run) bool { return q.LimitsActive() && r.NeedsAdmission() }
 
-// countProposed adds n (+1 or -1) to the active run counts of l's queue and key,
-// if l is a run's first lease and is not applied yet.
+// countProposed adds n (+1 or -1) to the started runs of the lease's queue and
+// concurrency key, if it is a run's first lease and is not applied yet.
 func (l *leaseState) countProposed(n int32) {
 	if !l.activates || l.fence != 0 {
 		return
@@ -33,8 +34,8 @@ func (l *leaseState) countProposed(n int32) {
 	}
 }
 
-// followAdmissions updates the active run counts after a log entry, and queues
-// the runs that are now first for their key in an ordered queue.
+// followAdmissions recounts started, unfinished runs after a log entry, and queues
+// the runs that are now first for their ordering key.
 func (d *Dispatcher) followAdmissions(st *store.State, now clockReading) {
 	var q *queueState
 	for _, c := range st.AdmissionChanges() {
@@ -69,8 +70,9 @@ func (lim *limitTracker) syncKeyActive(st *store.State, q *queueState, id store.
 	}
 }
 
-// claimTurn reports whether a new run in an ordered queue is the first for its key. It
-// cannot see uncommitted entries; if one has an earlier run, Apply rejects the lease.
+// claimTurn reports whether a new run in an ordered queue is the first for its
+// ordering key. It cannot see uncommitted log entries; if one has an earlier run,
+// Apply rejects the lease.
 func (g *schedulingPass) claimTurn(key store.KeyID) bool {
 	if g.claimed[key] || g.st.OrderedRuns(key) > 0 {
 		return false

@@ -2,8 +2,8 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// Applied updates the dispatcher after an entry was applied, possibly one from an
-// earlier leader. The caller holds the state lock.
+// Applied updates the dispatcher after a log entry was applied, possibly one from
+// an earlier leader. The caller holds the state lock.
 func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Result, events []store.Event) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

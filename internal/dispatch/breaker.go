@@ -8,9 +8,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// circuitBreaker counts the recent attempts of a queue or key for its circuit breaker
-// ([store.Breaker]). Tripping pauses its runs for ten seconds, and each failed
-// probe doubles the pause. A slow probe delays the next one by at most one pause.
+// circuitBreaker counts the recent attempts of a queue or concurrency key for its
+// circuit breaker ([store.Breaker]). Tripping pauses its runs for ten seconds, and
+// each failed probe doubles the pause. A slow probe delays the next one by at most
+// one pause.
 //
 // Only trips and resets are replicated. A new leader restarts the counts, but a
 // tripped breaker stays tripped.
@@ -25,8 +26,8 @@ const (
 	lastPause  = int64(10 * time.Minute)
 )
 
-// recordAttempt counts a finished attempt and trips or resets the breakers of its
-// queue and key.
+// recordAttempt counts a finished attempt and trips or resets the circuit breakers
+// of its queue and concurrency key.
 func (lim *limitTracker) recordAttempt(l *leaseState, outcome store.Outcome) {
 	q := l.queue
 	if q.Breaker.Min > 0 {
@@ -73,7 +74,7 @@ func (k *circuitBreaker) record(cfg store.Breaker, state store.Shut, probe bool,
 	return state
 }
 
-// count slides the window and records an attempt.
+// count adds an attempt to the breaker's sliding window of failure counts.
 func (k *circuitBreaker) count(half, elapsed int64, failed uint32) {
 	switch since := elapsed - k.half; {
 	case since >= 2*half:
@@ -104,7 +105,6 @@ func (lim *limitTracker) proposeBreakers(e *logEntryBuilder) {
 	lim.changedBreakers, lim.changedKeys = nil, nil
 }
 
-// breakerReason explains why the breaker blocks a run.
 func (q *queueState) breakerReason(elapsed int64) string {
 	return fmt.Sprintf(message.BreakerTripped,
 		q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Until-elapsed).Round(time.Millisecond))

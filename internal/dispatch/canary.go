@@ -32,7 +32,7 @@ type CanaryRollout struct {
 // Canaries is the record space for canaries, keyed by task.
 const Canaries = "scheduler.canaries"
 
-// Over reports whether the failure threshold was exceeded.
+// Over reports whether the canary version has exceeded its failure threshold.
 func (c *CanaryRollout) Over() bool { return c.Failed > c.Failures }
 
 // has reports whether a run is routed to the canary. The choice is stable per
@@ -55,7 +55,7 @@ func (c *CanaryRollout) has(tenant string, id store.RunID) bool {
 	return float64(h.Sum64()>>11)/(1<<53) < c.Share
 }
 
-// A canaryTracker holds the active canaries.
+// A canaryTracker holds the active canary rollouts of task handlers.
 type canaryTracker struct{ byTask map[string]*canaryState }
 
 // canaryState is the leader's copy of a CanaryRollout record.
@@ -117,7 +117,7 @@ func (c *CanaryRollout) failure(rep *store.Report) string {
 	return ""
 }
 
-// propose adds the unreplicated failure counts to the entry.
+// propose adds the canaries' unreplicated failure counts to the log entry.
 func (t *canaryTracker) propose(e *logEntryBuilder) {
 	for _, task := range slices.Sorted(maps.Keys(t.byTask)) {
 		c := t.byTask[task]
@@ -133,8 +133,8 @@ func (t *canaryTracker) propose(e *logEntryBuilder) {
 	}
 }
 
-// recordChanged handles a write to a canary record, and reports whether runs must
-// be regrouped.
+// recordChanged handles a change to a stored canary rollout, and reports whether
+// the eligible workers of pending runs must be recomputed.
 func (t *canaryTracker) recordChanged(st *store.State, put *store.Record, res *store.Result) (again bool) {
 	if c := t.byTask[put.Key]; c != nil && c.proposed != nil && bytes.Equal(put.Data, c.proposed) { // our own update
 		if c.proposed = nil; res.Code == store.OK {

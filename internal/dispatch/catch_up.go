@@ -170,8 +170,8 @@ func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like sto
 	return spans
 }
 
-// lastUndecided returns the latest tick up to now that has no outcome. Ticks after
-// sc.Next can have outcomes if the clock stepped back and then forward.
+// lastUndecided returns the schedule's latest tick up to now not yet run or
+// skipped. Ticks after sc.Next may have been if the clock stepped back and then forward.
 func lastUndecided(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	last := rule.Last(sc.Next, now)
 	for {
@@ -183,8 +183,8 @@ func lastUndecided(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	}
 }
 
-// undecided returns the ticks from first up to last as spans, without those that
-// have an outcome.
+// undecided returns the ranges of a schedule's ticks, from first to last, that have
+// been neither run nor skipped.
 func undecided(rule CompiledTrigger, sc *store.Schedule, first, last int64) []store.Span {
 	var spans []store.Span
 	for from := first; from != 0 && from <= last; {
@@ -210,7 +210,7 @@ func tickAfter(rule CompiledTrigger, sc *store.Schedule, t int64) int64 {
 	return rule.Next(rule.Last(sc.Next, t))
 }
 
-// nextUndecided returns the first tick after t that has no outcome yet.
+// nextUndecided returns the schedule's first tick after t not yet run or skipped.
 func nextUndecided(rule CompiledTrigger, sc *store.Schedule, t int64) int64 {
 	next := rule.Next(t)
 	for range len(sc.Decided) {

@@ -18,7 +18,8 @@ type clockJumpDelay struct {
 	wall  int64 // wall clock when the hold began, ns
 }
 
-// newClockJumpDelay returns the hold that applies at now, or nil.
+// newClockJumpDelay returns the delay that keeps runs from starting while the clock
+// is unsynchronized after a restart, or nil if none applies.
 func newClockJumpDelay(m store.Meta, now clockReading) *clockJumpDelay {
 	if m.Leap == nil || m.Known == nil || now.elapsed >= m.Leap.To()+maxClockHold {
 		return nil
@@ -26,7 +27,7 @@ func newClockJumpDelay(m store.Meta, now clockReading) *clockJumpDelay {
 	return &clockJumpDelay{leap: m.Leap, until: m.Leap.To() + maxClockHold, wall: now.wall}
 }
 
-// covers reports whether r must wait. It is false for a nil hold.
+// covers reports whether r must wait for the clock to synchronize. h may be nil.
 func (h *clockJumpDelay) covers(r *store.Run) bool {
 	switch {
 	case h == nil || r.Created > h.leap.Wall: // enqueued after the restart
@@ -37,8 +38,8 @@ func (h *clockJumpDelay) covers(r *store.Run) bool {
 	return h.leap.Passed(r.Due) && r.Due < h.leap.To() // interrupted runs may be requeued at To
 }
 
-// setClockHold starts or ends the [clockJumpDelay], and resets the timers of the
-// runs it held.
+// setClockHold starts or ends the wait for clock synchronization after a restart,
+// and resets the timers of the runs that it delayed.
 func (d *Dispatcher) setClockHold(st *store.State, now clockReading) {
 	before := d.timers.hold
 	d.timers.hold = newClockJumpDelay(st.Meta(), now)

@@ -14,7 +14,7 @@ const (
 	keyTrigger  = "trigger"
 )
 
-// A CompiledTrigger computes ticks. Times are ns on the trigger's clock.
+// A CompiledTrigger computes a schedule's fire times, in ns on its own clock.
 type CompiledTrigger interface {
 	// Next returns the first tick strictly after the given time, 0 if there is
 	// none.
@@ -29,8 +29,8 @@ type LeaseGrant struct {
 	In  time.Duration // time until due; ≤ 0 if already due
 }
 
-// A Worker receives grants. Its methods are called under locks, so they must be
-// fast and must not call the dispatcher.
+// A Worker receives leased runs. Its methods are called under locks, so they must
+// be fast and must not call the dispatcher.
 type Worker interface {
 	// Assign delivers grants at least once. The worker must execute each run only
 	// once per fence.
@@ -75,8 +75,8 @@ type Config struct {
 	LostAfter time.Duration
 }
 
-// RetentionPolicy limits the history; 0 means unlimited. The limits are lower bounds,
-// because history is dropped in whole segments.
+// RetentionPolicy limits the history of runs and schedule ticks; 0 means unlimited.
+// More may be retained, because history is deleted in chunks.
 type RetentionPolicy struct {
 	MaxAge   time.Duration
 	MaxRuns  int64

@@ -65,7 +65,7 @@ func (q *deliveryQueue) push(x pendingDelivery) {
 	}
 }
 
-// deliver assigns grants to w, now or once their payloads are loaded. It is the
+// deliver sends leased runs to w, now or once their payloads are loaded. It is the
 // only way for a run to reach a worker, and takes ownership of grants.
 func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) {
 	direct := grants[:0]
@@ -83,7 +83,7 @@ func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) 
 	}
 }
 
-// countLoaded adds an evicted run's payload size to w.loadedBytes, once per lease.
+// countLoaded charges w, once per lease, for a run payload read from disk.
 func (r *leaseTracker) countLoaded(w *workerState, run *store.Run) {
 	if !run.Evicted() {
 		return
@@ -95,9 +95,10 @@ func (r *leaseTracker) countLoaded(w *workerState, run *store.Run) {
 	}
 }
 
-// RunLoader delivers the leased runs whose payloads are evicted, until ctx is done.
-// load must replace them with complete records, like cluster.Node.LoadPayloads. A
-// run that cannot be loaded keeps its lease, and is retried without using an attempt.
+// RunLoader delivers the leased runs whose payloads are only on disk, until ctx is
+// done. load must replace them with complete records, like
+// cluster.Node.LoadPayloads. A run that cannot be loaded keeps its lease, and is
+// retried without using an attempt.
 func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) error) {
 	retry := time.NewTimer(loadRetryDelay)
 	retry.Stop()
@@ -132,7 +133,7 @@ func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) erro
 	}
 }
 
-// loadBatch returns the records of a batch. Those that fail to load stay evicted.
+// loadBatch returns the batch's runs, with their payloads if these can be read.
 func loadBatch(batch []pendingDelivery, load func([]*store.Run) error) (runs []*store.Run, err error) {
 	runs = make([]*store.Run, len(batch))
 	for i := range batch {

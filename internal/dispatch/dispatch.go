@@ -151,7 +151,8 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	d.wakeUp()
 }
 
-// armRuns sets the timers of the selected live runs. Leased runs get only a deadline timer.
+// armRuns sets the timers of the selected unfinished runs. Leased runs get only a
+// deadline timer.
 func (d *Dispatcher) armRuns(st *store.State, now clockReading, which func(*store.Run) bool) {
 	for r := range st.ScanRuns() {
 		if !which(r) {
@@ -269,7 +270,7 @@ const watchClock = time.Second
 // idle is the longest the loop sleeps.
 const idle = time.Hour
 
-// Next returns the time until the next decision is due; zero or less means now. On
+// Next returns the time until dispatch work is next due; zero or less means now. On
 // the leader it is capped at watchClock unless the clock is steady.
 func (d *Dispatcher) Next() time.Duration {
 	now := d.cfg.now()

@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A clockReading is a reading of the wall and elapsed clocks, in ns.
+// A clockReading is a reading of the wall and monotonic clocks, in ns.
 type clockReading struct{ wall, elapsed int64 }
 
 func (c *Config) now() clockReading {
@@ -14,10 +14,9 @@ func (c *Config) now() clockReading {
 	return clockReading{wall, elapsed}
 }
 
-// appliedAt returns the time of the last applied entry.
+// appliedAt returns the time of the last applied log entry.
 func appliedAt(st *store.State) clockReading { return clockReading{st.Meta().Wall, st.Meta().Elapsed} }
 
-// on returns the reading of clock c.
 func (m clockReading) on(c store.Clock) int64 {
 	if c == store.Wall {
 		return m.wall
@@ -25,7 +24,7 @@ func (m clockReading) on(c store.Clock) int64 {
 	return m.elapsed
 }
 
-// elapsedAt converts time t on clock c to the elapsed clock.
+// elapsedAt converts time t on clock c to the cluster's monotonic clock.
 func (m clockReading) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed + t - m.on(c) }
 
 // until returns the time until a run is due, which is ≤ 0 if it already is.

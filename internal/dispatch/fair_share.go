@@ -58,12 +58,12 @@ func (t *tenantState) name() string {
 
 func (t *tenantState) weight() float64 { return float64(max(t.Weight, 1)) }
 
-// orderAt returns the tenant's sort key at the given time; lower goes first.
+// orderAt returns the tenant's fair-share rank at a time; lower goes first.
 func (t *tenantState) orderAt(elapsed int64) float64 {
 	return t.used + float64(t.permits[store.PlaceHeld])*(float64(elapsed-t.since)/1e9+1)/t.weight()
 }
 
-// accrue brings the usage up to date. It must precede any change in held slots.
+// accrue updates the tenant's used worker time. Call it before its leases change.
 func (t *tenantState) accrue(elapsed int64) {
 	t.used += float64(t.permits[store.PlaceHeld]) * float64(elapsed-t.since) / 1e9 / t.weight()
 	t.since = elapsed
@@ -117,7 +117,7 @@ func (t *tenantState) unblock() {
 // slot. A tenant throttled for a day must not get every slot for the next day.
 const usageWindow = 60
 
-// maxLead returns the largest usage difference tracked between tenants, in slot seconds.
+// maxLead returns the cap on the usage gap between tenants, in seconds of worker slot time.
 func (f *fairShareScheduler) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
 // served updates a tenant's usage after one of its runs was leased. The lower bound
@@ -129,7 +129,7 @@ func (f *fairShareScheduler) served(t *tenantState) {
 	}
 }
 
-// accrue adds the slot time that a tenant has used since its last update, and
+// accrue adds the worker time that a tenant has used since its last update, and
 // applies the lower bound f.floor.
 func (f *fairShareScheduler) accrue(t *tenantState) {
 	t.accrue(f.elapsed)
@@ -202,7 +202,8 @@ func (f *fairShareScheduler) join(t *tenantState) {
 	t.reorder(f.elapsed)
 }
 
-// joinAll calls join for each tenant of a queue that is about to resume.
+// joinAll clamps the fair-share usage of the tenants of a queue that is about to
+// resume, so that the pause earns them no credit.
 func (f *fairShareScheduler) joinAll(q *queueState) {
 	for _, g := range q.groups {
 		for t := range g.of {
@@ -214,7 +215,7 @@ func (f *fairShareScheduler) joinAll(q *queueState) {
 // contested reports whether there is more than one tenant.
 func (f *fairShareScheduler) contested() bool { return len(f.tenants) > 1 }
 
-// orderOf returns t's current sort key, or 0 if it is the only tenant.
+// orderOf returns a tenant's fair-share sort key, or 0 if it is the only one.
 func (f *fairShareScheduler) orderOf(t *tenantState) float64 {
 	switch {
 	case !f.contested():
@@ -227,7 +228,6 @@ func (f *fairShareScheduler) orderOf(t *tenantState) float64 {
 	return t.order
 }
 
-// tenant returns the named tenant, creating it if needed.
 func (f *fairShareScheduler) tenant(name string) *tenantState {
 	t := f.tenants[name]
 	if t == nil {
@@ -244,7 +244,7 @@ func (f *fairShareScheduler) tenant(name string) *tenantState {
 	return t
 }
 
-// resolve computes a tenant's effective limits, and reports whether its rate changed.
+// resolve computes a tenant's effective limits, and reports whether its rate limit changed.
 func (f *fairShareScheduler) resolve(t *tenantState) (rate bool) {
 	var others []*store.Queue
 	for like := t.own.Like; like != "" && f.tenants[like] != nil; like = f.tenants[like].own.Like {
@@ -259,7 +259,8 @@ func (f *fairShareScheduler) resolve(t *tenantState) (rate bool) {
 	return t.Rate != was
 }
 
-// setTenant applies a tenant's configuration, and returns the tenants whose rate changed.
+// setTenant applies a tenant's configuration, and returns the tenants whose rate
+// limit changed.
 func (f *fairShareScheduler) setTenant(set *store.Queue) (changed []*tenantState) {
 	name, _ := set.OfTenant()
 	if set.Like != "" {

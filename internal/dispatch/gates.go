@@ -64,7 +64,7 @@ func (w *runHeap) prefetch() prefetchPolicy {
 	return prefetchPolicyOf(w.partition.queue, w.partition.tenant, w.head().lastAttempt)
 }
 
-// inputFor returns the precondition input for a run that is not queued. The
+// inputFor returns the data needed to decide whether an unqueued run may start. The
 // caller sets its due time.
 func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) preconditionInput {
 	needs := b.index.requirementsOf(spec, id)
@@ -308,7 +308,7 @@ func (l *preconditionInput) keyRateLimited() bool {
 	return l.key != nil && l.key.rateOpens(l.queue.KeyRate, l) > l.elapsed
 }
 
-// describeCost returns a suffix for the reason of a rate limit, or "".
+// describeCost describes how many rate limit tokens the run needs, if several.
 func (l *preconditionInput) describeCost() string {
 	if l.cost <= 1 {
 		return ""
@@ -316,7 +316,7 @@ func (l *preconditionInput) describeCost() string {
 	return fmt.Sprintf("; "+message.RunCosts, l.cost)
 }
 
-// describeRate describes a rate limit and its next start.
+// describeRate describes a rate limit and when it next lets a run start.
 func (l *preconditionInput) describeRate(r store.Rate, opens int64) string {
 	wait := time.Duration(opens - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
@@ -350,8 +350,8 @@ func (l *preconditionInput) busy() string {
 	return fmt.Sprintf(message.AllSlotsBusy, slots, l.at.task)
 }
 
-// soleTenant returns the tenant that occupies every slot the run could use. It
-// returns nil if there is none, or if it is unnamed or the run's own.
+// soleTenant returns the tenant that occupies every worker slot the run could use.
+// It returns nil if there is none, or if it is unnamed or the run's own.
 func (l *preconditionInput) soleTenant() (t *tenantState) {
 	for _, has := range l.leases {
 		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {

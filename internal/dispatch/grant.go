@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// runSortKey orders grantable runs by tenant usage, aged priority, due time and ID.
+// runSortKey orders ready runs by tenant usage, aged priority, due time and ID.
 type runSortKey struct {
 	order float64
 	rank  int64
@@ -72,7 +72,8 @@ func (d *Dispatcher) newSchedulingPass(e *logEntryBuilder) *schedulingPass {
 	}
 }
 
-// grant adds lease commands to e, for queued runs and for those that calls create.
+// grant adds lease commands to a log entry, for queued runs and for those that its
+// commands create.
 func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) {
 	g := d.newSchedulingPass(e)
 	for i := range calls {
@@ -97,7 +98,7 @@ func (g *schedulingPass) finish() {
 	}
 }
 
-// grantEnqueued leases the runs of c that are due.
+// grantEnqueued leases the runs of an enqueue command that are due immediately.
 func (g *schedulingPass) grantEnqueued(c *store.Enqueue) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Runs {
@@ -107,7 +108,7 @@ func (g *schedulingPass) grantEnqueued(c *store.Enqueue) {
 	}
 }
 
-// grantSteps grants the steps of c that have no pending dependencies.
+// grantSteps leases the new workflow steps in c that can start immediately.
 func (g *schedulingPass) grantSteps(c *store.AddSteps) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Steps {
@@ -118,9 +119,9 @@ func (g *schedulingPass) grantSteps(c *store.AddSteps) {
 	}
 }
 
-// grantNew tries to lease a run in the log entry that enqueues it. specs caches
-// the decoded form of encoded, and parent is zero except for a step. Invalid runs
-// are skipped, since Apply rejects them.
+// grantNew tries to lease a run in the log entry that enqueues it. specs caches the
+// decoded form of encoded, and parent is zero except for a workflow step. Invalid
+// runs are skipped, since Apply rejects them.
 func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, parent store.RunID) {
 	if g.left == 0 || int(r.Spec) >= len(specs) {
 		return
@@ -213,7 +214,7 @@ type leaseCandidate struct {
 	prefetching []*workerState // not empty if the run must wait for a slot on one of these
 }
 
-// grantWaiting grants queued runs that are more urgent than bound, most urgent first.
+// grantWaiting leases queued runs that are more urgent than bound, most urgent first.
 func (g *schedulingPass) grantWaiting(bound runSortKey) {
 	for g.left > 0 && g.waiting.before(&bound) {
 		reservations := g.ready.limits.reservations
@@ -228,7 +229,7 @@ func (g *schedulingPass) grantWaiting(bound runSortKey) {
 	}
 }
 
-// pick returns the most urgent candidate.
+// pick returns the most urgent queued run that is eligible for a lease.
 func (g *schedulingPass) pick() leaseCandidate {
 	best := leaseCandidate{runSortKey: leastUrgent}
 	for t := range g.index.tiers() {
@@ -244,9 +245,9 @@ func (g *schedulingPass) pick() leaseCandidate {
 	return best
 }
 
-// front returns a tier's next run; see [readyQueue.front]. Runs that are no longer
-// due because the clock was set back return to the timer queue, so that they block
-// no others.
+// front returns the heap with the next run to lease in t; see [readyQueue.front].
+// Runs that are no longer due because the clock was set back return to the timer
+// queue, so that they block no others.
 func (g *schedulingPass) front(t *priorityTier) (*runHeap, preconditionInput, *leasePrecondition) {
 	for {
 		w, lk, closed := g.ready.front(t, g.clockReading)
@@ -258,9 +259,9 @@ func (g *schedulingPass) front(t *priorityTier) (*runHeap, preconditionInput, *l
 	}
 }
 
-// take pops the candidate and leases it unless it was canceled, rescheduled, paused
-// or may have expired. A paused run is requeued when it resumes.
-// A candidate that must wait for a slot stays queued, and limits its workers' prefetching.
+// take pops the chosen run and leases it unless it was canceled, rescheduled,
+// paused or may have expired. A paused run is requeued when it resumes. A run that
+// must wait for a worker slot stays queued, and limits its workers' prefetching.
 func (g *schedulingPass) take(c *leaseCandidate) {
 	if len(c.prefetching) > 0 {
 		for _, w := range c.prefetching {

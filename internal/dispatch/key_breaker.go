@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A keyCircuitBreaker is the circuit breaker of one key; see [circuitBreaker].
+// A keyCircuitBreaker is the [circuitBreaker] of one concurrency key.
 type keyCircuitBreaker struct {
 	circuitBreaker
 	state       store.Shut
@@ -19,7 +19,7 @@ type keyCircuitBreaker struct {
 // state of keys that are never used again.
 const keyBreakerTTL = int64(24 * time.Hour)
 
-// breakerState returns the state of k's breaker, which is zero if k is nil.
+// breakerState returns a concurrency key's circuit breaker state. k may be nil.
 func (k *keyLimitUsage) breakerState() store.Shut {
 	if k == nil || k.breaker == nil {
 		return store.Shut{}
@@ -27,12 +27,12 @@ func (k *keyLimitUsage) breakerState() store.Shut {
 	return k.breaker.state
 }
 
-// idle reports whether b, which may be nil, can be dropped.
+// idle reports whether the breaker, which may be nil, has no state worth keeping.
 func (b *keyCircuitBreaker) idle(elapsed int64) bool {
 	return b == nil || b.state.Pause == 0 && b.countsUntil <= elapsed
 }
 
-// syncBreaker copies the breaker's state from st.
+// syncBreaker reloads a concurrency key's circuit breaker from replicated state.
 func (k *keyLimitUsage) syncBreaker(st *store.State) {
 	if state := st.KeyBreaker(k.KeyID); state != k.breakerState() {
 		k.breaker = &keyCircuitBreaker{state: state}
@@ -51,13 +51,14 @@ func (lim *limitTracker) recordKeyAttempt(l *leaseState, outcome store.Outcome) 
 	}
 }
 
-// setKeyBreaker trips or resets a key's breaker; proposeBreakers replicates the change.
+// setKeyBreaker trips or resets a concurrency key's circuit breaker;
+// proposeBreakers replicates the change.
 func (lim *limitTracker) setKeyBreaker(k *keyLimitUsage, next store.Shut) {
 	k.breaker = &keyCircuitBreaker{state: next}
 	lim.changedKeys = append(lim.changedKeys, &store.Queue{Name: k.Name(), Shut: next})
 }
 
-// expireKeyBreakers resets the breakers that had no probe for keyBreakerTTL.
+// expireKeyBreakers resets per-key circuit breakers unprobed for keyBreakerTTL.
 func (lim *limitTracker) expireKeyBreakers(e *logEntryBuilder) {
 	var expired []store.KeyID
 	for name := range lim.queues {

@@ -5,13 +5,14 @@ package dispatch
 // the garbage collector scan every queued run.
 type internedKeyID uint32
 
-// keyInterner assigns an [internedKeyID] to each key while queued runs refer to it.
+// keyInterner assigns an [internedKeyID] to each concurrency key while queued runs
+// refer to it.
 type keyInterner struct {
 	keys []*keyLimitUsage // by handle - 1
 	free []internedKeyID
 }
 
-// retain counts a queued run of k, and returns the handle of k.
+// retain adds a reference to a concurrency key and returns its interned ID.
 func (t *keyInterner) retain(k *keyLimitUsage) internedKeyID {
 	if k.loose++; k.loose > 1 {
 		return k.handle
@@ -26,7 +27,7 @@ func (t *keyInterner) retain(k *keyLimitUsage) internedKeyID {
 	return k.handle
 }
 
-// release drops one reference to h and returns its key.
+// release drops one reference to an interned concurrency key, and returns it.
 func (t *keyInterner) release(h internedKeyID) *keyLimitUsage {
 	k := t.keys[h-1]
 	if k.loose--; k.loose == 0 {

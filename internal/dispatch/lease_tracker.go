@@ -11,8 +11,9 @@ import (
 
 // A leaseTracker tracks workers and their leases.
 //
-// A lease occupies a permit and a slot as soon as it is proposed, because the next
-// entry is prepared while this one is in flight. It gets its fence when applied.
+// A lease occupies a concurrency permit and a worker slot as soon as it is
+// proposed, because the next entry is prepared while this one is in flight. It gets
+// its fencing token when applied.
 type leaseTracker struct {
 	cfg      *Config
 	ready    *readyQueue
@@ -45,7 +46,7 @@ type leaseTracker struct {
 	at     clockReading                  // when grants was started
 }
 
-// An orphanedLease is a lease whose session has no worker.
+// An orphanedLease is a lease whose worker is not connected to the leader.
 type orphanedLease struct {
 	run     store.RunID
 	fence   uint64
@@ -135,7 +136,7 @@ func (r *leaseTracker) trackPreemptible(run *store.Run, elapsed int64) {
 	}
 }
 
-// orphan schedules the revocation of a lease whose session has no worker.
+// orphan schedules the revocation of a lease whose worker is disconnected.
 func (r *leaseTracker) orphan(st *store.State, run *store.Run, elapsed int64) {
 	due := elapsed
 	if ses, ok := st.Session(run.Session); ok && !ses.Ended {
@@ -216,7 +217,7 @@ func (r *leaseTracker) revokeDelay(st *store.State, ses *store.Session, run *sto
 	return r.lostAfter(ses)
 }
 
-// restarted reports whether the node has a newer session.
+// restarted reports whether the node has since opened a newer worker session.
 func restarted(st *store.State, ses *store.Session) bool {
 	for later := range st.Sessions() {
 		if later.Node == ses.Node && !later.Worker && later.ID > ses.ID {
@@ -226,7 +227,7 @@ func restarted(st *store.State, ses *store.Session) bool {
 	return false
 }
 
-// assignAgain redelivers the grants of reattached workers.
+// assignAgain resends leased runs to the workers that have reconnected.
 func (r *leaseTracker) assignAgain(st *store.State) {
 	for session := range r.redeliver {
 		r.assignHeld(st, session)
@@ -306,7 +307,8 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 	r.grants[w] = append(r.grants[w], LeaseGrant{Run: e.Run, In: r.at.until(e.Run)})
 }
 
-// reservedFor reports whether l counts toward the limits that apply to spec.
+// reservedFor reports whether the lease was counted with the queue, cost, urgency
+// and resources in the given run options.
 func (l *leaseState) reservedFor(spec *store.Spec) bool {
 	return l.queue.Name == spec.Queue && l.cost == spec.Cost && l.urgent == (spec.Priority == store.Critical) && slices.Equal(l.uses, spec.Uses)
 }
@@ -348,7 +350,7 @@ func (r *leaseTracker) ended(e *store.Event) {
 	}
 }
 
-// recordDuration updates the task's moving average, weighting the new sample by 0.1.
+// recordDuration updates the task's average run time, weighting the new sample by 0.1.
 func (r *leaseTracker) recordDuration(run *store.Run) {
 	if run.Started == 0 {
 		return
@@ -442,7 +444,7 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 	}
 }
 
-// endOrphans revokes the orphaned leases that are due.
+// endOrphans revokes the leases of disconnected workers whose time is up.
 func (r *leaseTracker) endOrphans(e *logEntryBuilder) {
 	left := r.orphans[:0]
 	ended := 0
@@ -481,7 +483,7 @@ func (r *leaseTracker) sessionForgotten(session uint64) {
 	delete(r.silent, session)
 }
 
-// forgetSessions removes ended sessions that have no leases.
+// forgetSessions removes ended worker sessions that have no leases.
 func (r *leaseTracker) forgetSessions(e *logEntryBuilder) {
 	for id, due := range r.silent {
 		if due <= e.elapsed {
@@ -504,7 +506,7 @@ func (r *leaseTracker) forgetSessions(e *logEntryBuilder) {
 	}
 }
 
-// next returns the ns until the next revocation, capped at sleep.
+// next returns the ns until the next lease revocation, capped at sleep.
 func (r *leaseTracker) next(now clockReading, sleep int64) int64 {
 	if len(r.deliveries.unstarted)+len(r.deliveries.lost) > 0 {
 		return 0

@@ -44,7 +44,7 @@ func (lim *limitTracker) queue(name string) *queueState {
 	return q
 }
 
-// key returns the state of a key, creating it if needed, or nil for the empty key.
+// key finds or creates the usage of a concurrency key; nil if the key is empty.
 func (lim *limitTracker) key(id store.KeyID) *keyLimitUsage {
 	if id.Key == "" {
 		return nil
@@ -52,15 +52,15 @@ func (lim *limitTracker) key(id store.KeyID) *keyLimitUsage {
 	return lim.keys.At(lim.keys.Hash(id), id)
 }
 
-// forgetKey drops a key's state if it is idle.
+// forgetKey drops a concurrency key's usage counters if it is idle.
 func (lim *limitTracker) forgetKey(k *keyLimitUsage) {
 	if k.idle(lim.elapsed) {
 		lim.keys.Delete(k)
 	}
 }
 
-// forgetKeys sweeps the idle keys that were not dropped with their last lease. It
-// runs only after the number of keys has doubled, which amortizes the scan.
+// forgetKeys sweeps the idle concurrency keys that were not dropped with their last
+// lease. It runs only after the number of keys has doubled, which amortizes the scan.
 func (lim *limitTracker) forgetKeys() {
 	if lim.keys.Len() <= max(2*lim.keysLeft, fewKeys) {
 		return
@@ -85,7 +85,7 @@ func (lim *limitTracker) setSlots(n uint64) {
 	}
 }
 
-// restoreRate loads the stored rate limiter state of a queue, tenant or key.
+// restoreRate loads the stored rate limiter of a queue, tenant or concurrency key.
 func (lim *limitTracker) restoreRate(r *store.Rated) {
 	switch tenant, is := strings.CutPrefix(r.Key, "\x00"); {
 	case is:
@@ -115,7 +115,7 @@ func (lim *limitTracker) forgetIdle(elapsed int64) {
 	}
 }
 
-// keyOf returns the state of r's key, or nil if its queue does not use keys.
+// keyOf returns the usage of r's concurrency key, or nil if none is tracked.
 func (lim *limitTracker) keyOf(r *store.Run) *keyLimitUsage {
 	if r.Key == "" {
 		return nil
@@ -194,7 +194,8 @@ func (lim *limitTracker) start(l *leaseState, run store.RunID) {
 	}
 }
 
-// count adds n (+1 or -1) to the permit counts of the lease's queue, tenant and key.
+// count adds n (+1 or -1) to the concurrency usage of the lease's queue, tenant and
+// concurrency key.
 func (lim *limitTracker) count(l *leaseState, n int) {
 	lim.fair.accrue(l.tenant)
 	for _, q := range l.queues() {

@@ -7,13 +7,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// strayLocks reports whether a lock request may belong to a process that is gone.
+// strayLocks reports whether a distributed lock's requester may have exited.
 func (b *readyQueue) strayLocks() bool {
 	q := b.limits.queues[store.Locks]
 	return b.strays && q != nil && q.partitions > 0
 }
 
-// dropLocks cancels the lock requests of ended sessions, which no worker could execute.
+// dropLocks cancels the distributed lock requests of ended worker sessions, which
+// no worker could execute.
 func (b *readyQueue) dropLocks(e *logEntryBuilder) {
 	stray := b.strayLocks()
 	if b.strays = false; !stray {

@@ -50,7 +50,7 @@ type runHeap struct {
 	blockedBy blockingCondition // the blocking key, the heap itself if its head is not due, or nil
 }
 
-// A queuedRun is an element of a runHeap. It may be stale.
+// A queuedRun refers to a run awaiting a worker. The run may have changed since.
 type queuedRun struct {
 	id    store.RunID
 	due   int64 // ns on clock
@@ -65,13 +65,14 @@ type queuedRun struct {
 	cost         uint32 // [store.Spec].Cost
 }
 
-// isCurrent reports whether e, an entry of w, still describes the live run r.
+// isCurrent reports whether r is still pending as it was when queued as e.
 func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 	return r != nil && r.State == store.Scheduled && r.Due == e.due && r.Clock == e.clock &&
 		r.Spec.Priority == w.class && r.Spec.Queue == w.partition.at.queue && r.Spec.Cost == e.cost
 }
 
-// retain increments the reference counts of the partition's queue, tenant and key.
+// retain increments the reference counts of the partition's queue, tenant and
+// concurrency key.
 func (l *pendingRunPartition) retain() {
 	l.queue.partitions++
 	l.tenant.partitions++
@@ -118,7 +119,7 @@ func agingInterval(class store.Priority, within int64) int64 {
 	return agingStep
 }
 
-// rank returns the entry's priority after aging.
+// rank returns the run's priority, raised according to how long it has waited.
 func (a *queuedRun) rank(class store.Priority, within, elapsed int64) int64 {
 	raised := int64(class)
 	if waited := elapsed - a.since; waited > 0 {
@@ -127,7 +128,7 @@ func (a *queuedRun) rank(class store.Priority, within, elapsed int64) int64 {
 	return raised
 }
 
-// ofWorkflow reports whether r is a step or a resuming workflow.
+// ofWorkflow reports whether r is a workflow step or a resuming workflow.
 func ofWorkflow(r *store.Run) bool { return r.Step != nil || r.Steps() != nil }
 
 // queuedSince returns the sort key (elapsed ns) of a workflow run, backdated to the
@@ -160,7 +161,6 @@ func (w *runHeap) count(at, limit int, first func(*queuedRun) bool) int {
 	return n + w.count(2*at+2, limit-n, first)
 }
 
-// countCritical adjusts the counts of pending Critical runs.
 func (w *runHeap) countCritical(n int) {
 	if w.class == store.Critical {
 		w.partition.queue.urgent += n

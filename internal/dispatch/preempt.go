@@ -56,7 +56,7 @@ func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
 	return sleep
 }
 
-// preempt requests slots for Critical runs that have waited for preemptAfter.
+// preempt frees worker slots for Critical runs that have waited preemptAfter.
 func (d *Dispatcher) preempt(e *logEntryBuilder) {
 	if len(d.tracker.victims) == 0 {
 		return
@@ -69,8 +69,8 @@ func (d *Dispatcher) preempt(e *logEntryBuilder) {
 	})
 }
 
-// preemptFor preempts up to wanted runs, but at most an eighth of the group's slots
-// at once.
+// preemptFor preempts up to wanted runs, but at most an eighth of the eligible
+// workers' slots at once.
 func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *preconditionInput, wanted int) {
 	slots, queried := 0, 0
 	for _, w := range l.group.workers {
@@ -126,7 +126,8 @@ func (w *workerState) makesRoom(l *preconditionInput, has []store.Use) bool {
 	return true
 }
 
-// keeps returns the number of preempted slots reserved for Critical runs.
+// keeps returns how many of the worker's slots the run may not use, because
+// preemption freed them for Critical runs.
 func (w *workerState) keeps(l *preconditionInput) int {
 	if w.kept == 0 || l.class == store.Critical || l.elapsed > w.keptUntil {
 		return 0

@@ -41,9 +41,9 @@ type TriggerQueryResult struct {
 // maxListed limits the number of ticks that QueryStarts returns.
 const maxListed = 256
 
-// Evaluate computes the result using rule. It normally calls the trigger a few
-// times; after an outage about a hundred times, plus once per catch-up tick if
-// their number is limited.
+// Evaluate computes the query's result with the schedule's trigger. It normally
+// calls it a few times; after an outage about a hundred times, plus once per
+// catch-up tick if their number is limited.
 func (q *TriggerQuery) Evaluate(rule CompiledTrigger) TriggerQueryResult {
 	sc := q.Schedule
 	w := &memoizedTrigger{CompiledTrigger: rule, known: make(map[int64]int64)}
@@ -65,7 +65,7 @@ func (q *TriggerQuery) Valid() bool {
 	return q.Kind >= QueryTick && q.Kind <= QueryNext && (q.Kind != QueryStarts || len(q.Schedule.Waiting) > 0)
 }
 
-// NewQuery returns a query for sc.
+// NewQuery returns a request to evaluate the schedule's custom trigger.
 func NewQuery(st *store.State, sc *store.Schedule, kind TriggerQueryKind, now int64) *TriggerQuery {
 	q := &TriggerQuery{Kind: kind, Now: now, Schedule: &store.Schedule{
 		ID: sc.ID, Number: sc.Number, Version: sc.Version, Trigger: sc.Trigger, Spec: sc.Spec, CatchUp: sc.CatchUp, MaxAge: sc.MaxAge,
@@ -105,7 +105,6 @@ func (k precomputedTrigger) Last(armed, at int64) int64 {
 	return armed
 }
 
-// tickListTrigger is a [CompiledTrigger] backed by a sorted list.
 type tickListTrigger []int64
 
 func (l tickListTrigger) Next(after int64) int64 {
@@ -137,7 +136,7 @@ func (w *memoizedTrigger) Next(after int64) int64 {
 	return next
 }
 
-// Last tries a short linear scan first, since usually few ticks were missed.
+// Last implements [CompiledTrigger]. It scans first, as few ticks are usually due.
 func (w *memoizedTrigger) Last(armed, at int64) int64 {
 	for range 16 {
 		next := w.Next(armed)
@@ -149,7 +148,7 @@ func (w *memoizedTrigger) Last(armed, at int64) int64 {
 	return w.CompiledTrigger.Last(armed, at)
 }
 
-// list returns up to maxListed of the trigger's ticks in a queued time range.
+// list returns up to maxListed of the trigger's ticks from wait.From to wait.To.
 func (w *memoizedTrigger) list(wait store.Wait) TriggerQueryResult {
 	var a TriggerQueryResult
 	for at := wait.From; at != 0 && at <= wait.To; at = w.Next(at) {

@@ -26,7 +26,7 @@ type triggerQueryKey struct {
 	kind   TriggerQueryKind
 }
 
-// A pendingTriggerQuery is a query with its result and retry state.
+// A pendingTriggerQuery tracks one evaluation of a schedule's custom trigger.
 type pendingTriggerQuery struct {
 	query     *TriggerQuery
 	result    *TriggerQueryResult // nil until delivered
@@ -65,7 +65,7 @@ func (q *triggerQueryTracker) forget(number uint64) {
 	}
 }
 
-// invalidate marks a schedule's queries to be resent when next needed.
+// invalidate makes a schedule's custom trigger be reevaluated when next needed.
 func (q *triggerQueryTracker) invalidate(number uint64) {
 	for kind := QueryTick; kind <= lastKind; kind++ {
 		if a := q.get(number, kind); a != nil {
@@ -74,7 +74,8 @@ func (q *triggerQueryTracker) invalidate(number uint64) {
 	}
 }
 
-// retryNow cancels all backoff, because a node that just joined may have the trigger.
+// retryNow cancels the backoff of failed custom trigger evaluations, because a node
+// that just joined may have the trigger.
 func (q *triggerQueryTracker) retryNow() {
 	for _, a := range q.pending {
 		if a.retryAt != 0 {
@@ -83,8 +84,8 @@ func (q *triggerQueryTracker) retryNow() {
 	}
 }
 
-// deliver records a query's result or error, and reports whether a decision is
-// waiting for it.
+// deliver records the result or error of a custom trigger's evaluation, and reports
+// whether its schedule is waiting for it.
 func (q *triggerQueryTracker) deliver(query *TriggerQuery, result *TriggerQueryResult, err error, slow bool) (awaited bool) {
 	sc := query.Schedule
 	a := q.get(sc.Number, query.Kind)
@@ -104,7 +105,7 @@ func (q *triggerQueryTracker) deliver(query *TriggerQuery, result *TriggerQueryR
 	return awaited
 }
 
-// failed records a failure and schedules the retry.
+// failed records that evaluating a custom trigger failed, and schedules a retry.
 func (q *triggerQueryTracker) failed(a *pendingTriggerQuery, err error, slow bool) {
 	elapsed := q.cfg.now().elapsed
 	if a.failures == 0 {
@@ -123,7 +124,6 @@ func (q *triggerQueryTracker) failed(a *pendingTriggerQuery, err error, slow boo
 	q.retryAt = min(q.retryAt, a.retryAt)
 }
 
-// matches reports whether the query is still valid for sc.
 func (a *pendingTriggerQuery) matches(sc *store.Schedule) bool {
 	was := a.query.Schedule
 	switch {
@@ -141,8 +141,8 @@ func (a *pendingTriggerQuery) matches(sc *store.Schedule) bool {
 	return found && was.Waiting[0].To == w.To && was.Waiting[0].Since == w.Since && (!a.result.Rest || len(a.result.Ticks)-at > maxStarts)
 }
 
-// query returns the result of a query for sc, or nil if it has not arrived. It
-// sends the query if necessary.
+// query returns the result of evaluating sc's custom trigger, or nil if it has not
+// arrived. It sends the query if necessary.
 func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind TriggerQueryKind) *TriggerQueryResult {
 	queried := a.queries.get(sc.Number, kind)
 	if queried == nil || !queried.matches(sc) {
@@ -186,7 +186,7 @@ func (d *Dispatcher) Deliver(q *TriggerQuery, result TriggerQueryResult, err err
 	d.wakeUp()
 }
 
-// resume requeues the schedule that was waiting for the result of q.
+// resume requeues the schedule that was waiting for its custom trigger.
 func (a *timerQueue) resume(q *TriggerQuery) {
 	sc := q.Schedule
 	switch q.Kind {
@@ -201,7 +201,7 @@ func (a *timerQueue) resume(q *TriggerQuery) {
 	}
 }
 
-// retryQueries resends the failed queries whose backoff has elapsed.
+// retryQueries retries failed custom trigger evaluations after their backoff.
 func (a *timerQueue) retryQueries(e *logEntryBuilder) {
 	q := &a.queries
 	if e.elapsed < q.retryAt {
@@ -244,8 +244,8 @@ type StalledSchedule struct {
 	For      time.Duration // time since the first failure
 }
 
-// StalledSchedules returns the stalled schedules in no particular order, each with
-// its longest-failing query.
+// StalledSchedules returns the schedules blocked by a failing custom trigger,
+// unordered, each with its longest-lasting failure.
 func (d *Dispatcher) StalledSchedules() []StalledSchedule {
 	d.mu.Lock()
 	defer d.mu.Unlock()

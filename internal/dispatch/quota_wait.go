@@ -17,8 +17,8 @@ type BlockedTick struct {
 	Queue    store.Queue // effective configuration of the full queue or tenant
 }
 
-// BlockedTicks returns the first blocked tick of each schedule, in no order. It is
-// empty on a follower.
+// BlockedTicks returns each schedule's first tick that MaxWaiting blocks, in no
+// order. It is empty on a follower.
 func (d *Dispatcher) BlockedTicks() []BlockedTick {
 	d.mu.Lock()
 	defer d.mu.Unlock()

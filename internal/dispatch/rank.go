@@ -30,7 +30,6 @@ type tenantReadyRuns struct {
 	heaps  fairShareHeap[*runHeap]
 }
 
-// heapPosition is an element's position in a [fairShareHeap].
 type heapPosition struct {
 	at   int // -1 if absent
 	held bool
@@ -124,7 +123,7 @@ func (s *tenantReadyRuns) reposition() {
 
 func (g *queueReadyRuns) reposition() { g.parent().put(g, len(g.shares) > 0) }
 
-// parent returns the heap that contains the group, which depends on whether it is blocked.
+// parent returns the heap that holds g: that of blocked or of unblocked queues.
 func (g *queueReadyRuns) parent() *fairShareHeap[*queueReadyRuns] {
 	if g.held {
 		return &g.tier.held
@@ -132,7 +131,7 @@ func (g *queueReadyRuns) parent() *fairShareHeap[*queueReadyRuns] {
 	return &g.tier.groups
 }
 
-// block excludes the group from dispatch, or includes it again if held is false.
+// block suspends dispatch of the queue's runs, or resumes it if held is false.
 func (g *queueReadyRuns) block(held bool) {
 	if g.held != held {
 		g.parent().put(g, false)
@@ -141,8 +140,6 @@ func (g *queueReadyRuns) block(held bool) {
 	}
 }
 
-// findShare returns the [tenantReadyRuns] for w's tenant, queue and priority, creating
-// it if needed.
 func (w *runHeap) findShare() *tenantReadyRuns {
 	t := w.partition.group.tier(w)
 	g := t.free

@@ -32,8 +32,8 @@ func (lim *limitTracker) reserveRate(w *runHeap, u *limitUsage, rate store.Rate)
 	lim.reservations++
 }
 
-// cancelReservations drops the rate limit reservations of r's queue and key.
-// Other runs that still need one reserve again.
+// cancelReservations drops the rate limit reservations of r's queue and concurrency
+// key. Other runs that still need one reserve again.
 func (lim *limitTracker) cancelReservations(r *store.Run) {
 	q := lim.queue(r.Spec.Queue)
 	q.reserved = nil

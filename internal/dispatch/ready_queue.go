@@ -48,7 +48,7 @@ func (b *readyQueue) clear(workers map[uint64]*workerState) {
 	b.setWorkers(workers)
 }
 
-// setWorkers regroups the runs after workers attached or detached.
+// setWorkers recomputes the runs' eligible workers after workers come or go.
 func (b *readyQueue) setWorkers(workers map[uint64]*workerState) {
 	b.index.setWorkers(workers)
 	b.rankAll()
@@ -73,7 +73,7 @@ func (b *readyQueue) rankAll() {
 }
 
 // setQueue applies a queue's configuration. It reports whether the queue's runs
-// must be reinserted because its use of keys or its admission settings changed.
+// must be reinserted because its per-key, ordering or MaxActive settings changed.
 func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 	q := b.limits.queue(set.Name)
 	was, held := q.Queue, q.mayBlock()
@@ -131,7 +131,6 @@ func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *keyLimitUsage) 
 	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID), q.activates(r)}
 }
 
-// push adds a run that is due or nearly due.
 func (b *readyQueue) push(r *store.Run, now clockReading) {
 	e, q, k := entryOf(r, now), b.limits.queue(r.Spec.Queue), b.limits.keyOf(r)
 	at := q.partitionKeyFor(k, now.elapsed)
@@ -148,8 +147,8 @@ func (b *readyQueue) push(r *store.Run, now clockReading) {
 	}
 }
 
-// admitKey checks the per-key limits of a run from a partition shared by many keys. If
-// they block the run, it moves to its key's own partition and the result is false.
+// admitKey reports whether the limits of r's concurrency key let it start. If not,
+// r is requeued separately, so that it does not block runs with other keys.
 func (b *readyQueue) admitKey(key *keyLimitUsage, r *store.Run, l *preconditionInput) bool {
 	if key == nil {
 		return true
@@ -209,8 +208,9 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	}
 }
 
-// front returns the heap with the tier's next run, or nil, skipping runs blocked by
-// a queue, tenant or key limit. The gate is non-nil if that run cannot start either.
+// front returns the heap with the next run to lease in t, or nil, skipping runs
+// blocked by a queue, tenant or key limit. If that run cannot start either, it also
+// returns the unmet precondition.
 func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, preconditionInput, *leasePrecondition) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
@@ -250,8 +250,8 @@ func (b *readyQueue) next(now clockReading) int64 {
 	return wait
 }
 
-// pruneRequirements drops unused requirements after their number has doubled, since
-// every run may have different ones.
+// pruneRequirements drops unused worker label and resource requirements after their
+// number has doubled, since every run may have different ones.
 func (b *readyQueue) pruneRequirements() {
 	if len(b.index.interned) <= max(2*b.index.internedLeft, maxInterned) {
 		return

@@ -67,7 +67,6 @@ func (a *timerQueue) turnBack(e *logEntryBuilder) {
 	}
 }
 
-// recompute queues sc to have its next tick recomputed.
 func (a *timerQueue) recompute(sc *store.Schedule) {
 	a.schedules.setID(sc.Number, sc.ID)
 	a.toRecompute = append(a.toRecompute, sc.Number)
@@ -112,7 +111,7 @@ func rearmed(st *store.State, sc *store.Schedule, next int64) store.RearmTick {
 	return store.RearmTick{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next, Next: next, Calendars: st.CalendarsOf(sc)}
 }
 
-// rearmRejected restarts the tick timers of the schedules for which m was ignored.
+// rearmRejected restarts the timers of schedules whose next-tick update failed.
 func (a *timerQueue) rearmRejected(st *store.State, m *store.Rearm) {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]
@@ -122,8 +121,8 @@ func (a *timerQueue) rearmRejected(st *store.State, m *store.Rearm) {
 	}
 }
 
-// nextTick returns the next undecided tick, or false if the trigger cannot be
-// evaluated yet.
+// nextTick returns the schedule's next tick not yet run or skipped, or false if the
+// trigger cannot be evaluated yet.
 func (a *timerQueue) nextTick(e *logEntryBuilder, sc *store.Schedule) (int64, bool) {
 	if a.triggers.isCustom(sc) {
 		result := a.await(e.st, sc, QueryNext)
@@ -163,8 +162,8 @@ func nextIntervalTick(rule CompiledTrigger, sc *store.Schedule, now int64) int64
 // previous leader may not have processed.
 const recentCalendarChange = int64(10 * time.Minute)
 
-// followCalendars recomputes the schedules whose calendars changed recently, in
-// case the previous leader did not.
+// followCalendars recomputes the next tick of schedules whose calendars changed
+// recently, in case the previous leader did not.
 func (a *timerQueue) followCalendars(st *store.State) {
 	for _, c := range st.Calendars() {
 		if c.Changed > st.Meta().Wall-recentCalendarChange {
@@ -173,7 +172,7 @@ func (a *timerQueue) followCalendars(st *store.State) {
 	}
 }
 
-// calendarSet recomputes the schedules that exclude the named calendar.
+// calendarSet recomputes the next tick of schedules that exclude the calendar.
 func (a *timerQueue) calendarSet(st *store.State, name string) {
 	for sc := range st.SchedulesWithout(name) {
 		if a.triggers.forget(sc.Number) { // timers that fired while it failed to compile are gone
@@ -186,8 +185,8 @@ func (a *timerQueue) calendarSet(st *store.State, name string) {
 	}
 }
 
-// checkCalendars recomputes a schedule if a calendar changed after its first tick
-// was computed.
+// checkCalendars recomputes a schedule's next tick if an exclusion calendar changed
+// after its first tick was computed.
 func (a *timerQueue) checkCalendars(st *store.State, put *store.PutSchedule) {
 	if put.Calendars == st.CalendarsOf(&put.Schedule) {
 		return

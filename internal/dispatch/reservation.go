@@ -23,7 +23,8 @@ type resourceReservation struct {
 
 const firstPhase = int64(30 * time.Second)
 
-// updateReservation starts, advances or ends the reservation after a grant pass.
+// updateReservation starts, advances or ends the reservation of a worker for the
+// most urgent run that is waiting for resources.
 func (b *readyQueue) updateReservation(now clockReading) {
 	if len(b.index.interned) == 0 {
 		return

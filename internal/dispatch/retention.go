@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A historyPruner enforces the retention limits.
+// A historyPruner enforces the retention limits on run and schedule history.
 type historyPruner struct {
 	keep RetentionPolicy
 	next int64 // earliest next check, elapsed ns
@@ -53,8 +53,8 @@ func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 	}
 }
 
-// segmentsOver returns the segments to drop. A size limit never drops a segment
-// while keeping an older one of the same kind.
+// segmentsOver returns the chunks of run and tick history that exceed retention. A
+// size limit never drops one while keeping an older one of the same kind.
 func (h *historyPruner) segmentsOver(e *logEntryBuilder, doubt bool) (over []store.SegmentKey) {
 	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}
 	bytes := e.st.HistoryBytes()
@@ -97,7 +97,6 @@ func (h *historyPruner) segmentsOver(e *logEntryBuilder, doubt bool) (over []sto
 	return over
 }
 
-// expiredDeletions returns the deleted schedules to prune.
 func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 	age := int64(h.keep.MaxAge)
 	gone := e.st.DeletedSchedules()

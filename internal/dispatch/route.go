@@ -77,7 +77,7 @@ func (l *preconditionInput) avoids(w *workerState) bool {
 	return w.health < poorHealth || l.avoidSession != 0 && uint32(w.session) == l.avoidSession
 }
 
-// affinity scores a worker for a key by rendezvous hashing, so that adding or
+// affinity scores a worker for a run's key by rendezvous hashing, so that adding or
 // removing a worker moves few keys.
 func affinity(key store.KeyID, w *workerState) uint64 {
 	var h xxhash.Digest
@@ -89,9 +89,9 @@ func affinity(key store.KeyID, w *workerState) uint64 {
 	return h.Sum64()
 }
 
-// loadLimit returns 125% of the average load, plus one. Above it, key routing
-// spills to the next worker, so that a hot key does not block other keys while
-// workers are idle.
+// loadLimit returns 125% of the average worker load, plus one. Above it, key
+// routing spills to the next worker, so that a hot key does not block other keys
+// while workers are idle.
 func (c *workerGroup) loadLimit() int {
 	all, n := 0, max(len(c.workers), 1)
 	for _, w := range c.workers {
@@ -104,7 +104,7 @@ func (c *workerGroup) loadLimit() int {
 // next. A busy worker accumulates no credit.
 func (q *queueState) turn(w *workerState) float64 { return max(q.turns[w.session], q.last) }
 
-// advanceTurn advances w's turn by the inverse of its weight.
+// advanceTurn advances w's round-robin position by the inverse of its weight.
 func (q *queueState) advanceTurn(w *workerState) {
 	if q.Routing != store.RouteInTurn && q.Routing != store.RouteWeighted {
 		return

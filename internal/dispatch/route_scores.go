@@ -32,7 +32,7 @@ func (d *Dispatcher) TakeAttemptStats() map[uint64]map[string]AttemptStats {
 	return stats
 }
 
-// countAttempt adds a worker's report to the statistics for the router.
+// countAttempt adds an attempt's result to the custom router's statistics.
 func (r *leaseTracker) countAttempt(run *store.Run, rep *store.Report) {
 	if run == nil {
 		return
@@ -56,7 +56,7 @@ func (r *leaseTracker) countAttempt(run *store.Run, rep *store.Report) {
 	r.attemptStats[run.Session][run.Spec.Task] = stats
 }
 
-// SetScores replaces the router's scores, by task. It takes ownership of the map.
+// SetScores takes ownership of the custom router's new worker scores, by task.
 func (d *Dispatcher) SetScores(scores map[string]TaskRoutingScores) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -74,8 +74,9 @@ func (d *Dispatcher) SetScores(scores map[string]TaskRoutingScores) {
 	}
 }
 
-// score returns the router's score of w for a task. ok is false if there is none or
-// all of w's slots are taken, so that runs never queue up behind a preferred worker.
+// score returns the custom router's score of w for a task. ok is false if there is
+// none or all of w's slots are taken, so that runs never queue up behind a
+// preferred worker.
 func (w *workerState) score(task string) (score float64, ok bool) {
 	if w.scores == nil || w.held >= w.effectiveSlots {
 		return 0, false
@@ -85,7 +86,7 @@ func (w *workerState) score(task string) (score float64, ok bool) {
 }
 
 // explainRouter appends an informational result that names the custom router's
-// error or preferred worker, if any. The other gates must have been evaluated.
+// error or preferred worker, if any. The run's preconditions must have been evaluated.
 func (d *Dispatcher) explainRouter(all []PreconditionResult, l *preconditionInput) []PreconditionResult {
 	if l.queue.Routing != store.RouteLeastLoaded {
 		return all

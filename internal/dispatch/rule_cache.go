@@ -24,7 +24,7 @@ type triggerCacheEntry struct {
 // microseconds.
 const maxRules = 1 << 16
 
-// isCustom reports whether sc's trigger must be evaluated through a query.
+// isCustom reports whether the schedule's trigger calls application code.
 func (t *triggerCache) isCustom(sc *store.Schedule) bool {
 	return t.cfg.Query != nil && sc.Trigger.Kind == store.TriggerCustom
 }
@@ -50,7 +50,7 @@ func (t *triggerCache) rule(st *store.State, sc *store.Schedule) (CompiledTrigge
 	return c.rule, c.err
 }
 
-// forget evicts a rule, and reports whether it had failed to compile.
+// forget evicts a schedule's trigger, and reports whether it failed to compile.
 func (t *triggerCache) forget(number uint64) (failed bool) {
 	failed = t.rules[number].err != nil
 	delete(t.rules, number)

@@ -12,8 +12,8 @@ import (
 // shardCheckInterval is how often (ns) the shards of an unavailable worker are checked.
 const shardCheckInterval = int64(time.Second)
 
-// A broadcastShardTracker cancels the pending broadcast shards of lost workers. A shard is
-// pinned to one worker session, so it would otherwise wait forever. A running shard
+// A broadcastShardTracker cancels the pending shards (per-worker runs of a
+// broadcast) of lost workers, which would otherwise wait forever. A running shard
 // first loses its lease like any other run.
 type broadcastShardTracker struct {
 	tracker *leaseTracker
@@ -25,7 +25,7 @@ type broadcastShardTracker struct {
 	detachedAt map[uint64]int64 // elapsed ns, by session
 }
 
-// track adds or removes r if it is a shard.
+// track starts or stops tracking r if it is one worker's part of a broadcast.
 func (s *broadcastShardTracker) track(r *store.Run) {
 	session, pinned := runspec.PinnedSession(r.Spec.Labels)
 	switch {
@@ -50,7 +50,7 @@ func (s *broadcastShardTracker) lost(ses *store.Session, elapsed int64) bool {
 	return s.tracker.workers[ses.ID] == nil && elapsed-max(s.electedAt, ses.Opened, s.detachedAt[ses.ID]) >= s.tracker.lostAfter(ses)
 }
 
-// cancelLost adds a cancel command to e for each pending shard of a lost worker.
+// cancelLost proposes canceling the pending broadcast runs of lost workers.
 func (s *broadcastShardTracker) cancelLost(e *logEntryBuilder) {
 	if len(s.bySession) == 0 || e.elapsed < s.nextCheck {
 		return
@@ -82,7 +82,7 @@ func needsWorker(r *store.Run) bool {
 	return r.State == store.Scheduled && (r.Steps() == nil || r.Steps().Ending == 0)
 }
 
-// next returns the ns until the next check, capped at sleep.
+// next returns the ns until the next check for lost workers, capped at sleep.
 func (s *broadcastShardTracker) next(now clockReading, sleep int64) int64 {
 	for session := range s.bySession {
 		if w := s.tracker.workers[session]; w == nil || w.draining() {

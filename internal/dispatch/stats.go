@@ -158,7 +158,8 @@ func (l *pendingRunPartition) queues() [2]*queueState {
 	return [2]*queueState{l.queue, &l.tenant.queueState}
 }
 
-// demand returns how many of l's runs their key's limits let start within demandAhead.
+// demand returns how many of the pending runs their concurrency key's limits let
+// start within demandAhead.
 func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
@@ -191,7 +192,7 @@ func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 	return max(units/l.cost(rate), min(units, 1))
 }
 
-// addDemand counts l's runs as demand on their queue and tenant.
+// addDemand adds the pending runs to their queue's and tenant's demand in open.
 func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*queueState]*spareCapacity) {
 	none := false
 	for _, q := range l.queues() {

@@ -17,7 +17,6 @@ type deferredTick struct {
 	schedule string
 }
 
-// armTick sets the timer for a schedule's next tick.
 func (a *timerQueue) armTick(st *store.State, sc *store.Schedule) {
 	if a.schedules.armed(sc.Number) == sc.Next && !sc.Paused {
 		return
@@ -56,7 +55,7 @@ func (a *timerQueue) disarm(number uint64) {
 	a.schedules.arm(number, 0)
 }
 
-// tick handles a fired tick timer.
+// tick handles the firing of the timer for a schedule's next tick.
 func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 	if a.schedules.armed(number) != due {
 		a.stale-- // the tick was decided or moved
@@ -76,7 +75,6 @@ func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 	a.decideTick(e, sc)
 }
 
-// decideHeld processes the deferred ticks that are now due.
 func (a *timerQueue) decideHeld(e *logEntryBuilder) {
 	left := a.held[:0]
 	for _, h := range a.held {
@@ -103,8 +101,8 @@ func (a *timerQueue) decideTick(e *logEntryBuilder, sc *store.Schedule) {
 	}
 }
 
-// decideCustom is decideTick for a custom trigger. It does nothing until the result
-// arrives.
+// decideCustom runs or skips the due ticks of a schedule with a custom trigger. It
+// does nothing until the trigger has been evaluated.
 func (a *timerQueue) decideCustom(e *logEntryBuilder, sc *store.Schedule) {
 	result := a.await(e.st, sc, QueryTick)
 	queried := a.queries.get(sc.Number, QueryTick)
@@ -146,7 +144,7 @@ func blameTrigger(t *store.TickCommand) {
 	}
 }
 
-// decideBy implements decideTick for an already compiled trigger.
+// decideBy runs or skips a schedule's due ticks, given its compiled trigger.
 func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *store.Schedule) {
 	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.triggers.excluded(e.st, sc))
 	if t != nil {
@@ -160,7 +158,7 @@ func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *stor
 	e.add(store.Command{Kind: store.KindRearm, Rearm: &store.Rearm{Ticks: []store.RearmTick{rearmed(e.st, sc, next)}}})
 }
 
-// propose fills in a tick command's run ID and timeout, and adds it to e.
+// propose adds a schedule's tick to the log entry, with a run ID and timeout.
 func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.TickCommand) {
 	e.decisions++
 	a.schedules.arm(sc.Number, deciding)

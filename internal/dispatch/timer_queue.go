@@ -89,7 +89,8 @@ func (a *timerQueue) lead(st *store.State, now clockReading) {
 	a.wheels[store.Wall] = engine.New[timerEntry](now.wall)
 }
 
-// next returns the ns until the next timer, held tick or query retry, capped at sleep.
+// next returns the ns until the next timer, deferred schedule tick or custom
+// trigger retry, capped at sleep.
 func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	for clock, wheel := range a.wheels {
 		if t, ok := wheel.Next(); ok {
@@ -107,7 +108,7 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 
 // inDoubt reports whether r only appears expired (or, during a [clockJumpDelay],
 // due) because of an unconfirmed clock jump. Such a run is not leased until the
-// jump is resolved or the hold ends, which resets its timers.
+// jump is resolved or the delay ends, which resets its timers.
 func (a *timerQueue) inDoubt(r *store.Run) bool {
 	return r.More != nil && a.leap.Passed(r.More.ExpireAt) || a.hold.covers(r)
 }
@@ -130,8 +131,8 @@ func (a *timerQueue) arm(st *store.State, r *store.Run, now clockReading) {
 	a.watch(r)
 }
 
-// resumed rearms a resumed run and its steps, which were dropped from the ready
-// queue if they became due during the pause.
+// resumed requeues a resumed run and its workflow steps, which were dropped from
+// the ready queue if they became due during the pause.
 func (a *timerQueue) resumed(st *store.State, id store.RunID, now clockReading) {
 	for r := range st.Tree(id) {
 		if r.State == store.Scheduled {
@@ -149,7 +150,7 @@ func (a *timerQueue) watch(r *store.Run) {
 	}
 }
 
-// unwatch cancels the timer set by watch.
+// unwatch cancels the timer for a run's expiry or total deadline.
 func (a *timerQueue) unwatch(r *store.Run) {
 	if m := r.More; m == nil || m.ExpireAt == 0 && m.EndBy == 0 && m.Steps == nil {
 		return // it never had a deadline
@@ -161,8 +162,8 @@ func (a *timerQueue) unwatch(r *store.Run) {
 }
 
 // needsCompaction reports whether enough timers are stale to justify a scan of all
-// live runs. The live/4 term is needed because stale overcounts: workflow steps,
-// for example, have no timers.
+// unfinished runs. The live/4 term is needed because stale overcounts: workflow
+// steps, for example, have no timers.
 func (a *timerQueue) needsCompaction(live int) bool {
 	timers := a.wheels[store.Elapsed].Len() + a.wheels[store.Wall].Len()
 	return a.stale >= max(1024, timers/2, live/4)
@@ -178,14 +179,14 @@ func (a *timerQueue) clear(now clockReading) {
 	clear(a.overQuota)
 }
 
-// A scheduleStartTimer is a fired timer for a schedule's pending starts.
+// A scheduleStartTimer is a fired timer that starts a schedule's queued runs.
 type scheduleStartTimer struct {
 	number uint64
 	due    int64
 }
 
-// decide adds commands for due ticks, pending starts and expired runs to the entry,
-// and moves due runs to the ready queue.
+// decide adds commands for due ticks, queued schedule runs and expired runs to the
+// log entry, and moves due runs to the ready queue.
 func (a *timerQueue) decide(e *logEntryBuilder) {
 	starts, expired := a.popTimers(e)
 	a.decideHeld(e)

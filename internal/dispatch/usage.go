@@ -13,8 +13,8 @@ type blockingCondition interface {
 	unblock()
 }
 
-// limitUsage counts the permits and rate budget used by a queue or key. A lease counts
-// from the moment it is proposed.
+// limitUsage counts the concurrency and rate limit usage of a queue or concurrency
+// key. A lease counts from the moment it is proposed.
 type limitUsage struct {
 	permits    [store.PlaceResuming + 1]int32 // leases by permit state
 	partitions int32
@@ -30,12 +30,12 @@ func (u *limitUsage) full(limit uint32) bool {
 	return limit > 0 && u.busy() >= int(limit)
 }
 
-// busy returns the number of leases that hold or are reacquiring a permit.
+// busy counts the leases that hold or are reacquiring a concurrency permit.
 func (u *limitUsage) busy() int {
 	return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])
 }
 
-// freePermits returns the number of unused permits; a limit of 0 is unlimited.
+// freePermits returns the unused part of a concurrency limit; 0 is unlimited.
 func freePermits(limit uint32, busy int) int {
 	if limit == 0 {
 		return math.MaxInt
@@ -57,7 +57,7 @@ func (q *queueState) executing(slots uint64) int {
 
 func (u *limitUsage) unused() bool { return u.partitions == 0 && u.permits == [len(u.permits)]int32{} }
 
-// queueState is the configuration and usage of a queue, as seen by the gates.
+// queueState holds a queue's configuration and its usage of each limit.
 type queueState struct {
 	store.Queue
 	limitUsage
@@ -76,13 +76,10 @@ func (q *queueState) mayBlock() bool {
 	return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 || q.MaxActive > 0
 }
 
-// idle reports whether the queue's state can be dropped.
 func (q *queueState) idle() bool {
 	return !q.mayBlock() && !q.Keyed() && !q.Ordered && q.Routing == "" && q.unused()
 }
 
-// group returns the container for the queue's runs in a priority tier, creating it
-// if needed.
 func (q *queueState) group(t *priorityTier, activates bool) *queueReadyRuns {
 	for _, g := range q.groups {
 		if g.tier == t && g.activates == activates {
@@ -104,8 +101,8 @@ func (q *queueState) unblock() {
 	}
 }
 
-// keyLimitUsage is the usage of one key in a queue with per-key limits. There may be one per
-// run, so keep it small.
+// keyLimitUsage is the usage of one concurrency key in a queue with per-key limits.
+// There may be one per run, so keep it small.
 type keyLimitUsage struct {
 	limitUsage
 	loose  int32         // runs waiting in shared partitions; see [queueState.partitionKeyFor]
@@ -117,7 +114,7 @@ type keyLimitUsage struct {
 	breaker *keyCircuitBreaker // nil unless the queue has a KeyBreaker
 }
 
-// idle reports whether the key's state can be dropped.
+// idle reports whether the concurrency key's usage counters can be dropped.
 func (k *keyLimitUsage) idle(elapsed int64) bool {
 	return k.unused() && k.loose == 0 && k.next <= elapsed && k.active.total() == 0 && k.breaker.idle(elapsed)
 }
@@ -151,7 +148,7 @@ func (q *queueState) partitionKeyFor(k *keyLimitUsage, elapsed int64) *keyLimitU
 // be moved if the key's circuit breaker trips.
 const maxLooseWithBreaker = 16
 
-// keyCapacity estimates how many runs of k can start before its limits block one.
+// keyCapacity estimates how many more runs a concurrency key's limits let start.
 func (q *queueState) keyCapacity(k *keyLimitUsage, elapsed int64) int {
 	n := min(freePermits(q.KeyLimit, k.busy()), k.active.free(q.KeyMaxActive), q.KeyRate.Room(k.next, elapsed))
 	switch {

@@ -49,10 +49,8 @@ func (w *workerState) expireEarly(elapsed int64) {
 	w.early = w.early[:n]
 }
 
-// draining reports whether the worker accepts no more runs.
 func (w *workerState) draining() bool { return w.retired || w.capacity == 0 }
 
-// accepts reports whether the worker has capacity for the run.
 func (w *workerState) accepts(l *preconditionInput) bool {
 	if l.at.task == store.Locks { // locks use no slot
 		return !w.draining()

@@ -41,7 +41,6 @@ func (x *workerIndex) resetGroups() {
 	}
 }
 
-// group returns the workers eligible for a task with the given requirements.
 func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	known := x.groupOf
 	if n != nil {
@@ -187,7 +186,6 @@ func (w *workerState) satisfies(n *workerRequirements) bool {
 	return n == nil || w.capabilities.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.capabilities.Has(u.Name) < int(u.N) })
 }
 
-// hasFree reports whether w has the given resources available.
 func (w *workerState) hasFree(uses []store.Use) bool {
 	for _, u := range uses {
 		if w.used[u.Name]+int(u.N) > w.capabilities.Has(u.Name) {
@@ -197,7 +195,7 @@ func (w *workerState) hasFree(uses []store.Use) bool {
 	return true
 }
 
-// count adds n (+1 or -1) times the lease's slot and resources to w.
+// count adds a lease to the worker's load (n = +1) or removes it (n = -1).
 func (w *workerState) count(l *leaseState, n int) {
 	w.held += n
 	w.loadedBytes += n * int(l.loadedBytes)
@@ -276,7 +274,8 @@ func lackingReason(l *preconditionInput) string {
 	return what
 }
 
-// needsResources reports whether the run is blocked only by resources in use, not by slots.
+// needsResources reports whether the run lacks only worker resources, such as GPUs,
+// and not a free worker slot.
 func (l *preconditionInput) needsResources() bool {
 	if len(l.at.uses()) == 0 {
 		return false

@@ -13,8 +13,8 @@ import (
 )
 
 // An alertQueue delivers the application's failure, recovery and missed-tick
-// callbacks on one goroutine. Alerts are added while an entry is being applied, so
-// adding never blocks; a full queue drops them.
+// callbacks on one goroutine. Alerts are added while a log entry is being applied,
+// so adding never blocks; a full queue drops them.
 type alertQueue struct {
 	failed    func(ctx context.Context, r *store.Run, wall, elapsed int64) // optional
 	recovered func(ctx context.Context, r *store.Run, wall, elapsed int64) // optional
@@ -29,7 +29,7 @@ type alertQueue struct {
 	done    chan struct{}           // closed when run returns
 }
 
-// An alertCallback is a pending callback.
+// An alertCallback is a queued call to one of the application's alert hooks.
 type alertCallback struct {
 	option  string    // the option that registered it
 	subject slog.Attr // the run or schedule
@@ -41,7 +41,6 @@ const (
 	alertGrace = time.Second // for a callback to return after cancellation
 )
 
-// newAlertQueue returns nil if no callbacks are configured.
 func newAlertQueue(cfg *Config, runs *RunService, log *slog.Logger) *alertQueue {
 	if cfg.Failed == nil && cfg.Recovered == nil && cfg.Missed == nil {
 		return nil
@@ -79,7 +78,7 @@ func (a *alertQueue) withInput(r *store.Run) *store.Run {
 	return &n
 }
 
-// tickMissed queues an alert if t was skipped, missed or blocked.
+// tickMissed queues an alert if a schedule's tick was skipped, missed or blocked.
 func (a *alertQueue) tickMissed(sc *store.Schedule, t *store.Tick) {
 	if a == nil || a.missed == nil || t.Outcome != store.TickSkipped && t.Outcome != store.TickMissed && t.Outcome != store.TickBlocked {
 		return
@@ -117,7 +116,7 @@ func (a *alertQueue) run(ctx context.Context) {
 	done = true
 }
 
-// deliver runs callbacks until ctx is done or the queue is closed and empty.
+// deliver runs alerts until ctx is done or the queue is closed and empty.
 func (a *alertQueue) deliver(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
@@ -142,7 +141,6 @@ func (a *alertQueue) deliver(ctx context.Context) {
 	}
 }
 
-// call runs a callback and recovers from its panic.
 func (a *alertQueue) call(ctx context.Context, x alertCallback) {
 	defer func() {
 		if v := recover(); v != nil {

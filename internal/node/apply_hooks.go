@@ -18,7 +18,7 @@ func (n *Node) onLeadership(st *store.State, leading bool) {
 	n.link.lead(term)
 }
 
-// onApply is called under the state lock after each entry is applied.
+// onApply is called under the state lock after each log entry is applied.
 func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []store.Result, events []store.Event) {
 	n.dispatch.Applied(st, b, results, events)
 	n.waiters.notify(events)

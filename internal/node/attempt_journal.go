@@ -52,7 +52,7 @@ type PriorAttempts struct {
 	started map[uint64]struct{}
 }
 
-// Started reports whether the attempt with the given fence had started.
+// Started reports whether the attempt with this fencing token had started.
 func (p *PriorAttempts) Started(fence uint64) bool {
 	_, ok := p.started[fence]
 	return ok
@@ -96,7 +96,7 @@ func parseAttemptJournal(data []byte, boot string) *PriorAttempts {
 	return p
 }
 
-// SetSession assigns the journal to a session, before any of its attempts start.
+// SetSession records the worker session's ID, before any of its attempts start.
 func (l *AttemptJournal) SetSession(session uint64) error {
 	head := make([]byte, journalHeaderSize)
 	copy(head, journalMagic)
@@ -134,7 +134,7 @@ func (l *AttemptJournal) take() (slot int) {
 	return -1
 }
 
-// End marks a slot as reusable.
+// End frees the journal position that Begin returned for an attempt.
 func (l *AttemptJournal) End(slot int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

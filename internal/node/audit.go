@@ -16,8 +16,8 @@ import (
 // bulk operation carries it.
 const maxAuditFilter = 512
 
-// BulkOperation returns a context whose changes share one audit row. filter holds
-// the parameters that selected the runs; empty values are skipped.
+// BulkOperation returns a context whose changes share one audit log record. filter
+// holds the parameters that selected the runs; empty values are skipped.
 func (r *Replica) BulkOperation(ctx context.Context, filter map[string][]string) context.Context {
 	author := store.Author{Name: r.app}
 	if by := cluster.AuthorOf(ctx); by != nil {

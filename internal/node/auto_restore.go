@@ -24,7 +24,6 @@ const autoRestoreMarker = "automatic\n"
 // restore. It exceeds the default interval between their log writes.
 const backupQuietPeriod = 3 * time.Second
 
-// backupSources returns the places that the node writes backups to.
 func (c *Config) backupSources() (sources []backup.RestoreSource) {
 	if c.Backups.Dir != "" {
 		sources = append(sources, backup.DirSource(c.Backups.Dir))
@@ -54,9 +53,9 @@ func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error 
 	return nil
 }
 
-// awaitQuietBackups returns the source with the latest changes, or nil if all are
-// empty. It waits while they keep changing, as in a rolling deployment: restoring
-// then would execute runs twice and lose the old instance's last writes.
+// awaitQuietBackups returns the backup location with the latest changes, or nil if
+// all are empty. It waits while they keep changing, as in a rolling deployment:
+// restoring then would execute runs twice and lose the old instance's last writes.
 func (n *Node) awaitQuietBackups(ctx context.Context) (backup.RestoreSource, error) {
 	for previous := (time.Time{}); ; {
 		var newest backup.RestoreSource
@@ -85,7 +84,7 @@ func (n *Node) awaitQuietBackups(ctx context.Context) (backup.RestoreSource, err
 	}
 }
 
-// restoreInPlace fills the node's open, empty storage and log.
+// restoreInPlace restores a backup into the node's open, empty storage and log.
 func (n *Node) restoreInPlace(ctx context.Context, source backup.RestoreSource, log cluster.LogStore) error {
 	plan, err := source.Open(ctx, "", time.Time{})
 	if err != nil {

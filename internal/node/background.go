@@ -49,7 +49,7 @@ func (b *backgroundTaskGroup) start(ctx context.Context) {
 
 var errGoexit = errors.New("called runtime.Goexit")
 
-// recordExit logs and returns a function's error, unless the function was canceled.
+// recordExit logs and returns a background function's error, unless it was canceled.
 func (b *backgroundTaskGroup) recordExit(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return nil //nolint:nilerr // errors after cancellation are expected
@@ -63,7 +63,6 @@ func (b *backgroundTaskGroup) recordExit(ctx context.Context, err error) error {
 	return fmt.Errorf("background function: %w", err)
 }
 
-// call runs f and converts a panic to an error.
 func (b *backgroundTaskGroup) call(ctx context.Context, f func(ctx context.Context) error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -74,15 +73,15 @@ func (b *backgroundTaskGroup) call(ctx context.Context, f func(ctx context.Conte
 	return f(ctx)
 }
 
-// reasons returns a health message for each failed function.
+// reasons returns a health message for each failed background function.
 func (b *backgroundTaskGroup) reasons() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.failures)
 }
 
-// close cancels the functions and returns their errors. It stops waiting shortly
-// after ctx is done.
+// close cancels the background functions and returns their errors. It stops waiting
+// shortly after ctx is done.
 func (b *backgroundTaskGroup) close(ctx context.Context) error {
 	if b.cancel == nil {
 		return nil

@@ -72,8 +72,8 @@ func (m *overloadMetric) level(part float64) overloadLevel {
 	return green
 }
 
-// worstOf returns the metric with the highest level, breaking ties by the ratio to
-// the red threshold.
+// worstOf returns the metric with the highest overload level, breaking ties by the
+// ratio to the top threshold.
 func worstOf(all []overloadMetric) overloadMetric {
 	return slices.MaxFunc(all, func(m, o overloadMetric) int {
 		return cmp.Or(cmp.Compare(m.level(1), o.level(1)), cmp.Compare(m.value/m.red, o.value/o.red))
@@ -104,8 +104,8 @@ func (p *backpressureController) metrics() []overloadMetric {
 	return all
 }
 
-// checkDisk applies a shortage of disk space immediately, because a bulk load
-// can use up the reserve between two samples.
+// checkDisk starts backpressure immediately if disk space is short, because a bulk
+// load can exhaust it between two periodic samples.
 func (p *backpressureController) checkDisk() {
 	if m := p.disk.metric(); m != nil && m.level(1) > green {
 		p.sample()
@@ -187,7 +187,7 @@ func (p *backpressureController) arm() {
 	})
 }
 
-// admit returns an error if e must be rejected.
+// admit returns an error if the node is too overloaded to accept the enqueue.
 func (p *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedError {
 	p.arm()
 	rejected := p.current.Load().check(e)
@@ -197,7 +197,7 @@ func (p *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedErro
 	return rejected
 }
 
-// check returns an error if any run of e must be rejected. A nil r accepts all.
+// check returns an error if overload rules out any run of e. r may be nil.
 func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
 	if r == nil {
 		return nil
@@ -214,7 +214,7 @@ func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
 	return nil
 }
 
-// rejection returns the reason to reject a run, or "".
+// rejection returns why a run is rejected at this overload level, or "".
 func (r *overloadSample) rejection(spec *store.Spec) (what string) {
 	switch {
 	case spec.Priority == store.Critical, spec.Task == store.Locks: // work in progress may need a lock to finish
@@ -229,7 +229,7 @@ func (r *overloadSample) rejection(spec *store.Spec) (what string) {
 	return ""
 }
 
-// weight returns a tenant's weight, given its queue name.
+// weight returns a tenant's fair-share weight, given its internal queue name.
 func (p *backpressureController) weight(name string) (w float64) {
 	p.replica.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
 	return w

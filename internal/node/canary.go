@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// PutCanary starts a canary of a task's handler, or ends it if c is nil. Errors:
-// [store.ErrUnknownTask].
+// PutCanary starts a canary rollout of a task's handler, or ends it if c is nil.
+// Errors: [store.ErrUnknownTask].
 func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.CanaryRollout) error {
 	if err := r.CheckTask(task); err != nil {
 		return err

@@ -56,8 +56,8 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 	return true, errors.Join(errs...)
 }
 
-// skipBackoff skips the backoff of a live run's steps. Unlike a retry, it does
-// nothing if the run has finished in the meantime.
+// skipBackoff skips the backoff of an unfinished workflow's steps. Unlike a retry,
+// it does nothing if the run has finished in the meantime.
 func (r *RunService) skipBackoff(ctx context.Context, id store.RunID) error {
 	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
 	if errors.Is(err, store.ErrNotFound) {
@@ -66,8 +66,8 @@ func (r *RunService) skipBackoff(ctx context.Context, id store.RunID) error {
 	return err
 }
 
-// BlockingStep returns the step that the oldest live run of a schedule is
-// waiting for, or nil.
+// BlockingStep returns the workflow step that the oldest unfinished run of a
+// schedule is waiting for, or nil.
 func (r *RunService) BlockingStep(sc *store.Schedule) (step *store.Run) {
 	if len(sc.Live) > 0 {
 		r.replica.View(func(st *store.State) { step = st.BlockingStep(sc.Live[0]) })

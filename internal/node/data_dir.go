@@ -162,7 +162,7 @@ func resolveID(cfg *Config, used bool) (string, error) {
 	return id, nil
 }
 
-// writeID writes the file atomically. Opening the log later syncs the directory.
+// writeID writes the node ID atomically. Opening the log later syncs the directory.
 func writeID(path, id string) error {
 	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -131,7 +131,7 @@ func (d *diagnosticsCollector) nodeGauges() []telemetry.NodeGauge {
 	return gauges
 }
 
-// failedCanaries returns a message for each canary that was stopped.
+// failedCanaries returns a message for each canary rollout that was stopped.
 func (d *diagnosticsCollector) failedCanaries() (over []string) {
 	for r := range cluster.Walk(d.replica.raft, (*store.State).Records) {
 		var c dispatch.CanaryRollout

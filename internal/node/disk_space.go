@@ -21,7 +21,7 @@ type diskMonitor struct {
 	unflushed atomic.Int64                    // approximate bytes of accepted inputs that latest omits
 }
 
-// measure updates latest, unless another measurement is in progress.
+// measure refreshes the cached disk usage, unless a refresh is in progress.
 func (d *diskMonitor) measure(r *Replica) {
 	db, onDisk := r.storage.(*boltstore.Store)
 	if !onDisk || !d.measuring.TryLock() {
@@ -33,7 +33,7 @@ func (d *diskMonitor) measure(r *Replica) {
 	d.latest.Store(&space)
 }
 
-// accept adds the size of e's inputs to d.unflushed, and requests a recheck every MiB.
+// accept counts e's inputs as pending disk usage. recheck is true once per MiB.
 func (d *diskMonitor) accept(e *store.Enqueue) (recheck bool) {
 	var size int64
 	for i := range e.Runs {
@@ -43,9 +43,10 @@ func (d *diskMonitor) accept(e *store.Enqueue) (recheck bool) {
 	return total>>20 != (total-size)>>20
 }
 
-// metric returns the reserve as a share of the available space, or nil if that is
-// unknown. A file system that reports no free space at all may still be writable
-// (FUSE, or blocks reserved for root); if it is not, calls fail with ErrStorage.
+// metric returns the share of available disk space that pending runs need to
+// finish, or nil if that is unknown. A file system that reports no free space at
+// all may still be writable (FUSE, or blocks reserved for root); if it is not,
+// calls fail with ErrStorage.
 func (d *diskMonitor) metric() *overloadMetric {
 	latest := d.latest.Load()
 	if latest == nil || latest.Free <= 0 {

@@ -67,7 +67,7 @@ func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) 
 	return res, err
 }
 
-// enqueueOnce commits e unless one of its IDs is in use.
+// enqueueOnce enqueues e's runs unless one of their IDs is in use.
 //
 // Apply sees only live and recent runs, never the history. So the history is
 // checked here, and the command carries the log index of that check. If the index

@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Events yields the packed events after a log index, oldest first.
+// Events yields batches of scheduler events after a Raft log index, oldest first.
 func (r *RunService) Events(ctx context.Context, after uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		if err := r.replica.Read(ctx); err != nil {

@@ -17,8 +17,8 @@ func (c *Config) eviction(source store.RunSource) *store.Eviction {
 	return &store.Eviction{CacheBytes: cmp.Or(c.RunCache, store.DefaultCacheBytes), Source: source}
 }
 
-// load returns a record from the state with its input and checkpoint. The result
-// may be a newer version of the run. Errors: [store.ErrNotFound], [ErrCorrupt].
+// load returns run with its input and checkpoint, read from disk if needed. The
+// result may be a newer version of the run. Errors: [store.ErrNotFound], [ErrCorrupt].
 func (r *RunService) load(run *store.Run) (*store.Run, error) {
 	run, err := loadRun(r.replica.raft.LoadPayloads, run)
 	if err == nil && run == nil {
@@ -27,10 +27,9 @@ func (r *RunService) load(run *store.Run) (*store.Run, error) {
 	return run, callError(StorageError(err))
 }
 
-// A payloadLoader replaces evicted runs with records that include their payloads.
+// A payloadLoader replaces runs with copies that include their on-disk payloads.
 type payloadLoader func([]*store.Run) error
 
-// loadRun returns r with its payloads, loading them if they were evicted.
 func loadRun(load payloadLoader, r *store.Run) (*store.Run, error) {
 	if !r.Evicted() {
 		return r, nil
@@ -62,8 +61,8 @@ func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *
 // input or checkpoint; see [store.Run.PayloadLost].
 var ErrPayloadLost = fmt.Errorf("%w: %s", ErrCorrupt, store.PayloadLostReason)
 
-// findPayloads implements cluster.Setup.FindPayloads with the other nodes, and then
-// the local backups.
+// findPayloads looks for intact copies of corrupt run payloads on the other nodes,
+// and then in local backups.
 func (n *Node) findPayloads(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool)) {
 	var members []store.NodeRecord
 	n.Replica.View(func(st *store.State) { members = st.Meta().Nodes })

@@ -28,7 +28,7 @@ type RunStateExplanation struct {
 	SignalWait store.RunID // the step waiting for a signal, if any
 }
 
-// block records the named gate as the only reason that the run cannot start.
+// block records the named condition as the only reason that the run cannot start.
 func (e *RunStateExplanation) block(name, reason string) {
 	e.Reason, e.Gates = reason, []dispatch.PreconditionResult{{Name: name, Reason: reason}}
 }
@@ -120,8 +120,8 @@ func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation)
 	return nil
 }
 
-// explainOrder reports whether the run waits behind another with the same key in
-// an ordered queue, and if so records that in e.
+// explainOrder reports whether the run waits behind another with the same ordering
+// key in an ordered queue, and if so records that in e.
 func (r *RunService) explainOrder(e *RunStateExplanation) (blocked bool) {
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(e.Run.ID)
@@ -166,7 +166,8 @@ func (r *RunService) stepsReason(run *store.Run) string {
 	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + retryReason(first)
 }
 
-// retryReason describes the last error of a step that is being retried, or returns "".
+// retryReason describes the last error of a workflow step that is being retried, or
+// returns "".
 func retryReason(step *store.Run) string {
 	if step.Failures+step.Crashes == 0 || step.Becomes().Final() {
 		return ""
@@ -179,8 +180,9 @@ func retryReason(step *store.Run) string {
 	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, FirstLine(last.Error))
 }
 
-// waitsForSteps reports whether a run is waiting for steps, or is a step with no
-// due time. Any other run with no due time is queued behind its schedule's earlier runs.
+// waitsForSteps reports whether a run is waiting for workflow steps, or is a step
+// with no due time. Any other run with no due time is queued behind its schedule's
+// earlier runs.
 func waitsForSteps(run *store.Run) bool {
 	st := run.Steps()
 	return run.Due == store.Never && (run.Step != nil || st != nil && (st.Ending != 0 || len(st.Awaits) > 0))
@@ -225,7 +227,7 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 	return fmt.Sprintf(message.DependsOn, which)
 }
 
-// describeSteps names the first step, if known, and counts the rest.
+// describeSteps names the first workflow step, if known, and counts the rest.
 func describeSteps(first *store.Run, more int) string {
 	which, again := message.OtherSteps, ""
 	if first != nil {
@@ -251,8 +253,8 @@ func (r *RunService) waitDeadline(run *store.Run) int64 {
 	return run.More.ExpireAt
 }
 
-// unreadSignalReason names a received signal that no step waits for, which may be
-// misspelled, or returns "".
+// unreadSignalReason names a received signal that no workflow step waits for, which
+// may be misspelled, or returns "".
 func (r *RunService) unreadSignalReason(run *store.Run) string {
 	if run.Step != nil && run.Step.Kind == store.StepSignal {
 		run = r.inMemory(run.Step.Parent)
@@ -273,7 +275,8 @@ func (r *RunService) unreadSignalReason(run *store.Run) string {
 	return ""
 }
 
-// openSignalWait returns run's first unanswered signal wait, which may be run itself.
+// openSignalWait returns the first workflow step still waiting for a signal, which
+// may be run itself.
 func (r *RunService) openSignalWait(run *store.Run) store.RunID {
 	open := func(step *store.Run) bool {
 		return step.Step.Kind == store.StepSignal && !step.State.Final() && step.Answer() == nil
@@ -337,7 +340,7 @@ func (r *RunService) yieldReason(id store.RunID) (gate, reason string) {
 	return gate, reason
 }
 
-// resumeReason names the limit that keeps a yielded handler from resuming.
+// resumeReason names the limit that keeps a handler from resuming after a wait.
 func resumeReason(st *store.State, run *store.Run, q *store.QueueStats) (gate, reason string) {
 	t := st.Queue(store.TenantQueue(run.Spec.Tenant))
 	limit := st.Bounds(t.Name).Limit
@@ -377,7 +380,6 @@ var finalMessages = map[store.RunState]string{
 // displayError returns the first line of a run's last error, worded for display.
 func displayError(run *store.Run) string { return message.Display(FirstLine(errorOf(run))) }
 
-// errorOf returns a run's last error message, or "".
 func errorOf(run *store.Run) string {
 	if run.More == nil {
 		return ""

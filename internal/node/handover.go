@@ -13,8 +13,8 @@ import (
 // handoverTimeout limits how long shutdown waits for the node's removal.
 const handoverTimeout = 5 * time.Second
 
-// handOver implements [cluster.Config.Handover]. It must follow the drain,
-// because removing a node ends its leases.
+// handOver implements [cluster.Config.Handover], leaving a two-voter cluster at
+// shutdown. It must follow the drain, because removing a node ends its leases.
 func (n *Node) handOver(ctx context.Context) error {
 	if n.cfg.Cluster == nil || !n.cfg.Cluster.Handover {
 		return nil

@@ -186,7 +186,7 @@ func (h *localWorker) stuck() (reasons []string) {
 	return summarize(reasons, message.MoreStuckHandlers)
 }
 
-// summarize returns the first ten reasons in sorted order, and a count of the rest.
+// summarize returns the first ten health problems in sorted order, and a count of the rest.
 func summarize(reasons []string, moreFormat string) []string {
 	const limit = 10
 	slices.Sort(reasons)

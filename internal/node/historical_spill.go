@@ -11,10 +11,10 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A spillFile holds the evicted runs of a historical view in a temporary file,
-// because current storage may have changed or pruned them. It is written while the
-// view is built, and is then safe for concurrent reads. A view has no Close, so
-// the file lasts until the view is garbage collected.
+// A spillFile holds the run payloads of a point-in-time view of the node in a
+// temporary file, because current storage may have changed or pruned them. It is
+// written while the view is built, and is then safe for concurrent reads. A view
+// has no Close, so the file lasts until the view is garbage collected.
 type spillFile struct {
 	dir     string
 	file    *os.File // nil until buf first fills
@@ -73,7 +73,7 @@ func (s *spillFile) flush() (err error) {
 	return err
 }
 
-// discard frees the disk space of a view that could not be built.
+// discard frees the temporary file after building a point-in-time view failed.
 func (s *spillFile) discard() {
 	if s.file != nil {
 		closeAndRemove(s.file)

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// historicalStorage serves a point-in-time view. It reads rows up to log index upTo
-// from the node's current storage, and later changes from the replayed state.
+// historicalStorage serves a point-in-time view. It reads history up to log index
+// upTo from the node's current storage, and later changes from the replayed state.
 type historicalStorage struct {
 	Storage
 	upTo  uint64
@@ -39,7 +39,7 @@ func (s *historicalStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentK
 	return r, at, err
 }
 
-// Runs yields the matching live and finished runs as of the view's time.
+// Runs yields the matching runs, finished or not, as of the viewed point in time.
 func (s *historicalStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return s.scan(ctx, q, true)
 }
@@ -113,7 +113,6 @@ func (s *historicalStorage) Events(from uint64) iter.Seq2[store.PackedEvents, er
 	return filterRows(s.Storage.Events(from), func(e store.PackedEvents) bool { return e.Index <= s.upTo })
 }
 
-// filterRows yields errors and the rows that satisfy keep.
 func filterRows[T any](rows iter.Seq2[T, error], keep func(T) bool) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for row, err := range rows {

@@ -15,9 +15,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A leaderConnector keeps the local pool attached to the leader's dispatcher: directly
-// while this node is the leader, and otherwise through a network session. It also serves
-// the leader's end of sessions, which even a single node needs for remote workers.
+// A leaderConnector keeps the local worker pool attached to the leader's
+// dispatcher: directly while this node is the leader, and otherwise through a
+// network session. It also serves the leader's end of sessions, which even a single
+// node needs for remote workers.
 type leaderConnector struct {
 	replica *Replica
 	worker  *localWorker
@@ -46,7 +47,8 @@ func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *leaderCon
 	return l
 }
 
-// open creates the session client. The pool and its session must exist.
+// open creates the worker pool's client for the leader. The pool and its session
+// must exist.
 func (l *leaderConnector) open() *session.Client {
 	l.client = session.NewClient(session.ClientConfig{
 		Dial:    l.dialLeader,
@@ -60,7 +62,6 @@ func (l *leaderConnector) open() *session.Client {
 	return l.client
 }
 
-// dialLeader connects to a remote leader.
 func (l *leaderConnector) dialLeader(ctx context.Context) (session.Conn, error) {
 	conn, err := l.replica.raft.DialLeader(ctx)
 	if err != nil {
@@ -95,7 +96,8 @@ func (l *leaderConnector) serve(ctx context.Context, conn net.Conn, from string)
 	}
 }
 
-// serveStream handles a session until ctx is done, the stream closes or leadership is lost.
+// serveStream handles a worker session until ctx is done, the stream closes or
+// leadership is lost.
 func (l *leaderConnector) serveStream(ctx context.Context, line session.Conn) error {
 	l.mu.Lock()
 	termCtx := l.termCtx
@@ -111,7 +113,7 @@ func (l *leaderConnector) serveStream(ctx context.Context, line session.Conn) er
 	return l.server.Serve(ctx, line)
 }
 
-// run keeps the pool attached until ctx is done.
+// run keeps the worker pool connected to the leader until ctx is done.
 func (l *leaderConnector) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if l.term.Load() == 0 {
@@ -134,7 +136,8 @@ func (l *leaderConnector) run(ctx context.Context) {
 	}
 }
 
-// attachRemote keeps the pool attached to a remote leader until this node is the leader.
+// attachRemote keeps the worker pool attached to a remote leader until this node is
+// the leader.
 func (l *leaderConnector) attachRemote(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var kept sync.WaitGroup

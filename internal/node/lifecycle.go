@@ -104,7 +104,6 @@ func (l *lifecycle) setStep(step string) {
 	l.step = step
 }
 
-// markStopped records the shutdown's result and releases its waiters.
 func (l *lifecycle) markStopped(err error) {
 	l.mu.Lock()
 	l.phase, l.err = stopped, err

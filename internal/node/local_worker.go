@@ -75,7 +75,6 @@ func (h *localWorker) releaseUnstarted(ctx context.Context) error {
 	return err
 }
 
-// sessionRequest describes this node's identity and capabilities.
 func (h *localWorker) sessionRequest() store.OpenSession {
 	open := store.OpenSession{Node: h.replica.id, App: h.cfg.App, Gen: h.cfg.Generation}
 	handled := slices.Sorted(maps.Keys(h.cfg.Handlers))
@@ -93,7 +92,7 @@ func (h *localWorker) sessionRequest() store.OpenSession {
 	return open
 }
 
-// open creates the pool, which receives no runs until it is attached.
+// open creates the worker pool, which gets no runs until it is attached.
 func (h *localWorker) open(ctx context.Context) error {
 	if !h.cfg.hasWorker() {
 		return nil
@@ -130,13 +129,13 @@ func (h *localWorker) open(ctx context.Context) error {
 	return nil
 }
 
-// attach connects the pool to the local dispatcher.
+// attach connects the worker pool to the local dispatcher.
 func (h *localWorker) attach() {
 	h.dispatch.Attach(h.session, workerPoolAdapter{h.pool}, slices.Collect(maps.Keys(h.cfg.Handlers)), h.cfg.Slots)
 	h.offer()
 }
 
-// offer reports the pool's capacity to the local and the leader's dispatcher.
+// offer reports worker capacity to the local and the leader's dispatcher.
 func (h *localWorker) offer() {
 	if !h.replica.singleNode {
 		h.client.NotifyCapacity()
@@ -163,7 +162,7 @@ func (h *localWorker) cancelWhenParked(ctx context.Context) {
 // its last results.
 const leaderlessDrainTimeout = 10 * time.Second
 
-// drain stops the pool.
+// drain stops the worker pool.
 //
 // When a whole cluster shuts down, the last nodes have no quorum. Once their
 // handlers have returned they eventually discard the uncommitted results, and those
@@ -225,7 +224,6 @@ func (h *localWorker) logUnreachableLimits() {
 	}
 }
 
-// workerPoolAdapter adapts the pool to [dispatch.Worker].
 type workerPoolAdapter struct{ pool *worker.Pool }
 
 func (w workerPoolAdapter) Assign(grants []dispatch.LeaseGrant) {

@@ -80,7 +80,7 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 	return lock, nil
 }
 
-// lockRun returns the run for a lock, pinned to this process's session.
+// lockRun builds the run that represents a distributed lock for this process.
 func (l *LockService) lockRun(id store.RunID, name string) *store.Enqueue {
 	spec := &store.Spec{
 		Task: store.Locks, Queue: store.Locks, Tenant: store.Locks, Priority: store.Normal, Exclusive: true,
@@ -90,13 +90,13 @@ func (l *LockService) lockRun(id store.RunID, name string) *store.Enqueue {
 	return &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id, Key: name}}}
 }
 
-// A lockWaiter is a pending call of [LockService.Lock].
 type lockWaiter struct {
 	*DistributedLock
 	endWait context.CancelCauseFunc
 }
 
-// hold is the handler of a lock's run. It wakes the caller of Lock and blocks until Unlock.
+// hold is the handler of the run that represents a distributed lock. It wakes the
+// caller of Lock and blocks until Unlock.
 func (l *LockService) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	found, waits := l.waiting.LoadAndDelete(x.ID())
 	if !waits {

@@ -145,7 +145,6 @@ func (n *Node) AppendWorkerLogs(ctx context.Context, from store.Session, chunks 
 // Dir returns the data directory, or "" for an in-memory node.
 func (n *Node) Dir() string { return n.cfg.Dir }
 
-// A lifecycleStep is a named stage of startup or shutdown.
 type lifecycleStep struct {
 	name string
 	do   func(ctx context.Context) error
@@ -191,7 +190,6 @@ func (n *Node) runSteps(ctx context.Context, steps []lifecycleStep) error {
 	return nil
 }
 
-// close runs every shutdown step and joins the errors.
 func (n *Node) close(ctx context.Context) error {
 	var errs []error
 	for _, s := range n.shutdownSteps() {
@@ -233,7 +231,6 @@ func (n *Node) finish(ctx context.Context) {
 	n.lifecycle.markStopped(errors.Join(err, n.tel.Close()))
 }
 
-// logStopping logs the number of running handlers and the time they have left.
 func (n *Node) logStopping(ctx context.Context) {
 	attrs := []any{keyNode, n.Replica.id}
 	if pool := n.worker.pool; pool != nil {

@@ -22,8 +22,8 @@ func (n *Node) startOffsite(ctx context.Context) {
 	})
 }
 
-// closeOffsite uploads the last changes. They are already on the local disk, so a
-// failure is only logged.
+// closeOffsite uploads the last changes to the off-site backup. They are already on
+// the local disk, so a failure is only logged.
 func (n *Node) closeOffsite(ctx context.Context) error {
 	if n.cfg.Offsite == nil {
 		return nil

@@ -31,12 +31,12 @@ type peerRequest struct {
 	Run       *store.RunID `json:"run,omitempty"`       // the record of this run; any node
 }
 
-// A progressRequest selects one run's handler, or all handlers if Run is zero.
+// A progressRequest queries a peer for the progress of Run, or of all if zero.
 type progressRequest struct {
 	Run store.RunID `json:"run,omitzero"`
 }
 
-// A peerResponse has only the requested fields set.
+// A peerResponse answers a [peerRequest]. Only the requested fields are set.
 type peerResponse struct {
 	Gates   []dispatch.PreconditionResult `json:"gates,omitempty"`
 	Ahead   int                           `json:"ahead,omitempty"` // runs ahead in the queue
@@ -65,7 +65,6 @@ type peerServer struct {
 	health    func() MemberHealth
 }
 
-// serve handles one JSON-encoded request.
 func (p *peerServer) serve(requested []byte) ([]byte, error) {
 	var q peerRequest
 	if err := json.Unmarshal(requested, &q); err != nil {

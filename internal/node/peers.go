@@ -92,8 +92,8 @@ func (p *PeerClient) running(ctx context.Context, session uint64, id store.RunID
 	return p.tryRequest(ctx, of.Node, peerRequest{Running: &progressRequest{id}}).Running
 }
 
-// gates queries the leader for a run's gates and the number of runs ahead of it.
-// The gates are nil if it is no longer pending. Errors: [cluster.ErrNotLeader]; the
+// gates queries the leader for a run's start preconditions (nil if it is no longer
+// pending) and the number of runs ahead of it. Errors: [cluster.ErrNotLeader]; the
 // context's error.
 func (p *PeerClient) gates(ctx context.Context, r *store.Run) (all []dispatch.PreconditionResult, ahead int, err error) {
 	if all, leads := p.dispatch.Explain(r); leads {
@@ -114,7 +114,7 @@ func (p *PeerClient) Backlog(ctx context.Context) map[string]dispatch.ReadyRunSt
 	return p.tryRequest(ctx, "", peerRequest{Ready: true}).Ready
 }
 
-// A WorkerInfo describes a node's pool or a remote worker.
+// A WorkerInfo describes a node's worker pool or a remote worker.
 type WorkerInfo struct {
 	store.Session
 	Attached bool // to the leader; false if the leader is unreachable

@@ -31,7 +31,7 @@ func (p *concurrencyPermitTracker) watch(id store.RunID) <-chan struct{} {
 	return ch
 }
 
-// unwatch removes a watch, unless a newer one has replaced it.
+// unwatch unsubscribes from a run's permit changes, unless watch was replaced.
 func (p *concurrencyPermitTracker) unwatch(id store.RunID, watch <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -40,7 +40,7 @@ func (p *concurrencyPermitTracker) unwatch(id store.RunID, watch <-chan struct{}
 	}
 }
 
-// notify wakes the handlers affected by an entry's events.
+// notify wakes the handlers whose concurrency permits the events may affect.
 func (p *concurrencyPermitTracker) notify(events []store.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,9 +128,9 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, 
 	}
 }
 
-// permitState returns a run's permit state, whether a limit applies, and whether
-// the lease is still held, as applied on this node. It uses only run.ID and
-// run.Fence, which is all that remote workers send.
+// permitState returns the state of a run's concurrency permit, whether a limit
+// applies, and whether the lease is still held, as applied on this node. It uses
+// only run.ID and run.Fence, which is all that remote workers send.
 func (r *Replica) permitState(run *store.Run) (permit store.RunPlace, limited, held bool) {
 	r.View(func(st *store.State) {
 		now := st.LiveRun(run.ID)
@@ -150,7 +150,8 @@ func isLimited(st *store.State, r *store.Run) bool {
 	return q.Limit > 0 || q.KeyLimit > 0 && r.Key != "" || st.Bounds(store.TenantQueue(r.Spec.Tenant)).Limit > 0
 }
 
-// commitYield proposes y and reports whether it succeeded and was applied locally.
+// commitYield proposes releasing or reacquiring a run's concurrency permit, and
+// reports whether that succeeded and was applied locally.
 func (r *Replica) commitYield(ctx context.Context, y store.Yield) bool {
 	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindYield, Yield: &y})
 	return err == nil && res.Code == store.OK && r.raft.Promised(ctx) == nil

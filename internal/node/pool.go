@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Pool returns the pool configuration shared by nodes and remote workers. The
-// caller adds the callbacks that write to the log. Each handler is wrapped in the
-// middleware and then in a span.
+// Pool returns the worker pool configuration shared by nodes and remote workers.
+// The caller adds the callbacks that write to the log. Each handler is wrapped in
+// the middleware and then in a tracing span.
 func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 	observer := worker.Observer{
 		Started:  func(r *store.Run, late time.Duration) { tel.Started(r.Spec.Task, late) },

@@ -186,7 +186,8 @@ func (r *Replica) unknownTask(name string) error {
 	return fmt.Errorf("%w %q: %s", store.ErrUnknownTask, name, hint)
 }
 
-// PutQueue updates part of a queue. Pausing an unknown queue returns [store.ErrNotFound].
+// PutQueue updates some of a queue's settings. Pausing an unknown queue returns
+// [store.ErrNotFound].
 func (r *Replica) PutQueue(ctx context.Context, q store.Queue, part store.QueuePart) error {
 	err := r.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: &q, QueuePart: part})
 	if !errors.Is(err, store.ErrNotFound) {

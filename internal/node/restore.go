@@ -19,7 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// Restore creates a data directory from a plan and closes its snapshot; see
+// Restore creates a data directory from a backup and closes plan.Snapshot; see
 // [CreateDataDir].
 func Restore(ctx context.Context, dir string, plan *backup.RestorePlan, id string) error {
 	defer plan.Snapshot.Close() //nolint:errcheck // read-only
@@ -126,7 +126,6 @@ func removeLeftovers(dir, mark string) error {
 	return err
 }
 
-// createFiles creates the database, log and node ID file, and returns the node ID.
 func createFiles(dir, id string, fill StorageInitFunc) (_ string, err error) {
 	db, err := boltstore.Open(dir, boltstore.Options{})
 	if err != nil {
@@ -171,7 +170,6 @@ func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, 
 	return id, db.Commit(&store.Flush{Meta: meta}, members)
 }
 
-// restoredMeta returns the initial metadata of a restored cluster.
 func restoredMeta(was store.Meta, now time.Time) store.Meta {
 	m := was
 	m.Index++ // the restore needs its own index to be committed

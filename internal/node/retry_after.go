@@ -15,7 +15,6 @@ type retryAfterEstimator struct {
 	rates map[string]*queueDrainRate // by queue name
 }
 
-// queueDrainRate measures how fast runs leave a queue.
 type queueDrainRate struct {
 	since    int64         // ns elapsed
 	left     uint64        // [store.QueueStats.Left] at that time

@@ -14,8 +14,8 @@ func interruptedAtMostOnce(r *store.Run) bool {
 	return r.OutcomeUnknown() || r.Spec.AtMostOnce && r.Attempt > 0 && r.AcceptsLateSteps(r.Fence)
 }
 
-// unknownOutcomeError rejects a retry that would repeat step. remedy describes how to
-// repeat it deliberately.
+// unknownOutcomeError rejects a retry that would repeat an interrupted at-most-once
+// workflow step. remedy describes how to repeat it deliberately.
 func unknownOutcomeError(step *store.Run, remedy string) error {
 	return fmt.Errorf("at-most-once step %q (%v) has an unknown outcome; check its side effects, then %s: %w", step.Step.Name, step.ID, remedy, ErrNotResumable)
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// withHandledFailures marks the step failures that a workflow had handled, so
-// that a retry does not repeat those steps. Format level 1 did not record them,
-// so a failure counts as handled if a step was declared after it and the run's
-// error does not name it. Rows of later levels are returned unchanged.
+// withHandledFailures marks the step failures that a workflow had handled, so that
+// a retry does not repeat those steps. Data format 1 did not record them, so a
+// failure counts as handled if a step was declared after it and the run's error
+// does not name it. Newer records are returned unchanged.
 func (r *RunService) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
 	if st := row.Steps(); st == nil || st.Added == 0 || st.Waits != nil || !r.replica.AtLevel(store.Level2) {
 		return row, nil

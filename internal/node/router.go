@@ -19,11 +19,12 @@ const routerInterval = time.Second
 
 var errRouterTimeout = errors.New("timed out")
 
-// A WorkerScoreFunc returns one score per candidate for a task, or none to use the
-// least-loaded worker.
+// A WorkerScoreFunc returns one score per candidate worker for a task, or none to
+// use the least-loaded worker.
 type WorkerScoreFunc func(ctx context.Context, task string, candidates []CandidateWorker) ([]float64, error)
 
-// A CandidateWorker is a worker with its attempts of a task since the previous round.
+// A CandidateWorker is a worker to be scored for a task, with statistics on its
+// attempts since the previous scoring.
 type CandidateWorker struct {
 	*WorkerInfo
 	dispatch.AttemptStats
@@ -40,7 +41,7 @@ type workerScoringLoop struct {
 	lastWarning time.Time
 }
 
-// A workerScoringResults holds the router's results for all tasks.
+// A workerScoringResults holds the custom router's worker scores for all tasks.
 type workerScoringResults struct {
 	scores map[string]dispatch.TaskRoutingScores
 	err    error // the last failure
@@ -51,7 +52,7 @@ func (r *workerScoringResults) fail(task string, err error) {
 	r.scores[task] = dispatch.TaskRoutingScores{Error: FirstLine(fmt.Sprint(err))} // Sprint survives a panicking Error method
 }
 
-// failedRound returns a round in which every task failed with err.
+// failedRound returns worker scoring results in which every task failed with err.
 func failedRound(tasks map[string][]CandidateWorker, err error) workerScoringResults {
 	round := workerScoringResults{scores: make(map[string]dispatch.TaskRoutingScores)}
 	for task := range tasks {
@@ -95,8 +96,8 @@ func (l *workerScoringLoop) candidates(ctx context.Context) map[string][]Candida
 	return tasks
 }
 
-// refresh runs one round. After a timeout it clears the scores, but keeps waiting
-// for the router until ctx is done, so that calls never overlap.
+// refresh rescores the workers. After a timeout it clears the scores, but keeps
+// waiting for the router until ctx is done, so that calls never overlap.
 func (l *workerScoringLoop) refresh(ctx context.Context, tasks map[string][]CandidateWorker) {
 	limited, cancel := context.WithTimeout(ctx, routerInterval)
 	defer cancel()
@@ -140,7 +141,7 @@ func (l *workerScoringLoop) scoreAll(ctx context.Context, tasks map[string][]Can
 	return round
 }
 
-// score calls the router for one task and validates its result.
+// score calls the custom router to score a task's workers, and checks the result.
 func (r WorkerScoreFunc) score(ctx context.Context, task string, candidates []CandidateWorker) (bySession map[uint64]float64, err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -164,7 +165,7 @@ func (r WorkerScoreFunc) score(ctx context.Context, task string, candidates []Ca
 	return bySession, nil
 }
 
-// publish applies a round's scores, and logs a failure at most once a minute.
+// publish gives the dispatcher new worker scores. It logs failures at most once a minute.
 func (l *workerScoringLoop) publish(ctx context.Context, round workerScoringResults) {
 	l.dispatch.SetScores(round.scores)
 	if round.err != nil && ctx.Err() == nil && time.Since(l.lastWarning) >= time.Minute {

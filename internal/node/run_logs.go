@@ -24,7 +24,6 @@ type runLogService struct {
 	sender  *runlog.Sender // used by the local pool
 }
 
-// close flushes buffered lines and closes the store.
 func (l *runLogService) close(ctx context.Context) error {
 	_ = l.sender.Flush(ctx) // write errors are logged and do not fail the shutdown
 	return l.store.Close()
@@ -100,7 +99,6 @@ type LogFilter struct {
 	Follow  bool // stream until the run finishes
 }
 
-// read implements [Node.Logs].
 func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
 	return func(yield func(runlog.Entry, error) bool) {
 		if _, err := l.runs.Get(ctx, id); err != nil {
@@ -164,8 +162,8 @@ const (
 	logPollTimeout = time.Second     // for new lines
 )
 
-// next reads a page from every node and reports whether more remain. When
-// long-polling, it returns as soon as any node has new lines or the run finishes.
+// next reads a page of a run's log from every node and reports whether more remain.
+// When long-polling, it returns as soon as any node has new lines or the run finishes.
 func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	fetchCtx, stop := context.WithCancel(ctx)
 	var requested sync.WaitGroup
@@ -238,7 +236,8 @@ func (r *logReader) fetch(ctx context.Context, node string, q logRequest) (runlo
 	return a.Log, err
 }
 
-// page reads a local page. Unless long-polling, it flushes the pool's buffered lines first.
+// page reads a page of a run's log from this node. Unless long-polling, it flushes
+// buffered lines first.
 func (l *runLogService) page(ctx context.Context, q logRequest) (runlog.Page, error) {
 	if !q.Wait {
 		_ = l.sender.Flush(ctx) // unwritten lines appear in a later read

@@ -66,7 +66,6 @@ func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, 
 	return tally, nil
 }
 
-// yieldIfMatch yields r if it matches q. r is nil for a deleted run.
 func yieldIfMatch(n *cluster.Node, r *store.Run, q *store.Query, yield func(*store.Run, error) bool) bool {
 	r, err := matchRun(n.LoadPayloads, r, q, true)
 	return r == nil && err == nil || yield(r, err)
@@ -85,8 +84,8 @@ const queryFlushTimeout = 2 * time.Second
 
 type staleReadContextKey struct{}
 
-// Relaxed returns a context whose queries never force a flush. Under load they may
-// miss recent changes.
+// Relaxed returns a context whose queries never force a flush to disk. Under load
+// they may miss recent changes.
 func Relaxed(ctx context.Context) context.Context {
 	return context.WithValue(ctx, staleReadContextKey{}, true)
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// RunService enqueues, queries and changes runs. Live runs are in the state and finished
-// runs in storage; a run is briefly in both.
+// RunService enqueues, queries and changes runs. Unfinished runs are in memory and
+// finished runs in storage; a run is briefly in both.
 type RunService struct {
 	codec      worker.Codec // may be nil
 	replica    *Replica
@@ -54,7 +54,7 @@ func (r *RunService) inMemory(id store.RunID) (run *store.Run) {
 	return run
 }
 
-// liveSteps yields a run's unfinished steps, excluding cleanup steps.
+// liveSteps yields a workflow's unfinished steps, excluding cleanup steps.
 func (r *RunService) liveSteps(id store.RunID) iter.Seq[*store.Run] {
 	return cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.LiveSteps(id) })
 }

@@ -79,7 +79,8 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 	return nil
 }
 
-// replacement returns the step that took over wait's signal, or else wait itself.
+// replacement returns the workflow step that now waits for the signal in place of
+// wait, or else wait itself.
 func (r *RunService) replacement(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
@@ -137,9 +138,10 @@ func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 // canceledHandlerWait limits how long Cancel waits for a handler to return.
 const canceledHandlerWait = 2 * time.Second
 
-// awaitCanceledHandler waits briefly for a canceled run that is live only until its
-// handler returns; see [store.Waits].Inline and [store.State.BlocksKey]. Callers expect a
-// run without cleanup steps to be finished, and its unique key free, when Cancel returns.
+// awaitCanceledHandler waits briefly for a canceled run that stays unfinished only
+// until its handler returns; see [store.Waits].Inline and [store.State.BlocksKey].
+// Callers expect a run without cleanup steps to be finished, and its unique key
+// free, when Cancel returns.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	stopping := false
 	r.replica.View(func(st *store.State) {
@@ -221,7 +223,7 @@ func (r *RunService) existing(ctx context.Context, spec *store.Spec, n *store.Ne
 	return n.ID, err
 }
 
-// signalNotes describes a run's successor and its unread signals.
+// signalNotes describes a run's continue-as-new successor and unread signals.
 func signalNotes(run *store.Run) (notes string) {
 	w := run.Waits()
 	if !w.ContinuedAs.IsZero() {

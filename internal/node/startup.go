@@ -79,7 +79,6 @@ func (n *Node) openLog(ctx context.Context) error {
 	return nil
 }
 
-// connect wires up the components that depend on the dispatcher.
 func (n *Node) connect(d *dispatch.Dispatcher) {
 	n.dispatch, n.worker.dispatch = d, d
 	n.link = newLeaderConnector(n.Replica, n.worker, n.log)
@@ -140,7 +139,6 @@ func (n *Node) setup() cluster.Setup {
 	return setup
 }
 
-// join waits until the node has joined the cluster.
 func (n *Node) join(ctx context.Context) error {
 	if err := n.Replica.raft.Ready(ctx); err != nil {
 		return StorageError(n.withWaitReason(err))
@@ -162,7 +160,6 @@ func (n *Node) openSession(ctx context.Context) error {
 	return nil
 }
 
-// withWaitReason annotates err with what the node was waiting for.
 func (n *Node) withWaitReason(err error) error {
 	if reason := n.Replica.raft.Status().Waits; reason != "" && !strings.Contains(err.Error(), reason) {
 		return fmt.Errorf("%w: node is %s", err, reason)
@@ -202,8 +199,9 @@ func (n *Node) startLoops(ctx context.Context) error {
 	return nil
 }
 
-// declare applies the application's declarations. They are idempotent, so it
-// retries all of them after an unknown outcome or overload.
+// declare applies the application's declared settings, such as queues and
+// schedules. They are idempotent, so it retries all of them after an unknown
+// outcome or overload.
 func (n *Node) declare(ctx context.Context) error {
 	n.worker.logUnreachableLimits()
 
@@ -244,7 +242,7 @@ func (n *Node) declareQueues(ctx context.Context) error {
 	return nil
 }
 
-// attachWorker lets the pool receive runs from the leader.
+// attachWorker lets the worker pool receive runs from the leader.
 func (n *Node) attachWorker() {
 	switch {
 	case n.worker.pool == nil:

@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// observeStatus registers the gauges for readiness, storage and schedules.
 func (n *Node) observeStatus() {
 	started := n.Replica.clock.Now()
 	// A zero t counts as since, so that alerts fire for events that never happen.

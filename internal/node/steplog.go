@@ -21,7 +21,7 @@ type workflowStepStore struct {
 	run     store.RunID
 }
 
-// StepLog returns access to the steps of a run.
+// StepLog returns a reader and writer for the workflow steps of a run.
 func (r *RunService) StepLog(run store.RunID) workflow.StepLog {
 	return workflowStepStore{r.replica, r, run}
 }
@@ -101,8 +101,8 @@ func (l workflowStepStore) withOwnRow(ctx context.Context, add store.AddSteps) (
 	return &add, err
 }
 
-// withChildRows attaches the stored rows of the children to resume, because
-// applying a command never reads the disk. It omits the children that an
+// withChildRows attaches the stored records of the child workflows to resume,
+// because applying a command never reads the disk. It omits the children that an
 // earlier copy of the command has resumed.
 func (l workflowStepStore) withChildRows(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	parent, err := l.runs.Get(Linearizable(ctx), l.run)

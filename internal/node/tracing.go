@@ -10,14 +10,14 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// An attemptTracer records a span for each attempt. The span outlives the
+// An attemptTracer records a tracing span for each attempt. The span outlives the
 // handler, because the pool determines the outcome only afterward.
 type attemptTracer struct {
 	tel   *telemetry.Telemetry
 	spans sync.Map // *worker.Execution to telemetry.Span
 }
 
-// wrap starts a span, linked to the enqueuing span, before each call of f.
+// wrap starts a tracing span, linked to the enqueuing span, before each call of f.
 func (t *attemptTracer) wrap(f worker.Handler) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		r := x.Run()

@@ -40,7 +40,7 @@ func newTriggerService(r *Replica, peers *PeerClient, funcs map[string]triggerev
 	return t
 }
 
-// Query starts an evaluation that may call local custom triggers until ctx is done.
+// Query returns an evaluator of schedules' custom triggers, valid until ctx is done.
 func (t *TriggerService) Query(ctx context.Context) *triggereval.PreviewEvaluator {
 	return t.evaluator.Preview(ctx)
 }

@@ -86,7 +86,6 @@ func (w *runWaiters) sendLocked(id store.RunID, run *store.Run) {
 	delete(w.byRun, id)
 }
 
-// close releases all waiters.
 func (w *runWaiters) close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -98,7 +97,7 @@ func (w *runWaiters) close() {
 	w.byRun, w.closed = nil, true
 }
 
-// wake requests a rescan after a snapshot install, which produces no events.
+// wake rechecks awaited runs after a snapshot install, which emits no events.
 func (w *runWaiters) wake() { wake(w.missed) }
 
 // watch notifies the waiters of runs that finished without an event. It rescans

@@ -24,8 +24,8 @@ func current(ctx context.Context) *StepTracker {
 // self gives access to the StepTracker embedded in another type.
 func (f *StepTracker) self() *StepTracker { return f }
 
-// Sync flushes the buffered steps of the handler that ctx belongs to. Call it
-// before an operation that blocks or may refer to those steps.
+// Sync commits the buffered workflow steps of the handler that ctx belongs to. Call
+// it before an operation that blocks or may refer to those steps.
 func Sync(ctx context.Context) error {
 	if f := current(ctx); f != nil {
 		return f.beforeBlocking(ctx)

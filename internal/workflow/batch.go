@@ -54,8 +54,8 @@ func (b *stepBuffer) add(n store.NewStep, spec, parent *store.Spec) {
 	b.size += variableSize(&n)
 }
 
-// addResume buffers a request to resume a child workflow once needs have succeeded.
-// The child's record counts toward the batch size.
+// addResume buffers a request to resume a child workflow once the steps in needs
+// have succeeded. The child's record counts toward the batch size.
 func (b *stepBuffer) addResume(child *store.Run, needs []store.RunID) {
 	b.resume = append(b.resume, child.ID)
 	b.size += child.Msgsize()
@@ -74,7 +74,6 @@ func (b *stepBuffer) has(id store.RunID) bool {
 	return b.find(id) != nil || slices.Contains(b.resume, id)
 }
 
-// find returns a buffered new step, or nil.
 func (b *stepBuffer) find(id store.RunID) *store.NewStep {
 	for i := range slices.Backward(b.steps) { // usually the last one
 		if b.steps[i].Run.ID == id {
@@ -104,8 +103,8 @@ func (b *stepBuffer) commit(n int) {
 }
 
 // discard drops buffered steps after a failed attempt, and returns their IDs. It
-// keeps inline results, whose work must not be repeated, and cleanup steps that
-// depend on no dropped step.
+// keeps the results of steps run inside the handler, whose work must not be
+// repeated, and cleanup steps that depend on no dropped step.
 func (b *stepBuffer) discard() (dropped lazySet[store.RunID]) {
 	for _, id := range b.resume {
 		dropped.add(id)

@@ -32,8 +32,8 @@ func (f *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	return found.id, nil // the next flush reports or salvages the step
 }
 
-// announceInlineLocked sets [store.Waits].Inline before a run's first inline
-// function is called.
+// announceInlineLocked durably marks the run as executing steps inside its handler
+// ([store.Waits].Inline), before the first such step starts.
 func (f *StepTracker) announceInlineLocked(ctx context.Context) error {
 	if f.usesInline || f.x.Ended() {
 		return nil
@@ -46,7 +46,7 @@ func (f *StepTracker) announceInlineLocked(ctx context.Context) error {
 	return err
 }
 
-// inlineDone ends an inline step, which [StepTracker.Exit] may be waiting for.
+// inlineDone notifies [StepTracker.Exit] that an in-handler step has returned.
 func (f *StepTracker) inlineDone() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

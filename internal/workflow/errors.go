@@ -44,7 +44,6 @@ var standardTargets = [...]error{
 	fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, errors.ErrUnsupported,
 }
 
-// recordError converts err and the errors it wraps to a serializable form.
 func recordError(err error) *recordedError {
 	budget := maxErrorNodes
 	return recordNode(err, &budget)

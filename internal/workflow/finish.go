@@ -175,7 +175,7 @@ func (f *StepTracker) succeedLocked(ctx context.Context, next *store.Continuatio
 	return f.cancelUnusedLocked(ctx)
 }
 
-// cancelUnusedLocked cancels the steps that this release no longer declares,
+// cancelUnusedLocked cancels the steps that the handler's code no longer declares,
 // and the timers that nothing waits for.
 func (f *StepTracker) cancelUnusedLocked(ctx context.Context) error {
 	if err := f.history.catchUp(ctx); err != nil {

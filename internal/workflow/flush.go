@@ -58,7 +58,7 @@ func (f *StepTracker) flushLocked(ctx context.Context) error {
 	return nil
 }
 
-// resendLocked flushes if the outcome of the last command is unknown.
+// resendLocked resends the last write of steps if its outcome is unknown.
 func (f *StepTracker) resendLocked(ctx context.Context) error {
 	if f.batch.sent == 0 {
 		return nil
@@ -66,8 +66,8 @@ func (f *StepTracker) resendLocked(ctx context.Context) error {
 	return f.flushLocked(ctx)
 }
 
-// updateWaitsLocked writes u in a command of its own, so that buffered steps do
-// not start early.
+// updateWaitsLocked commits a change to the workflow's wait state on its own, so
+// that buffered steps do not start early.
 func (f *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
 	if err := f.resendLocked(ctx); err != nil {
 		return err
@@ -77,7 +77,6 @@ func (f *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate)
 	return err
 }
 
-// bufferedLocked reports whether there are unwritten changes to the run's steps.
 func (f *StepTracker) bufferedLocked() bool {
 	return len(f.batch.steps)+len(f.batch.resume)+len(f.signals.withdrawing) > 0 || f.batch.next != nil
 }

@@ -28,7 +28,8 @@ type stepHistory struct {
 	replayProgress
 }
 
-// A stepOrdering specifies whether a step's number reflects its position in the code.
+// A stepOrdering specifies whether a step's sequence number reflects its position
+// in the handler's code.
 type stepOrdering bool
 
 const (
@@ -36,7 +37,6 @@ const (
 	inserted   stepOrdering = false // may be numbered after steps that follow it in the code
 )
 
-// A stepLookupResult is the result of looking up a step by name.
 type stepLookupResult struct {
 	id       store.RunID
 	record   *store.Run  // nil if the step has to be executed
@@ -62,7 +62,7 @@ func newHistory(run *store.Run, log StepLog) stepHistory {
 // id returns the ID that a new step of this name gets.
 func (h *stepHistory) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
 
-// find looks up a step, given its name and h.id(name).
+// find looks up a step of an earlier attempt. id must be h.id(name).
 func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, order stepOrdering) (stepLookupResult, error) {
 	found := stepLookupResult{id: id}
 	if h.total == 0 {
@@ -132,8 +132,9 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 	}
 }
 
-// cleanedUp reports whether a retry must execute r from scratch: r is a Finally step,
-// was reverted by one, or has [StepRerunPolicy].WithNeeds and a dependency in h.stale.
+// cleanedUp reports whether a retry must execute r from scratch: r is a Finally
+// step, was reverted by one, or has [StepRerunPolicy].WithNeeds and a dependency
+// that is repeated.
 func (h *stepHistory) cleanedUp(r *store.Run) bool {
 	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.policies[r.Step.Name].WithNeeds && h.hasStaleNeed(r)
 }
@@ -164,9 +165,9 @@ func (l *stepLookupResult) resumable(spec *store.Spec) bool {
 
 // stepID derives the ID of a step.
 //
-// It shares the prefix of the run's ID, including the bits that order runs
-// within a millisecond. The rows of a workflow are therefore adjacent in the
-// database, and a flush does not have to rewrite the pages of earlier ones.
+// It shares the prefix of the run's ID, including the bits that order runs within a
+// millisecond. The records of a workflow are therefore adjacent in the database,
+// and a flush does not have to rewrite the pages of earlier ones.
 func stepID(run store.RunID, name string, generation uint32) store.RunID {
 	text := make([]byte, 0, 128)
 	text = append(binary.BigEndian.AppendUint32(append(text, run[:]...), generation), name...)

@@ -11,19 +11,20 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// An InlineStepFunc does the work of an inline step and returns its result as JSON.
-// It may return a result along with an error.
+// An InlineStepFunc executes a step inside the workflow's handler and returns its
+// result as JSON. It may return a result along with an error.
 type InlineStepFunc func(ctx context.Context) ([]byte, error)
 
-// An InlineStepResult holds the return values of an inline function.
+// An InlineStepResult holds the return values of an [InlineStepFunc].
 type InlineStepResult struct {
 	Replayed bool   // the function was not called
 	Value    []byte // if Replayed
 	Err      error
 }
 
-// Inline calls fn unless the step has a recorded outcome. A result is written
-// before Inline returns. An error is only written if the handler continues.
+// Inline runs fn as a step in the handler, unless it has a recorded outcome. A
+// result is written before Inline returns. An error is only written if the handler
+// continues.
 func (f *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
 	var in *inlineStepScope
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
@@ -57,7 +58,7 @@ func (f *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 	return out, err
 }
 
-// executeInline calls an inline function and records its outcome.
+// executeInline runs a step's function in the handler and records its outcome.
 func (f *StepTracker) executeInline(ctx context.Context, in *inlineStepScope, n store.NewStep, fn InlineStepFunc) (out InlineStepResult, err error) {
 	defer f.inlineDone()
 	name := n.Step.Name
@@ -114,7 +115,7 @@ func (f *StepTracker) addInlineLocked(in *inlineStepScope, n store.NewStep) {
 	f.addLocked(n, f.host.ValueSpec())
 }
 
-// failInline buffers the error of an inline function.
+// failInline buffers the error of a step that ran inside the handler.
 func (f *StepTracker) failInline(ctx context.Context, in *inlineStepScope, n store.NewStep, value []byte, failed error) (InlineStepResult, error) {
 	if f.x.Ended() || errors.Is(failed, worker.ErrLeaseLost) { // a shutdown is not the step's failure
 		return InlineStepResult{Err: f.abort(ctx, failed)}, nil

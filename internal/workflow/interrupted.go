@@ -26,7 +26,7 @@ func (f *StepTracker) interruptedLocked(err error) bool {
 	return true
 }
 
-// flushResultLocked writes the result of an inline step.
+// flushResultLocked commits the result of a step that ran inside the handler.
 func (f *StepTracker) flushResultLocked(ctx context.Context) error {
 	err := f.flushLocked(ctx)
 	if !f.interruptedLocked(err) || f.batch.hasDeclared() {
@@ -37,7 +37,7 @@ func (f *StepTracker) flushResultLocked(ctx context.Context) error {
 	return f.salvageLocked(ctx, f.flushLocked(ctx))
 }
 
-// flushFinalLocked is flushLocked for an attempt that is ending.
+// flushFinalLocked commits the buffered steps of an attempt that is ending.
 func (f *StepTracker) flushFinalLocked(ctx context.Context) error {
 	err := f.flushLocked(ctx)
 	if f.interruptedLocked(err) && f.exited { // salvaged cleanup may start at once
@@ -46,8 +46,8 @@ func (f *StepTracker) flushFinalLocked(ctx context.Context) error {
 	return err
 }
 
-// salvageLocked saves the buffered inline results and cleanup steps if flushErr
-// means that the lease was lost. Otherwise it returns flushErr.
+// salvageLocked saves the buffered results of in-handler steps and the cleanup
+// steps if flushErr means that the lease was lost. Otherwise it returns flushErr.
 func (f *StepTracker) salvageLocked(ctx context.Context, flushErr error) error {
 	if !errors.Is(flushErr, worker.ErrLeaseLost) || f.level < store.Level2 {
 		return flushErr

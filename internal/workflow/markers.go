@@ -37,7 +37,8 @@ func (f *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
 	return n.Run.ID
 }
 
-// findMarkerLocked returns the marker that an earlier attempt wrote, or nil.
+// findMarkerLocked returns the internal step in which an earlier attempt stored a
+// value for replay, or nil.
 func (f *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
 	found, err := f.history.find(ctx, f.history.id(name), name, inserted)
 	return found.record, err
@@ -50,8 +51,8 @@ type failureRecord struct {
 	Steps []store.RunID   `json:"steps,omitempty"` // whose failures the error wraps
 }
 
-// sealFailure encodes a record, with less detail if it is too large. It returns
-// nil if even the message does not fit.
+// sealFailure encodes a step's failure, with less detail if it is too large. It
+// returns nil if even the message does not fit.
 func (f *StepTracker) sealFailure(ctx context.Context, rec failureRecord) ([]byte, error) {
 	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorKey: errorKey{Text: rec.Error.Text}}}} {
 		data, err := json.Marshal(r)

@@ -41,20 +41,19 @@ type observedFailure struct {
 	scope    *inlineStepScope // that encloses the inline step
 }
 
-// A stepRef identifies a step. The number is 0 for inline steps and markers,
-// which count as handled once they are written.
+// A stepRef identifies a step. The number is 0 for in-handler and internal steps,
+// whose failures count as handled once they are written.
 type stepRef struct {
 	id     store.RunID
 	number uint32
 }
 
-// observe records that a failure is about to be returned to the handler.
 func (o *failureTracker) observe(f observedFailure) {
 	o.failures = append(o.failures, f)
 	o.keep(f.steps...)
 }
 
-// keep marks steps as handled, so that a retry does not repeat them.
+// keep marks failed steps as handled, so that a retry does not repeat them.
 func (o *failureTracker) keep(steps ...stepRef) {
 	for _, s := range steps {
 		if s.number != 0 && !o.handled.Has(s.number) {
@@ -82,7 +81,7 @@ func (o *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	return numbers
 }
 
-// commit records that the handled failures in u, which may be nil, are now stored.
+// commit notes that the handled step failures in u, which may be nil, are stored.
 func (o *failureTracker) commit(u *store.WaitUpdate) {
 	o.unsaved, o.dirty = nil, false
 	if u != nil {
@@ -90,8 +89,8 @@ func (o *failureTracker) commit(u *store.WaitUpdate) {
 	}
 }
 
-// wrappedBy returns the indexes of the failures in err's tree, ascending. If
-// several inline functions returned the same value, the latest one matches.
+// wrappedBy returns the indexes of the observed step failures that err wraps,
+// ascending. If several inline functions returned the same value, the latest one matches.
 func (o *failureTracker) wrappedBy(err error) (indexes []int) {
 	if len(o.failures) == 0 {
 		return nil

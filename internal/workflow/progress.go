@@ -19,7 +19,6 @@ func newReplayProgress(total uint32) replayProgress {
 	return replayProgress{replayed: make([]bool, total+1), last: total}
 }
 
-// advance records that the handler has reached a step.
 func (p *replayProgress) advance(step *store.Step, order stepOrdering) {
 	if int(step.Number) >= len(p.replayed) { // written by this attempt
 		return

@@ -7,14 +7,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A statePublisher tracks the state that a handler publishes during one attempt.
+// A statePublisher tracks the queryable state that a handler publishes during one attempt.
 type statePublisher struct {
 	calls   uint64
 	stored  []byte           // the last value that this attempt wrote
 	pending *store.Published // to be written with the next flush
 }
 
-// Publish makes an encoded value the run's published state.
+// Publish makes an encoded value the workflow state that clients can query.
 //
 // A replayed call must not overwrite a newer value. Calls known to be superseded
 // are skipped; those that might be are deferred until the handler blocks or

@@ -24,7 +24,7 @@ type StepRerunPolicy struct {
 	WithNeeds      bool // start over with a new idempotency key if a dependency was cleaned up
 }
 
-// SetRepeatPolicy sets the policy of the named step. Call it before declaring the step.
+// SetRepeatPolicy sets when a retry repeats a step. Call it before declaring it.
 func (f *StepTracker) SetRepeatPolicy(name string, p StepRerunPolicy) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -71,7 +71,8 @@ func (f *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID)
 	f.repeatedNeeds[r.ID] = repeated
 }
 
-// withRepeatedNeedsLocked returns needs plus their dependencies that a retry repeated.
+// withRepeatedNeedsLocked returns the steps in needs plus their dependencies that a
+// retry repeated.
 func (f *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
 	all := slices.Clip(needs)
 	for _, id := range needs {

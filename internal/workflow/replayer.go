@@ -23,12 +23,11 @@ type Replayer struct {
 
 type replayerContextKey struct{}
 
-// Attach returns a context that enables forced replay for a handler.
+// Attach returns a context under which a handler is restarted to test its replay.
 func (r *Replayer) Attach(ctx context.Context) context.Context {
 	return context.WithValue(ctx, replayerContextKey{}, r)
 }
 
-// A replayedRun is what a Replayer retains between the attempts of a run.
 type replayedRun struct {
 	mu       sync.Mutex           // an attempt that lost its lease may overlap the next
 	forced   lazySet[store.RunID] // steps after which the handler was restarted
@@ -42,8 +41,8 @@ type forcedReplay struct {
 	declared []string // names that a replay must declare again
 }
 
-// UseReplayer enables forced replay if ctx has a [Replayer]. It must be called
-// before any other method.
+// UseReplayer enables test restarts of the handler if ctx has a [Replayer]. It must
+// be called before any other method.
 func (f *StepTracker) UseReplayer(ctx context.Context) {
 	r, ok := ctx.Value(replayerContextKey{}).(*Replayer)
 	if !ok {
@@ -55,8 +54,8 @@ func (f *StepTracker) UseReplayer(ctx context.Context) {
 	}}
 }
 
-// noteDeclaredLocked records a step name that a forced replay must declare again.
-// Internal and nested steps are exempt.
+// noteDeclaredLocked records a step name that a handler restarted by a [Replayer]
+// must declare again. Internal and nested steps are exempt.
 func (f *StepTracker) noteDeclaredLocked(name string) {
 	if f.replay != nil && f.executing == 0 && !strings.HasPrefix(name, "$") {
 		f.replay.declared = append(f.replay.declared, name)

@@ -50,8 +50,8 @@ func (s *stepScopeTracker) of(ctx context.Context) *inlineStepScope {
 	return nil
 }
 
-// advance adds n to the named wait counter and returns the new value. The increment
-// is also recorded in every enclosing scope.
+// advance adds n to a counter that numbers unnamed waits, and returns the new
+// value. The increment is also recorded in every enclosing inline step.
 func (s *stepScopeTracker) advance(in *inlineStepScope, sequence string, n uint32) uint32 {
 	for ; in != nil; in = in.parent {
 		i := slices.IndexFunc(in.positions, func(p store.Position) bool { return p.Sequence == sequence })

@@ -50,8 +50,9 @@ func (f *StepTracker) guardLocked(ctx context.Context, id store.RunID) error {
 	}
 }
 
-// guardStoredLocked enables signal validation for w's already stored step r, and
-// returns its new record. A signal may have completed the step in the meantime.
+// guardStoredLocked enables signal validation for r, the stored step that waits for
+// the signal, and returns its new record. A signal may have completed the step in
+// the meantime.
 func (f *StepTracker) guardStoredLocked(ctx context.Context, w *signalWaiter, r *store.Run) (*store.Run, error) {
 	guard := store.WaitGuard{Step: r.ID, Guard: w.decoder.Guard}
 	if r.Step.More == nil || r.Step.More.Shape != w.template.Step.More.Shape { // declared by another release
@@ -121,7 +122,7 @@ func (f *StepTracker) startVerifierLocked(ctx context.Context) {
 	})
 }
 
-// A SignalDecoder validates the values for a signal wait.
+// A SignalDecoder validates the payloads of signals that a workflow awaits.
 type SignalDecoder struct {
 	Decode func(value []byte) error
 	Guard  store.SignalGuard // applies once a step depends on the wait

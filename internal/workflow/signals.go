@@ -27,7 +27,7 @@ type signalWaiter struct {
 	abandonedAt  int        // len(signalWaiterSet.all) when the handler gave up on it
 }
 
-// signalWaiterSet tracks the signal waits of an attempt.
+// signalWaiterSet tracks the signals that one attempt of a workflow waits for.
 type signalWaiterSet struct {
 	all         []*signalWaiter
 	byStep      map[store.RunID]*signalWaiter
@@ -43,14 +43,15 @@ const (
 	afterAbandonment = "reopen"
 )
 
-// abandon records that the handler has continued without a wait's signal.
+// abandon records that the handler has stopped waiting for a signal.
 func (s *signalWaiterSet) abandon(w *signalWaiter) {
 	if !w.used && !slices.Contains(s.abandoned, w) {
 		w.abandonedAt, s.abandoned = len(s.all), append(s.abandoned, w)
 	}
 }
 
-// withdrawAbandoned makes the next flush cancel the abandoned waits that match.
+// withdrawAbandoned makes the next flush cancel the matching signal waits that the
+// handler has given up on.
 func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWaiter) bool {
 		if !match(w) {
@@ -61,7 +62,7 @@ func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	})
 }
 
-// commit records that the withdrawals in u, which may be nil, are now stored.
+// commit notes that the canceled signal waits in u, which may be nil, are stored.
 func (s *signalWaiterSet) commit(u *store.WaitUpdate) {
 	s.withdrawing, s.rejecting = nil, nil
 	if u != nil {
@@ -132,8 +133,8 @@ func (w *signalWaiter) replacementName(kind string) string {
 	return fmt.Sprintf("%s #%d", internalName(kind, w.template.Step.Name), w.replacements+1)
 }
 
-// replaceLocked declares a new step for w in place of old. The new step keeps the
-// old deadline, unless the run was retried since.
+// replaceLocked declares a new step to receive w's signal in place of old. The new
+// step keeps the old deadline, unless the run was retried since.
 func (f *StepTracker) replaceLocked(ctx context.Context, w *signalWaiter, old *store.Run, kind string) error {
 	n := w.template
 	n.Step.Name, n.Step.More = w.replacementName(kind), new(*n.Step.More)
@@ -220,7 +221,7 @@ func (f *StepTracker) BindInput(ctx context.Context, input []byte, needs []store
 	return input, err
 }
 
-// screenLocked replaces a finished signal wait step if it was withdrawn or its
+// screenLocked replaces a finished signal wait step if it was canceled or its
 // signal cannot be decoded, and reports whether it did.
 func (f *StepTracker) screenLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
 	w := f.signals.byStep[r.ID]
@@ -252,8 +253,8 @@ func (f *StepTracker) screenLocked(ctx context.Context, r *store.Run) (replaced 
 	return true, f.replaceLocked(ctx, w, r, afterRejection)
 }
 
-// withdrawalsLocked returns the signal waits to withdraw in the next command. A
-// wait keeps a signal that was already handled or was sent directly to its step.
+// withdrawalsLocked returns the signal waits to cancel in the next write. A wait
+// keeps a signal that was already handled or was sent directly to its step.
 func (f *StepTracker) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
 	list := slices.Clone(f.signals.rejecting)
 	for _, w := range f.signals.withdrawing {

@@ -73,8 +73,8 @@ func newStepTracker(x *worker.Execution, run *store.Run, log StepLog, host APIAd
 	return f
 }
 
-// Declare declares a step unless the run already has it, and returns its ID.
-// Steps with equal options should share spec.
+// Declare declares a step unless the run already has it, and returns its ID. Steps
+// with equal options should share one spec value.
 //
 // Errors: [store.ErrDuplicate], [store.ErrInvalid]; see also [StepTracker.Misfit].
 func (f *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (id store.RunID, err error) {
@@ -149,7 +149,7 @@ func (f *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 	f.batch.add(n, spec, f.run.Spec)
 }
 
-// claimLocked reserves a step name for this attempt and looks up its record.
+// claimLocked reserves a step name for this attempt and finds any stored step.
 func (f *StepTracker) claimLocked(ctx context.Context, name string, order stepOrdering) (stepLookupResult, error) {
 	id := f.history.id(name)
 	if _, twice := f.declared[id]; twice {
@@ -176,7 +176,7 @@ func (f *StepTracker) Has(id store.RunID) bool {
 	return ok
 }
 
-// RequireLevel2 returns a [*store.LevelError] if the cluster is at level 1.
+// RequireLevel2 returns a [*store.LevelError] unless data format 2 is active.
 func (f *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
 	return f.locked(ctx, func(op context.Context) error {
 		if ok, err := f.upgradedLocked(op); ok || err != nil {
@@ -186,8 +186,8 @@ func (f *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
 	})
 }
 
-// upgradedLocked reports whether format level 2 is active. The result does not
-// change during an attempt.
+// upgradedLocked reports whether the cluster's data format version 2 is active. The
+// result does not change during an attempt.
 func (f *StepTracker) upgradedLocked(ctx context.Context) (ok bool, err error) {
 	if f.level == 0 {
 		f.level, err = f.log.Level(ctx)
