@@ -21,7 +21,8 @@ func (g *Graph) Build(edges []Edge) error {
 	return nil
 }
 
-// with returns a copy of the graph with the edges added. Its order is not valid yet.
+// with returns a copy of the graph with the edges added. Its topological order is
+// not valid yet.
 func (g *Graph) with(edges []Edge) *Graph {
 	n := New()
 	grow := min(len(edges), 1<<20)

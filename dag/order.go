@@ -104,7 +104,7 @@ func (g *Graph) named(nodes []int32) []string {
 	return names
 }
 
-// move places nodes after another node, preserving their relative order.
+// move places nodes after another in the topological order, keeping their sequence.
 func (g *Graph) move(nodes []int32, after int32) {
 	slices.SortFunc(nodes, func(a, b int32) int { return cmp.Compare(g.order[a].label, g.order[b].label) })
 	for _, n := range nodes {
@@ -144,7 +144,7 @@ func (g *Graph) insert(after int32, nodes []int32) {
 	g.relabel(after, before, len(nodes))
 }
 
-// labelBefore returns the exclusive upper bound on the labels of nodes preceding n.
+// labelBefore returns the exclusive upper bound on the sort keys of the nodes before n.
 func (g *Graph) labelBefore(n int32) uint64 {
 	if n == root {
 		return 1 << labelBits
@@ -178,7 +178,7 @@ func (g *Graph) relabel(after, before int32, n int) {
 	}
 }
 
-// spread assigns evenly spaced labels to n consecutive nodes.
+// spread assigns evenly spaced topological sort keys to n consecutive nodes.
 func (g *Graph) spread(from int32, n int, label, step uint64) {
 	for range n {
 		g.order[from].label = label

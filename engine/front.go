@@ -10,8 +10,8 @@ const (
 	frontTop = 3
 )
 
-// A heapItem is a timer in the front heap. It copies the timer's data to avoid
-// cache misses.
+// A heapItem is a timer in the heap of those due soonest. It copies the timer's
+// data to avoid cache misses.
 type heapItem[P any] struct {
 	due     int64
 	seq     uint64
@@ -40,7 +40,7 @@ func (f *nearTimerHeap[P]) at(i int) *heapItem[P] { return &f.chunks[i>>frontBit
 
 func (f *nearTimerHeap[P]) first() *heapItem[P] { return f.at(frontTop) }
 
-// push adds an item in O(log n), or O(1) on average if it is due later than most.
+// push adds a timer in O(log n), or O(1) on average if it is due later than most.
 func (f *nearTimerHeap[P]) push(it heapItem[P]) {
 	if f.end>>frontBits >= len(f.chunks) {
 		f.chunks = append(f.chunks, new([frontChunk]heapItem[P]))
@@ -58,7 +58,7 @@ func (f *nearTimerHeap[P]) push(it heapItem[P]) {
 	*f.at(i) = it
 }
 
-// pop removes the earliest item. The heap must not be empty.
+// pop removes the earliest timer. The heap must not be empty.
 func (f *nearTimerHeap[P]) pop() heapItem[P] {
 	top := *f.first()
 	f.end--
@@ -93,7 +93,6 @@ func (f *nearTimerHeap[P]) down(i int, it heapItem[P]) {
 	*hole = it
 }
 
-// build restores the heap order.
 func (f *nearTimerHeap[P]) build() {
 	if f.len() < 2 {
 		return
@@ -103,7 +102,7 @@ func (f *nearTimerHeap[P]) build() {
 	}
 }
 
-// isStale reports whether an item's timer was removed or replaced.
+// isStale reports whether a heap item's timer was removed or replaced.
 func (w *Wheel[P]) isStale(it *heapItem[P]) bool {
 	return w.link(it.index).prev != inFront || w.entry(it.index).seq != it.seq
 }
@@ -116,8 +115,8 @@ func (w *Wheel[P]) dropStale() {
 	}
 }
 
-// compact removes the stale items once they exceed half of the heap. That keeps
-// cancellation amortized O(1) and the heap within twice its live size.
+// compact removes the items of canceled timers once they exceed half of the heap.
+// That keeps cancellation amortized O(1) and the heap within twice its live size.
 func (w *Wheel[P]) compact() {
 	f := &w.front
 	if f.stale <= 64 || f.stale <= f.len()/2 {

@@ -48,7 +48,7 @@ func (v *timingWheelLevels) init(tick uint64) {
 	v.setSafe()
 }
 
-// tickOf returns the tick that a time belongs to.
+// tickOf converts ns to ticks, the timing wheel's unit of resolution.
 func tickOf(ns int64) uint64 {
 	t := ns / tickNanos
 	if ns%tickNanos < 0 {
@@ -57,7 +57,7 @@ func tickOf(ns int64) uint64 {
 	return uint64(t + tickBias)
 }
 
-// nanosOf returns the start of a tick in ns, clamped to math.MinInt64.
+// nanosOf returns the start of a timing wheel tick in ns, clamped to math.MinInt64.
 func nanosOf(tick uint64) int64 {
 	t := int64(tick) - tickBias
 	if t < math.MinInt64/tickNanos {
@@ -66,7 +66,7 @@ func nanosOf(tick uint64) int64 {
 	return t * tickNanos
 }
 
-// slotTicks returns the width of a level-l slot, in ticks.
+// slotTicks returns the time that one slot of wheel level l covers, in ticks.
 func slotTicks(l int) uint64 {
 	if l == 0 {
 		return 1
@@ -74,7 +74,7 @@ func slotTicks(l int) uint64 {
 	return ratio0 << ((l - 1) * ratioBits)
 }
 
-// slotNumber returns the number of the slot of level l that holds a tick; slots are numbered from tick 0.
+// slotNumber returns the slot of wheel level l that covers tick, counting from tick 0.
 func slotNumber(l int, tick uint64) uint64 {
 	if l == 0 {
 		return tick
@@ -82,7 +82,7 @@ func slotNumber(l int, tick uint64) uint64 {
 	return tick / ratio0 >> ((l - 1) * ratioBits)
 }
 
-// headOf returns the head of the list for the slot of level l with the given number.
+// headOf returns the head of the timer list for a slot of wheel level l.
 func headOf(l int, slot uint64) uint32 {
 	if l == 0 {
 		return uint32(slot % slots0)
@@ -90,7 +90,7 @@ func headOf(l int, slot uint64) uint32 {
 	return uint32(headsUp + (l-1)*slotsUp + int(slot%slotsUp))
 }
 
-// firstOccupied returns the number of the earliest non-empty slot of level l.
+// firstOccupied returns the number of the earliest non-empty slot of wheel level l.
 func (v *timingWheelLevels) firstOccupied(l int) (slot uint64, ok bool) {
 	slot = slotNumber(l, v.edge[l])
 	first, count := headsUp+(l-1)*slotsUp, slotsUp
@@ -107,7 +107,7 @@ func (v *timingWheelLevels) firstOccupied(l int) (slot uint64, ok bool) {
 	return 0, false
 }
 
-// firstBit returns the index of the first non-empty list in [from, to), or -1.
+// firstBit returns the index of the first non-empty wheel slot in [from, to), or -1.
 func (v *timingWheelLevels) firstBit(from, to int) int {
 	for i := from &^ 63; i < to; i += 64 {
 		word := v.occupied[i/64]
@@ -180,7 +180,7 @@ func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	return true
 }
 
-// drain moves up to steps timers from a slot's list to lower levels, and returns
+// drain moves up to steps timers from a wheel slot to lower levels, and returns
 // steps minus the number moved. If that is 0, the list may not be empty yet.
 func (w *Wheel[P]) drain(head uint32, steps int) int {
 	var batch [64]uint32
@@ -202,7 +202,7 @@ func (w *Wheel[P]) drain(head uint32, steps int) int {
 	return steps
 }
 
-// file inserts an unlinked timer into the slot for its due time.
+// file inserts an unlinked timer into the wheel slot for its due time.
 func (w *Wheel[P]) file(i uint32) {
 	e := w.entry(i)
 	tick := tickOf(e.due)
@@ -224,8 +224,8 @@ func (w *Wheel[P]) file(i uint32) {
 	h.next = i
 }
 
-// detach removes a pending timer from its slot's list. A timer in the front heap is
-// only counted as stale, and removed later.
+// detach removes a pending timer from its wheel slot. One already in the
+// [nearTimerHeap] is only counted as stale, and removed later.
 func (w *Wheel[P]) detach(i uint32) {
 	node := w.link(i)
 	if node.prev == inFront {

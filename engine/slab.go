@@ -21,8 +21,8 @@ const (
 	maxIndex = isFree    // exclusive upper bound of timer indexes
 )
 
-// A timerListNode is a timer's node in a slot's circular list. Cancel touches only
-// these 12 bytes, so they are stored apart from the payload for cache locality.
+// A timerListNode is a timer's node in a wheel slot's circular list. Cancel touches
+// only these 12 bytes, so they are stored apart from the payload for cache locality.
 type timerListNode struct {
 	gen  uint32 // incremented on reuse, to detect stale handles
 	next uint32
@@ -150,7 +150,7 @@ func (s *timerSlab[P]) spend(i uint32) {
 	s.nSpent++
 }
 
-// collect frees the storage of the timers passed to spend.
+// collect frees the storage of the expired timers that spend has marked.
 func (s *timerSlab[P]) collect() {
 	if s.nSpent > 0 {
 		s.releaseSpent()

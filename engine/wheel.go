@@ -36,7 +36,7 @@ func New[P any](now int64) *Wheel[P] {
 	return w
 }
 
-// place empties the slots and the front heap, and positions the wheel at now.
+// place empties the wheel's slots and heap, and sets its current time to now.
 func (w *Wheel[P]) place(now int64) {
 	w.clearLists()
 	w.tick = tickOf(now)

@@ -48,7 +48,7 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	return results, s.events
 }
 
-// Advance moves the applied index past an entry that has no batch.
+// Advance moves the applied index past a log entry that has no commands.
 func (s *State) Advance(index, term uint64) {
 	if index > s.meta.Index {
 		s.meta.Index, s.meta.Term = index, term
@@ -70,7 +70,7 @@ func (s *State) applyOnce(c *Command) Result {
 	return res
 }
 
-// apply executes a command and, if it has an author, audits it.
+// apply executes a command and, if it names its author, adds it to the audit log.
 func (s *State) apply(c *Command) Result {
 	if s.meta.Legacy != nil {
 		return legacyCommandHandler{s}.applyCommand(c)

@@ -86,7 +86,7 @@ func (s *attemptCommandHandler) grant(session uint64, id RunID) Code {
 	return OK
 }
 
-// complete applies each of a worker's reports independently.
+// complete applies each attempt outcome that a worker reported, independently.
 func (s *attemptCommandHandler) complete(c *Complete) Result {
 	var res Result
 	for i := range c.Reports {
@@ -164,7 +164,6 @@ func (s *attemptCommandHandler) report(session uint64, rep *Report) Code {
 	return OK
 }
 
-// fail records an unsuccessful attempt, then finishes or reschedules the run.
 func (s *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = n.more()
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
@@ -217,7 +216,6 @@ func (s *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	s.reschedule(r, n, rep.Outcome, delay)
 }
 
-// reschedule makes the run pending again, due after delay ns.
 func (s *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int64) {
 	n.Clock = Elapsed
 	n.Due = s.after(delay)

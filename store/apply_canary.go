@@ -5,7 +5,6 @@ import "fmt"
 // Reverted is the prefix of [ScheduleVersion].Trial for a reverted canary.
 const Reverted = "reverted"
 
-// same reports whether two canaries have the same definition and policy.
 func (c *Canary) same(other *Canary) bool {
 	a, b := *c, *other
 	for _, x := range []*Canary{&a, &b} {

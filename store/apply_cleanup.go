@@ -18,7 +18,7 @@ func (s *Step) Owner() RunID {
 	return s.Parent
 }
 
-// path returns the step numbers from the owner down to s, for use as a sort key.
+// path returns a sort key: the step numbers from the owning workflow down to s.
 func (s *Step) path() []uint32 {
 	if s.Adoption != nil {
 		return s.Adoption.Path

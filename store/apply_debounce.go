@@ -30,7 +30,7 @@ func (r *Run) DebouncedBehind() RunID {
 	return RunID{}
 }
 
-// setDebounce sets r's debounce state and due time. r must not be stored yet.
+// setDebounce sets r's debounce state and due time. It modifies r in place.
 func (r *Run) setDebounce(d DebounceState) {
 	r.More.Debounce, r.Clock, r.Due = &d, Elapsed, d.Due
 	if !d.Behind.IsZero() {

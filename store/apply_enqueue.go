@@ -226,8 +226,8 @@ func (s *enqueueCommandHandler) revive(c *RunCommand) {
 	s.runs.publish(nil, &n, EventRescheduled)
 }
 
-// duplicateChecker detects repeated IDs and keys within a command. It does
-// not allocate for IDs in ascending order, as generated IDs are.
+// duplicateChecker detects repeated run IDs and unique keys within a command. It
+// does not allocate for IDs in ascending order, as generated IDs are.
 type duplicateChecker struct {
 	ids       []NewRun
 	known     map[RunID]struct{}
@@ -235,7 +235,7 @@ type duplicateChecker struct {
 	debounced map[debounceKeyHash]debounceBatchState
 }
 
-// id reports whether run i repeats an earlier ID. Call it for each i in order.
+// id reports whether an enqueue's ith run repeats an earlier ID. Call it in order of i.
 func (v *duplicateChecker) id(i int) bool {
 	if v.known == nil {
 		if i == 0 || v.ids[i-1].ID.Compare(v.ids[i].ID) < 0 {
@@ -264,7 +264,7 @@ func (v *duplicateChecker) holder(key string, id RunID) (RunID, bool) {
 	return RunID{}, false
 }
 
-// nilIfEmpty returns nil for an empty slice, as decoding a record would.
+// nilIfEmpty returns nil for an empty slice, as decoding from disk would.
 func nilIfEmpty(b []byte) []byte {
 	if len(b) == 0 {
 		return nil

@@ -101,7 +101,7 @@ func (s *runFinalizer) expire(e *Expire) Result {
 	return Result{}
 }
 
-// notLive returns the result for a run that is finished or unknown.
+// notLive returns the command result for a run that is finished or unknown.
 func (c *RunCommand) notLive() Result {
 	if c.Row != nil && c.Row.ID == c.ID && c.Row.State.Final() {
 		return Result{Code: CodeFinal, Run: c.ID, N: uint64(c.Row.State)}
@@ -182,7 +182,7 @@ func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
 	s.finalize(r, n, outcome)
 }
 
-// finalize moves the run r to the history, storing n as its final record.
+// finalize moves the run r to the run history, storing its finished copy n.
 func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = s.meta.Wall, s.meta.Index, PlaceHeld
 	s.passOnRevoked(r, n, outcome)

@@ -209,7 +209,8 @@ func (s *runFinalizer) conclude(id RunID) {
 	s.finalize(r, &n, 0)
 }
 
-// recordCleanup records the work that a cleanup step reverts, for a later retry of the run.
+// recordCleanup notes on workflow r which steps a cleanup step undoes, in case r is
+// retried.
 func (s *runFinalizer) recordCleanup(r *Run, step *Step) {
 	undoes := step.When == StepUndo
 	if undoes && r.Steps().Undone || !undoes && len(step.Needs) == 0 {

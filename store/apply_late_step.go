@@ -24,7 +24,7 @@ func (r *Run) AcceptsLateSteps(fence uint64) bool {
 	return fence != 0 && r.Fence == fence && (r.Becomes() == Canceled || r.Becomes() == Failed && r.More != nil && r.More.TimedOut)
 }
 
-// recipient returns the run to add the steps to, or the code that rejects the command.
+// recipient returns the workflow run that a adds steps to, or a rejection code.
 func (s *stepCommandHandler) recipient(a *AddSteps) (*Run, Code) {
 	r, late := s.runs.LiveRun(a.Run), a.Late
 	if r != nil && r.Fence == a.Fence && (r.State == Running || s.acceptsRevoked(r, a)) {
@@ -48,7 +48,7 @@ func (s *stepCommandHandler) recipient(a *AddSteps) (*Run, Code) {
 	return r, OK
 }
 
-// amend replaces a finished run's history row with n after its canceled handler
+// amend replaces a finished run's stored record with n after its canceled handler
 // added steps. It emits no event, because the outcome was already reported.
 func (s *stepCommandHandler) amend(n *Run, a *AddSteps) {
 	st := n.More.Steps

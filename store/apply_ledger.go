@@ -1,7 +1,8 @@
 package store
 
-// tickOutcomeRecorder records exactly one outcome per tick, both as a history row and in
-// [Schedule].Decided. Its methods modify a schedule copy that the caller stores.
+// tickOutcomeRecorder records exactly one outcome per schedule tick, both in the
+// tick history and in [Schedule].Decided. Its methods modify a schedule copy that
+// the caller stores.
 type tickOutcomeRecorder struct {
 	*sharedState
 	history *historySegmentTable
@@ -24,8 +25,7 @@ func (s *tickOutcomeRecorder) record(n *Schedule, t Tick) {
 	n.decide(t)
 }
 
-// write stores the outcome of ticks that were passed to
-// [tickOutcomeRecorder.reserve] earlier.
+// write adds to the tick history the outcome of ticks already marked as processed.
 func (s *tickOutcomeRecorder) write(n *Schedule, t Tick) {
 	s.announce(n, &t)
 	s.writeTick(t)
@@ -38,7 +38,7 @@ func (s *tickOutcomeRecorder) reserve(n *Schedule, from, to int64) {
 	n.decide(Tick{From: from, To: to})
 }
 
-// announce fills in the schedule, version and timestamps of t, and emits a tick event.
+// announce emits an event for the tick outcome t, filling in its schedule and timestamps.
 func (s *tickOutcomeRecorder) announce(n *Schedule, t *Tick) {
 	if t.Schedule == 0 {
 		t.Schedule, _ = n.Ledgers()
@@ -55,9 +55,9 @@ func (s *tickOutcomeRecorder) writeTick(t Tick) {
 	s.dirty.Ticks = append(s.dirty.Ticks, TickRow{seg, t})
 }
 
-// splitLoose removes the ticks of t from the schedule's provisional outcomes
-// (n.Loose) and returns the history rows that record t. Rows are keyed by their
-// last tick, so t is split wherever a provisional row ends, in order to overwrite that row.
+// splitLoose returns the tick history entries for t, whose ticks it removes from
+// the schedule's provisional outcomes (n.Loose). Entries are keyed by their last
+// tick, so t is split wherever a provisional entry ends, in order to overwrite it.
 func (s *tickOutcomeRecorder) splitLoose(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {

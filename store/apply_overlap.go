@@ -46,7 +46,7 @@ func (sc *Schedule) skipReason() string {
 // maxWaiting limits the length of Schedule.Waiting.
 const maxWaiting = 4096
 
-// wait inserts w into the schedule's queued starts, ordered by kind, then arrival.
+// wait queues the blocked run or ticks w on the schedule, ordered by kind, then arrival.
 func (sc *Schedule) wait(w Wait) {
 	at, _ := slices.BinarySearchFunc(sc.Waiting, w.Kind+1, func(o Wait, k WaitKind) int { return cmp.Compare(o.Kind, k) })
 	sc.Waiting = slices.Concat(sc.Waiting[:at], []Wait{w}, sc.Waiting[at:])

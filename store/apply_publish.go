@@ -1,6 +1,6 @@
 package store
 
-// Published returns the state that the run's handler last published, or nil.
+// Published returns the value that the run's handler last exposed to queries, or nil.
 func (r *Run) Published() *Published {
 	if st := r.Steps(); st != nil {
 		return st.Published
@@ -8,8 +8,8 @@ func (r *Run) Published() *Published {
 	return nil
 }
 
-// publishState replaces the published state of a leased run. A duplicate that
-// arrives after a newer value is ignored.
+// publishState replaces the value that a running handler exposes to queries. A
+// duplicate that arrives after a newer value is ignored.
 func (s *stepCommandHandler) publishState(r *Run, p Published) Result {
 	p.Fence = r.Fence
 	if last := r.Published(); last == nil || last.Fence != p.Fence || last.Seq < p.Seq {

@@ -94,8 +94,8 @@ func (s *queueTable) fullReason(q *queueState, more int) string {
 	return fmt.Sprintf("%s has %d runs waiting, and may have %d", q.title(), q.waiting, limit)
 }
 
-// lowLimit returns the backlog at which the queue rejects Low runs, reserving the
-// rest for higher priorities. It is 0 for tenants and if no limit applies.
+// lowLimit returns the backlog at which the queue rejects low-priority runs,
+// reserving the rest for higher priorities. It is 0 for tenants and if no limit applies.
 func (d *quotaRequest) lowLimit() int {
 	if _, is := d.q.OfTenant(); is || !d.low {
 		return 0
@@ -103,7 +103,7 @@ func (d *quotaRequest) lowLimit() int {
 	return int(d.q.MaxWaiting) * 7 / 10
 }
 
-// lowFullReason explains why the queue cannot accept the Low runs, or returns "".
+// lowFullReason explains why the queue cannot accept low-priority runs, or returns "".
 func (d *quotaRequest) lowFullReason() string {
 	limit := d.lowLimit()
 	if limit == 0 || d.q.waiting+d.runs <= limit {
@@ -162,7 +162,7 @@ func (s *State) Admits(e *Enqueue, now int64) Result {
 	return s.queueTable.admit(specs, e.Runs, max(now, s.meta.Elapsed))
 }
 
-// ReadSpecs decodes e.Specs.
+// ReadSpecs decodes e.Specs, the options of the runs to enqueue.
 func (e *Enqueue) ReadSpecs() ([]*Spec, error) {
 	specs := make([]*Spec, len(e.Specs))
 	for i, raw := range e.Specs {

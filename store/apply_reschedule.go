@@ -39,7 +39,7 @@ func (s *enqueueCommandHandler) reschedule(c *Reschedule) Result {
 	return Result{}
 }
 
-// obstacle returns why c cannot be applied to the live run r, or "".
+// obstacle returns why the unfinished run r cannot be rescheduled as c asks, or "".
 func (c *Reschedule) obstacle(r *Run) string {
 	moves := c.Queue != "" && c.Queue != r.Spec.Queue
 	switch {
@@ -55,8 +55,8 @@ func (c *Reschedule) obstacle(r *Run) string {
 	return ""
 }
 
-// setDue sets the due time of n, which must not be stored yet, and returns it on
-// the monotonic clock. due is a timestamp if clock is Wall, and otherwise a delay, in ns.
+// setDue sets the due time of run n in place, and returns it on the monotonic
+// clock. due is a timestamp if clock is Wall, and otherwise a delay, in ns.
 func (s *enqueueCommandHandler) setDue(n *Run, clock Clock, due int64) (elapsed int64) {
 	delay := due
 	if clock == Wall {

@@ -37,7 +37,7 @@ func (s *stepIndex) Revoked(l RevokedLease) bool {
 	return ok && entry.RevokedLease == l
 }
 
-// RevokedLeases yields, in no order, the leases for which Revoked is true.
+// RevokedLeases yields, in no order, the canceled attempts that are still executing.
 func (s *stepIndex) RevokedLeases() iter.Seq[RevokedLease] {
 	return func(yield func(RevokedLease) bool) {
 		for entry := range maps.Values(s.revoked) {
@@ -48,10 +48,11 @@ func (s *stepIndex) RevokedLeases() iter.Seq[RevokedLease] {
 	}
 }
 
-// RevokedSessions yields, in no order, the sessions that have revoked leases.
+// RevokedSessions yields, in no order, the worker sessions still executing canceled
+// attempts.
 func (s *stepIndex) RevokedSessions() iter.Seq[uint64] { return maps.Keys(s.revokedBySession) }
 
-// HasRevoked reports whether a session has revoked leases.
+// HasRevoked reports whether a worker session is still executing canceled attempts.
 func (s *stepIndex) HasRevoked(session uint64) bool { return s.revokedBySession[session] > 0 }
 
 func (s *stepIndex) indexRevoked(holder RunID, leases ...RevokedLease) {
@@ -104,8 +105,9 @@ func (s *runTable) BlocksKey(r *Run) bool {
 	return s.queues.admissionQueues > 0 && r.Key != "" && !r.exemptStep() && s.queues.peek(r.Spec.Queue).Ordered
 }
 
-// keyAwaitsHandlers reports whether r, which ends with outcome, must keep blocking its
-// key because a canceled handler may still be executing.
+// keyAwaitsHandlers reports whether r, which ends with outcome, must keep blocking
+// later runs with its ordering or debounce key because a canceled handler may still
+// be executing.
 func (s *runFinalizer) keyAwaitsHandlers(r *Run, outcome Outcome) bool {
 	stopping := len(s.revokedBy(r, outcome)) > 0
 	if st := r.Steps(); st != nil {
@@ -208,7 +210,7 @@ func (s *runFinalizer) stopWaiting(r *Run) {
 	}
 }
 
-// hasWork reports whether a run has a non-cleanup step with no outcome yet.
+// hasWork reports whether a workflow has a non-cleanup step with no outcome yet.
 func (s *stepIndex) hasWork(id RunID) bool {
 	for step := range s.LiveSteps(id) {
 		if !step.Becomes().Final() {

@@ -84,7 +84,6 @@ func (s *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	return s.queues.mayCall(q, s.meta.Elapsed)
 }
 
-// chargeCall counts a schedule update against the tenant's request rate limit.
 func (s *scheduleCommandHandler) chargeCall(n *Schedule) {
 	if n.Declared == 0 {
 		s.queues.chargeCalls(s.queues.ensure(TenantQueue(n.Spec.Tenant)), 1)
@@ -107,7 +106,7 @@ func (s *scheduleCommandHandler) check(n *Schedule) Result {
 }
 
 // create initializes the new schedule n. If a deleted schedule had the same ID, n
-// inherits its number, versions and processed ticks, so that no tick runs twice.
+// inherits its internal number, versions and processed ticks, so that no tick runs twice.
 func (s *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 	n.CreatedAt, n.Next = s.meta.Wall, next
 	if n.Paused {
@@ -241,7 +240,8 @@ func (s *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 	}
 }
 
-// sameRequirements reports whether two specs use the same handler, limits and resources.
+// sameRequirements reports whether two runs' options have equal handler, limits and
+// resources.
 func sameRequirements(a, b *Spec) bool {
 	return a.Task == b.Task && a.Queue == b.Queue && a.Tenant == b.Tenant && a.Key == b.Key && a.Priority == b.Priority && slices.Equal(a.Uses, b.Uses)
 }
@@ -333,8 +333,8 @@ func (s *scheduleCommandHandler) startingSoon(sc *Schedule) (ns uint64) {
 // triggerChanged is the reason for the dropped ticks of a replaced trigger.
 const triggerChanged = "the trigger was changed"
 
-// dropQueuedTicks records the queued ticks of n as missed. Manual starts, retries
-// and backfills stay queued.
+// dropQueuedTicks records the queued ticks of schedule n as missed. Manual starts,
+// retries and backfills stay queued.
 func (s *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
 	var requested []Wait
 	for _, w := range n.Waiting {
@@ -347,8 +347,8 @@ func (s *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
 	n.Waiting = requested
 }
 
-// dropOverdueTicks records an outcome for the overdue ticks of n before its trigger
-// is removed.
+// dropOverdueTicks records an outcome for the overdue ticks of schedule n before
+// its trigger is removed.
 func (s *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
 	now := s.now(n.Trigger.TickClock())
 	if n.Next == 0 || n.Next > now {
@@ -403,8 +403,8 @@ func (s *scheduleCommandHandler) setFailureStreak(r *Run) {
 	}
 }
 
-// removeFinishedRun removes r from its schedule. This may set the next tick of the
-// schedule or its dependents, and promote or revert a canary.
+// removeFinishedRun removes r from its schedule's active runs. This may set the
+// next tick of the schedule or its dependents, and promote or revert a canary.
 func (s *scheduleCommandHandler) removeFinishedRun(r *Run) {
 	old := s.schedules.of(r)
 	if old == nil {
@@ -449,7 +449,7 @@ func (s *scheduleCommandHandler) removeFinishedRun(r *Run) {
 }
 
 // recordSuccessInTombstone records a successful run of a deleted schedule, so that
-// a recreated schedule does not cover the same time range again.
+// a recreated schedule does not give a new run the same time range to process.
 func (s *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
 	if r.State != Succeeded || r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
 		return
@@ -459,8 +459,8 @@ func (s *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
 	s.schedules.setDeleted(&n)
 }
 
-// addRetriedRun adds r back to its schedule, queued if the overlap policy
-// requires. It may modify r, which the caller then stores.
+// addRetriedRun adds r back to its schedule's active runs, queued if the overlap
+// policy requires. It may modify r, which the caller then stores.
 func (s *scheduleCommandHandler) addRetriedRun(r *Run) {
 	old := s.schedules.of(r)
 	if old == nil {

@@ -48,7 +48,7 @@ func (s *stepCommandHandler) signal(c *SendSignal, by *Author) Result {
 	return res
 }
 
-// enqueueWithSignal enqueues runs and signals the first in one command.
+// enqueueWithSignal enqueues runs and sends a signal to the first, atomically.
 func (s *stepCommandHandler) enqueueWithSignal(e *Enqueue, by *Author) Result {
 	res := s.enqueuer.enqueue(e)
 	if res.Code != OK || len(e.Runs) == 0 {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// scheduledRunCreator creates the runs of schedules for ticks, manual starts and queued starts.
+// scheduledRunCreator creates a schedule's runs, for its ticks and for manual starts.
 type scheduledRunCreator struct {
 	*sharedState
 	runs          *runTable
@@ -18,7 +18,6 @@ type scheduledRunCreator struct {
 	finisher      *runFinalizer
 }
 
-// runNow starts or queues a manual run of a schedule.
 func (s *scheduledRunCreator) runNow(c *RunNow) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
@@ -334,7 +333,7 @@ func (s *scheduledRunCreator) clampPeriod(n *Schedule, r *Run) {
 	}
 }
 
-// spawn stores the new run r and adds it to n.Live. The caller stores n.
+// spawn stores the new run r and lists it as active in schedule n, which the caller stores.
 func (s *scheduledRunCreator) spawn(n *Schedule, r *Run) {
 	r.setDeadline(r.Due)
 	s.runs.replace(nil, r)
@@ -373,7 +372,7 @@ func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	return len(cleaning) == 0
 }
 
-// ordered reports whether the command's ticks are ascending and within the queued range.
+// ordered reports whether the ticks to start ascend and lie within c.Wait's time range.
 func (c *StartCommand) ordered() bool {
 	if c.Wait.Kind.OfRun() {
 		return len(c.Ticks) == 1 && c.Ticks[0].Run == c.Wait.Run && c.Ticks[0].Nominal == 0 && c.Left == 0

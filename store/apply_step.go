@@ -2,7 +2,7 @@ package store
 
 import "slices"
 
-// stepCommandHandler adds steps, suspends handlers and delivers signals.
+// stepCommandHandler adds workflow steps, suspends handlers and delivers signals.
 type stepCommandHandler struct {
 	*sharedState
 	sessions  *sessionTable
@@ -78,7 +78,7 @@ func (s *stepCommandHandler) add(a *AddSteps) Result {
 	return Result{}
 }
 
-// mayAdd validates all steps before any is added, so no rollback is needed.
+// mayAdd validates all new workflow steps up front, so no rollback is needed.
 func (s *stepCommandHandler) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 	if st := r.Steps(); len(a.Steps) > MaxSteps || st != nil && int(st.Added)+len(a.Steps) > MaxSteps {
 		return Result{Code: CodeFull, Run: r.ID, Text: "a run has at most 1,000,000 steps"}
@@ -171,7 +171,7 @@ func (s *stepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
 	return waiting+f.blocked > maxBlocked
 }
 
-// addOne adds a validated step, which inherits its parent's Meta.
+// addOne adds a validated step to its workflow, whose metadata it inherits.
 func (s *stepCommandHandler) addOne(n *NewStep, spec *Spec, f *workflowStepSet, t *stepGraphNode, number uint32, more *RunMore) {
 	t.run = n.Run.ID
 	step := n.Step
@@ -237,8 +237,8 @@ func (s *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 	s.finisher.wakeForVerdict(n.ID)
 }
 
-// followStep records the step that supplies a run's result. It returns false if the
-// step finished before the handler saw its outcome.
+// followStep records the step whose result becomes its workflow's. It returns false
+// if the step finished before the handler saw its outcome.
 func (s *stepCommandHandler) followStep(n *Run, rep *Report) bool {
 	if !rep.Followed && s.runs.LiveRun(rep.Follow) == nil {
 		return false
@@ -248,8 +248,8 @@ func (s *stepCommandHandler) followStep(n *Run, rep *Report) bool {
 	return true
 }
 
-// mayFollow reports whether r can take its result from the run id, which must be
-// finished or a non-cleanup step of r.
+// mayFollow reports whether workflow r can adopt the result of the run id, which
+// must be finished or a non-cleanup step of r.
 func (s *stepCommandHandler) mayFollow(r *Run, id RunID) bool {
 	other := s.runs.LiveRun(id)
 	return other == nil || other.Step != nil && other.Step.Parent == r.ID && other.Step.When == StepNow

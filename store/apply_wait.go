@@ -26,15 +26,15 @@ func usesWaitAny(c *Command) bool {
 	return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.AwaitsAny })
 }
 
-// onlyRecordsWaits reports whether the command adds no work, and only records what
-// the handler waited for.
+// onlyRecordsWaits reports whether the command adds no work, and only records which
+// steps and signals a workflow's handler waited for.
 func (a *AddSteps) onlyRecordsWaits() bool {
 	return (a.Waits != nil || len(a.Steps) > 0) && !slices.ContainsFunc(a.Steps, func(n NewStep) bool { return !n.Step.Marker })
 }
 
-// mayUpdateWaits validates a.Waits. It adds the child workflows being retried to
-// needable, the steps that new steps may depend on. If the attempt has lost its
-// lease, only a.Waits.Handled applies.
+// mayUpdateWaits validates the [WaitUpdate] in a. It adds the child workflows being
+// retried to needable, the steps that new steps may depend on. If the attempt has
+// lost its lease, only a.Waits.Handled applies.
 func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
@@ -81,7 +81,7 @@ func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[Ru
 	return Result{}
 }
 
-// updateWaits applies the validated update u to st.Waits and st.Signals, in place.
+// updateWaits records in st which step outcomes and signals the handler has consumed.
 func (st *Steps) updateWaits(u *WaitUpdate) {
 	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline { // most workflows
 		st.Waits = &noWaits
@@ -110,8 +110,8 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	}
 }
 
-// updateWaitSteps applies u to the run's steps. It cancels abandoned signal steps
-// and redelivers their signals, applies u.Guard and u.Verdict, and retries child workflows.
+// updateWaitSteps applies u to a workflow's steps: it cancels abandoned signal
+// waits, redelivers their signals, updates signal validation and retries child workflows.
 func (s *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
 		if r := s.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
@@ -141,8 +141,8 @@ func (s *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	}
 }
 
-// resumeChild makes a retried child workflow live again, and marks its outcome as
-// not yet handled by the parent.
+// resumeChild requeues a retried child workflow, and marks its outcome as not yet
+// handled by the parent.
 func (s *runFinalizer) resumeChild(n *Run) {
 	parent, step := s.runs.LiveRun(n.Step.Parent), *n.Step
 	step.More, step.node = step.More.Clone(), s.stepIndex.ensure(n.ID).parent
@@ -194,7 +194,7 @@ func (r *Run) continues() bool {
 	return next != nil && next.Fence == r.Fence && r.Becomes() == Succeeded
 }
 
-// successor builds the continue-as-new run that replaces n, or returns nil. It
+// successor builds the continue-as-new run that follows run n, or returns nil. It
 // modifies n, moving the unread signals to the new run, and stores neither.
 func (s *runFinalizer) successor(n *Run) *Run {
 	if !n.continues() || s.runs.LiveRun(n.Waits().Next.Run) != nil {

@@ -13,8 +13,8 @@ import (
 // first line, ignoring numbers, quoted text and addresses. Zero means no cause.
 type Cause uint64
 
-// CauseOf returns the cause of a task's error. It is stable across nodes and
-// releases, because filters and records persist it.
+// CauseOf returns the hash that groups a task's similar errors. It is stable across
+// nodes and releases, because it is persisted.
 func CauseOf(task, err string) Cause {
 	if err == "" {
 		return 0
@@ -26,8 +26,8 @@ func CauseOf(task, err string) Cause {
 	return Cause(max(h.Sum64(), 1))
 }
 
-// Cause returns the cause of a failed or retrying run. It is 0 for all other runs,
-// including those that succeeded after a failure.
+// Cause returns the error fingerprint of a failed or retrying run. It is 0 for all
+// other runs, including those that succeeded after a failure.
 func (r *Run) Cause() Cause {
 	if !r.hasCause() {
 		return 0

@@ -28,7 +28,7 @@ type Leap struct {
 // and so may not really have been reached. It is false for a nil Leap.
 func (l *Leap) Passed(t int64) bool { return l != nil && l.span(t) >= 0 }
 
-// span returns the index of the interval that contains t, or -1.
+// span returns the index of the estimated outage that contains time t, or -1.
 func (l *Leap) span(t int64) int {
 	return slices.IndexFunc(l.Over, func(s Span) bool { return s.From < t && t <= s.To })
 }
@@ -116,8 +116,9 @@ type LeapCorrection struct {
 // correctionBatchBytes limits the runs that one entry adjusts, by [Run.weight].
 const correctionBatchBytes = 8 << 20
 
-// CorrectingLeap reports whether a [LeapCorrection] is in progress. Until it is
-// done, the leader must keep appending entries, and should start no runs.
+// CorrectingLeap reports whether run times are being adjusted for overestimated
+// downtime ([LeapCorrection]). Meanwhile the leader must keep appending log
+// entries, and should start no runs.
 func (s *sharedState) CorrectingLeap() bool { return s.meta.Correction != nil }
 
 // correctLeap starts correcting stored times for overestimated downtime, after a
@@ -131,7 +132,7 @@ func (s *State) correctLeap(p *LeapCorrection) {
 	s.historySegmentTable.correctLeap(c)
 }
 
-// correctRuns adjusts the next batch of live runs, and ends the correction after the last.
+// correctRuns adjusts the next batch of runs for a clock jump, until none is left.
 func (s *State) correctRuns() {
 	p := *s.meta.Correction
 	c, size := p.Leap.correction(p.Excess), int64(0)
@@ -155,7 +156,7 @@ func (s *State) correctRuns() {
 	s.meta.Correction = nil
 }
 
-// updateExpiry copies the expiry of a live run's unique key, if any, to the table.
+// updateExpiry indexes the new expiry of an unfinished run's unique key, if any.
 func (s *uniqueKeyTable) updateExpiry(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
@@ -165,8 +166,8 @@ func (s *uniqueKeyTable) updateExpiry(r *Run) {
 	}
 }
 
-// correctFinishing adjusts the unique key of a run that finishes before a correction
-// reaches it. It returns the adjusted record, or r.
+// correctFinishing corrects the unique key expiry of a run that finishes before a
+// clock jump correction reaches it. It returns the corrected copy, or r.
 func (s *uniqueKeyTable) correctFinishing(r *Run) *Run {
 	if p := s.meta.Correction; p != nil && p.Last.Compare(r.ID) < 0 {
 		r = cmp.Or(p.Leap.correction(p.Excess).run(r, p.At, s.runs), r)
@@ -175,7 +176,7 @@ func (s *uniqueKeyTable) correctFinishing(r *Run) *Run {
 	return r
 }
 
-// correctLeap adjusts the keys of finished runs.
+// correctLeap corrects the expiry of finished runs' unique keys for a clock jump.
 func (s *uniqueKeyTable) correctLeap(c *clockJumpAdjuster) {
 	for key, u := range s.byKey { // order does not matter
 		until := c.shift(u.Until, c.old(u.Holder.Time().UnixNano()))
@@ -239,7 +240,7 @@ func (c *clockJumpAdjuster) run(r *Run, now int64, runs *runTable) *Run {
 	return &n
 }
 
-// shiftDebounce corrects the debounce times of n, which must not be stored yet.
+// shiftDebounce corrects run n's debounce times for the clock jump, in place.
 func (c *clockJumpAdjuster) shiftDebounce(n *Run, now int64) {
 	if !n.Debouncing() {
 		return
@@ -252,7 +253,7 @@ func (c *clockJumpAdjuster) shiftDebounce(n *Run, now int64) {
 	}
 }
 
-// shiftSteps corrects the deadlines in the [Steps] of n, which must not be stored yet.
+// shiftSteps corrects run n's workflow deadlines for the clock jump, in place.
 func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 	if st := n.Steps(); st != nil && st.StopBy != 0 {
 		n.More = n.more()

@@ -23,7 +23,7 @@ type Batch struct {
 	Known bool     `msg:"k,omitempty"` // Wall is verified; see [Meta.Known]
 }
 
-// LeapNews marks a log entry that adds or verifies a downtime estimate; see [Leap].
+// LeapNews marks a log entry that adds or verifies a cluster downtime estimate ([Leap]).
 type LeapNews uint8
 
 // The values of LeapNews.
@@ -135,8 +135,8 @@ const (
 	QueueKeyShut           // like QueueShut, for the key whose [KeyID.Name] is in Name; level 2
 )
 
-// Enqueue atomically adds runs. Runs refer to encoded specs ([Spec.Encode]) by
-// index, so a shared spec is sent once.
+// Enqueue atomically adds runs. Runs refer to encoded options ([Spec.Encode]) by
+// index, so shared options are sent once.
 type Enqueue struct {
 	Specs [][]byte `msg:"s,zerocopy"`
 	Runs  []NewRun `msg:"r"`
@@ -192,7 +192,7 @@ type Debounce struct {
 	Committed int64 `msg:"c,omitempty"` // a time by which the row had been committed; 0 if unknown
 }
 
-// Reschedule changes a pending run. It requires format level 2.
+// Reschedule changes a pending run's due time or options. It requires format level 2.
 type Reschedule struct {
 	ID RunID `msg:"i"`
 
@@ -213,13 +213,13 @@ type Lease struct {
 	Runs    []RunID `msg:"r"`
 }
 
-// Complete carries a worker's reports on the attempts it holds.
+// Complete is the command that reports the outcomes of a worker's attempts.
 type Complete struct {
 	Session uint64   `msg:"s"`
 	Reports []Report `msg:"r"`
 }
 
-// A Report is the outcome of an attempt. It is rejected if Fence is stale.
+// A Report is the outcome of an attempt. It is rejected if its fencing token is stale.
 type Report struct {
 	Run      RunID   `msg:"i"`
 	Fence    uint64  `msg:"g"`
@@ -270,7 +270,7 @@ type Yield struct {
 }
 
 // RunCommand identifies a run to cancel, retry, pause or resume. For a finished run
-// it carries the row, because Apply never reads the disk.
+// it carries the stored record, because Apply never reads the disk.
 type RunCommand struct {
 	ID      RunID      `msg:"i"`
 	Row     *Run       `msg:"r,omitempty"`
@@ -308,7 +308,7 @@ type PutSchedule struct {
 	Canary *Canary `msg:"c,omitempty"`
 }
 
-// EndCanary promotes or reverts a schedule's canary.
+// EndCanary promotes or reverts a schedule's canary version.
 type EndCanary struct {
 	Schedule string `msg:"s"`
 	Promote  bool   `msg:"p,omitempty"`
@@ -339,7 +339,7 @@ type DeleteSchedule struct {
 }
 
 // TickCommand records the outcomes of a schedule's due ticks. It is rejected unless
-// Armed equals [Schedule].Next and Version is current.
+// Armed is still the schedule's next tick and Version is current.
 type TickCommand struct {
 	Schedule string        `msg:"s"`
 	Version  uint64        `msg:"v"`
@@ -386,7 +386,7 @@ type Backfill struct {
 	Pace     int64  `msg:"c,omitempty"` // ns between starts
 }
 
-// DecidedSpan is a range of ticks whose outcome the leader has determined.
+// DecidedSpan is a range of schedule ticks whose outcome the leader has determined.
 type DecidedSpan struct {
 	From    int64       `msg:"f"`
 	To      int64       `msg:"t"`
@@ -400,7 +400,7 @@ type Rearm struct {
 	Ticks []RearmTick `msg:"t"`
 }
 
-// RearmTick is one schedule's part of a [Rearm].
+// RearmTick is the new next tick of one schedule in a [Rearm] command.
 type RearmTick struct {
 	Schedule string `msg:"s"`
 	Version  uint64 `msg:"v"`
@@ -437,8 +437,8 @@ type OpenSession struct {
 	Patience int64  `msg:"p,omitempty"` // ns for which its leases survive a disconnect
 }
 
-// EndSession identifies a session. KindStopSession stops granting it leases;
-// KindEndSession deletes it once it holds none.
+// EndSession identifies a worker session to end. KindStopSession stops granting it
+// leases; KindEndSession deletes it once it holds none.
 type EndSession struct {
 	ID uint64 `msg:"i"`
 }
@@ -462,9 +462,9 @@ func EncodeBatch(dst []byte, b *Batch) ([]byte, error) {
 	return b.MarshalMsg(dst)
 }
 
-// DecodeBatch decodes an entry. Only the encoded specs alias data, which must stay
-// valid until the batch is applied. Errors wrap [ErrFormat], and also [ErrNewer]
-// for an unsupported format level.
+// DecodeBatch decodes a log entry. Only the encoded run options alias data, which
+// must stay valid until the batch is applied. Errors wrap [ErrFormat], and also
+// [ErrNewer] for an unsupported format level.
 func DecodeBatch(data []byte) (*Batch, error) {
 	if err := checkLevel(peekLevel(data, "l")); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFormat, err)

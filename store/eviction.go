@@ -40,9 +40,10 @@ const (
 	evictStepBytes = 1 << 20
 )
 
-// NewEvictingState is like [NewState], but the state evicts runs as e specifies.
-// Its owner passes each flush through [Eviction.LoadFlush] before the commit, and
-// to [State.Evict] afterward. A nil e disables eviction.
+// NewEvictingState is like [NewState], but the state drops pending runs' payloads
+// from memory as e specifies. Its owner passes each flush through
+// [Eviction.LoadFlush] before the commit, and to [State.Evict] afterward. A nil e
+// disables eviction.
 func NewEvictingState(e *Eviction) *State {
 	s := NewState()
 	s.runTable.eviction = e
@@ -78,8 +79,9 @@ func (e *Eviction) savings(r *Run) int {
 	return n
 }
 
-// flushBytes returns what a changed run adds to [State.DirtyBytes]. Small
-// payloads are ignored, because the row count already limits them.
+// flushBytes returns the payload size that a changed run adds to
+// [State.DirtyBytes]. Small payloads are ignored, because flushes are also limited
+// by run count.
 func (e *Eviction) flushBytes(r *Run) int {
 	if e == nil || r == nil || r.PayloadBytes() <= e.inlineBytes() {
 		return 0

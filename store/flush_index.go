@@ -24,8 +24,8 @@ func newFinishedRunIndex(n int) finishedRunIndex {
 	return finishedRunIndex{slots: make([]uint32, size)}
 }
 
-// slot returns the first slot to probe. It hashes the whole ID, because
-// caller-chosen IDs may differ in only a few bits.
+// slot returns the first hash table index to probe for a run. It hashes the whole
+// ID, because caller-chosen IDs may differ in only a few bits.
 func (e *finishedRunIndex) slot(id *RunID) int {
 	high, low := bits.Mul64(binary.BigEndian.Uint64(id[:8])^0x9e3779b97f4a7c15, binary.BigEndian.Uint64(id[8:])^0xd1b54a32d192ed03)
 	return int(high^low) & (len(e.slots) - 1)

@@ -9,12 +9,12 @@ import (
 // A KeyID is a run's concurrency key, scoped to its queue and tenant. Zero means none.
 type KeyID struct{ Queue, Tenant, Key string }
 
-// KeyID returns the run's scoped key.
+// KeyID returns the run's concurrency key, scoped to its queue and tenant.
 func (r *Run) KeyID() KeyID {
 	return r.Spec.KeyID(r.Key)
 }
 
-// KeyID scopes key to the spec's queue and tenant.
+// KeyID scopes a concurrency key to the queue and tenant in these run options.
 func (s *Spec) KeyID(key string) KeyID {
 	if key == "" {
 		return KeyID{}
@@ -22,7 +22,7 @@ func (s *Spec) KeyID(key string) KeyID {
 	return KeyID{s.Queue, s.Tenant, key}
 }
 
-// Name returns the string under which the key's rate limit state is stored.
+// Name returns the string under which the concurrency key's rate limiter is stored.
 func (k KeyID) Name() string {
 	if k.Key == "" {
 		return k.Queue
@@ -41,9 +41,9 @@ func KeyNamed(name string) KeyID {
 	return KeyID{queue, tenant, key}
 }
 
-// A KeyMap is a hash map for short-lived per-key state. Most keys have a single
-// run, so it recycles values and lets the caller hash a key once. It uses linear
-// probing and is at most half full.
+// A KeyMap is a hash map for short-lived state per concurrency key. Most keys have
+// a single run, so it recycles values and lets the caller hash a key once. It uses
+// linear probing and is at most half full.
 type KeyMap[T any, P keyedRecordPointer[T]] struct {
 	seed  maphash.Seed
 	slots []hashTableSlot[T] // length is a power of two
@@ -154,7 +154,7 @@ func (m *KeyMap[T, P]) All() iter.Seq[*T] {
 	}
 }
 
-// find returns the slot of a key, or the free one where it belongs.
+// find returns the hash table index of a key, or the free one where it belongs.
 func (m *KeyMap[T, P]) find(hash uint32, id KeyID) uint32 {
 	mask := uint32(len(m.slots) - 1)
 	for at := hash & mask; ; at = (at + 1) & mask {

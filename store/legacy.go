@@ -35,8 +35,8 @@ func (*Legacy) FinalEntry(m Meta) *Batch {
 	return &Batch{Level: Level2, Wall: m.Wall, Elapsed: m.Elapsed}
 }
 
-// ConvertSpec converts a spec written by the first release to the current format.
-// It returns spec itself if it is nil or needs no change.
+// ConvertSpec converts run options written by the first release to the current
+// format. It returns spec itself if it is nil or needs no change.
 func (*Legacy) ConvertSpec(spec *Spec) *Spec {
 	if spec == nil || spec.Within == 0 && spec.Retry.Attempts <= Unlimited {
 		return spec

@@ -50,7 +50,8 @@ func (s legacyCommandHandler) finishMigration() {
 	}
 }
 
-// migrateLedger returns sc with the tick bookkeeping that the first release lacked.
+// migrateLedger returns sc with its record of processed ticks upgraded from the
+// first release.
 func (s legacyCommandHandler) migrateLedger(sc Schedule) *Schedule {
 	sc.Loose = withoutIndexes(sc.Loose)
 	if sc.Other != nil {
@@ -76,7 +77,7 @@ func withoutIndexes(ticks []Tick) []Tick {
 	return ticks
 }
 
-// withZone returns spec with the time zone of its schedule's trigger.
+// withZone returns a copy of the run options with the time zone of trigger t.
 func (s legacyCommandHandler) withZone(spec *Spec, t *Trigger) *Spec {
 	spec = spec.Copy()
 	spec.Zone = t.Zone

@@ -106,7 +106,6 @@ func (s legacyCommandHandler) report(session uint64, rep *Report) Code {
 	return OK
 }
 
-// fail records an unsuccessful attempt, then finishes or reschedules the run.
 func (s legacyCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = r.more()
 	n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
@@ -183,7 +182,7 @@ func (s legacyCommandHandler) abort(r *Run, state RunState, outcome Outcome, rea
 	s.finish(r, &n, outcome)
 }
 
-// finish moves the run r to the history, storing n as its final record.
+// finish moves the run r to the run history, storing its finished copy n.
 func (s legacyCommandHandler) finish(r, n *Run, outcome Outcome) {
 	n.Finished = s.meta.Wall
 	s.runTable.archive(r, n, s.historySegmentTable.addRow(RunSegment, n.ID.hour(), n.weight()))

@@ -144,7 +144,7 @@ func (s legacyCommandHandler) dropWaitingTicks(n *Schedule, reason string) {
 	n.Waiting = requested
 }
 
-// abandonTicks drops all waiting starts and overdue ticks of n.
+// abandonTicks drops all queued starts and overdue ticks of schedule n.
 func (s legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
 	s.dropWaitingTicks(n, reason)
 	n.Waiting = nil
@@ -162,9 +162,8 @@ func (s legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
 	}
 }
 
-// recordTick is [tickOutcomeRecorder.record] as the first release did it: when
-// there are too many provisional outcomes, the oldest becomes final rather than the
-// shortest range.
+// recordTick stores a tick's outcome as the first release did: if a schedule has
+// too many provisional outcomes, the oldest becomes final rather than the shortest range.
 func (s legacyCommandHandler) recordTick(n *Schedule, t Tick) {
 	s.ledger.announce(n, &t)
 	rows := s.ledger.splitLoose(n, t)

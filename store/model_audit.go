@@ -44,7 +44,7 @@ func (a *Author) UnmarshalMsg(b []byte) ([]byte, error) { return (*encodedAuthor
 // Msgsize implements msgp.Sizer.
 func (a Author) Msgsize() int { return (*encodedAuthor)(&a).Msgsize() }
 
-// Check validates the name and note. A nil Author is valid.
+// Check validates the author's name and note. A nil Author is valid.
 func (a *Author) Check() error {
 	switch {
 	case a == nil:

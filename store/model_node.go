@@ -14,7 +14,7 @@ type NodeRecord struct {
 	Observer    bool   `msg:"o,omitempty"` // never becomes a voter
 }
 
-// Node returns the record of a member.
+// Node returns the record of a cluster member.
 func (m *Meta) Node(id string) (NodeRecord, bool) {
 	i, found := findNode(m.Nodes, id)
 	if !found {

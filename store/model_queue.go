@@ -107,7 +107,7 @@ func (q Queue) As(others ...*Queue) Queue {
 	return q
 }
 
-// configure copies the user settings. Changing the breaker resets its state.
+// configure copies a queue's user settings into q. A changed circuit breaker is reset.
 func (q *Queue) configure(as *Queue) {
 	if q.Breaker != as.Breaker {
 		q.Shut = Shut{}
@@ -125,7 +125,7 @@ func (q *Queue) RefundsStart(o Outcome) bool {
 	return o.ReturnsStart() && (!q.StrictRate || !o.abandoned())
 }
 
-// sum returns a nonzero hash of the user settings.
+// sum returns a nonzero hash of the queue's user settings.
 func (q *Queue) sum() uint64 {
 	var bare Queue
 	bare.configure(q)
@@ -136,7 +136,7 @@ func (q *Queue) sum() uint64 {
 	return xxhash.Sum64(data) | 1
 }
 
-// Keyed reports whether the queue has per-key limits or routes by key.
+// Keyed reports whether the queue has limits or routing by concurrency key.
 func (q *Queue) Keyed() bool {
 	return q.KeyLimit > 0 || q.KeyRate.N > 0 || q.KeyMaxActive > 0 || q.KeyBreaker.Min > 0 || q.Routing == RouteByKey
 }
@@ -163,7 +163,7 @@ type Rate struct {
 // IsZero reports whether r is the zero Rate.
 func (r Rate) IsZero() bool { return r == Rate{} }
 
-// gap returns the ns between two starts that are evenly spaced.
+// gap returns the ns between two run starts at this rate.
 func (r Rate) gap() int64 { return ceil(r.Per, int64(r.N)) }
 
 // ceil returns a/b rounded up, without overflowing.
@@ -218,7 +218,7 @@ func (r Rate) After(next, now int64) int64 {
 	return next + min(r.gap(), math.MaxInt64-next)
 }
 
-// Undo reverts one call of [Rate.After].
+// Undo returns the rate limiter's state with one start refunded, reverting [Rate.After].
 func (r Rate) Undo(next int64) int64 {
 	if r.N == 0 {
 		return 0

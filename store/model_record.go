@@ -24,7 +24,7 @@ const (
 	MaxRecords = 32 << 20 // total bytes, including names
 )
 
-// ID returns the record's storage key.
+// ID returns the storage key, which combines Space and Key.
 func (r *Record) ID() string { return r.Space + "\x00" + r.Key }
 
 func (r *Record) size() int { return len(r.Space) + len(r.Key) + len(r.Data) }

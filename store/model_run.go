@@ -242,7 +242,7 @@ func (r *Run) Timeout() (ns int64, set bool) {
 	return r.Spec.Timeout, true
 }
 
-// more returns a mutable copy of r.More, which is never nil.
+// more returns a mutable copy of the run's less common fields, never nil.
 func (r *Run) more() *RunMore {
 	if r.More == nil {
 		return new(RunMore)
@@ -262,7 +262,7 @@ func (r *Run) UnreadableTo() (session uint64) {
 }
 
 // FailedAttempts returns the number of attempts that failed or crashed over the
-// run's lifetime. Attempts before level 2 are not counted.
+// run's lifetime. Attempts before format level 2 are not counted.
 func (r *Run) FailedAttempts() int64 {
 	if r.More == nil {
 		return 0
@@ -278,8 +278,8 @@ func (r *Run) lastAttempt() *Attempt {
 	return &r.More.Attempts[len(r.More.Attempts)-1]
 }
 
-// weight approximates the bytes the run's row takes on disk. It is part of the
-// replicated accounting, so it depends on nothing but the row.
+// weight approximates the bytes the run takes on disk. It is part of the replicated
+// accounting, so it depends on nothing but the run's fields.
 func (r *Run) weight() int64 {
 	n := 128 + r.PayloadBytes() + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {

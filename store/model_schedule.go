@@ -96,7 +96,7 @@ type Calendar struct {
 	Changed int64       `msg:"h"`           // ns wall
 }
 
-// Overlap is the policy for a tick while an earlier run of its schedule is live.
+// Overlap is the policy for a tick while an earlier run of its schedule is unfinished.
 type Overlap uint8
 
 // The overlap policies.
@@ -286,7 +286,7 @@ type ScheduleVersion struct {
 // MaxVersions is the number of versions retained per schedule.
 const MaxVersions = 50
 
-// WaitKind is the reason a start is queued. Lower kinds start first.
+// WaitKind is the reason a schedule has queued a run or tick. Lower kinds start first.
 type WaitKind uint8
 
 // The kinds of waiting starts. They are stored and never renumbered.
@@ -302,7 +302,7 @@ const (
 // than ticks whose runs have not been created yet.
 func (k WaitKind) OfRun() bool { return k <= WaitRetried }
 
-// OfTrigger reports whether the start came from the trigger rather than a caller.
+// OfTrigger reports whether a queued start came from the schedule's trigger, not a caller.
 func (k WaitKind) OfTrigger() bool { return k == WaitQueued || k == WaitMissed }
 
 // A Wait is an item in a schedule's queue of pending starts: one run or a range of ticks.
@@ -318,13 +318,13 @@ type Wait struct {
 	Since uint64 `msg:"s,omitempty"`
 }
 
-// An EarlierTrigger is a trigger that has been replaced.
+// An EarlierTrigger is a schedule's replaced trigger, kept for its queued ticks.
 type EarlierTrigger struct {
 	Since   uint64  `msg:"s"` // the version that introduced it
 	Trigger Trigger `msg:"t"`
 }
 
-// TriggerOf returns the trigger that generates the ticks of w.
+// TriggerOf returns the trigger that generates the queued ticks w.
 func (sc *Schedule) TriggerOf(w *Wait) *Trigger {
 	for i := range sc.Earlier {
 		if sc.Earlier[i].Since == w.Since {
@@ -363,7 +363,7 @@ func (sc *Schedule) Contended() bool {
 	return sc.Overlap != OverlapAllow && (len(sc.Live) > 0 || sc.queued() > 0)
 }
 
-// queued returns how many queued starts count against QueueMax. Retried runs do not.
+// queued counts the schedule's pending starts for its QueueMax limit, excluding retries.
 func (sc *Schedule) queued() (n int) {
 	for i := range sc.Waiting {
 		switch sc.Waiting[i].Kind {
@@ -492,7 +492,7 @@ type Segment struct {
 	Torn bool `msg:"x,omitempty"` // steps of its runs may have been dropped with another part
 }
 
-// SegmentKind identifies the contents of a [Segment].
+// SegmentKind specifies whether a history [Segment] holds runs or schedule ticks.
 type SegmentKind uint8
 
 // The kinds of segments.
@@ -501,7 +501,7 @@ const (
 	TickSegment
 )
 
-// SegmentKey identifies a segment.
+// SegmentKey identifies a [Segment] of the run or tick history.
 type SegmentKey struct {
 	Kind SegmentKind `msg:"k"`
 	Time uint32      `msg:"t"`
@@ -511,7 +511,7 @@ type SegmentKey struct {
 // IsZero reports whether k is the zero key.
 func (k SegmentKey) IsZero() bool { return k == SegmentKey{} }
 
-// Key returns the segment's key.
+// Key returns the identifier of this history segment.
 func (s *Segment) Key() SegmentKey { return SegmentKey{s.Kind, s.Time, s.Part} }
 
 // tickDay is the duration of a tick segment, in ns.

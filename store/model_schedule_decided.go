@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// decided reports whether any part of [from, to] has already been processed for ticks.
+// decided reports whether the schedule has processed ticks anywhere in [from, to].
 func (sc *Schedule) decided(from, to int64) bool {
 	for _, d := range sc.Decided {
 		if d.From <= to && from <= d.To {
@@ -80,7 +80,7 @@ func (sc *Schedule) decideFrom(now int64) {
 
 func byFrom(a, b Span) int { return cmp.Compare(a.From, b.From) }
 
-// joinNearest merges the closest two of the first n spans, which are sorted.
+// joinNearest merges the closest two of the first n time ranges, which are sorted.
 func joinNearest(spans []Span, n int) []Span {
 	nearest := 0
 	for i := range n - 1 {
@@ -111,7 +111,7 @@ func (sc *Schedule) addLoose(rows []Tick) {
 	sc.Loose = loose
 }
 
-// decide adds the ticks of t to sc.Decided, so that they cannot fire again.
+// decide marks the schedule ticks that t covers as processed, so they cannot fire again.
 func (sc *Schedule) decide(t Tick) {
 	if len(sc.Decided) == 0 {
 		sc.Decided = []Span{{t.From, t.From}}
@@ -160,8 +160,8 @@ func (sc *Schedule) cover(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// growFrom makes new ticks extend the processed range that contains now, creating
-// it if needed. Extending another range could mark unprocessed ticks as done.
+// growFrom selects the range of processed ticks that contains now, or a new one, as
+// the one that later ticks extend. Extending another could mark unprocessed ticks as done.
 func (sc *Schedule) growFrom(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

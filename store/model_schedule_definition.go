@@ -8,7 +8,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// sameEncoding reports whether two records have equal stored fields.
 func sameEncoding(a, b msgp.Marshaler) bool {
 	x, _ := a.MarshalMsg(nil)
 	y, _ := b.MarshalMsg(nil)
@@ -97,8 +96,9 @@ func (sc *Schedule) dropUnusedTriggers() {
 	sc.Earlier = kept
 }
 
-// declaredBy records the application, generation and hash of a declaration, so that
-// older generations cannot overwrite it. An empty app or a zero sum is ignored.
+// declaredBy records the application and generation that declared the schedule, and
+// the definition's hash, so older generations cannot overwrite it. Zero app or sum
+// is ignored.
 func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 	if app != "" {
 		sc.App, sc.Gen = app, gen

@@ -233,7 +233,7 @@ func (s *Spec) Msgsize() int {
 	return msgp.BytesPrefixSize + len(s.raw)
 }
 
-// Specs is a cache that interns equal specs. It is not safe for concurrent use.
+// Specs is a cache that interns equal run options. It is not safe for concurrent use.
 type Specs struct {
 	byRaw map[string]*Spec
 }
@@ -271,7 +271,7 @@ func (c *Specs) internAll(raws [][]byte) ([]*Spec, error) {
 	return specs, nil
 }
 
-// share returns the shared spec that is equal to s.
+// share returns the interned copy of the run options s.
 func (c *Specs) share(s *Spec) *Spec {
 	raw := s.raw
 	if raw == nil {

@@ -47,7 +47,7 @@ type Adoption struct {
 	Path  []uint32 `msg:"p"` // step numbers from the ancestor down to the step
 }
 
-// StepKind specifies what a step does.
+// StepKind specifies what a workflow step does.
 type StepKind uint8
 
 // The kinds of steps.
@@ -58,7 +58,7 @@ const (
 	StepSleep                  // it succeeds when it expires
 )
 
-// StepWhen specifies when a step runs, relative to its parent.
+// StepWhen specifies when a workflow step runs: right away or during cleanup.
 type StepWhen uint8
 
 // When a step runs.
@@ -114,14 +114,14 @@ type FailedCleanup struct {
 	Late bool `msg:"l,omitempty"`
 }
 
-// Published is the state that a handler exposes to queries.
+// Published is the value that a run's handler exposes to queries.
 type Published struct {
 	Value []byte `msg:"v"`
 	Fence uint64 `msg:"g"` // of the attempt that published it
 	Seq   uint64 `msg:"n"` // position among that attempt's publications, from 1
 }
 
-// A Signal is a message to a run from outside.
+// A Signal is an external message that a workflow run can wait for.
 type Signal struct {
 	Name  string `msg:"n"`
 	Value []byte `msg:"v"`
@@ -151,9 +151,9 @@ const (
 	maxCancelBatch = 4096     // steps that one entry cancels after their run failed or was canceled
 )
 
-// AddSteps atomically adds steps to a run. It is rejected if Fence is stale.
-// [CodeOutdated] means that a dependency has finished in the meantime: the caller
-// reads its outcome and retries.
+// AddSteps atomically adds workflow steps to a run. It is rejected if Fence is
+// stale. [CodeOutdated] means that a dependency has finished in the meantime: the
+// caller reads its outcome and retries.
 type AddSteps struct {
 	Run    RunID  `msg:"i"`
 	Fence  uint64 `msg:"g"`
@@ -174,7 +174,7 @@ type AddSteps struct {
 	Late *RunCommand `msg:"cl,omitempty"`
 }
 
-// NewStep is a step to add. The state assigns its Number and Parent.
+// NewStep is a workflow step to add. [State.Apply] assigns its Number and Parent.
 type NewStep struct {
 	Run    NewRun `msg:"r"`
 	Step   Step   `msg:"s"`
@@ -195,8 +195,8 @@ type SendSignal struct {
 	Signal Signal `msg:"s"`
 }
 
-// InheritMeta merges a run's Meta with a step's own, which takes precedence. Both
-// must be sorted.
+// InheritMeta merges a workflow's metadata with a step's own, which takes
+// precedence. Both must be sorted.
 func InheritMeta(run, own []Pair) []Pair {
 	if len(own) == 0 {
 		return run
@@ -249,8 +249,8 @@ func (r *Run) begun() bool {
 // still be waiting for its own child steps.
 func (r *Run) released() bool { return r.State != Scheduled || r.Due != Never || r.suspended() }
 
-// steps replaces r.More.Steps with a mutable copy and returns it. r.More must not
-// be shared with a stored record.
+// steps replaces the run's workflow state with a mutable copy and returns it.
+// r.More must not be shared with a stored record.
 func (r *Run) steps() *Steps {
 	st := new(Steps)
 	if r.More.Steps != nil {

@@ -40,8 +40,8 @@ type Waits struct {
 	ContinuedAs RunID         `msg:"s,omitzero"` // replaces Next once the successor exists
 }
 
-// A WaitUpdate changes a run's [Waits] as part of [AddSteps], before the steps
-// are added. Applying it twice has the same effect as applying it once.
+// A WaitUpdate records the step outcomes and signals that a workflow has consumed.
+// [AddSteps] applies it, idempotently, before adding its steps.
 type WaitUpdate struct {
 	Handled  []uint32      `msg:"h,omitempty"` // step numbers to add
 	Causes   []RunID       `msg:"c,omitempty"` // replaces the stored list
@@ -74,7 +74,7 @@ const (
 	GuardReplay                     // like GuardHandler, and the only guard that applies after the handler has returned
 )
 
-// A WaitGuard sets the [SignalGuard] of an existing step that waits for a signal.
+// A WaitGuard sets how an existing workflow step validates the signal it waits for.
 type WaitGuard struct {
 	Step  RunID       `msg:"i"`
 	Guard SignalGuard `msg:"g"`
@@ -114,7 +114,7 @@ type Continuation struct {
 	Canceled string `msg:"c,omitempty"` // the reason, if it was canceled before it existed
 }
 
-// StepMore holds the fields that few steps have. It is immutable.
+// StepMore holds the fields that few workflow steps have. It is immutable.
 type StepMore struct {
 	// Shape describes the values that a [StepSignal] accepts, as a JSON
 	// prototype: null matches anything, 0 an integer, 0.5 any number, and the
@@ -152,7 +152,7 @@ type Position struct {
 	Count    uint32 `msg:"n"`
 }
 
-// A StepSet is an immutable bitmap of step numbers.
+// A StepSet is an immutable bitmap of workflow step numbers.
 type StepSet []uint64
 
 // Has reports whether the set contains a step number.
@@ -181,8 +181,8 @@ func (s StepSet) without(number uint32) StepSet {
 	return s
 }
 
-// OriginalWait returns the ID of the abandoned signal step that this step
-// continues, or r.ID if there is none.
+// OriginalWait returns the ID of the abandoned wait for a signal that this workflow
+// step replaces, or r.ID if there is none.
 func (r *Run) OriginalWait() RunID {
 	if m := r.Step.More; m != nil && !m.Replaces.IsZero() {
 		return m.Replaces
@@ -193,7 +193,8 @@ func (r *Run) OriginalWait() RunID {
 // noWaits is shared by the runs that have nothing to record.
 var noWaits Waits
 
-// Waits returns the run's [Waits]. It is never nil and must not be modified.
+// Waits returns the step outcomes and signals that the run's handler has consumed.
+// The result is never nil and must not be modified.
 func (r *Run) Waits() *Waits {
 	if st := r.Steps(); st != nil && st.Waits != nil {
 		return st.Waits
@@ -211,8 +212,8 @@ func (st *Steps) waits() *Waits {
 	return w
 }
 
-// retried returns a copy of w for a manual retry, with the failures that ended the
-// run marked to be repeated.
+// retried returns a copy of w for a manual retry of the workflow, with the steps
+// that caused its failure marked to run again.
 func (w *Waits) retried() *Waits {
 	if w == nil {
 		return nil

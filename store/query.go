@@ -44,23 +44,23 @@ type Query struct {
 	FinishedSince int64 // ns wall; does not exclude runs matched by Retrying
 }
 
-// Wants reports whether a run in one of the states may match.
+// Wants reports whether a run in one of the states may match the query.
 func (q *Query) Wants(one States) bool {
 	return q.States == 0 && !q.Retrying || q.States&one != 0 || q.Retrying && one&^Final != 0
 }
 
-// OfBrief reports whether a run with the summary b may match.
+// OfBrief reports whether a run with the summary b may match the query.
 func (q *Query) OfBrief(b Brief) bool {
 	return q.States == 0 && !q.Retrying || q.States&(1<<b.Phase(q.Wall, q.Elapsed)) != 0 || q.Retrying && b.Retrying()
 }
 
-// InRange reports whether an ID satisfies From, To and Before.
+// InRange reports whether a run ID satisfies the query's From, To and Before.
 func (q *Query) InRange(id *RunID) bool {
 	ms := id.millis()
 	return ms >= q.From && (q.To == 0 || ms < q.To) && (q.Before.IsZero() || id.Compare(q.Before) < 0)
 }
 
-// OfSpec reports whether runs of a spec may match.
+// OfSpec reports whether runs with the given options may match the query.
 func (q *Query) OfSpec(s *Spec) bool {
 	return (len(q.Tasks) == 0 || slices.Contains(q.Tasks, s.Task)) &&
 		(len(q.Queues) == 0 || slices.Contains(q.Queues, s.Queue)) &&
@@ -73,7 +73,7 @@ func (q *Query) OfGroup(g *Group) bool {
 	return (q.States == 0 || q.States&(1<<g.State) != 0) && (q.Cause == 0 || q.Cause == g.Cause) && q.OfSpec(&Spec{Task: g.Task, Queue: g.Queue, Tenant: g.Tenant})
 }
 
-// Chosen returns the grouping fields that the query filters on.
+// Chosen returns the run attributes, such as task and queue, that the query filters on.
 func (q *Query) Chosen() (by Field) {
 	if len(q.Tasks) > 0 {
 		by |= ByTask
@@ -171,7 +171,7 @@ func (r *Run) Brief() Brief {
 	return b
 }
 
-// Retrying reports whether the run is live and has a failed attempt.
+// Retrying reports whether the run is unfinished and has a failed attempt.
 func (b Brief) Retrying() bool { return b.Failed && !b.State.Final() }
 
 // Phase returns the run's state at the given clock readings; see [Run.Phase].
@@ -189,7 +189,7 @@ func (b Brief) Phase(wall, elapsed int64) RunState {
 	return b.State
 }
 
-// Phases returns every state that Phase can return for b.
+// Phases returns every state that the run can be reported in as time passes.
 func (b Brief) Phases() States {
 	switch b.State {
 	case Scheduled:
@@ -202,7 +202,7 @@ func (b Brief) Phases() States {
 }
 
 // Took returns the ns from the start of the last attempt until the run finished, or
-// 0 if it is live or never started.
+// 0 if it is unfinished or never started.
 func (r *Run) Took() int64 {
 	if !r.State.Final() || r.Started == 0 {
 		return 0

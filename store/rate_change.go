@@ -20,7 +20,7 @@ func (s *limitUsageTable) changeRate(id KeyID, from, to Rate) {
 	}
 }
 
-// carryOver keeps the tokens left in m's bucket when its rate limit changes.
+// carryOver keeps the tokens left in m's token bucket when its rate limit changes.
 // Lowering Burst caps them. Raising it adds tokens, minus any that were spent under
 // an earlier high Burst and have not refilled, so alternating between two settings
 // gains nothing.

@@ -13,8 +13,8 @@ type readyRunPredictor struct {
 	stopped bool                     // yield returned false
 }
 
-// SetFree yields the runs that applying the reports is expected to unblock, in
-// order. It does not change the state. Cost: O(reports and their dependents).
+// SetFree yields the runs that the reported attempt outcomes are expected to
+// unblock, in order. It does not change the state. Cost: O(reports and their dependents).
 func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		if len(s.byParent) == 0 {

@@ -12,8 +12,8 @@ import (
 // their evicted payloads, and it has the checksums of those. Its owner can
 // therefore rebuild corrupt rows.
 
-// keepStored saves the flushed version of a run before it changes, so that its row
-// can be rebuilt if it is corrupt. It does nothing if r is a newer version.
+// keepStored saves the last persisted version of a run before it changes, so that a
+// corrupt copy on disk can be rebuilt. It does nothing if r is a newer version.
 func (s *runTable) keepStored(r *Run) {
 	if e := s.eviction; r.listed != s.window && e != nil && e.Source != nil && e.Spill == nil {
 		s.dirty.replaced = append(s.dirty.replaced, cmp.Or(s.decoded[r.ID], r)) // r may be a modified copy
@@ -75,8 +75,8 @@ func (r *Run) SalvagePayloads(data []byte) *Run {
 	})
 }
 
-// MarkPayloadsLost returns r with its evicted payloads replaced by markers that a
-// backend can store; see [Run.PayloadLost]. It does not modify r.
+// MarkPayloadsLost returns r with its evicted payloads replaced by "lost" markers
+// that a backend can store; see [Run.PayloadLost]. It does not modify r.
 func (r *Run) MarkPayloadsLost() *Run {
 	return r.replaceEvicted(func(ref payloadRef) []byte {
 		// Retention counts payload sizes, so the marker is padded to the same length.
@@ -103,8 +103,8 @@ func (r *Run) isLost(payload []byte) bool {
 	return len(payload) > len(r.ID) && payload[0] == lostMarker && RunID(payload[1:]) == r.ID
 }
 
-// replaceEvicted returns r, or a copy with each placeholder replaced by the result
-// of payloadOf.
+// replaceEvicted returns r, or a copy whose evicted input and checkpoint come from
+// payloadOf.
 func (r *Run) replaceEvicted(payloadOf func(payloadRef) []byte) *Run {
 	if !r.Evicted() {
 		return r

@@ -14,7 +14,7 @@ type Keep struct {
 	Parents map[RunID]struct{}
 }
 
-// Has reports whether a finished run is retained. k may be nil.
+// Has reports whether r is a workflow step that pruning must spare. k may be nil.
 func (k *Keep) Has(r *Run) bool {
 	if k == nil || r.Step == nil {
 		return false
@@ -23,8 +23,8 @@ func (k *Keep) Has(r *Run) bool {
 	return kept
 }
 
-// Pinned reports whether a segment is exempt from pruning because at least half of
-// its rows are steps of live workflows. It may scan all live workflows.
+// Pinned reports whether a history segment is exempt from pruning because at least
+// half of its runs are steps of unfinished workflows. It may scan all such workflows.
 func (s *State) Pinned(key SegmentKey) bool {
 	seg := s.historySegmentTable.segments[key]
 	if key.Kind != RunSegment || seg == nil || 2*seg.Steps < seg.Rows {
@@ -35,8 +35,8 @@ func (s *State) Pinned(key SegmentKey) bool {
 	return steps > 0 && 2*steps >= seg.Rows
 }
 
-// dropSegment removes a pruned segment's rows from f, which would otherwise
-// recreate the segment. The rows that keep selects move to keep.To.
+// dropSegment removes a pruned history segment's runs and ticks from f, which would
+// otherwise recreate it. The workflow steps that keep selects move to keep.To.
 func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 	for i := range f.Runs {
 		c := &f.Runs[i]

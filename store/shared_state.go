@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// sharedState is shared by all components of a [State]: the log position, the clocks, the
-// current entry's events and the unflushed rows. Components add each changed row to
-// dirty, so a flush needs no scan.
+// sharedState is shared by all components of a [State]: the log position, the
+// clocks, the current log entry's events and the changes not yet on disk.
+// Components add each change to dirty, so a flush needs no scan.
 type sharedState struct {
 	meta   Meta
 	specs  Specs
@@ -25,7 +25,7 @@ func newSharedState() *sharedState {
 	return &sharedState{meta: Meta{Format: Level1, Level: Level1}, dirty: newFlush(0), window: 1}
 }
 
-// Meta returns the state's position and clocks.
+// Meta returns the state's log position and clocks.
 func (s *sharedState) Meta() Meta { return s.meta }
 
 // advanceClocks sets the state's clocks to b's timestamps. If b reports that the
@@ -110,7 +110,7 @@ func (s *sharedState) unflushed() []*Flush {
 	return []*Flush{s.taken, s.dirty}
 }
 
-// Unflushed returns the number of rows not yet known to be durable.
+// Unflushed returns the number of changed records not yet known to be on disk.
 func (s *sharedState) Unflushed() int {
 	n := s.dirty.rows()
 	if s.taken != nil {
@@ -119,8 +119,7 @@ func (s *sharedState) Unflushed() int {
 	return n
 }
 
-// UnflushedEvents yields the journal rows not yet known to be durable, in log
-// order.
+// UnflushedEvents yields the encoded events not yet known to be durable, in log order.
 func (s *sharedState) UnflushedEvents() iter.Seq[PackedEvents] {
 	return func(yield func(PackedEvents) bool) {
 		for _, f := range s.unflushed() {
@@ -153,8 +152,8 @@ type ChangedVersion struct {
 	Version *ScheduleVersion
 }
 
-// UnflushedVersions yields the version changes not yet known to be durable. Changes
-// to the same version are in order.
+// UnflushedVersions yields the schedule version changes not yet known to be
+// durable. Changes to the same version are in order.
 func (s *sharedState) UnflushedVersions() iter.Seq[ChangedVersion] {
 	return func(yield func(ChangedVersion) bool) {
 		for _, f := range s.unflushed() {

@@ -6,7 +6,8 @@ import (
 )
 
 // A State is the scheduler's replicated state machine: live runs, schedules,
-// queues, sessions, unique keys and unflushed rows. It changes only through [State.Apply].
+// queues, sessions, unique keys and changes not yet on disk. It changes only
+// through [State.Apply].
 //
 // A State is not safe for concurrent use; its owner guards it with a lock. The
 // records it returns are immutable and remain valid without the lock.
@@ -64,7 +65,7 @@ func NewState() *State {
 	return s
 }
 
-// Load fills an empty state from an image. On an error the state is unusable.
+// Load fills an empty state from a stored snapshot. On an error the state is unusable.
 func (s *State) Load(img *Image) error {
 	if img.Meta.Format == 0 { // nothing was ever committed
 		return nil

@@ -18,8 +18,8 @@ type admissionTable struct {
 	changes []AdmissionChange // made by the current entry
 }
 
-// An AdmissionChange identifies a queue and key whose [State.Admission] or
-// [State.KeyActive] counts changed. Key is empty if the run has no concurrency key.
+// An AdmissionChange identifies a queue and concurrency key (empty if none) whose
+// run counts changed; see [State.Admission] and [State.KeyActive].
 type AdmissionChange struct {
 	KeyID
 	Next RunID // the run of an ordered key that may have been unblocked, or zero
@@ -32,7 +32,7 @@ type AdmissionCounts struct {
 	Behind int // not the first of their key in an ordered queue
 }
 
-// An admissionEntry describes how one run is counted in the [admissionTable].
+// An admissionEntry describes how a run counts toward its queue's order and active limits.
 type admissionEntry struct {
 	queue  *queueState // nil if the run is exempt
 	key    KeyID
@@ -82,8 +82,8 @@ func (s *admissionTable) entryOf(r *Run) admissionEntry {
 
 func (e *admissionEntry) ordered() bool { return e.key.Key != "" && e.queue.Ordered }
 
-// updateAdmission updates the [admissionTable] when the record r is replaced by n,
-// and sets n's admission fields. r is nil for a new run, and n for a finished one.
+// updateAdmission updates queue order and active run counts when run r is replaced
+// by n, and sets n's admission fields. r is nil for a new run, and n for a finished one.
 func (s *runTable) updateAdmission(r, n *Run) {
 	if n != nil && n.Step != nil && n.queued() && (r == nil || !r.queued() || r.Spec.Queue != n.Spec.Queue) {
 		if own := n.Step.Kind == StepTask && s.StepNeedsAdmission(n.Step.Owner(), n.Spec); own == n.exemptStep() {
@@ -119,7 +119,7 @@ func (s *runTable) updateAdmission(r, n *Run) {
 	}
 }
 
-// add counts a run and, in an ordered queue, places it last among the runs of its key.
+// add counts a run and, in an ordered queue, places it last for its concurrency key.
 func (s *admissionTable) add(e *admissionEntry) {
 	if e.active {
 		e.queue.admission.Active++
@@ -140,7 +140,7 @@ func (s *admissionTable) add(e *admissionEntry) {
 	s.keys.put(&k)
 }
 
-// setActive updates the counts when a run gets its first lease or returns it unstarted.
+// setActive updates active run counts when a run is first leased or returned unstarted.
 func (s *admissionTable) setActive(e *admissionEntry) {
 	by := -1
 	if e.active {
@@ -184,8 +184,8 @@ func (s *admissionTable) remove(e *admissionEntry) {
 	s.changes = append(s.changes, change)
 }
 
-// rebuildIfStale rebuilds the table from runs, without modifying them, if the state
-// was just loaded or a setting was enabled or disabled on a nonempty queue.
+// rebuildIfStale recomputes queue order and active run counts, without modifying
+// runs, after a load or after ordering or an active limit was toggled on a nonempty queue.
 func (s *admissionTable) rebuildIfStale(runs iter.Seq[*Run]) {
 	if !s.queues.admissionStale {
 		return
@@ -209,7 +209,7 @@ func (s *admissionTable) rebuildIfStale(runs iter.Seq[*Run]) {
 	}
 }
 
-// admits reports whether the pending run r may be leased.
+// admits reports whether queue order and active run limits allow leasing the run r.
 func (s *admissionTable) admits(r *Run) bool {
 	e := s.entryOf(r)
 	switch q := e.queue; {
@@ -227,8 +227,9 @@ func (s *admissionTable) admits(r *Run) bool {
 }
 
 // StepNeedsAdmission reports whether Ordered, MaxActive or KeyMaxActive applies to
-// a step with the given parent and spec. The step is exempt if any of them is set
-// on an ancestor's queue, because blocking a step of an admitted run could deadlock.
+// a workflow step with the given parent and options. The step is exempt if any of
+// them is set on an ancestor's queue, because blocking a step of an admitted run
+// could deadlock.
 func (s *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
 	if s.queues.admissionQueues == 0 || !s.queues.peek(spec.Queue).ControlsAdmission() {
 		return false
@@ -245,15 +246,16 @@ func (s *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
 }
 
 // AwaitsTurn reports whether the pending run r, in an ordered queue, must wait for
-// another run with the same key.
+// another run with the same concurrency key.
 func (s *runTable) AwaitsTurn(r *Run) bool {
 	return s.queues.admissionQueues > 0 && r.Key != "" && s.queues.peek(r.Spec.Queue).Ordered &&
 		r.queued() && r.NeedsAdmission() && !s.admission.keys.isNext(r.KeyID(), r.ID)
 }
 
-// OrderedBehind returns the run that blocks r, and the number of runs that must
-// finish before r starts. [State.AwaitsTurn] must be true for r. Cost: usually
-// logarithmic in the key's runs, and linear if the active one is not the oldest.
+// OrderedBehind returns the run that blocks r in an ordered queue, and the number
+// of runs that must finish before r starts. [State.AwaitsTurn] must be true for r.
+// Cost: usually logarithmic in the key's runs, and linear if the active one is not
+// the oldest.
 func (s *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
 	k, own := s.admission.keys.get(r.KeyID()), orderOf(r)
 	rest := s.admission.keys.rest[k.hash]
@@ -273,17 +275,17 @@ func (s *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
 	return active.id, ahead
 }
 
-// OrderedRuns returns the number of runs of a key in an ordered queue.
+// OrderedRuns returns the number of runs with a concurrency key in an ordered queue.
 func (s *runTable) OrderedRuns(key KeyID) int { return int(s.admission.keys.get(key).length) }
 
-// KeyActive returns the number of runs that count against a key's KeyMaxActive.
+// KeyActive returns how many runs with a concurrency key count against KeyMaxActive.
 func (s *runTable) KeyActive(key KeyID) int { return int(s.admission.keys.get(key).active) }
 
-// AdmissionChanges returns the changes made by the last log entry, except those
-// from reconfiguring a queue. They are valid until the next entry is applied.
+// AdmissionChanges returns the queues and keys whose ordered or active run counts
+// the last log entry changed, except by reconfiguration. It is valid until the next entry.
 func (s *runTable) AdmissionChanges() []AdmissionChange { return s.admission.changes }
 
-// Admission returns a queue's counts, which are zero unless [Queue.ControlsAdmission].
+// Admission counts the runs subject to a queue's Ordered, MaxActive or KeyMaxActive.
 func (s *queueTable) Admission(queue string) AdmissionCounts { return s.peek(queue).admission }
 
 // configureAdmission tracks whether the new settings, rec, enable or disable a

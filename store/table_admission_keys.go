@@ -26,7 +26,7 @@ type keyStateHeader struct {
 	active int32
 }
 
-// A keyIndexEntry is a copy of a key's state. Store changes with [keyIndex.put].
+// A keyIndexEntry is a copy of a concurrency key's run counts; [keyIndex.put] stores it.
 type keyIndexEntry struct {
 	keyStateHeader
 	hash keyHash
@@ -76,13 +76,13 @@ func (x *keyIndex) put(k *keyIndexEntry) {
 	}
 }
 
-// isNext reports whether a run is the first of a key that has no active run.
+// isNext reports whether a run is first for its concurrency key, with none active.
 func (x *keyIndex) isNext(key KeyID, run RunID) bool {
 	k := x.get(key)
 	return k.active == 0 && k.first.id == run
 }
 
-// push appends e to the key's runs and returns it, adjusted if needed to sort last.
+// push queues run e for concurrency key k and returns it, adjusted if needed to sort last.
 func (x *keyIndex) push(k *keyIndexEntry, e runSortKey) runSortKey {
 	if k.length++; k.length == 1 {
 		k.first = e
@@ -99,7 +99,7 @@ func (x *keyIndex) push(k *keyIndexEntry, e runSortKey) runSortKey {
 	return e
 }
 
-// remove removes e, in time proportional to its distance from the nearer end.
+// remove removes run e from its concurrency key's queue, in O(distance to the nearer end).
 func (x *keyIndex) remove(k *keyIndexEntry, e runSortKey) {
 	if k.length--; k.length == 0 {
 		k.first = runSortKey{}

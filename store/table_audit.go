@@ -8,8 +8,8 @@ import (
 	"sort"
 )
 
-// An auditRetentionClass is a group of audit rows with its own retention limit, so that
-// neither a busy application nor a denied user can evict operators' changes.
+// An auditRetentionClass is a group of audit log entries with its own retention
+// limit, so that neither a busy application nor a denied user can evict operators' changes.
 type auditRetentionClass int
 
 const (
@@ -36,8 +36,7 @@ type auditLog struct {
 	rows [len(auditSpaces)][]*Record // by class, oldest first, at most MaxChanges each
 }
 
-// load adds a stored record and reports whether it is an audit row. Call sort
-// after the last one.
+// load adds r if it is an audit log entry, and reports whether it is. Call sort afterward.
 func (s *auditLog) load(r *Record) bool {
 	class := slices.Index(auditSpaces[:], r.Space)
 	if class < 0 {
@@ -140,8 +139,8 @@ func (s *auditLog) add(n Change, routine bool) {
 	s.append(class, &row)
 }
 
-// addLevel1 records a change as format level 1 does, merging consecutive identical
-// actions even if their targets differ. This behavior is frozen.
+// addLevel1 adds an audit log entry as format level 1 does, merging consecutive
+// identical actions even if their targets differ. This behavior is frozen.
 func (s *auditLog) addLevel1(n Change) {
 	if i := len(s.rows[auditChanges]) - 1; i >= 0 {
 		if earlier := s.rows[auditChanges][i].change(); n.continues(&earlier) {
@@ -175,7 +174,7 @@ func (s *auditLog) append(class auditRetentionClass, n *Change) {
 	}
 }
 
-// Changes yields the audit rows last changed after a log index, oldest first.
+// Changes yields the audit log entries last changed after a log index, oldest first.
 func (s *State) Changes(after uint64) iter.Seq[Change] {
 	recent := s.audit.rows
 	for class, rows := range recent { // copies, because merging deletes rows

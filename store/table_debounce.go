@@ -40,7 +40,7 @@ func (x *debounceIndex) hash(spec *Spec, key string) debounceKeyHash {
 
 func (x *debounceIndex) get(spec *Spec, key string) debouncedRuns { return x.byKey[x.hash(spec, key)] }
 
-// load adds a stored run. Runs may be loaded in any order.
+// load indexes a debounced run read from disk. Runs may be loaded in any order.
 func (x *debounceIndex) load(r *Run) {
 	d := r.More.Debounce
 	h := x.hash(r.Spec, d.Key)
@@ -51,7 +51,7 @@ func (x *debounceIndex) load(r *Run) {
 	}
 }
 
-// add adds a run to a debounce key that has at most one, and returns that one, if any.
+// add indexes a run under its debounce key and returns the key's one other run, if any.
 func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	h := x.hash(spec, key)
 	if behind = x.byKey[h].current; behind.IsZero() {
@@ -62,8 +62,8 @@ func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	return behind
 }
 
-// remove removes r and returns the run that was queued behind it, if any. A nonzero
-// heir takes r's place as the key's current run.
+// remove removes r from its debounce key and returns the run that was queued behind
+// it, if any. A nonzero heir takes r's place as the key's current run.
 func (x *debounceIndex) remove(r *Run, heir RunID) (followUp RunID) {
 	h := x.hash(r.Spec, r.More.Debounce.Key)
 	runs := x.byKey[h]
@@ -91,16 +91,16 @@ const (
 	maxCallSkew = int64(time.Minute)
 )
 
-// relayRank returns a sort key that orders relayed calls by a time in Unix
-// microseconds, then by ID. Its UUID version bits are zero, so it matches no run, and
-// a unique key that holds it expires on time.
+// relayRank returns a sort key that orders outbox requests by a time in Unix
+// microseconds, then by ID. Its UUID version bits are zero, so it matches no run,
+// and a unique key that holds it expires on time.
 func relayRank(micros int64, id RunID) (rank RunID) {
 	binary.BigEndian.PutUint64(rank[:8], uint64(micros)>>12<<16|uint64(micros)&0xfff)
 	copy(rank[8:], id[:8])
 	return rank
 }
 
-// watermark returns the highest [relayRank] applied to a debounce key, or zero.
+// watermark returns the sort key of a debounce key's latest outbox request, or zero.
 func (s *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	if u := s.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
 		return u.Holder

@@ -61,7 +61,7 @@ func (s *runTable) countIncompatible(r *Run, reason Outcome, by int) {
 }
 
 // Misfits yields, in no order, the pending runs whose last handler was incompatible
-// with their recorded steps. Each run's error names the step.
+// with their recorded workflow steps. Each run's error names the step.
 func (s *runTable) Misfits() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		for id := range s.misfits {

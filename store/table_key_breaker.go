@@ -10,7 +10,6 @@ import (
 // breakers. A record's key is [KeyID.Name] and its data a [Shut].
 const KeyBreakerSpace = "\x01key-breakers"
 
-// putKeyBreaker applies the leader's decision to trip or reset a key's breaker.
 func (s *queueTable) putKeyBreaker(key KeyID, next Shut) {
 	q := s.peek(key.Queue)
 	if q.KeyBreaker.Min == 0 || key.Key == "" { // the breaker may have been removed
@@ -81,11 +80,10 @@ func (s *queueTable) keyBreakerRecords() (all []*Record) {
 	return all
 }
 
-// KeyBreaker returns the state of a key's circuit breaker, which is zero unless it
-// has tripped.
+// KeyBreaker returns a concurrency key's circuit breaker state, zero unless it has tripped.
 func (s *queueTable) KeyBreaker(key KeyID) Shut { return s.peek(key.Queue).trippedKeys[key] }
 
-// TrippedKeys yields a queue's keys whose circuit breaker has tripped, in no order.
+// TrippedKeys yields a queue's concurrency keys with a tripped breaker, in no order.
 func (s *queueTable) TrippedKeys(queue string) iter.Seq[KeyID] {
 	return maps.Keys(s.peek(queue).trippedKeys)
 }

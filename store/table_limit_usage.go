@@ -53,7 +53,7 @@ func (s *limitUsageTable) ofRun(r *Run) *limitUsage {
 
 func (s *limitUsageTable) acquire(r *Run) { s.ofRun(r).busy++ }
 
-// release returns the permit for r's key and evicts the meter if it is idle.
+// release frees r's permit for its concurrency key, and deletes the key's counters if idle.
 func (s *limitUsageTable) release(r *Run) {
 	m := s.ofRun(r)
 	if m.busy--; s.idle(m) {
@@ -97,8 +97,8 @@ func (s *limitUsageTable) charge(r Rate, m *limitUsage) {
 	s.set(m, r.After(m.next, s.meta.Elapsed))
 }
 
-// refund returns one start's tokens to m. It does nothing if the bucket has already
-// refilled, because other nodes may have deleted m by then.
+// refund returns one start's tokens to the rate limiter m. It does nothing if the
+// bucket has already refilled, because other nodes may have deleted m by then.
 func (s *limitUsageTable) refund(r Rate, m *limitUsage) {
 	if !s.passed(m.next) {
 		s.set(m, r.Undo(m.next))
@@ -135,7 +135,7 @@ func (s *limitUsageTable) addToFlush(f *Flush) {
 	s.changed = s.changed[:0]
 }
 
-// sweep deletes the counters of idle keys each time the table has doubled in size.
+// sweep deletes idle concurrency keys' counters each time the table doubles in size.
 func (s *limitUsageTable) sweep() {
 	if s.byKey.Len() <= max(s.sweepAt, minSweepSize) {
 		return
@@ -167,8 +167,8 @@ func (s *limitUsageTable) correctLeap(c *clockJumpAdjuster) {
 	}
 }
 
-// NextStart returns the rate limit state of a key or, if only Queue is set, of a
-// queue. Pass the result to [Rate.Opens].
+// NextStart returns the rate limit state of a concurrency key or, if only Queue is
+// set, of a queue. Pass the result to [Rate.Opens].
 func (s *queueTable) NextStart(of KeyID) int64 {
 	if m := s.meters.byKey.Get(of); m != nil {
 		return m.next
@@ -176,8 +176,8 @@ func (s *queueTable) NextStart(of KeyID) int64 {
 	return 0
 }
 
-// StartsAhead returns the state of every key, queue and tenant rate limiter whose
-// token bucket is not full.
+// StartsAhead returns the state of every concurrency key, queue and tenant rate
+// limiter whose token bucket is not full.
 func (s *queueTable) StartsAhead() []*Rated {
 	return slices.DeleteFunc(s.meters.ahead(), func(r *Rated) bool {
 		return r.Next <= s.meta.Elapsed || r.Key[0] == 1 // omit call quotas

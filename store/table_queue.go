@@ -53,7 +53,7 @@ type queueState struct {
 	trippedKeys map[KeyID]Shut // see [Queue].KeyBreaker
 }
 
-// resumingRun is a leased run that is waiting to reacquire its permit.
+// resumingRun is a leased run that is waiting to reacquire its concurrency permit.
 type resumingRun struct {
 	fence uint64
 	run   RunID
@@ -65,7 +65,7 @@ func newQueueTable(b *sharedState) *queueTable {
 	return s
 }
 
-// of returns the queue and tenant that runs of spec count against.
+// of returns the queue and tenant that runs with these options count against.
 func (s *queueTable) of(spec *Spec) queueAndTenant {
 	if s.last.spec != spec || s.last.revision != s.revision {
 		own, tenant := s.ensure(spec.Queue), s.ensure(TenantQueue(spec.Tenant))
@@ -171,7 +171,7 @@ func (s *queueTable) eachRate(r *Run, f func(Rate, *limitUsage)) {
 	}
 }
 
-// put applies the selected part of q to the stored queue or tenant.
+// put applies the settings of q that part selects to the stored queue or tenant.
 func (s *queueTable) put(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
@@ -242,7 +242,7 @@ func (s *queueTable) put(q *Queue, part QueuePart) Result {
 	return Result{}
 }
 
-// register marks a queue as known even while it has no runs.
+// register marks a queue as existing even while it has no runs.
 func (s *queueTable) register(name string) {
 	if q := s.ensure(name); !q.Known {
 		rec := q.Queue
@@ -385,7 +385,7 @@ func (s *queueTable) countPermit(q *queueState, r *Run, n int) {
 // evicted. It bounds memory if callers create a queue per user.
 const maxIdleQueues = 1024
 
-// evictIdle drops idle queues from a large table. Only listings are affected.
+// evictIdle forgets empty, unconfigured queues if there are many. Only listings change.
 func (s *queueTable) evictIdle() {
 	if len(s.byName) <= maxIdleQueues {
 		return
@@ -424,7 +424,7 @@ func (q *queueState) stats() QueueStats {
 	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued, q.admission.Active, len(q.trippedKeys)}
 }
 
-// KeyAtWork returns the number of runs that count against a key's limit.
+// KeyAtWork returns the number of runs that count against a concurrency key's limit.
 func (s *queueTable) KeyAtWork(id KeyID) int {
 	if m := s.meters.byKey.Get(id); m != nil {
 		return int(m.busy)

@@ -59,7 +59,7 @@ func (l *recentRuns) add(id RunID) {
 }
 
 // arrivedAfter reports whether the run was enqueued or retried after the given log
-// index. It may miss a run if index is below Meta.Forgotten.
+// index. It may miss a run if index predates the retained run IDs (Meta.Forgotten).
 func (l *recentRuns) arrivedAfter(id RunID, index uint64) bool {
 	for _, p := range slices.Backward(l.pages) {
 		if p.last() <= index || p.newest < idPrefix(id) {
@@ -83,7 +83,7 @@ func (l *recentRuns) addToFlush(f *Flush) {
 	}
 }
 
-// load adopts stored pages, given in any order.
+// load restores the recent run IDs from their stored pages, given in any order.
 func (l *recentRuns) load(pages []*Arrivals) {
 	slices.SortFunc(pages, func(a, b *Arrivals) int { return cmp.Compare(a.Number, b.Number) })
 	var newest uint64
@@ -104,7 +104,7 @@ func (p *recentRunPage) add(id RunID, index uint64) {
 	p.newest = max(p.newest, idPrefix(id))
 }
 
-// idPrefix returns the first half of an ID, which increases with its creation time.
+// idPrefix returns the first half of a run ID, which increases with its creation time.
 func idPrefix(id RunID) uint64 { return binary.BigEndian.Uint64(id[:8]) }
 
 func (p *recentRunPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
@@ -124,7 +124,7 @@ func (p *recentRunPage) has(id RunID, index uint64) bool {
 	return false
 }
 
-// mayHave consults the Bloom filter. It has no false negatives.
+// mayHave checks the page's Bloom filter for a run ID. It has no false negatives.
 func (p *recentRunPage) mayHave(id RunID) bool {
 	for ; p.marked < len(p.Runs); p.marked++ {
 		a, b := filterBits(p.Runs[p.marked])
@@ -135,7 +135,7 @@ func (p *recentRunPage) mayHave(id RunID) bool {
 	return p.filter[a/64]>>(a%64)&(p.filter[b/64]>>(b%64))&1 != 0
 }
 
-// filterBits returns a run's two filter bits. It hashes the whole ID, because
+// filterBits returns a run's two Bloom filter bits. It hashes the whole ID, because
 // caller-chosen IDs may have little entropy.
 func filterBits(id RunID) (a, b uint64) {
 	const odd = 0x9e3779b97f4a7c15

@@ -66,7 +66,7 @@ func (s *documentTable) load(r *Record) {
 	s.bytes += r.size()
 }
 
-// sortedRecords returns all records, including the reserved spaces, ordered by ID.
+// sortedRecords returns every [Record], including audit and circuit breaker ones, by ID.
 func (s *State) sortedRecords() []*Record {
 	all := slices.AppendSeq(slices.Concat(s.audit.rows[:]...), s.Records())
 	all = append(all, s.keyBreakerRecords()...)
@@ -74,10 +74,10 @@ func (s *State) sortedRecords() []*Record {
 	return all
 }
 
-// Record returns a record, or nil.
+// Record returns the replicated document with the given namespace and key, or nil.
 func (s *documentTable) Record(space, key string) *Record {
 	return s.byID[(&Record{Space: space, Key: key}).ID()]
 }
 
-// Records yields all records except the audit log, in no order.
+// Records yields all replicated documents except the audit log, in no order.
 func (s *documentTable) Records() iter.Seq[*Record] { return maps.Values(s.byID) }

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Labeled reports whether the worker has, for each key in wanted, one of its values.
+// Labeled reports whether the worker has each wanted label, with one of its values.
 func (ses *Session) Labeled(wanted []Pair) bool {
 	for i := 0; i < len(wanted); {
 		key, has := wanted[i].Key, false

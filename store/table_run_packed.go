@@ -8,9 +8,9 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// packedRuns holds evicted runs without a pointer per run, so the garbage
-// collector does not scan them. It is a two-level B-tree ordered by ID. IDs ascend
-// with time, so loading and enqueueing append, and draining frees whole pages.
+// packedRuns holds pending runs compactly, without a pointer per run, so the
+// garbage collector does not scan them. It is a two-level B-tree ordered by ID. IDs
+// ascend with time, so loading and enqueueing append, and draining frees whole pages.
 type packedRuns struct {
 	pages []*packedRunPage // sorted and disjoint; none is empty
 	buf   []byte           // scratch space of put
@@ -50,7 +50,7 @@ var zeroRunBytes = len(appendRun(nil, new(Run)))
 // steps cannot, because encoding would lose their links to the [stepIndex].
 func (r *Run) packable() bool { return r.Step == nil && r.Steps() == nil }
 
-// search returns the position of a run, or where to insert it.
+// search returns the page and index of a run, or where to insert it.
 func (t *packedRuns) search(id RunID) (page, at int, found bool) {
 	if len(t.pages) == 0 {
 		return 0, 0, false
@@ -106,8 +106,8 @@ func (t *packedRuns) put(r *Run) {
 	}
 }
 
-// encodeExtra encodes the fields that a packedRun lacks, or returns nil if they are
-// all zero. The result is valid until the next call.
+// encodeExtra encodes the run fields that a packedRun lacks, or returns nil if they
+// are all zero. The result is valid until the next call.
 func (t *packedRuns) encodeExtra(r *Run) []byte {
 	input := r.Input
 	if isPlaceholder(input) {
@@ -155,7 +155,7 @@ func (t *packedRuns) collect(page int) {
 	}
 }
 
-// appendAfter appends up to a page of the IDs that follow id in ascending order.
+// appendAfter appends the next batch of run IDs above id, in ascending order.
 func (t *packedRuns) appendAfter(ids []RunID, id RunID) []RunID {
 	page, at, found := t.search(id)
 	if found {
@@ -170,7 +170,7 @@ func (t *packedRuns) appendAfter(ids []RunID, id RunID) []RunID {
 	return ids
 }
 
-// appendBefore is like appendAfter for descending order.
+// appendBefore appends the next batch of run IDs below id, in descending order.
 func (t *packedRuns) appendBefore(ids []RunID, id RunID) []RunID {
 	page, at, _ := t.search(id)
 	if at == 0 && page > 0 {
@@ -182,7 +182,7 @@ func (t *packedRuns) appendBefore(ids []RunID, id RunID) []RunID {
 	return ids
 }
 
-// link stores a run's spec and extra fields in the page, and points c to them.
+// link stores a run's options and uncommon fields in the page, and points c to them.
 func (p *packedRunPage) link(c *packedRun, spec *Spec, extra []byte) {
 	at := slices.Index(p.specs, spec)
 	if at < 0 {
@@ -204,7 +204,7 @@ func (p *packedRunPage) extraOf(c *packedRun) []byte {
 	return extra
 }
 
-// copyRange returns a page with the runs in [from, to) and no garbage.
+// copyRange returns a new, compacted page with the runs at indexes [from, to).
 func (p *packedRunPage) copyRange(from, to int) *packedRunPage {
 	n := &packedRunPage{runs: slices.Clone(p.runs[from:to])}
 	for i := range n.runs {
@@ -214,7 +214,6 @@ func (p *packedRunPage) copyRange(from, to int) *packedRunPage {
 	return n
 }
 
-// unpack overwrites r with the run at an index.
 func (p *packedRunPage) unpack(at int, r *Run) {
 	c := &p.runs[at]
 	*r = Run{}

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// LiveRuns yields the live runs in no order.
+// LiveRuns yields the unfinished runs in no order.
 func (s *runTable) LiveRuns() iter.Seq[*Run] {
 	if s.eviction == nil {
 		return maps.Values(s.decoded)
@@ -15,7 +15,7 @@ func (s *runTable) LiveRuns() iter.Seq[*Run] {
 	return s.oldestRuns()
 }
 
-// NewestRuns yields the live runs by descending ID.
+// NewestRuns yields the unfinished runs by descending ID.
 func (s *runTable) NewestRuns() iter.Seq[*Run] {
 	highest := RunID(bytes.Repeat([]byte{0xff}, len(RunID{})))
 	return s.sortedRuns(highest, func(a, b RunID) int { return b.Compare(a) }, s.packed.appendBefore)
@@ -23,7 +23,7 @@ func (s *runTable) NewestRuns() iter.Seq[*Run] {
 
 func (s *runTable) oldestRuns() iter.Seq[*Run] { return s.runsAfter(RunID{}) }
 
-// runsAfter yields the live runs with IDs above id, in ascending order.
+// runsAfter yields the unfinished runs with IDs above id, in ascending order.
 func (s *runTable) runsAfter(id RunID) iter.Seq[*Run] {
 	return s.sortedRuns(id, RunID.Compare, s.packed.appendAfter)
 }

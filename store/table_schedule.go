@@ -30,13 +30,13 @@ func (s *scheduleTable) publish(sc *Schedule) {
 	s.emit(Event{Kind: EventScheduleSet, Schedule: sc})
 }
 
-// set stores sc without an event, for changes that need no dispatching.
+// set stores a schedule without emitting an event, so the dispatcher is not notified.
 func (s *scheduleTable) set(sc *Schedule) {
 	s.put(sc)
 	s.dirty.Schedules[sc.ID] = sc
 }
 
-// put updates the table and its indexes, but not the next flush.
+// put stores and indexes a schedule in memory, without marking it for writing to disk.
 func (s *scheduleTable) put(sc *Schedule) {
 	if old := s.byID[sc.ID]; old == nil || old.tenant() != sc.Spec.Tenant {
 		s.countOwned(old, -1)
@@ -197,7 +197,7 @@ func (s *scheduleTable) rearmable(which func(*Schedule) bool) iter.Seq[*Schedule
 const ManySkips = 3
 
 // Silenced yields, in no order, the schedules in which an unfinished run has caused
-// at least [ManySkips] consecutive skips.
+// at least [ManySkips] consecutive skipped ticks.
 func (s *scheduleTable) Silenced() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id := range s.silenced {

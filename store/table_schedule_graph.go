@@ -97,7 +97,7 @@ func (c *scheduleGraph) dependents(id string) []string {
 // occur in an ID.
 const PathSeparator = "\x00"
 
-// setDependencies indexes n's dependencies, rejecting cycles and duplicates.
+// setDependencies indexes schedule n's dependencies, rejecting cycles and duplicates.
 func (s *scheduleCommandHandler) setDependencies(n *Schedule) Result {
 	after := n.Trigger.After
 	for i := range after {

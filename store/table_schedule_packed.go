@@ -92,8 +92,8 @@ func (p *scheduleEncoder) entry(spec *Spec, moves, declared bool, n uint32, fiel
 	return &scheduleEntry{spec: spec, row: string(p.row)}
 }
 
-// splitScheduleRow splits a row into its leading ID and spec and the n remaining
-// fields. The results alias row.
+// splitScheduleRow splits an encoded schedule into its ID, its run options and the
+// n remaining fields. The results alias row.
 func splitScheduleRow(row []byte) (id, spec []byte, n uint32, fields []byte, err error) {
 	if n, row, err = msgp.ReadMapHeaderBytes(row); err != nil {
 		return nil, nil, 0, nil, err
@@ -178,7 +178,7 @@ func (o *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
 	return b, err
 }
 
-// dormant reports whether no tick is due within packHorizon.
+// dormant reports whether the schedule has no tick due within packHorizon.
 func (o *scheduleSummary) dormant(m *Meta) bool {
 	now := m.Elapsed
 	if o.clock == Wall {

@@ -8,9 +8,9 @@ import (
 	"slices"
 )
 
-// historySegmentTable tracks the size of each history [Segment]. The rows are in
-// the backend; the sizes are replicated so that all nodes prune the same segments.
-// A busy hour or day has several segments ("parts"), and only the last receives rows.
+// historySegmentTable tracks the size of each history [Segment]. The runs and ticks
+// are in the backend; the sizes are replicated so that all nodes prune the same
+// segments. A busy hour or day has several segments ("parts"), and only the last grows.
 type historySegmentTable struct {
 	*sharedState
 	segments      map[SegmentKey]*Segment
@@ -35,7 +35,7 @@ func newHistorySegmentTable(b *sharedState) *historySegmentTable {
 	}
 }
 
-// load adds a stored segment. Call [historySegmentTable.reorder] after the last one.
+// load adds a history segment read from disk. Call reorder after the last one.
 func (s *historySegmentTable) load(seg *Segment) {
 	s.segments[seg.Key()] = seg
 	s.count(seg, seg.Rows, seg.Bytes)
@@ -43,7 +43,7 @@ func (s *historySegmentTable) load(seg *Segment) {
 	s.parts[at] = max(s.parts[at], seg.Part)
 }
 
-// reorder sorts the segments by last write.
+// reorder sorts the history segments by last write.
 func (s *historySegmentTable) reorder() {
 	s.order.Init()
 	for _, seg := range slices.SortedFunc(maps.Values(s.segments), func(a, b *Segment) int {
@@ -66,7 +66,7 @@ func (s *historySegmentTable) addToFlush(f *Flush) {
 	clear(s.dirtySegments)
 }
 
-// addRow accounts for a row of the history and returns the segment it goes to.
+// addRow counts a new finished run or tick, and returns the history segment for it.
 func (s *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
 	at := segmentPeriodKey{kind, time}
 	part := s.parts[at]
@@ -93,7 +93,7 @@ func (s *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64)
 	return key
 }
 
-// addRun accounts for a finished run and returns the segment that stores it.
+// addRun counts a finished run and returns the history segment that stores it.
 func (s *historySegmentTable) addRun(r *Run) SegmentKey {
 	bytes := r.weight()
 	key := s.addRow(RunSegment, r.ID.hour(), bytes)
@@ -105,7 +105,7 @@ func (s *historySegmentTable) addRun(r *Run) SegmentKey {
 	return key
 }
 
-// dropRow subtracts a row from a segment's totals when its run is retried or rewritten.
+// dropRow subtracts a retried or rewritten run from its history segment's totals.
 func (s *historySegmentTable) dropRow(key SegmentKey, bytes int64) {
 	if seg := s.segments[key]; seg != nil {
 		bytes = min(bytes, seg.Bytes)
@@ -116,7 +116,7 @@ func (s *historySegmentTable) dropRow(key SegmentKey, bytes int64) {
 	}
 }
 
-// dropStep subtracts a step from a segment's step totals. Call dropRow too.
+// dropStep subtracts a workflow step from a history segment's totals. Call dropRow too.
 func (s *historySegmentTable) dropStep(key SegmentKey, bytes int64) {
 	if seg := s.segments[key]; seg != nil {
 		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-bytes, 0)
@@ -165,9 +165,9 @@ func (s *historySegmentTable) markTorn(gone *Segment) {
 	}
 }
 
-// retainSteps creates a history segment for the steps that must outlive the pruned
-// segment seg. If the hour has several segments, its row count may be too high,
-// though never above seg's, until it is pruned too.
+// retainSteps creates a history segment for the workflow steps that must outlive
+// the pruned segment seg. If the hour has several segments, its run count may be
+// too high, though never above seg's, until it is pruned too.
 func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	at := segmentPeriodKey{seg.Kind, seg.Time}
 	s.parts[at]++
@@ -182,8 +182,8 @@ func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey 
 	return left.Key()
 }
 
-// resetPart is called after pruning a segment. It directs new rows for that hour or
-// day to the last remaining segment, as a state loaded from disk would.
+// resetPart directs new runs or ticks to the last history segment that pruning left
+// for their hour or day, as a state loaded from disk would.
 func (s *historySegmentTable) resetPart(key SegmentKey) {
 	at := segmentPeriodKey{key.Kind, key.Time}
 	delete(s.parts, at)
@@ -200,7 +200,7 @@ func (s *historySegmentTable) Remembers(wall int64) bool {
 	return s.meta.Dropped == 0 || s.elapsedAt(Wall, wall) > s.meta.Dropped
 }
 
-// Segments yields the history's segments, the least recently written first.
+// Segments yields the segments of run and tick history, least recently written first.
 func (s *historySegmentTable) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
 		for e := s.order.Front(); e != nil; e = e.Next() {
@@ -211,8 +211,8 @@ func (s *historySegmentTable) Segments() iter.Seq[Segment] {
 	}
 }
 
-// HistoryRows returns the number of rows in all segments of a kind.
+// HistoryRows returns the number of finished runs or tick outcomes in the history.
 func (s *historySegmentTable) HistoryRows(kind SegmentKind) int64 { return s.rows[kind] }
 
-// HistoryBytes returns the approximate size of all segments.
+// HistoryBytes returns the approximate size of the run and tick history.
 func (s *historySegmentTable) HistoryBytes() int64 { return s.bytes }

@@ -49,8 +49,8 @@ func (s *sessionTable) addToFlush(f *Flush) {
 	clear(s.dirtySessions)
 }
 
-// deduplicate returns the session if c should be executed. Otherwise it returns nil
-// and the cached result or rejection.
+// deduplicate returns the sender's session if command c should be executed.
+// Otherwise it returns nil and the cached result or rejection.
 func (s *sessionTable) deduplicate(c *Command) (*sessionState, Result) {
 	ses := s.byID[c.Session]
 	if ses == nil || ses.Ended {
@@ -177,7 +177,7 @@ func (ses *sessionState) acknowledge(ack uint64) {
 	ses.Acked = ack
 }
 
-// Session returns a session's row without its results, and whether it exists.
+// Session returns a node or worker session, without cached results, and whether it exists.
 func (s *sessionTable) Session(id uint64) (Session, bool) {
 	ses := s.byID[id]
 	if ses == nil {
@@ -186,7 +186,7 @@ func (s *sessionTable) Session(id uint64) (Session, bool) {
 	return ses.Session, true
 }
 
-// Sessions yields all sessions without their results, in no order.
+// Sessions yields all node and worker sessions, without cached results, in no order.
 func (s *sessionTable) Sessions() iter.Seq[Session] {
 	return func(yield func(Session) bool) {
 		for _, ses := range s.byID {
@@ -203,5 +203,5 @@ func (s *sessionTable) KnownTask(name string) bool {
 	return ok
 }
 
-// Tasks yields every task name that a session has registered, in no order.
+// Tasks yields every task name that a node or worker has registered, in no order.
 func (s *sessionTable) Tasks() iter.Seq[string] { return maps.Keys(s.tasks) }

@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// stepIndex tracks the parents and dependencies of live steps. It is derived from
-// the live runs and not stored. Each step points directly to its [stepGraphNode], so
-// only parents need a map lookup.
+// stepIndex tracks the parents and dependencies of unfinished workflow steps. It is
+// derived from the live runs and not stored. Each step points directly to its
+// [stepGraphNode], so only parents need a map lookup.
 type stepIndex struct {
 	runs *runTable
 
@@ -43,8 +43,8 @@ func (s *stepIndex) shareShape(m *StepMore) *StepMore {
 	return m
 }
 
-// A stepGraphNode is a live run's node in the dependency graph. Unlike the record that
-// points to it, it is mutable and private to the state.
+// A stepGraphNode is a live run's node in a workflow's dependency graph. Unlike the
+// Run that points to it, it is mutable and private to the state.
 type stepGraphNode struct {
 	run        RunID
 	group      *workflowStepSet // nil unless the run is a step
@@ -52,7 +52,7 @@ type stepGraphNode struct {
 	open       int              // number of live steps it waits for
 }
 
-// A workflowStepSet holds the live steps of one run.
+// A workflowStepSet holds the unfinished steps of one workflow run.
 type workflowStepSet struct {
 	parent *stepGraphNode
 
@@ -123,7 +123,7 @@ func (s *stepIndex) liveStep(id RunID) *Run {
 	return nil
 }
 
-// waitFor makes t wait for those of steps that are unfinished, and returns their number.
+// waitFor makes t depend on the unfinished workflow steps in steps, and counts them.
 func (s *stepIndex) waitFor(t *stepGraphNode, steps []RunID) (n int) {
 	for _, id := range steps {
 		if step := s.liveStep(id); step != nil {
@@ -137,7 +137,7 @@ func (s *stepIndex) waitFor(t *stepGraphNode, steps []RunID) (n int) {
 	return n
 }
 
-// load rebuilds the index from the live runs.
+// load rebuilds the workflow dependency graph from the unfinished runs.
 func (s *stepIndex) load() {
 	var steps, parents []*Run
 	for _, r := range s.runs.decoded { // steps and workflows are never packed
@@ -188,7 +188,7 @@ func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 	})
 }
 
-// needed reports whether a live step other than an undo step depends on step.
+// needed reports whether an unfinished, non-compensation step depends on step.
 func (s *stepIndex) needed(step *Run) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepGraphNode) bool {
 		r := s.liveStep(other.run)
@@ -298,7 +298,7 @@ func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	return nil, 0
 }
 
-// LateSteps returns the number of a run's live cleanup steps.
+// LateSteps returns the number of a workflow's unfinished cleanup steps.
 func (s *stepIndex) LateSteps(id RunID) int {
 	if f := s.byParent[id]; f != nil {
 		return f.liveCleanup
@@ -306,7 +306,7 @@ func (s *stepIndex) LateSteps(id RunID) int {
 	return 0
 }
 
-// Tree yields a live run and all its live descendants.
+// Tree yields an unfinished run and its unfinished workflow steps, at any depth.
 func (s *stepIndex) Tree(id RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		for left := []RunID{id}; len(left) > 0; {

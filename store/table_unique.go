@@ -18,13 +18,13 @@ func newUniqueKeyTable(b *sharedState, r *runTable) *uniqueKeyTable {
 	return &uniqueKeyTable{sharedState: b, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
 }
 
-// load adds the key of a finished run.
+// load restores a unique key that a finished run still holds.
 func (s *uniqueKeyTable) load(u *Unique) {
 	s.byKey[u.Key] = u
 	s.scheduleExpiry(u)
 }
 
-// loadRun adds the key of a live run, if any.
+// loadRun indexes the unique and debounce keys of an unfinished run read from disk.
 func (s *uniqueKeyTable) loadRun(r *Run) {
 	if r.DebounceState() != nil {
 		s.debounced.load(r)
@@ -57,7 +57,7 @@ func (s *uniqueKeyTable) hold(r *Run) {
 	s.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: r.More.UniqueUntil}
 }
 
-// release frees a finishing run's key, unless UniqueFor retains it.
+// release frees a finishing run's unique key, unless UniqueFor retains it.
 func (s *uniqueKeyTable) release(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
@@ -84,7 +84,7 @@ func (s *uniqueKeyTable) UniquesOver() bool {
 	return len(s.held) > 0 && s.passed(s.held[0].until)
 }
 
-// free deletes expired keys, in O(log held keys) each.
+// free deletes expired unique keys, in O(log held keys) each.
 func (s *uniqueKeyTable) free() {
 	for len(s.held) > 0 {
 		// Drop stale entries regardless of their time. A loaded state lacks them,
@@ -130,7 +130,7 @@ func uniqueKey(task, key string) string { return task + "\x00" + key }
 
 func (r *Run) uniqueKey() string { return uniqueKey(r.Spec.Task, r.Spec.ScopeUnique(r.More.Unique)) }
 
-// ScopeUnique returns key prefixed with the tenant if UniquePerTenant is set, or else key.
+// ScopeUnique returns a unique key, prefixed with the tenant if UniquePerTenant is set.
 func (s *Spec) ScopeUnique(key string) string {
 	if s.UniquePerTenant && key != "" {
 		return s.Tenant + "\x00" + key

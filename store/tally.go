@@ -27,7 +27,7 @@ type Group struct {
 	Cause               Cause
 }
 
-// GroupOf returns the group of a run.
+// GroupOf returns the key under which a run is counted when grouping by these fields.
 func (by Field) GroupOf(r *Run, wall, elapsed int64) (g Group) {
 	g = by.ofSpec(r.Spec)
 	g.Time = by.Time(r.ID.millis())
@@ -77,7 +77,7 @@ func (by Field) Time(ms int64) int64 {
 	return 0
 }
 
-// A Tally holds run counts by group.
+// A Tally holds run counts grouped by attributes such as task, queue and state.
 type Tally map[Group]*Counted
 
 // Counted holds a run count and the durations of the finished runs.
@@ -89,7 +89,7 @@ type Counted struct {
 	EverFailed     int64 // runs with at least one failed attempt
 }
 
-// Of returns a group's counter, creating it if necessary.
+// Of returns the counter for a group of runs, creating it if necessary.
 func (t Tally) Of(g Group) *Counted {
 	c := t[g]
 	if c == nil {
@@ -106,7 +106,7 @@ func (c *Counted) Clone() *Counted {
 	return &clone
 }
 
-// Merge adds o to c.
+// Merge adds the run counts and durations of o to c.
 func (c *Counted) Merge(o *Counted) {
 	c.N += o.N
 	c.FailedAttempts += o.FailedAttempts
@@ -144,7 +144,7 @@ type Bin struct {
 // binsPerOctave is the number of bins between consecutive powers of two.
 const binsPerOctave = 64
 
-// BinOf returns the bin for a duration in ns. It is monotonic.
+// BinOf returns the histogram bucket for a duration in ns. It is monotonic.
 func BinOf(took int64) uint16 {
 	us := uint64(max(took, 0)) >> 10 // approximately µs
 	if us < binsPerOctave {
@@ -154,14 +154,14 @@ func BinOf(took int64) uint16 {
 	return uint16(shift*binsPerOctave + int(us>>shift))
 }
 
-// BinTime returns the midpoint of a bin in ns.
+// BinTime returns the midpoint of a histogram bucket in ns.
 func BinTime(bin uint16) int64 {
 	shift := max(int(bin)/binsPerOctave-1, 0)
 	us := int64(bin) - int64(shift)*binsPerOctave
 	return (us<<10 + 1<<9) << shift
 }
 
-// Add adds n runs to a bin.
+// Add adds n runs to a histogram bucket.
 func (h *Histogram) Add(bin uint16, n int64) {
 	i, found := slices.BinarySearchFunc(*h, bin, func(b Bin, at uint16) int { return int(b.At) - int(at) })
 	if !found {
@@ -212,7 +212,7 @@ func (h Histogram) covers(other Histogram) bool {
 	return true
 }
 
-// N returns the total count.
+// N returns the number of runs in the histogram.
 func (h Histogram) N() (n int64) {
 	for _, b := range h {
 		n += b.N

@@ -83,7 +83,7 @@ func (NearestWeekday) node() {}
 func (NthWeekday) node()     {}
 func (Hash) node()           {}
 
-// items returns the items of a list, or n alone.
+// items returns the elements of a comma-separated cron field, or n alone.
 func items(n Node) []Node {
 	if l, ok := n.(List); ok {
 		return l.Items

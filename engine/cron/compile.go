@@ -37,7 +37,7 @@ func (e *Expr) compile(ast *AST) {
 	c.precompute()
 }
 
-// mask returns the values of a field as bits.
+// mask returns the values that a cron field matches, as a bit mask.
 func mask(n Node, f Field, key string) (set uint64) {
 	lo, hi := f.bounds()
 	if isWildcard(n) {
@@ -52,7 +52,6 @@ func mask(n Node, f Field, key string) (set uint64) {
 	return set
 }
 
-// addDays adds the items of the day-of-month field.
 func (s *dayMatcher) addDays(n Node, key string) {
 	if s.anyDOM {
 		return
@@ -87,7 +86,7 @@ func (s *dayMatcher) addWeekdays(n Node, key string) {
 	}
 }
 
-// expand calls yield with each value of an item that has no L, W or # modifier.
+// expand calls yield with each value of a cron list element without L, W or #.
 func expand(n Node, f Field, key string, yield func(int)) {
 	lo, hi := f.bounds()
 

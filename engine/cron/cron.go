@@ -120,7 +120,7 @@ func (e *Expr) AST() AST {
 	return ast
 }
 
-// time converts a search result to a Time in the expression's zone.
+// time converts Unix seconds to the expression's zone, or to the zero Time if !ok.
 func (e *Expr) time(unix int64, ok bool) time.Time {
 	if !ok {
 		return time.Time{}

@@ -47,7 +47,6 @@ func (s *dayMatcher) inMonth(first, size int) uint32 {
 	}
 }
 
-// monthDays returns the days named by the day-of-month field.
 func (s *dayMatcher) monthDays(first, size int) uint32 {
 	set := s.dom
 	if s.last != 0 {
@@ -88,7 +87,6 @@ func nearestWeekday(day, first, size int) uint32 {
 	return 1 << day
 }
 
-// weekdays returns the days named by the weekday field.
 func (s *dayMatcher) weekdays(first, size int) uint32 {
 	set := spread(s.dow, first)
 	if !s.hasNth {

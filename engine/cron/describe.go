@@ -41,7 +41,6 @@ func (e *Expr) Describe(lang Lang) string {
 	return w.sentence(&e.matcher)
 }
 
-// values returns the indexes of the set bits.
 func values(mask uint64) []int {
 	vs := make([]int, 0, bits.OnesCount64(mask))
 	for ; mask != 0; mask &= mask - 1 {
@@ -125,7 +124,7 @@ func (c *timeMatcher) form() timeDescriptionStyle {
 	}
 }
 
-// times returns all times of day, as 09:00 or 09:00:30.
+// times returns the matching times of day, as 09:00 or 09:00:30.
 func (c *timeMatcher) times() []string {
 	var ts []string
 	for _, h := range values(uint64(c.hour)) {
@@ -166,7 +165,6 @@ func (c *timeMatcher) yearsOf() []string {
 	return ys
 }
 
-// joinList formats a list such as "a, b and c".
 func joinList(items []string, comma, and string) string {
 	if len(items) < 2 {
 		return strings.Join(items, "")
@@ -183,7 +181,6 @@ func formatEach(vs []int, word func(int) string) []string {
 	return ws
 }
 
-// phrase joins the non-empty parts with spaces.
 func phrase(parts ...string) string {
 	kept := parts[:0]
 	for _, p := range parts {

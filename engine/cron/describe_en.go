@@ -251,7 +251,6 @@ func (w englishDescriber) years(c *timeMatcher) string {
 
 func (englishDescriber) list(items []string) string { return joinList(items, ", ", " and ") }
 
-// ordinal returns 1st, 2nd, 3rd, 4th.
 func ordinal(n int) string {
 	suffix := "th"
 	if n/10 != 1 {

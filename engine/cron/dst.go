@@ -45,8 +45,8 @@ func (e *Expr) prevUnix(t int64) (int64, bool) {
 	}
 }
 
-// nextFixed implements nextUnix for RunOnce and Skip: a repeated local time fires
-// once. Skipped times fire at the end of the gap if fireSkipped is set.
+// nextFixed returns the first firing at or after t, firing once at a local time
+// that DST repeats. Times that it skips fire at the end of the gap if fireSkipped is set.
 func (e *Expr) nextFixed(t int64, fireSkipped bool) (int64, bool) {
 	s := &e.zone.periods[e.zone.at(t)]
 	l := max(t+s.offset, s.frontier)
@@ -97,8 +97,9 @@ func (e *Expr) prevFixed(t int64, fireSkipped bool) (int64, bool) {
 	}
 }
 
-// nextShift implements nextUnix for Shift. Skipped times are delayed by the length
-// of the gap and interleave with regular times, so both are searched.
+// nextShift returns the first firing at or after t under [Shift]. Times that DST
+// skips are delayed by the gap's length and interleave with regular ones, so both
+// are searched.
 func (e *Expr) nextShift(t int64) (int64, bool) {
 	s := &e.zone.periods[e.zone.at(t)]
 	best, found := e.nextShifted(s, t)
@@ -125,7 +126,7 @@ func (e *Expr) nextShift(t int64) (int64, bool) {
 }
 
 // nextShifted returns the first firing at or after t among the local times that DST
-// skipped just before period s, each delayed by the length of the gap.
+// skipped just before the UTC offset period s, each delayed by the length of the gap.
 func (e *Expr) nextShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if t-s.start >= s.startLocal()-s.frontier {
 		return 0, false

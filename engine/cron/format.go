@@ -117,7 +117,7 @@ func (p *exprPrinter) node(n Node) {
 	}
 }
 
-// value writes one value, weekdays by name.
+// value writes one number of a cron field, or its name if it is a weekday.
 func (p *exprPrinter) value(n int) {
 	if p.field == FieldDayOfWeek {
 		p.text(dayName(time.Weekday(n % 7)))
@@ -126,7 +126,7 @@ func (p *exprPrinter) value(n int) {
 	p.text(strconv.Itoa(n))
 }
 
-// span writes a range. 0-7 stays numeric, because SUN-SUN would mean one day.
+// span writes a cron range. 0-7 stays numeric, because SUN-SUN would mean one day.
 // Quartz, where 7 is Saturday, never produces that range.
 func (p *exprPrinter) span(r Range) {
 	if p.field == FieldDayOfWeek && r.From == 0 && r.To == 7 {
@@ -145,10 +145,8 @@ func (p *exprPrinter) fromLast(before int) {
 	}
 }
 
-// dayName returns an abbreviation such as "MON".
 func dayName(w time.Weekday) string { return dayNames[3*w : 3*w+3] }
 
-// text returns the canonical form of one field.
 func (f Field) text(d Dialect, n Node) string {
 	p := exprPrinter{dialect: d, field: f}
 	p.node(n)

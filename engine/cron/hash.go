@@ -1,8 +1,8 @@
 package cron
 
-// hashValue derives a number in [0, n) from the key and field. It is part of
-// dialect version 1 and must never change. It uses 64-bit FNV-1a, followed by the
-// MurmurHash3 finalizer to mix the low bits.
+// hashValue derives the value of H, in [0, n), from the hash key and cron field. It
+// is part of dialect version 1 and must never change. It uses 64-bit FNV-1a,
+// followed by the MurmurHash3 finalizer to mix the low bits.
 func hashValue(key string, f Field, n int) int {
 	const offset, prime = 14695981039346656037, 1099511628211
 	h := uint64(offset)

@@ -12,7 +12,6 @@ import (
 // This file suggests fixes for syntax errors. Following a hint must not change
 // when the author meant the expression to fire.
 
-// countHint explains a wrong number of fields.
 func (p *parser) countHint(n int, words []token) string {
 	switch {
 	case n == 3 && words[0].text == "every" && strings.HasPrefix(words[2].text, "minute"):
@@ -96,7 +95,7 @@ func charHint(c rune) string {
 	}
 }
 
-// starHint suggests */n for *n.
+// starHint returns an error hint that suggests */n for the typo *n.
 func starHint(text string) string {
 	if n := strings.Trim(text, "*"); n != text {
 		if _, digits := number(n); digits && strings.Count(text, "*") == 1 {
@@ -106,7 +105,6 @@ func starHint(text string) string {
 	return ""
 }
 
-// rangeHint explains an out-of-range number.
 func (p *parser) rangeHint(n int) string {
 	switch {
 	case p.field == FieldHour && n == 24:

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// transitions reports the effects of UTC offset changes in the lint window.
+// transitions reports how UTC offset changes in the checked period affect firings.
 func (l *linter) transitions() {
 	z, c := l.e.zone, &l.e.matcher
 	var gaps, overlaps []zoneTransition
@@ -44,7 +44,7 @@ type zoneTransition struct {
 // wall converts local seconds to a UTC Time with the same date and clock.
 func wall(local int64) time.Time { return time.Unix(local, 0).UTC() }
 
-// gaps reports firings at skipped local times.
+// gaps adds a lint finding for firings at local times that DST skips.
 func (l *linter) gaps(gaps []zoneTransition) {
 	if len(gaps) == 0 {
 		return
@@ -68,7 +68,7 @@ func (l *linter) gaps(gaps []zoneTransition) {
 	l.addTransitions(severity, RuleGap, gaps, message.CronDSTGap, outcome)
 }
 
-// overlaps reports firings at repeated local times.
+// overlaps adds a lint finding for firings at local times that DST repeats.
 func (l *linter) overlaps(overlaps []zoneTransition) {
 	if len(overlaps) == 0 {
 		return

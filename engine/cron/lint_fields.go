@@ -81,7 +81,6 @@ func (l *linter) weekdays() {
 	}
 }
 
-// everyField runs the rules that are the same for all fields.
 func (l *linter) everyField() {
 	for _, f := range [...]struct {
 		field Field
@@ -106,7 +105,7 @@ func (l *linter) everyField() {
 	}
 }
 
-// step flags steps that do not produce a constant interval.
+// step warns about a step value, as in */7, that does not give a constant interval.
 func (l *linter) step(f Field, n Node) {
 	s, ok := n.(Step)
 	if !ok || !isWildcard(s.Of) || f == FieldYear {
@@ -134,7 +133,6 @@ func (l *linter) step(f Field, n Node) {
 	}
 }
 
-// pluralize returns "1 minute", "4 minutes".
 func pluralize(n int, unit string) string {
 	if n != 1 {
 		unit += "s"
@@ -142,7 +140,7 @@ func pluralize(n int, unit string) string {
 	return fmt.Sprintf("%d %s", n, unit)
 }
 
-// wrap flags reversed ranges.
+// wrap warns about a range that wraps around, such as 22-2.
 func (l *linter) wrap(f Field, n Node) {
 	if s, ok := n.(Step); ok {
 		n = s.Of

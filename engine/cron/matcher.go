@@ -18,7 +18,7 @@ type timeMatcher struct {
 const allKinds = 1<<14 - 1
 
 // next returns the first matching local time at or after l, or false if there is
-// none before localEnd. Years without a match are skipped in one step.
+// none in the supported years. Years without a match are skipped in one step.
 func (c *timeMatcher) next(l int64) (r int64, ok bool) {
 	if l < 0 {
 		l = 0
@@ -137,8 +137,8 @@ func (c *timeMatcher) prevDay(y, m, d int) (day int, ok bool) {
 	return 0, false
 }
 
-// nextClock returns the first matching second of the day at or after clock. It
-// requires clock <= lastTime.
+// nextClock returns the first matching second of the day at or after clock. There
+// must be one.
 func (c *timeMatcher) nextClock(clock int) int {
 	h, m, s := clock/3600, clock/60%60, clock%60
 
@@ -159,8 +159,8 @@ func (c *timeMatcher) nextClock(clock int) int {
 	return h*3600 + bits.TrailingZeros64(c.minute)*60 + bits.TrailingZeros64(c.second)
 }
 
-// prevClock returns the last matching second of the day at or before clock. It
-// requires clock >= firstTime.
+// prevClock returns the last matching second of the day at or before clock. There
+// must be one.
 func (c *timeMatcher) prevClock(clock int) int {
 	h, m, s := clock/3600, clock/60%60, clock%60
 
@@ -179,7 +179,6 @@ func (c *timeMatcher) prevClock(clock int) int {
 	return h*3600 + highestBit(c.minute)*60 + highestBit(c.second)
 }
 
-// highestBit returns the index of the highest set bit of a nonzero mask.
 func highestBit(mask uint64) int { return 63 - bits.LeadingZeros64(mask) }
 
 func (c *timeMatcher) precompute() {

@@ -84,7 +84,6 @@ func (d Dialect) Pinned() Dialect {
 
 func (d Dialect) isAWS() bool { return d.Has(AWS) && !d.Has(Seconds) }
 
-// fieldCounts returns the minimum and maximum number of fields.
 func (d Dialect) fieldCounts() (minCount, maxCount int) {
 	minCount, maxCount = 5, 5
 	switch {
@@ -206,10 +205,10 @@ func WithDialect(d Dialect) Option { return func(o *Options) { o.Dialect = d } }
 // WithDST sets the daylight saving time policy; the default is RunOnce.
 func WithDST(p DSTPolicy) Option { return func(o *Options) { o.DST = p } }
 
-// WithHashKey sets the key that determines H. Without a key, H is an error.
+// WithHashKey sets the string that is hashed to pick the value of H in an
+// expression. Without it, H is an error.
 func WithHashKey(key string) Option { return func(o *Options) { o.HashKey = key } }
 
-// validate rejects unknown versions, flags and policies.
 func (o Options) validate() error {
 	switch d := o.Dialect; {
 	case d.Version() > DialectVersion:

@@ -55,7 +55,7 @@ func (p *parser) fail(kind Kind, pos int, msg, hint string) bool {
 	return false
 }
 
-// expression parses an optional prefix, followed by a macro or fields.
+// expression parses an optional TZ= prefix, followed by a macro or fields.
 func (p *parser) expression(ast *AST) bool {
 	pos, ok := p.prefix(ast, p.skipBlanks(0))
 	if !ok {
@@ -113,7 +113,6 @@ func (p *parser) skipBlanks(pos int) int {
 
 func blank(c byte) bool { return c == ' ' || c == '\t' }
 
-// A token is part of the source with its byte offset.
 type token struct {
 	text string
 	pos  int

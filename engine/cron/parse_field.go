@@ -65,7 +65,6 @@ func (p *parser) parseField(f Field, w token, node *Node) bool {
 	}
 }
 
-// checkChars rejects characters that are invalid in the current field.
 func (p *parser) checkChars(w token) bool {
 	for i, c := range w.text {
 		at := w.pos + i
@@ -217,7 +216,7 @@ func (p *parser) step(w token, n Node) (int, bool) {
 	return v, true
 }
 
-// hash parses H or H(a-b).
+// hash parses H or H(a-b), which stand for a value derived from the hash key.
 func (p *parser) hash(w token) (Node, bool) {
 	lo, hi := p.field.bounds()
 	switch {

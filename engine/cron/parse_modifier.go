@@ -11,7 +11,6 @@ import (
 // This file parses the day modifiers L, W and #. In the results, done means that
 // the item uses a modifier, and ok that it is valid.
 
-// rejectModifiers rejects L and W outside the day fields.
 func (p *parser) rejectModifiers(w token) (done, ok bool) {
 	end := w.text[len(w.text)-1]
 	if end != 'L' && end != 'W' {
@@ -23,7 +22,7 @@ func (p *parser) rejectModifiers(w token) (done, ok bool) {
 	return true, p.fail(KindBadModifier, w.pos+len(w.text)-1, fmt.Sprintf(message.CronModifierField, end), "")
 }
 
-// specialDay parses L, L-n, LW, L-nW and nW.
+// specialDay parses the day-of-month forms L, L-n, LW, L-nW and nW.
 func (p *parser) specialDay(w token, inList bool) (n Node, done, ok bool) {
 	body, nearest := strings.CutSuffix(w.text, "W")
 	before, fromEnd := strings.CutPrefix(body, "L-")
@@ -56,7 +55,7 @@ func (p *parser) specialDay(w token, inList bool) (n Node, done, ok bool) {
 	return NearestWeekday{Day: v}, true, ok
 }
 
-// fromLast parses L-n, LW and L-nW.
+// fromLast parses the end-of-month forms L-n, LW and L-nW.
 func (p *parser) fromLast(w token, before string, plain, nearest bool) (Node, bool) {
 	if !p.dialect.Has(Ext) {
 		return nil, p.fail(KindBadModifier, w.pos, fmt.Sprintf(message.CronRequiresExt, w.text), "")
@@ -80,7 +79,7 @@ func (p *parser) fromLast(w token, before string, plain, nearest bool) (Node, bo
 	return Last{Before: v}, true
 }
 
-// specialWeekday parses day#n, day#L, dayL and Quartz's bare L.
+// specialWeekday parses the weekday forms day#n, day#L, dayL and Quartz's bare L.
 func (p *parser) specialWeekday(w token, inList bool) (n Node, done, ok bool) {
 	day, nth, sharp := strings.Cut(w.text, "#")
 	if sharp {
@@ -103,7 +102,7 @@ func (p *parser) specialWeekday(w token, inList bool) (n Node, done, ok bool) {
 	return nil, false, false
 }
 
-// nth parses day#n and day#L.
+// nth parses the nth or last weekday of the month, as in FRI#2 and FRI#L.
 func (p *parser) nth(w token, day, nth string, inList bool) (Node, bool) {
 	if p.dialect.Has(quartzDays) && inList {
 		return nil, p.fail(KindBadModifier, w.pos, message.CronQuartzNth, message.HintSeparateExpression)
@@ -133,7 +132,7 @@ func (p *parser) nth(w token, day, nth string, inList bool) (Node, bool) {
 	return NthWeekday{time.Weekday(v % 7), k}, true
 }
 
-// lastWeekday parses the day in dayL.
+// lastWeekday parses the weekday in a form such as 5L, the month's last Friday.
 func (p *parser) lastWeekday(w token, inList bool) (Node, bool) {
 	if strings.ContainsAny(w.text, "-*/") {
 		return nil, p.fail(KindBadModifier, w.pos, message.CronLWeekday, "")

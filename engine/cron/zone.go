@@ -12,8 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// A zoneOffsetTable lists a time zone's periods over the supported years, in order. It is
-// immutable and shared.
+// A zoneOffsetTable lists a time zone's UTC offsets over the supported years, in
+// order. It is immutable and shared.
 type zoneOffsetTable struct {
 	loc     *time.Location
 	periods []zoneOffsetPeriod
@@ -39,7 +39,7 @@ const (
 	forever = math.MaxInt64 / 4
 )
 
-// at returns the index of the period that contains Unix time t.
+// at returns the index of the UTC offset period that contains Unix time t.
 func (z *zoneOffsetTable) at(t int64) int {
 	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
@@ -53,8 +53,8 @@ func (z *zoneOffsetTable) at(t int64) int {
 	return lo
 }
 
-// atLocal returns the index of the first period that contains local time l or, if l
-// is skipped, the period after the gap.
+// atLocal returns the index of the first UTC offset period that contains local time
+// l or, if l is skipped, the period after the gap.
 func (z *zoneOffsetTable) atLocal(l int64) int {
 	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
@@ -68,7 +68,7 @@ func (z *zoneOffsetTable) atLocal(l int64) int {
 	return lo
 }
 
-// endLocal returns the local time at which period k ends, exclusive.
+// endLocal returns the local time at which the kth UTC offset period ends, exclusive.
 func (z *zoneOffsetTable) endLocal(k int) int64 {
 	if k+1 == len(z.periods) {
 		return forever
@@ -78,7 +78,7 @@ func (z *zoneOffsetTable) endLocal(k int) int64 {
 
 func (s zoneOffsetPeriod) startLocal() int64 { return s.start + s.offset }
 
-// newZone builds the table for loc, using a few hundred lookups.
+// newZone builds the table of loc's UTC offsets, using a few hundred lookups.
 func newZone(loc *time.Location) *zoneOffsetTable {
 	z := &zoneOffsetTable{loc: loc}
 	t := time.Unix(unixStart, 0).In(loc)

@@ -8,7 +8,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// A rowArena allocates rows, which bbolt references until the transaction ends.
+// A rowArena allocates encoded values, which bbolt references until the transaction ends.
 type rowArena struct {
 	pool   *sync.Pool // recycled chunks
 	chunks []*arenaChunk
@@ -17,7 +17,7 @@ type rowArena struct {
 
 type arenaChunk [1 << 20]byte
 
-// release recycles the memory. The transaction must have ended.
+// release recycles the arena's memory. The bbolt transaction must have ended.
 func (a *rowArena) release() {
 	for _, c := range a.chunks {
 		a.pool.Put(c)
@@ -25,7 +25,7 @@ func (a *rowArena) release() {
 	a.chunks, a.buf = nil, nil
 }
 
-// begin returns a row header with capacity for an n-byte body.
+// begin allocates a database value: a checksum header with capacity for n more bytes.
 func (a *rowArena) begin(n int) []byte {
 	n += rowHeader
 	if n > cap(a.buf) {
@@ -42,7 +42,7 @@ func (a *rowArena) begin(n int) []byte {
 	return a.buf[:rowHeader]
 }
 
-// end commits the allocation of a row that was started with begin.
+// end marks the arena memory of row, a buffer returned by begin, as used.
 func (a *rowArena) end(row []byte) []byte {
 	if cap(a.buf) == cap(row) { // still in buf
 		a.buf = row[len(row):len(row):cap(row)]
@@ -65,7 +65,7 @@ func (a *rowArena) encode(key []byte, rec sizedMarshaler) ([]byte, error) {
 	return row, nil
 }
 
-// raw returns a checksummed row that holds the already encoded body.
+// raw returns a database value: a checksum header followed by the encoded body.
 func (a *rowArena) raw(key, body []byte) []byte {
 	row := a.end(append(a.begin(len(body)), body...))
 	seal(key, row)

@@ -28,10 +28,10 @@ const (
 	trailerSize  = len(trailerMagic) + 8
 )
 
-// Backup writes a consistent snapshot and returns its Meta and configuration. It
-// first copies the database to a temporary file in the data directory, so that a
-// slow w holds no transaction open. Commits continue meanwhile; [Store.Close]
-// aborts the copy.
+// Backup writes a consistent snapshot and returns its Meta and cluster
+// configuration. It first copies the database to a temporary file in the data
+// directory, so that a slow w holds no transaction open. Commits continue
+// meanwhile; [Store.Close] aborts the copy.
 //
 // Backup fails with ENOSPC if it would take more than three quarters of the free
 // space, because the log usually shares the disk. It fails with [ErrCorrupt] if a
@@ -222,7 +222,7 @@ func receiveBackup(f *os.File, r io.Reader) error {
 	return f.Sync()
 }
 
-// readBackup writes a backup's database to w and verifies the trailer.
+// readBackup extracts the database file from a backup into w and verifies its checksum.
 func readBackup(w io.Writer, backup io.Reader) error {
 	const memstoreMagic = "escapement memory"
 	r := bufio.NewReader(backup)

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A blockFilter summarizes a block so that scans can skip it. It may give false
-// positives but never false negatives. It has its own checksum, because the rest of
-// a skipped block is not read:
+// A blockFilter summarizes a block of runs so that scans can skip it. It may give
+// false positives but never false negatives. It has its own checksum, because the
+// rest of a skipped block is not read:
 //
 //	crc32c of the block's key and the following   4 bytes
 //	possible run states                           2 bytes
@@ -48,7 +48,7 @@ const (
 	causeName
 )
 
-// nameHash hashes a name with its kind, so that a task and a queue of one name differ.
+// nameHash hashes a name for a Bloom filter. kind separates tasks, queues and so on.
 func nameHash[T ~string | ~[]byte](kind uint64, name T) uint64 {
 	return (xxhash.Sum64String(string(name)) + kind) * 0x9e3779b97f4a7c15
 }
@@ -72,7 +72,7 @@ func bloomHas(filter []byte, hash uint64) bool {
 	return filter[a/8]&(1<<(a%8)) != 0 && filter[b/8]&(1<<(b%8)) != 0
 }
 
-// add adds a run to the filter. Its task, queue and tenant are added by addSpec.
+// add adds a run to the Bloom filter, except its task, queue and tenant; see addSpec.
 func (m *blockFilter) add(p *encodedRun) {
 	m.states |= p.brief.Phases()
 	if p.brief.State.Final() {
@@ -129,7 +129,7 @@ func (m *blockFilter) merge(o *blockFilter) {
 	}
 }
 
-// append encodes the filter for the block with the given key.
+// append encodes the filter for the block of runs stored under key.
 func (m *blockFilter) append(b, key []byte) []byte {
 	at := len(b)
 	b = append(b, 0, 0, 0, 0)
@@ -147,8 +147,8 @@ func filterSum(key, filter []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, filter[filterSumSize:])
 }
 
-// cutFilter decodes the filter at the start of a block and returns the remaining
-// bytes. The result aliases body.
+// cutFilter decodes the Bloom filter at the start of a block of runs and returns
+// the remaining bytes. The result aliases body.
 func cutFilter(body []byte) (m blockFilter, rest []byte, err error) {
 	if len(body) < filterSize || len(body) < filterSize+int(body[filterSize-1]) {
 		return blockFilter{}, nil, errBlock
@@ -163,7 +163,7 @@ func cutFilter(body []byte) (m blockFilter, rest []byte, err error) {
 	return m, body[filterSize+len(m.meta):], nil
 }
 
-// A filterQuery is a query compiled for matching against block filters.
+// A filterQuery is a run query compiled for matching against a [blockFilter].
 type filterQuery struct {
 	states   store.States // 0: any
 	longest  uint16
@@ -207,14 +207,15 @@ func newFilterQuery(q *store.Query) *filterQuery {
 	return s
 }
 
-// passes reports whether the block in row may contain matches, judging by its
-// filter. It is true for a corrupt filter, so that reading the block reports the error.
+// passes reports whether the runs packed in row may match the query, judging by
+// their Bloom filter. It is true for a corrupt filter, so that reading the block
+// reports the error.
 func (s *filterQuery) passes(key, row []byte) bool {
 	m := filterOf(row)
 	return m == nil || s.admits(m[filterSumSize:]) || binary.LittleEndian.Uint32(m) != filterSum(key, m)
 }
 
-// filterOf returns the encoded filter of a row, or nil if the row is too short.
+// filterOf returns the encoded [blockFilter] of a block of runs, or nil if truncated.
 func filterOf(row []byte) []byte {
 	if len(row) < rowHeader+filterSize {
 		return nil
@@ -223,8 +224,8 @@ func filterOf(row []byte) []byte {
 	return m[:min(filterSize+int(m[filterSize-1]), len(m))]
 }
 
-// admits reports whether a block may contain matches, given its encoded filter
-// without the checksum.
+// admits reports whether a block of runs may match the query, given its encoded
+// [blockFilter] without the checksum.
 func (s *filterQuery) admits(m []byte) bool {
 	const fixed = filterSize - filterSumSize // offset of the Meta filter
 	names, schedules, meta := m[4:4+namesSize], m[4+namesSize:fixed-1], m[fixed:]
@@ -241,7 +242,7 @@ func (s *filterQuery) admits(m []byte) bool {
 	return true
 }
 
-// selective reports whether the query can rule out any block.
+// selective reports whether Bloom filters can rule out any runs for this query.
 func (s *filterQuery) selective() bool {
 	return s.states != 0 || s.longest != 0 || len(s.names)+len(s.anyNames)+len(s.schedule)+len(s.meta) > 0
 }

@@ -13,7 +13,8 @@ import (
 // groupBytes is the approximate amount of data packed at a time.
 const groupBytes = 256 << 10
 
-// floor moves the cursor to the last row at or before key and returns it, or nil.
+// floor moves the cursor to the last key/value pair at or before key and returns
+// it, or nil.
 func floor(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	if k, row = c.Seek(key); k == nil {
 		return c.Last()
@@ -36,7 +37,8 @@ func floor(c *bbolt.Cursor, key []byte) (k, row []byte) {
 }
 
 // findRun returns the run with the given ID, valid for the transaction, or nil.
-// Before returning nil, it checks the adjacent blocks for corruption; see checkNeighbors.
+// Before returning nil, it checks the adjacent database values for corruption; see
+// checkNeighbors.
 func findRun(b *bbolt.Bucket, path string, id []byte) (*encodedRun, error) {
 	c := b.Cursor()
 	k, row := floor(c, id)
@@ -68,8 +70,8 @@ type runChange struct {
 	run *store.Run // nil to delete
 }
 
-// A blockUpdater applies run changes to a bucket. It reads each affected block
-// once, merges its changes and writes the result as one or more blocks.
+// A blockUpdater applies run changes to a bucket. It reads each affected block of
+// runs once, merges its changes and writes the result as one or more blocks.
 type blockUpdater struct {
 	rows    *rowArena
 	specs   map[*store.Spec][]byte
@@ -80,7 +82,7 @@ type blockUpdater struct {
 	blocks  blockWriter
 }
 
-// apply applies changes with strictly ascending IDs.
+// apply writes and deletes runs in a bucket. Their IDs must be strictly ascending.
 func (p *blockUpdater) apply(t *checksummedBucket, path string, changes []runChange) error {
 	for len(changes) > 0 {
 		n, err := p.group(t, path, changes)
@@ -92,8 +94,8 @@ func (p *blockUpdater) apply(t *checksummedBucket, path string, changes []runCha
 	return nil
 }
 
-// group applies as many of the first changes as belong to one existing or new
-// block, up to about groupBytes, and returns how many it applied.
+// group applies the leading changes that fall in one existing or new block of runs,
+// up to about groupBytes, and returns their number.
 func (p *blockUpdater) group(t *checksummedBucket, path string, changes []runChange) (n int, err error) {
 	first := changes[0].id[:]
 	c := t.b.Cursor()
@@ -130,9 +132,8 @@ func (p *blockUpdater) group(t *checksummedBucket, path string, changes []runCha
 	return n, p.put(t)
 }
 
-// merge combines the current block's runs with the changes before next, the
-// following block's key, into p.merged. It returns how many changes it consumed and
-// whether any had an effect.
+// merge applies changes to the block of runs being rewritten, into p.merged,
+// stopping at run ID next. It returns how many it consumed and whether any had an effect.
 func (p *blockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
 	p.merged, p.scratch = p.merged[:0], p.scratch[:0]
 	old := p.old
@@ -189,7 +190,7 @@ func (p *blockUpdater) encode(r *store.Run) error {
 	return nil
 }
 
-// put writes the runs in p.merged to t, in blocks of about equal size.
+// put writes the runs in p.merged to bucket t, packed into values of about equal size.
 func (p *blockUpdater) put(t *checksummedBucket) error {
 	total := 0
 	for i := range p.merged {

@@ -44,14 +44,14 @@ type runCounter struct {
 	groups map[runCountGroupKey]*store.Counted // caches lookups in tally, whose string keys are slow
 }
 
-// runCountGroupKey identifies the group in which a run without failures is counted.
+// runCountGroupKey is the options, state and time by which error-free runs are counted.
 type runCountGroupKey struct {
 	spec  *store.Spec
 	state store.RunState
 	time  int64
 }
 
-// skips reports whether a run is excluded. IDs must be passed in descending order.
+// skips reports whether a run is excluded from the count. Pass IDs in descending order.
 func (c *runCounter) skips(id []byte) bool {
 	for len(c.exclude) > 0 {
 		switch c.exclude[0].ID.Compare(store.RunID(id)) {

@@ -6,7 +6,7 @@ import (
 )
 
 // guard runs fn and converts panics to errors, including memory faults on
-// unreadable or truncated pages of the mapping.
+// unreadable or truncated pages of the memory-mapped file.
 func guard(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -17,7 +17,6 @@ func guard(fn func() error) (err error) {
 	return fn()
 }
 
-// readFaultError reports a panic or memory fault while reading the database.
 type readFaultError struct{ CorruptError }
 
 func (e *readFaultError) Unwrap() error { return &e.CorruptError }

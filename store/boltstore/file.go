@@ -31,7 +31,6 @@ func mapSizes() []int {
 	return []int{16 * gib, gib, 0}
 }
 
-// A databaseFile is an open bbolt file and the lock on it.
 type databaseFile struct {
 	db       *bbolt.DB
 	f        *os.File // owned by db
@@ -150,8 +149,8 @@ func makeDir(dir string) error {
 	return disk.SyncDir(filepath.Dir(dir))
 }
 
-// close closes the database. If a fault left bbolt's locks stuck, it only unlocks
-// and closes the file.
+// close closes the database. If a memory fault left bbolt's locks stuck, it only
+// unlocks and closes the file.
 func (f *databaseFile) close(stuck bool) error {
 	if stuck {
 		return errors.Join(disk.Unlock(f.f), f.f.Close()) // leaks the mapping

@@ -69,7 +69,7 @@ func (h *databaseHeader) appendTotals(b []byte) []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(h.config, castagnoli))
 }
 
-// readHeader reads the metadata and verifies the row counts against it.
+// readHeader reads the database's metadata and checks each bucket's key count against it.
 func readHeader(f *databaseFile) (databaseHeader, error) {
 	var h databaseHeader
 	err := guard(func() error {
@@ -171,7 +171,7 @@ func (h *databaseHeader) readSums(tx *bbolt.Tx) error {
 	return nil
 }
 
-// compare checks each bucket's row count against the count in the header.
+// compare checks the number of keys found in each bucket against the recorded number.
 func (h *databaseHeader) compare(found map[string]uint64) error {
 	found = maps.Clone(found)
 	for path, sum := range h.sums {

@@ -50,7 +50,7 @@ func recordsOf[T any, P msgpUnmarshaler[T]](s *Store, index uint64, bucket strin
 	return rowsOf(s, index, bucket, func(key, row []byte) (*T, error) { return read[T, P](bucket, key, row) })
 }
 
-// bodiesOf returns an iterator over a bucket's encoded records. Each is valid only
+// bodiesOf returns an iterator over a bucket's encoded values. Each is valid only
 // until yield returns.
 func bodiesOf(s *Store, index uint64, bucket string) func(func([]byte) error) error {
 	var buf []byte // holds one chunk
@@ -78,7 +78,7 @@ func runsOf(s *Store, index uint64) func(func(*store.Run) error) error {
 	}
 }
 
-// rowsOf returns an iterator over a bucket's decoded rows as of the given log index.
+// valuesOf returns an iterator over a bucket's decoded rows as of the given log index.
 func rowsOf[T any](s *Store, index uint64, bucket string, decode func(key, row []byte) (T, error)) func(func(T) error) error {
 	return func(yield func(T) error) error {
 		r := rowReader[T]{decode: decode}

@@ -100,7 +100,7 @@ func parseSegmentName(name []byte) (period, part uint32) {
 // maxTextKey is the length above which a key is hashed, since bbolt limits keys.
 const maxTextKey = 512
 
-// textKey returns a valid key for any string, including empty and long ones.
+// textKey returns a valid bbolt key for any string, including empty and long ones.
 func textKey(s string) []byte {
 	if len(s) > maxTextKey {
 		h := sha256.Sum256([]byte(s))
@@ -131,7 +131,7 @@ func tickKey(schedule uint64, to int64, backfill bool) (key [17]byte) {
 	return key
 }
 
-// runKeyAt is the lowest key a run with the given time (ms) can have.
+// runKeyAt returns the lowest run ID with the given Unix time in ms.
 func runKeyAt(ms int64) (key [16]byte) {
 	ms = min(max(ms, 0), 1<<48-1)
 	binary.BigEndian.PutUint64(key[:], uint64(ms)<<16)
@@ -141,7 +141,7 @@ func runKeyAt(ms int64) (key [16]byte) {
 // lastRunKey is above all keys of runs.
 var lastRunKey = [16]byte(bytes.Repeat([]byte{0xff}, 16))
 
-// keyTime returns the time (ms) in the key of a run.
+// keyTime returns the Unix time in ms embedded in a run ID.
 func keyTime(key []byte) int64 { return int64(binary.BigEndian.Uint64(key) >> 16) }
 
 func keyText(key []byte) string {

@@ -60,8 +60,8 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 	return m, err
 }
 
-// unpackLegacyBlock returns the runs of a block in the first release's layout. They
-// alias body.
+// unpackLegacyBlock returns the runs packed in a value in the first release's
+// layout. They alias body.
 func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 	r := legacyReader{rest: body}
 	var specs [][]byte
@@ -88,7 +88,7 @@ func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 	return runs, nil
 }
 
-// convertLegacyEvents returns a journal row with a task added to each run event.
+// convertLegacyEvents adds the task name to each run event encoded by the first release.
 func convertLegacyEvents(body []byte, taskOf func(store.RunID) (string, error)) ([]byte, error) {
 	r := legacyReader{rest: body}
 	r.take(1)   // version
@@ -130,7 +130,7 @@ func convertLegacyEvents(body []byte, taskOf func(store.RunID) (string, error)) 
 	return append(out, body...), nil
 }
 
-// A legacyReader consumes the fields of a row. Past the end it returns zero values.
+// A legacyReader decodes fields stored by the first release. Past the end it returns zeros.
 type legacyReader struct {
 	rest      []byte
 	truncated bool

@@ -4,7 +4,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// lookup returns a row's body, valid for the transaction, or nil.
+// lookup returns the verified value of a key, valid for the transaction, or nil.
 func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 	if row := b.Get(key); row != nil {
 		return open(pathText(path), key, row)
@@ -12,9 +12,9 @@ func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 	return nil, checkNeighbors(b, path, key, key)
 }
 
-// checkNeighbors verifies the rows just outside [low, high), to detect a row that
-// key corruption has moved out of the range. A nil high is unbounded. Open verifies
-// key order, so such a row can only be next to the range.
+// checkNeighbors verifies the bucket entries just outside the key range [low,
+// high), to detect one that key corruption has moved out of it. A nil high is
+// unbounded. Open verifies key order, so such an entry can only be next to the range.
 func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 	c := b.Cursor()
 	var row []byte

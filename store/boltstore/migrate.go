@@ -161,7 +161,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 	return m.commit(func(*flushWriter) error { return nil }) // an empty database needs its header too
 }
 
-// copyBucket converts a bucket's rows, verifying the row and bucket checksums.
+// copyBucket converts a bucket to the current format, verifying its checksums.
 func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 	want := m.old.sums[path]
 	if want.rows == 0 {
@@ -196,7 +196,7 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 	return nil
 }
 
-// commit runs fill in one transaction on the new file and updates the checksums.
+// commit runs fill in one transaction on the migrated file and updates its checksums.
 func (m *migration) commit(fill func(*flushWriter) error) error {
 	w := &flushWriter{
 		rows: &rowArena{pool: &m.chunks}, known: m.next.sums, next: &m.next,
@@ -221,8 +221,8 @@ func (m *migration) commit(fill func(*flushWriter) error) error {
 	return nil
 }
 
-// copyRow converts and writes one row. Runs are added to pending instead,
-// because they are packed into new blocks.
+// copyRow writes one key and value in the current format. Runs are added to pending
+// instead, to be packed several to a value.
 func (m *migration) copyRow(w *flushWriter, pending *store.Flush, path string, key, row []byte) error {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
@@ -274,7 +274,7 @@ func (m *migration) addRuns(pending *store.Flush, path string, key, block []byte
 	return nil
 }
 
-// taskOf returns the task of a run that is already in the new file.
+// taskOf returns the task name of a run that has already been migrated.
 func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 	if task, ok := m.tasks[id]; ok {
 		return task, nil

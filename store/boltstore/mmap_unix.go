@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// outOfAddressSpace reports whether a smaller mapping might succeed.
+// outOfAddressSpace reports whether a smaller mmap might succeed.
 func outOfAddressSpace(err error) bool { return errors.Is(err, syscall.ENOMEM) }

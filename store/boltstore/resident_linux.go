@@ -12,7 +12,7 @@ func releasePages(tx *bbolt.Tx) {
 	_, _, _ = unix.Syscall(unix.SYS_MADVISE, tx.DB().Info().Data, uintptr(tx.Size()), unix.MADV_DONTNEED) // best effort
 }
 
-// prefetch starts reading a page-aligned range of the mapping into the page cache.
+// prefetch starts reading a page-aligned range of a mapped file into the page cache.
 func prefetch(start, size uintptr) {
 	_, _, _ = unix.Syscall(unix.SYS_MADVISE, start, size, unix.MADV_WILLNEED) // best effort
 }

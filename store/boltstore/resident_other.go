@@ -4,8 +4,6 @@ package boltstore
 
 import "go.etcd.io/bbolt"
 
-// releasePages is not supported on this platform.
 func releasePages(*bbolt.Tx) {}
 
-// prefetch is not supported on this platform.
 func prefetch(_, _ uintptr) {}

@@ -75,8 +75,8 @@ func (w *flushWriter) retainSteps(key store.SegmentKey, keep *store.Keep) error 
 // timeBytes is the length of the timestamp in a run ID.
 const timeBytes = 6
 
-// withMoved prepends the runs retained from pruned segments, so that newer changes
-// override them.
+// withMoved prepends the workflow steps that history pruning spared, so that newer
+// changes override them.
 func (w *flushWriter) withMoved(runs []store.ChangedRun) []store.ChangedRun {
 	if len(w.moved) == 0 {
 		return runs

@@ -21,7 +21,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// seal writes the version and checksum into the header of an encoded row.
+// seal writes the format version and checksum into the header of a database value.
 func seal(key, row []byte) {
 	row[4] = rowVersion
 	binary.LittleEndian.PutUint32(row, rowSum(key, row))
@@ -31,7 +31,7 @@ func rowSum(key, row []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, row[4:])
 }
 
-// open verifies a row and returns its body, which aliases row.
+// open verifies a database value's checksum and returns its body, which aliases row.
 func open(bucket string, key, row []byte) ([]byte, error) {
 	switch {
 	case len(row) < rowHeader:
@@ -50,7 +50,7 @@ type msgpUnmarshaler[T any] interface {
 	msgp.Unmarshaler
 }
 
-// read verifies and decodes a row without aliasing it.
+// read verifies and decodes a checksummed database value without aliasing it.
 func read[T any, P msgpUnmarshaler[T]](bucket string, key, row []byte) (*T, error) {
 	body, err := open(bucket, key, row)
 	if err != nil {

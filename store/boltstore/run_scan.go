@@ -14,10 +14,11 @@ import (
 )
 
 // Runs yields the committed runs, live and finished, that match q, by descending
-// ID. A corrupt block yields an error, and the listing continues. If ctx is done,
-// it ends with ctx.Err().
+// ID. Corrupt data yields an error, and the listing continues. If ctx is done, it
+// ends with ctx.Err().
 //
-// It checks the filter of every block that it passes, and reads only possible matches.
+// It checks the Bloom filter of every block of runs that it passes, and reads only
+// possible matches.
 func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		w := newRunScanner(q)
@@ -104,8 +105,8 @@ type blockCursor struct {
 	ahead    filePrefetcher
 }
 
-// next returns the ID of the cursor's next run and true. If the next block has not
-// been read yet, it returns an exclusive upper bound on that ID and false.
+// next returns the ID of the cursor's next run and true. If the next block of runs
+// has not been read yet, it returns an exclusive upper bound on that ID and false.
 func (p *blockCursor) next() (id []byte, open bool) {
 	if n := len(p.runs); n > 0 {
 		return p.runs[n-1].id, true
@@ -121,7 +122,7 @@ func (p *blockCursor) above(o *blockCursor) bool {
 	return order > 0 || order == 0 && open
 }
 
-// chunk collects one transaction's results in w.found.
+// chunk continues the scan for one read transaction, collecting runs in w.found.
 func (w *runScanner) chunk(tx *bbolt.Tx) error {
 	w.found, w.cursors, w.bytes, w.blocks, w.indexReads, w.live, w.from = w.found[:0], w.cursors[:0], 0, 0, 0, nil, w.before
 	if w.q.Wants(^store.Final) {
@@ -238,7 +239,7 @@ func (p *blockCursor) endsBefore(hour uint32) bool {
 	return bytes.Compare(end[:], id) > 0
 }
 
-// pause saves the position of the highest cursor, p, for the next transaction.
+// pause saves p's position, where the scan resumes in the next read transaction.
 func (w *runScanner) pause(p *blockCursor) {
 	w.dense = len(w.found) >= w.limit
 	w.before, w.started, w.limit = p.position(), true, min(2*w.limit, maxChunkRuns)
@@ -254,8 +255,8 @@ func (p *blockCursor) position() []byte {
 	return id
 }
 
-// addCursor includes a bucket in the scan. At the start of a scan it also verifies
-// the block just above the range, in case a corrupt key has moved a block there.
+// addCursor adds a bucket of runs to the scan. At first it also verifies the value
+// just above the scanned ID range, in case a corrupt key has moved it there.
 func (w *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
 	p := &blockCursor{path: path, c: b.Cursor(), bound: bound}
 	if p.key, p.row = p.c.Seek(w.before); p.key == nil {
@@ -272,9 +273,9 @@ func (w *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *bloc
 	return p
 }
 
-// addHistoryCursor adds a history bucket to the scan. It skips blocks using the
-// bucket's filter index, unless matches are so frequent that rereading the index in
-// each transaction would cost more than it saves.
+// addHistoryCursor adds a bucket of finished runs to the scan. It skips runs using
+// the bucket's index of Bloom filters, unless matches are so frequent that
+// rereading the index in each transaction would cost more than it saves.
 func (w *runScanner) addHistoryCursor(tx *bbolt.Tx, part *segmentBucketCursor, bound []byte) {
 	if w.filter.selective() && !w.dense {
 		if index := readFilterIndex(tx, part); index != nil {
@@ -287,7 +288,7 @@ func (w *runScanner) addHistoryCursor(tx *bbolt.Tx, part *segmentBucketCursor, b
 	w.addCursor(part.b, part.path, bound)
 }
 
-// skip discards the runs at or above a key.
+// skip advances the cursor past the runs with IDs at or above from.
 func (p *blockCursor) skip(from []byte) {
 	at, _ := searchRun(p.runs, from)
 	p.runs = p.runs[:at]
@@ -299,7 +300,7 @@ func (p *blockCursor) skip(from []byte) {
 	}
 }
 
-// below moves to the last block that starts below key.
+// below moves the cursor to the last block of runs that starts below the run ID key.
 func (p *blockCursor) below(key []byte) {
 	if p.key, p.row = p.c.Seek(key); p.key == nil {
 		p.key, p.row = p.c.Last()
@@ -319,7 +320,7 @@ func (w *runScanner) highest() (best *blockCursor) {
 	return best
 }
 
-// step consumes a cursor's next run, or opens its next block.
+// step matches or counts the cursor's next run, or loads more runs if none is buffered.
 func (w *runScanner) step(p *blockCursor) {
 	n := len(p.runs) - 1
 	if n < 0 {
@@ -340,7 +341,7 @@ func (w *runScanner) step(p *blockCursor) {
 	}
 }
 
-// open moves p to its next block and reads it, unless the block's filter rules it out.
+// open reads p's next block of runs, unless its Bloom filter rules out a match.
 func (w *runScanner) open(p *blockCursor) {
 	w.blocks++
 	key, row := p.key, p.row

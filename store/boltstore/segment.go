@@ -36,7 +36,7 @@ func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	return period, true
 }
 
-// A segmentBucketCursor is a cursor over one bucket of an hour's runs or a day's ticks.
+// A segmentBucketCursor is a bbolt cursor over one [store.Segment] of run or tick history.
 type segmentBucketCursor struct {
 	number uint32
 	path   string
@@ -45,7 +45,7 @@ type segmentBucketCursor struct {
 	k, row []byte // k is nil at the end
 }
 
-// partsOf returns a cursor for each history bucket of an hour or day, newest first.
+// partsOf returns a cursor per bucket of an hour's runs or a day's ticks, newest first.
 func partsOf(group *bbolt.Bucket, parent string, period uint32) []*segmentBucketCursor {
 	var parts []*segmentBucketCursor
 	c := group.Cursor()
@@ -59,7 +59,7 @@ func partsOf(group *bbolt.Bucket, parent string, period uint32) []*segmentBucket
 	return parts
 }
 
-// seek moves to the first row in [low, high) or, with reverse, to the last.
+// seek moves the cursor to the first key in [low, high) or, with reverse, to the last.
 func (p *segmentBucketCursor) seek(low, high []byte, reverse bool) {
 	if !reverse {
 		p.k, p.row = p.c.Seek(low)

@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Store persists one state in a directory. It is safe for concurrent use.
+// A Store persists the scheduler's state in a directory. It is safe for concurrent use.
 type Store struct {
 	dir  string
 	opts Options
@@ -108,8 +108,8 @@ func (s *Store) Close() error {
 	return f.close(false)
 }
 
-// Configuration returns the configuration of the last commit, nil if there was
-// none. The caller must not change it.
+// Configuration returns the cluster configuration of the last commit, nil if there
+// was none. The caller must not change it.
 func (s *Store) Configuration() []byte {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

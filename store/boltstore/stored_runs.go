@@ -41,7 +41,7 @@ type runFinder struct {
 	ahead  filePrefetcher
 }
 
-// find returns a live run, or else its latest history row, or nil.
+// find returns a run's stored record, preferring an unfinished one, or nil.
 func (f *runFinder) find(id *store.RunID) (r *store.Run, err error) {
 	at, found := searchRun(f.block, id[:])
 	if !found {

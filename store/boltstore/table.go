@@ -12,7 +12,7 @@ type checksummedBucket struct {
 	last []byte // upper bound of the keys; nil if empty
 }
 
-// put stores a row. The row must not change while the transaction lasts.
+// put stores a value and updates the bucket checksum. row must not change until commit.
 func (t *checksummedBucket) put(key, row []byte) error {
 	if bytes.Compare(key, t.last) > 0 {
 		t.last = append(t.last[:0], key...)

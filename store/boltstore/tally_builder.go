@@ -29,7 +29,6 @@ func newTallyBuilder() *runCountsBuilder {
 	return all
 }
 
-// builder returns a builder that starts from a copy of these counts.
 func (p *bucketRunCounts) builder() *runCountsBuilder {
 	all := newTallyBuilder()
 	for i, base := range p.base {
@@ -43,7 +42,7 @@ func (p *bucketRunCounts) builder() *runCountsBuilder {
 	return all
 }
 
-// part returns the accumulated counts, tagged with the bucket's checksum.
+// part returns the accumulated run counts, tagged with the counted bucket's checksum.
 func (all *runCountsBuilder) part(now bucketChecksum) *bucketRunCounts {
 	all.dropOversized()
 	return &bucketRunCounts{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}
@@ -105,7 +104,7 @@ func (all *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error))
 	return nil
 }
 
-// countBucket counts a history bucket and returns the number of blocks read.
+// countBucket counts the finished runs in a bucket and returns how many values it read.
 func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *runCountsBuilder, blocks int, err error) {
 	all = newTallyBuilder()
 	var block []encodedRun

@@ -34,13 +34,12 @@ var baseGroupings = [...]store.Field{
 	store.ByMinute | store.ByState | store.ByQueue,
 }
 
-// baseOf returns the index of the first of baseGroupings that has all the given
-// fields, or -1.
+// baseOf returns the index of the first cached run grouping with all fields in by, or -1.
 func baseOf(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
 
-// A bucketRunCounts holds the counts of a history bucket. Each Tally is immutable.
+// A bucketRunCounts holds the immutable counts of the finished runs in one bucket.
 type bucketRunCounts struct {
 	sum    bucketChecksum
 	stored bool                            // base is only in the database
@@ -61,8 +60,9 @@ const (
 // maxAllGroups limits the whole cache to roughly 50 MB.
 var maxAllGroups = 100_000 // lowered by tests
 
-// get returns a bucket's run counts, grouped by the given fields, if they were cached
-// under the given checksum. It returns nil, true if there are too many groups.
+// get returns a bucket's run counts, grouped by the given fields, if they were
+// cached under the given checksum. It returns nil, true if the fields have too many
+// distinct values to cache.
 func (t *runCountsCache) get(path string, now bucketChecksum, by store.Field) (tally store.Tally, known bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -119,8 +119,8 @@ func (t *runCountsCache) putStored(path string, now bucketChecksum, by store.Fie
 	t.putRollupLocked(path, p, by, tally)
 }
 
-// trimLocked evicts the oldest buckets' counts until the cache is within
-// maxAllGroups. It spares the bucket that was just added, whose path is newest.
+// trimLocked evicts the oldest buckets' run counts until the cache is within its
+// size limit. It spares the bucket that was just added, whose path is newest.
 func (t *runCountsCache) trimLocked(newest string) {
 	for t.groups > maxAllGroups && len(t.parts) > 1 {
 		oldest := ""
@@ -220,7 +220,7 @@ func (w *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucket
 
 // hourTallies returns an hour's stored run counts. It also returns the outdated
 // records of the runs in newer, which the caller must subtract from the counts. ok
-// is false after an error or if there are too many groups.
+// is false after an error or if the grouping has too many distinct values.
 func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := w.tally(tx, p, by)
@@ -260,7 +260,7 @@ func (w *runScanner) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.
 	return w.read.read(p.path, packed)
 }
 
-// tally returns a history bucket's run counts, or nil if there are too many groups.
+// tally returns a bucket's grouped run counts, or nil if they are too large to cache.
 func (w *runScanner) tally(tx *bbolt.Tx, p *segmentBucketCursor, by store.Field) (store.Tally, error) {
 	body, err := lookup(tx.Bucket([]byte(sumsBucket)), sumsBucket, []byte(p.path))
 	if err != nil || len(body) != sumSize {

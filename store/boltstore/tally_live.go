@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A liveRunCounts counts the live runs of an hour. It keeps their future due times,
-// because a run's state changes when it becomes due.
+// A liveRunCounts counts the unfinished runs created in one hour. It keeps their
+// future due times, because a run's state changes when it becomes due.
 type liveRunCounts struct {
 	tx            int                                                     // transaction that built it
 	wall, elapsed int64                                                   // clocks when it was built
@@ -29,7 +29,7 @@ type liveRunCounter struct {
 	later []int64 // sorted due times of the others
 }
 
-// at returns the counts for baseGroupings[base], with run states as of the given time.
+// at returns run counts grouped by baseGroupings[base], with states as of the given time.
 func (t *liveRunCounts) at(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
 	add := func(g liveRunGroupKey, when int64, n int) {

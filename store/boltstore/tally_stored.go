@@ -19,14 +19,14 @@ var settleTime = 10 * time.Minute // lowered by tests
 // maxTallyChecks limits the buckets that persistTallies visits per commit.
 const maxTallyChecks = 16
 
-// persistTallies saves the run counts and filter indexes of history buckets with no
+// persistTallies saves the run counts and Bloom filters of history buckets with no
 // recent writes, so that the first query after a restart need not scan them.
 //
 // To limit its cost, a commit counts about as many runs as it wrote, or one whole
 // bucket. Buckets are visited round-robin, so changed ones are eventually recounted.
 //
-// The rows are only a cache. Each records its bucket's checksum, and readers fall
-// back to scanning if a row is stale, missing or corrupt.
+// The saved values are only a cache. Each records its bucket's checksum, and
+// readers fall back to scanning if one is stale, missing or corrupt.
 func (s *Store) persistTallies(w *flushWriter, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
 	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
@@ -95,7 +95,7 @@ func (t *runCountsCache) complete(path string, now bucketChecksum) *bucketRunCou
 	return nil
 }
 
-// append encodes the tallies. All integers are uvarints.
+// append encodes a bucket's run counts. All integers are uvarints.
 //
 //	the bucket's sum      32 bytes
 //	per stored grouping   length; 0 if there are too many groups
@@ -177,7 +177,7 @@ func appendTally(b []byte, t store.Tally) []byte {
 	return append(b, failures...)
 }
 
-// storedSum returns the checksum of the bucket from which a cached row was computed.
+// storedSum returns the checksum that a bucket had when the cache value row was saved.
 func storedSum(row []byte) (s bucketChecksum) {
 	if len(row) < rowHeader+sumSize {
 		return s
@@ -186,7 +186,7 @@ func storedSum(row []byte) (s bucketChecksum) {
 }
 
 // storedTally reads a bucket's saved run counts if they match its current checksum.
-// It returns nil, true if the bucket had too many groups to save.
+// It returns nil, true if the counts were too large to save.
 func storedTally(tx *bbolt.Tx, path string, now bucketChecksum, by store.Field) (t store.Tally, known bool) {
 	_, name := split(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))

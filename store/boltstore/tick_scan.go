@@ -17,8 +17,8 @@ const nsPerDay = 86_400_000_000_000
 func dayOf(ns int64) uint32 { return uint32(max(ns, 0) / nsPerDay) }
 
 // Ticks yields a schedule's tick outcomes whose scheduled times overlap [from, to),
-// in ns, ordered by their last tick. It may also yield later backfill rows. A
-// corrupt row yields an error, and the listing continues. Cost: O(rows yielded).
+// in ns, ordered by their last tick. It may also yield later backfilled ticks. A
+// corrupt outcome yields an error, and the listing continues. Cost: O(outcomes yielded).
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		if from >= to {
@@ -89,7 +89,7 @@ func (l *tickScanner) each(yield func(*store.Tick, error) bool) {
 	}
 }
 
-// chunk reads one transaction's share of the rows into l.found.
+// chunk continues the scan for one read transaction, collecting tick outcomes in l.found.
 func (l *tickScanner) chunk(tx *bbolt.Tx) error {
 	group := tx.Bucket([]byte(ticksBucket))
 	for !l.done {
@@ -120,7 +120,7 @@ func (l *tickScanner) chunk(tx *bbolt.Tx) error {
 	return nil
 }
 
-// read reads one day's rows and reports whether it reached the transaction's limit.
+// read reads one day's tick outcomes and reports whether the current batch is full.
 func (l *tickScanner) read(parts []*segmentBucketCursor) (full bool) {
 	low, high := l.rest()
 	bytesRead := 0
@@ -140,7 +140,7 @@ func (l *tickScanner) read(parts []*segmentBucketCursor) (full bool) {
 	return full
 }
 
-// begin starts reading a day's buckets, checking the rows next to the key range for
+// begin starts a day's tick scan by checking the values around its key range for
 // corruption.
 func (l *tickScanner) begin(parts []*segmentBucketCursor) {
 	l.begun = true
@@ -151,8 +151,8 @@ func (l *tickScanner) begin(parts []*segmentBucketCursor) {
 	}
 }
 
-// end verifies the first unread row of each bucket, in case a corrupt key has moved
-// it out of the scanned range.
+// end verifies the first unread tick outcome of each bucket, in case a corrupt key
+// has moved it out of the scanned range.
 func (l *tickScanner) end(parts []*segmentBucketCursor) {
 	for _, p := range parts {
 		if p.k == nil {
@@ -164,7 +164,7 @@ func (l *tickScanner) end(parts []*segmentBucketCursor) {
 	}
 }
 
-// rest returns the key range that is still unread in the current day.
+// rest returns the key range of the tick outcomes still unread in the day being scanned.
 func (l *tickScanner) rest() (low, high []byte) {
 	switch {
 	case l.at == nil:

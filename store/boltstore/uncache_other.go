@@ -2,5 +2,4 @@
 
 package boltstore
 
-// uncache is not supported on this platform.
 func uncache(string) {}

@@ -11,9 +11,9 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Verify compares every stored row, including the history, with its bucket's
-// checksum. It blocks commits while it runs. Errors: [ErrCorrupt], [ErrClosed],
-// the context's error.
+// Verify compares every stored value, including the history, with its bucket's
+// checksum. It blocks commits while it runs. Errors: [ErrCorrupt], [ErrClosed], the
+// context's error.
 func (s *Store) Verify(ctx context.Context) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -62,7 +62,7 @@ func (s *Store) verifyStaged(path string) (err error) {
 // verifyResidentBytes limits how much of the mapping a verification keeps in memory.
 const verifyResidentBytes = 16 << 20
 
-// verifyBucket checks a bucket's rows, and stops early if interrupted returns an error.
+// verifyBucket checks a bucket's checksums, stopping early if interrupted returns an error.
 func verifyBucket(tx *bbolt.Tx, path string, want bucketChecksum, interrupted func() error) error {
 	parent, child := split(path)
 	b := tx.Bucket([]byte(parent))

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Versions yields the retained versions of a schedule number, oldest first, from
-// one transaction. Errors: [ErrCorrupt], [ErrClosed].
+// Versions yields the retained versions of the schedule with the given Number,
+// oldest first, from one transaction. Errors: [ErrCorrupt], [ErrClosed].
 func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error] {
 	return func(yield func(*store.ScheduleVersion, error) bool) {
 		var rows []*store.ScheduleVersion

@@ -78,8 +78,8 @@ func (r *runChanges) add(c runChange) {
 	}
 }
 
-// bucketChanges groups a flush's changes by bucket. It caches the last segment,
-// which most finished runs share.
+// bucketChanges groups changed runs by destination bucket. It caches the last
+// history bucket, which most finished runs share.
 type bucketChanges struct {
 	byPath map[string]*runChanges
 	last   store.SegmentKey
@@ -123,7 +123,7 @@ func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
 	return sorted
 }
 
-// live writes schedules, queues, sessions and all other live records except runs.
+// live writes schedules, queues, sessions and all other current state except runs.
 func (w *flushWriter) live(f *store.Flush) error {
 	err := cmp.Or(
 		putAll(w, schedulesBucket, randomFill, f.Schedules, textKey),
@@ -178,7 +178,7 @@ func putAll[K comparable, R any, P interface {
 	return w.putSorted(t, rows)
 }
 
-// A rowChange writes a row, or deletes it if rec is nil.
+// A rowChange writes a database value, or deletes it if rec is nil.
 type rowChange struct {
 	key []byte
 	rec sizedMarshaler
@@ -206,7 +206,7 @@ func (w *flushWriter) putSorted(t *checksummedBucket, rows []rowChange) error {
 	return nil
 }
 
-// ticks writes the ledger rows in key order. For equal keys the last row wins.
+// ticks writes schedule tick outcomes in key order. For equal keys the last one wins.
 func (w *flushWriter) ticks(f *store.Flush) error {
 	order := make([]int, len(f.Ticks))
 	for i := range order {
@@ -253,7 +253,7 @@ func (w *flushWriter) ticks(f *store.Flush) error {
 // whole buckets.
 const journalChunks = 16
 
-// events appends to the journal and drops its oldest buckets to stay within its limit.
+// events stores f's events and drops the oldest to stay within the journal's size limit.
 func (w *flushWriter) events(f *store.Flush) error {
 	if len(f.Events) == 0 {
 		return nil
@@ -292,8 +292,8 @@ func (w *flushWriter) events(f *store.Flush) error {
 	return nil
 }
 
-// journalChunks returns the paths of the journal's buckets, oldest first, and the
-// bytes in them.
+// journalChunks returns the paths of the event buckets, oldest first, and their
+// total bytes.
 func (w *flushWriter) journalChunks() (chunks []string, total uint64) {
 	for path, sum := range w.known {
 		if parent, _ := split(path); parent == journalBucket {

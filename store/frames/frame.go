@@ -57,7 +57,7 @@ func checksum(header, body []byte) uint64 {
 	return h.Sum64()
 }
 
-// Append appends a frame to b, calling put to append the body.
+// Append appends a length-prefixed, checksummed record to b; put appends its body.
 func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, error) {
 	at := len(b)
 	b = append(b, make([]byte, headerBytes)...)
@@ -78,9 +78,9 @@ func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, erro
 // ErrTorn reports a frame that is truncated or fails its checksum.
 var ErrTorn = errors.New("truncated or corrupt frame")
 
-// GoesOn reports whether rest has unreadable bytes followed by a valid frame of the
-// given kind. This distinguishes corruption within a file from a torn tail, and
-// from a frame that was still being written when it was first read.
+// GoesOn reports whether rest has unreadable bytes followed by a valid checksummed
+// record of the given kind. This distinguishes corruption within a file from a torn
+// tail, and from a record that was still being written when it was first read.
 func GoesOn(rest []byte, kind byte) bool {
 	for i := 0; i+headerBytes < len(rest); i++ {
 		header, n := rest[i:i+headerBytes], binary.LittleEndian.Uint32(rest[i:])
@@ -120,8 +120,8 @@ func NewReader(r io.Reader, magic string, bytes int) (*Reader, error) {
 	return f, nil
 }
 
-// Next returns the next frame. The body is valid until the next call. Errors:
-// [io.EOF], [ErrTorn], read errors.
+// Next returns the next checksummed record. The body is valid until the next call.
+// Errors: [io.EOF], [ErrTorn], read errors.
 func (f *Reader) Next() (kind byte, body []byte, err error) {
 	if f.kind != 0 {
 		kind, f.kind = f.kind, 0
@@ -159,8 +159,8 @@ func torn(err error) error {
 	return err
 }
 
-// Take returns the next frame if it has the given kind. Otherwise ok is false and
-// the frame is not consumed.
+// Take returns the next checksummed record if it has the given kind. Otherwise ok
+// is false and the record is not consumed.
 func (f *Reader) Take(want byte) (body []byte, ok bool, err error) {
 	kind, body, err := f.Next()
 	if err != nil {

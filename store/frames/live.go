@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// WriteLive writes an image, which excludes the history, as frames.
+// WriteLive writes a state snapshot, which excludes the history, as checksummed records.
 func WriteLive(w io.Writer, img *store.Image) error {
 	l := &snapshotWriter{w: bufio.NewWriterSize(w, 256<<10)}
 	for _, write := range []func() error{
@@ -74,12 +74,12 @@ func section[T any, P msgpCodec[T]](l *snapshotWriter, kind byte, all func(func(
 	return all(func(rec *T) error { return l.record(kind, P(rec)) })
 }
 
-// ReadLive loads a state written by [WriteLive], consuming its final LiveEnd frame.
+// ReadLive loads a state snapshot written by [WriteLive], including its end marker.
 func ReadLive(f *Reader) (*store.State, error) {
 	return ReadEvicting(f, nil)
 }
 
-// ReadEvicting is like [ReadLive], but the state evicts runs as e specifies.
+// ReadEvicting is like [ReadLive], but e limits the memory that pending runs take.
 func ReadEvicting(f *Reader, e *store.Eviction) (*store.State, error) {
 	img, err := ReadImage(f)
 	if err != nil {
@@ -95,8 +95,8 @@ func ReadEvicting(f *Reader, e *store.Eviction) (*store.State, error) {
 	return state, nil
 }
 
-// ReadImage returns a single-use image that streams from f. Its iterators must be
-// called in the order in which [WriteLive] writes the records.
+// ReadImage returns a single-use state snapshot that streams from f. Its iterators
+// must be called in the order in which [WriteLive] writes the records.
 func ReadImage(f *Reader) (*store.Image, error) {
 	meta, err := ReadMeta(f)
 	if err != nil {
@@ -120,7 +120,7 @@ func ReadImage(f *Reader) (*store.Image, error) {
 	}, nil
 }
 
-// ReadMeta reads the first frame that [WriteLive] wrote, the state's metadata.
+// ReadMeta reads the metadata at the start of a snapshot written by [WriteLive].
 func ReadMeta(f *Reader) (*store.Meta, error) {
 	body, ok, err := f.Take(Meta)
 	if err != nil || !ok {
@@ -136,8 +136,8 @@ func ReadMeta(f *Reader) (*store.Meta, error) {
 	return &meta, nil
 }
 
-// bodies returns an iterator over the bodies of the next frames of the given kind.
-// Each is valid only until yield returns.
+// bodies returns an iterator over the bodies of the stream's next records of the
+// given kind. Each is valid only until yield returns.
 func bodies(f *Reader, kind byte) func(func([]byte) error) error {
 	return func(yield func([]byte) error) error {
 		for n := 1; ; n++ {

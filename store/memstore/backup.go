@@ -18,8 +18,8 @@ import (
 // prefixed with their segment key.
 const backupMagic = "escapement memory\x02\n"
 
-// Backup writes a consistent snapshot and returns its Meta and configuration. A
-// slow w does not block other calls.
+// Backup writes a consistent snapshot and returns its Meta and cluster
+// configuration. A slow w does not block other calls.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	s.mu.RLock()
 	if s.closed {

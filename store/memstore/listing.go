@@ -87,7 +87,7 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 }
 
 // Ticks yields a schedule's tick outcomes whose scheduled times overlap [from, to),
-// in ns, ordered by their last tick. It may also yield later backfill rows.
+// in ns, ordered by their last tick. It may also yield later backfilled ticks.
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		rows, err := s.ticks(schedule, from, to)
@@ -134,7 +134,7 @@ func (s *Store) ticks(schedule uint64, from, to int64) (found []*store.Tick, err
 	return found, nil
 }
 
-// Versions yields the retained versions of a schedule number, oldest first.
+// Versions yields the retained versions of the schedule with this Number, oldest first.
 func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error] {
 	return func(yield func(*store.ScheduleVersion, error) bool) {
 		s.mu.RLock()
@@ -161,7 +161,7 @@ func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, erro
 	}
 }
 
-// Events yields the retained journal rows from an index on, in log order.
+// Events yields the retained events from a log index on, in order.
 func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		s.mu.RLock()

@@ -34,7 +34,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// A Store holds one state in memory. It is safe for concurrent use.
+// A Store holds the scheduler's state in memory. It is safe for concurrent use.
 type Store struct {
 	opts Options
 
@@ -43,7 +43,7 @@ type Store struct {
 	closed bool
 }
 
-// database holds all rows. Its records are immutable and may be shared with a State.
+// database holds a Store's contents, as immutable records that a State may share.
 type database struct {
 	meta   store.Meta
 	config []byte
@@ -101,9 +101,10 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// Commit stores a flush and the cluster configuration at its index. A nil
-// configuration means unchanged. Commit is idempotent, and retains the flush's
-// records but not its maps. Errors: [store.ErrBehind], [store.ErrClosed].
+// Commit stores a flush (a set of state changes) and the cluster configuration at
+// its log index. A nil configuration means unchanged. Commit is idempotent, and
+// retains the flush's records but not its maps. Errors: [store.ErrBehind],
+// [store.ErrClosed].
 func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,7 +177,7 @@ func (k *database) putHistory(f *store.Flush) {
 	}
 }
 
-// retainSteps moves the workflow steps that keep selects out of a segment being pruned.
+// retainSteps moves the workflow steps that keep selects out of history about to be pruned.
 func (k *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
 	seg := k.history.segments[key]
 	if seg == nil || keep == nil {
@@ -233,15 +234,15 @@ func (k *database) trimJournal(bound int64) {
 	k.journal = slices.Delete(k.journal, 0, n)
 }
 
-// Configuration returns the configuration of the last commit, nil if there was
-// none. The caller must not change it.
+// Configuration returns the cluster configuration of the last commit, nil if there
+// was none. The caller must not change it.
 func (s *Store) Configuration() []byte {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.db.config
 }
 
-// Stats returns row counts and an estimated size as of the last commit.
+// Stats returns record counts and an estimated size as of the last commit.
 func (s *Store) Stats() store.Stats {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

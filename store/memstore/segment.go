@@ -36,7 +36,8 @@ type historySegmentSet[K comparable, V any] struct {
 	rows     int
 }
 
-// historySegment holds rows by key. keys is sorted lazily.
+// historySegment holds the finished runs or ticks of a [store.Segment]. keys is
+// sorted lazily.
 type historySegment[K comparable, V any] struct {
 	rows map[K]V
 	keys []K
@@ -78,7 +79,7 @@ func (g *historySegmentSet[K, V]) drop(at store.SegmentKey) {
 	}
 }
 
-// order returns the segment's sorted keys. It requires the write lock.
+// order returns the sorted keys of seg's runs or ticks. It requires the write lock.
 func (g *historySegmentSet[K, V]) order(seg *historySegment[K, V]) []K {
 	if seg.keys == nil {
 		seg.keys = slices.SortedFunc(maps.Keys(seg.rows), g.compare)
@@ -86,7 +87,7 @@ func (g *historySegmentSet[K, V]) order(seg *historySegment[K, V]) []K {
 	return seg.keys
 }
 
-// trim drops the oldest rows until at most limit are left.
+// trim drops the oldest finished runs or ticks until at most limit are left.
 func (g *historySegmentSet[K, V]) trim(limit int) {
 	if g.rows <= limit {
 		return
@@ -116,7 +117,7 @@ func (g *historySegmentSet[K, V]) keys() []store.SegmentKey {
 	})
 }
 
-// periods returns the hours or days that have segments, oldest first.
+// periods returns the hours or days that have run or tick history, oldest first.
 func (g *historySegmentSet[K, V]) periods() []uint32 {
 	var all []uint32
 	for _, at := range g.keys() {
@@ -127,7 +128,8 @@ func (g *historySegmentSet[K, V]) periods() []uint32 {
 	return all
 }
 
-// newest returns the latest row with key in the given hour or day, and its segment.
+// newest returns the latest run or tick stored under key in an hour or day, and its
+// location.
 func (g *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
 	for k, seg := range g.segments { // order does not matter: the highest part wins
 		if k.Kind != kind || k.Time != period || ok && k.Part < at.Part {
@@ -140,7 +142,8 @@ func (g *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, 
 	return row, at, ok
 }
 
-// between returns a period's rows in [low, high), in order. It requires the write lock.
+// between returns an hour's runs or a day's ticks with keys in [low, high), in
+// order. It requires the write lock.
 func (g *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 	newest := make(map[K]V)
 	var keys []K
@@ -171,7 +174,7 @@ func (g *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 	return rows
 }
 
-// all yields every row with its segment, in no order.
+// all yields every finished run or tick with its location, in no order.
 func (g *historySegmentSet[K, V]) all() iter.Seq2[store.SegmentKey, V] {
 	return func(yield func(store.SegmentKey, V) bool) {
 		for at, seg := range g.segments {

@@ -26,7 +26,7 @@ type Backend interface {
 	Close() error
 }
 
-// Bounds holds the limits with which to open a backend.
+// Bounds holds the size limits with which to open the backend under test.
 type Bounds struct {
 	JournalBytes int64 // 0: the default
 }

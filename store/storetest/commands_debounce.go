@@ -7,7 +7,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// debounceOrReschedule generates one of the level-2 commands that act on pending runs.
 func (g *Generator) debounceOrReschedule(s *store.State) store.Command {
 	if g.oneIn(3) {
 		id, _ := g.runIn(s, store.Scheduled)

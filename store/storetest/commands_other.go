@@ -17,7 +17,7 @@ func (g *Generator) now(c store.Clock) int64 {
 	return g.elapsed
 }
 
-// after returns the first unprocessed tick after t.
+// after returns the schedule's first unprocessed tick after t.
 func after(sc *store.Schedule, t int64) int64 {
 	next := t - t%sc.Trigger.Every + sc.Trigger.Every
 	for {
@@ -99,7 +99,6 @@ func (g *Generator) deleteSchedule() store.Command {
 	return store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: g.scheduleID()}}
 }
 
-// tick generates a command for a schedule's due ticks.
 func (g *Generator) tick(s *store.State) store.Command {
 	t := &store.TickCommand{Schedule: g.scheduleID()}
 	for range 10 {
@@ -155,7 +154,7 @@ func (g *Generator) decide(t *store.TickCommand, sc *store.Schedule) {
 	t.Next = after(sc, max(last, now))
 }
 
-// start generates a command that releases a queued start.
+// start generates a command that starts a schedule's queued run or ticks.
 func (g *Generator) start(s *store.State) store.Command {
 	c := &store.StartCommand{Schedule: g.scheduleID()}
 	for range 10 {
@@ -215,7 +214,7 @@ func (g *Generator) putCalendar() store.Command {
 	return store.Command{Kind: store.KindPutCalendar, Calendar: p}
 }
 
-// putRecord generates a record update, usually at the current version.
+// putRecord generates a [store.PutRecord] command, usually at the current version.
 func (g *Generator) putRecord(s *store.State) store.Command {
 	p := &store.PutRecord{Delete: g.oneIn(4)}
 	p.Record.Space, p.Record.Key = "notes", []string{"a", "b", ""}[g.rng.IntN(3)]
@@ -230,7 +229,7 @@ func (g *Generator) endCanary() store.Command {
 	return store.Command{Kind: store.KindCanary, Canary: &store.EndCanary{Schedule: g.scheduleID(), Promote: g.oneIn(2)}}
 }
 
-// rearm recomputes the next ticks after the wall clock was set back.
+// rearm generates a command that recomputes schedules' next ticks after a clock setback.
 func (g *Generator) rearm(s *store.State) store.Command {
 	m := &store.Rearm{}
 	for _, id := range g.schedules {

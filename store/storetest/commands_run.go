@@ -14,7 +14,6 @@ var (
 	queues = []string{"default", "slow", "limited"}
 )
 
-// newID generates and records a run ID for a time.
 func (g *Generator) newID(ns int64) store.RunID {
 	var entropy [10]byte
 	binary.BigEndian.PutUint64(entropy[:], g.rng.Uint64())
@@ -203,7 +202,7 @@ func (g *Generator) checkpoint(s *store.State) store.Command {
 	return store.Command{Kind: store.KindCheckpoint, Checkpoint: c}
 }
 
-// yield releases or requests a run's concurrency permit.
+// yield generates a command that releases or requests a run's concurrency permit.
 func (g *Generator) yield(s *store.State) store.Command {
 	y := &store.Yield{Back: g.oneIn(2)}
 	id, r := g.runIn(s, store.Running)

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// addSteps adds steps to a run, or sends it a signal.
+// addSteps generates a command that adds workflow steps to a run or signals it.
 func (g *Generator) addSteps(s *store.State) store.Command {
 	id, r := g.runIn(s, store.Running)
 	if g.oneIn(8) {
@@ -42,7 +42,6 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 	return store.Command{Kind: store.KindAddSteps, Steps: a}
 }
 
-// newStep generates a step that may depend on those in known.
 func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep {
 	n := store.NewStep{
 		Run:  store.NewRun{ID: g.newID(run.Time().UnixNano()), Spec: uint32(g.rng.IntN(2)), Input: fmt.Append(nil, g.rng.IntN(1000))},
@@ -80,7 +79,7 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	return n
 }
 
-// deferToSteps randomly makes a successful report wait for steps or return a step's result.
+// deferToSteps randomly makes a successful attempt suspend on, or return, a workflow step.
 func (g *Generator) deferToSteps(s *store.State, r *store.Run, rep *store.Report) {
 	steps := stepsOf(s, r.ID)
 	if len(steps) == 0 || rep.Outcome != store.OutcomeSucceeded || g.oneIn(3) {
@@ -94,7 +93,7 @@ func (g *Generator) deferToSteps(s *store.State, r *store.Run, rep *store.Report
 	rep.AwaitsAny = s.AtLevel(store.Level2) && g.oneIn(2)
 }
 
-// stepsOf returns a run's live regular steps.
+// stepsOf returns a workflow's unfinished steps, excluding cleanup steps.
 func stepsOf(s *store.State, run store.RunID) (ids []store.RunID) {
 	for r := range s.LiveSteps(run) {
 		ids = append(ids, r.ID)

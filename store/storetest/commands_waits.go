@@ -2,7 +2,6 @@ package storetest
 
 import "github.com/escapement-go/scheduler/store"
 
-// waitUpdate generates an update of the wait state of a running workflow.
 func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpdate {
 	number := func() uint32 { return g.rng.Uint32N(a.Before + 1) }
 	u := &store.WaitUpdate{Inline: g.oneIn(3)}

@@ -39,7 +39,7 @@ func hourSegment(id store.RunID, part uint32) store.SegmentKey {
 	return store.SegmentKey{Kind: store.RunSegment, Time: uint32(id.Time().UnixMilli() / hour), Part: part}
 }
 
-// flushGenerator creates flushes with increasing indexes.
+// flushGenerator creates [store.Flush] values with increasing log indexes.
 type flushGenerator struct{ index uint64 }
 
 func (f *flushGenerator) next() *store.Flush {
@@ -84,7 +84,7 @@ func addTick(f *store.Flush, schedule uint64, from, to time.Time, part uint32) {
 	})
 }
 
-// fullFlush adds a row of every kind to f.
+// fullFlush adds a run, a schedule and every other kind of stored record to f.
 func fullFlush(f *store.Flush) {
 	live, final := runID(start, 1), runID(start, 2)
 	addLive(f, liveRun(live, "live"))
@@ -105,7 +105,6 @@ func fullFlush(f *store.Flush) {
 	f.Arrivals[7] = &store.Arrivals{Number: 7, Runs: []store.RunID{live}, Entries: []store.Arrived{{Index: 3, Runs: 1}}}
 }
 
-// backendDump is a comparable dump of a backend.
 type backendDump struct {
 	Meta                                                   string
 	Runs, Schedules, Queues, Sessions, Uniques, Segments   map[string]string

@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Generator produces random batches for a State. Most commands are valid, and
-// some are stale, duplicated or invalid, but all pass DecodeBatch. The output
+// A Generator produces random command batches for a State. Most commands are valid,
+// and some are stale, duplicated or invalid, but all pass DecodeBatch. The output
 // depends only on the seed, provided that every batch is applied and observed:
 //
 //	g := storetest.NewGenerator(seed)
@@ -41,7 +41,7 @@ type Generator struct {
 	stepped   bool // the wall clock was set back for this batch
 }
 
-// finishedRunRow is a finished run and the index at which it was read.
+// finishedRunRow is a finished run and the log index at which it was read.
 type finishedRunRow struct {
 	run  *store.Run
 	asOf uint64
@@ -66,7 +66,7 @@ func NewGenerator(seed uint64) *Generator {
 	}
 }
 
-// Next returns the batch for the entry after the last one observed.
+// Next returns random commands for the log entry after the last one observed.
 func (g *Generator) Next(s *store.State) *store.Batch {
 	g.stepped = false
 	g.advance()
@@ -92,7 +92,7 @@ func (g *Generator) Next(s *store.State) *store.Batch {
 	return b
 }
 
-// dropSessions removes ended sessions, sometimes keeping one to cause rejections.
+// dropSessions removes ended worker sessions, sometimes keeping one to cause rejections.
 func (g *Generator) dropSessions(s *store.State) {
 	keep := g.oneIn(4)
 	g.sessions = slices.DeleteFunc(g.sessions, func(c *clientSession) bool {
@@ -106,7 +106,7 @@ func (g *Generator) dropSessions(s *store.State) {
 	})
 }
 
-// Observe records the events of the last batch.
+// Observe updates the generator with the events from applying its last commands.
 func (g *Generator) Observe(index uint64, events []store.Event) {
 	g.index = index
 	for i := range events {

@@ -26,7 +26,6 @@ type runReferenceModel struct {
 
 const modelHours = 4
 
-// newRunReferenceModel spreads n run IDs evenly over modelHours.
 func newRunReferenceModel(seed uint64, n int) *runReferenceModel {
 	c := &runReferenceModel{
 		rng:  rand.New(rand.NewPCG(seed, 7)),
@@ -38,7 +37,6 @@ func newRunReferenceModel(seed uint64, n int) *runReferenceModel {
 	return c
 }
 
-// spec returns either one of a few shared specs or a unique one.
 func (c *runReferenceModel) spec() *store.Spec {
 	spec := *someSpec
 	switch c.rng.IntN(10) {
@@ -102,7 +100,7 @@ func (c *runReferenceModel) query() *store.Query {
 	return q
 }
 
-// input returns a small input, or occasionally one larger than a block.
+// input returns a small random run input, or occasionally one of up to 40 KB.
 func (c *runReferenceModel) input() []byte {
 	size := 1 + c.rng.IntN(120)
 	switch c.rng.IntN(40) {
@@ -114,7 +112,7 @@ func (c *runReferenceModel) input() []byte {
 	return bytes.Repeat([]byte{byte(size)}, size)
 }
 
-// change adds a random insert, update, finish, revival or delete of a run to f.
+// change adds a random insert, update, finish, retry or delete of a run to f.
 func (c *runReferenceModel) change(f *store.Flush, id store.RunID) {
 	r := liveRun(id, "")
 	r.Spec, r.Input, r.More = c.spec(), c.input(), c.more()

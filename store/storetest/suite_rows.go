@@ -131,7 +131,7 @@ func testRevival(t *testing.T, p Place) {
 	}
 }
 
-// revived marks r as a retried run whose earlier record is in the given Segment.Part.
+// revived marks r as a retried run whose earlier record is in that part of the history.
 func revived(r *store.Run, part uint32) *store.Run {
 	if r.More == nil {
 		r.More = new(store.RunMore)
@@ -208,7 +208,7 @@ func testDropAndRefill(t *testing.T, p Place) {
 	checkEqual(t, "final runs", read(t, b).FinalRuns, []string{encode(finalRun(newer, "x"))})
 }
 
-// testKeep checks that retained steps survive two segment deletions in one flush.
+// testKeep checks that retained workflow steps survive two history prunes in one flush.
 func testKeep(t *testing.T, p Place) {
 	var fl flushGenerator
 	b := p.Open(t, Bounds{})
