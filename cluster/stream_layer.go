@@ -81,7 +81,6 @@ func (y *raftStreamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (ne
 	return nil, net.ErrClosed
 }
 
-// nodeAddr is a node ID as an address.
 type nodeAddr string
 
 func (nodeAddr) Network() string  { return "node" }

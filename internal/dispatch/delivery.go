@@ -27,8 +27,8 @@ type deliveryQueue struct {
 	unstarted []store.RevokedLease
 }
 
-// A pendingDelivery is a leased run on its way to a worker, or a marker for
-// AwaitDeliveries.
+// A pendingDelivery is a leased run on its way to a worker, or a placeholder that
+// wakes AwaitDeliveries.
 type pendingDelivery struct {
 	run     *store.Run
 	first   bool          // the worker cannot have received it before

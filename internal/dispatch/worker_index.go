@@ -245,7 +245,6 @@ func (l *preconditionInput) lacking() (gate, what string) {
 	return "resources", fmt.Sprintf(message.NoMatchingWorker, useText(n.uses))
 }
 
-// unmatchedReason explains why no worker of the task has the required labels.
 func (n *workerRequirements) unmatchedReason(task string) string {
 	if _, pinned := runspec.PinnedSession(n.labels); pinned {
 		return message.ShardWorkerUnreachable

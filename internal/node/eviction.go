@@ -98,8 +98,8 @@ func (p *PeerClient) fetchRuns(ctx context.Context, node string, runs []*store.R
 	return false
 }
 
-// encodedRun serves [PeerClient.fetchRuns]. It attempts no repair, because two nodes
-// could then wait for each other.
+// encodedRun returns a run with its payloads, or nil, for a peer whose copy is
+// corrupt. It attempts no repair, or two nodes could wait for each other.
 func (p *peerServer) encodedRun(id store.RunID) (row []byte) {
 	var run *store.Run
 	if p.replica.View(func(st *store.State) { run = st.Run(id) }); run == nil || run.Evicted() {

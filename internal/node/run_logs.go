@@ -142,7 +142,6 @@ func (l *runLogService) ended(id store.RunID) bool {
 	return err != nil || run.State.Final()
 }
 
-// A logRequest requests a page of a run's log from a node.
 type logRequest struct {
 	runlog.Query
 	Wait bool `json:"wait,omitzero"` // long-poll for new lines

@@ -18,7 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// startupSteps returns the startup sequence. Each step depends on the earlier ones.
+// startupSteps returns the startup stages in dependency order.
 func (n *Node) startupSteps() []lifecycleStep {
 	return []lifecycleStep{
 		{message.OpeningDataDir, n.openDataDir},

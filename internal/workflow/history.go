@@ -132,9 +132,9 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 	}
 }
 
-// cleanedUp reports whether a retry must execute r from scratch: r is a Finally
-// step, was reverted by one, or has [StepRerunPolicy].WithNeeds and a dependency
-// that is repeated.
+// cleanedUp reports whether a retry must execute step r from scratch: r is a
+// Finally step, was reverted by one, or has [StepRerunPolicy].WithNeeds and depends
+// on a reverted or repeated step.
 func (h *stepHistory) cleanedUp(r *store.Run) bool {
 	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.policies[r.Step.Name].WithNeeds && h.hasStaleNeed(r)
 }
