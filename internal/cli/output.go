@@ -10,6 +10,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // A tableRenderer renders a JSON document as rows of cells, which are then escaped and
@@ -97,7 +99,7 @@ func table(path string, columns ...string) tableRenderer {
 const maxErrorWidth = 80
 
 func tableCell(item json.RawMessage, field string) string {
-	text := cell(lookup(item, field))
+	text := fieldText(field, lookup(item, field))
 	switch {
 	case field == "state" && string(lookup(item, "retrying")) == "true":
 		return "retrying" // the name that --state uses
@@ -133,7 +135,7 @@ func details(omit ...string) tableRenderer {
 				default:
 					label := path + ":"
 					for _, item := range elements(value) {
-						rows, label = append(rows, []string{label, cell(item)}), ""
+						rows, label = append(rows, []string{label, fieldText(name, item)}), ""
 					}
 				}
 			}
@@ -141,6 +143,15 @@ func details(omit ...string) tableRenderer {
 		visit("", doc)
 		return appendSection(rows, tables)
 	}
+}
+
+// fieldText formats a field's value. Stored errors and reasons get the same wording
+// as in the console.
+func fieldText(name string, value json.RawMessage) string {
+	if name == "error" || name == "reason" {
+		return message.Display(cell(value))
+	}
+	return cell(value)
 }
 
 // cell formats a JSON value for display. Times lose their fractional seconds.
