@@ -14,7 +14,7 @@ import (
 )
 
 // errNoHandler is returned by calls that are only valid in a handler.
-var errNoHandler = fmt.Errorf("not called by a handler of this scheduler: %w", ErrInvalid)
+var errNoHandler = fmt.Errorf("must be called from a task handler of this scheduler: %w", ErrInvalid)
 
 // inlineSettings are shared by all inline steps.
 var inlineSettings = newSettings("step")

@@ -146,7 +146,7 @@ func (as *llmAssistant) fallbackAnswer(ctx context.Context, c Caller, about Subj
 		return "Analysis failed: " + as.redact.clean(err.Error())
 	}
 	if len(found) == 0 {
-		return "The rules found no problems."
+		return "The built-in checks found no problems."
 	}
 	var b strings.Builder
 	for _, f := range found[:min(len(found), 5)] {

@@ -114,7 +114,7 @@ func isAnswer(r Reply) bool { return len(r.Calls) == 0 && strings.TrimSpace(r.Te
 
 // answerWithoutModel replies with rule-based findings after the model failed to answer.
 func (t *conversation) answerWithoutModel(ctx context.Context, cause error) {
-	note := "the model did not answer; showing rule findings instead"
+	note := "the model did not answer; showing the results of the built-in checks instead"
 	if cause != nil {
 		note += " (" + t.redact.clean(cause.Error()) + ")"
 	}

@@ -150,7 +150,7 @@ func (a *ruleAnalyzer) spreadHotMinute(ctx context.Context, s *ruleInput, hot ti
 	}
 
 	capacity := time.Duration(slots) * time.Minute * 4 / 5
-	why := fmt.Sprintf("%d schedules start at %s and need %s of the slots in that minute; H assigns each a stable, hashed minute",
+	why := fmt.Sprintf("%d schedules start at %s and need %s of the worker slots in that minute; write H in the cron minute field to spread them out",
 		len(starts), hot.UTC().Format("15:04 MST"), formatPercent(int(busy/time.Millisecond), slots*60_000))
 	slices.SortStableFunc(starts, func(x, y scheduleStartLoad) int { return cmp.Compare(y.busy, x.busy) })
 	for _, b := range starts {

@@ -53,7 +53,7 @@ func (a *ruleAnalyzer) draftCatchUpPace(ctx context.Context, s *ruleInput, id st
 	pace := max(5*took/time.Duration(slots), time.Second).Round(time.Second)
 	return &Draft{
 		Schedule: id, Version: s.schedules[i].Version, Set: definitionFields{"catch_up_pace": pace.String()}.json(), By: "rule:" + string(scheduler.RuleStorm),
-		Why: fmt.Sprintf("after an outage, all missed ticks would start at once; a pace of %v uses a fifth of the %d slots", pace, slots),
+		Why: fmt.Sprintf("after an outage, all missed ticks would start at once; starting one every %v uses a fifth of the %d worker slots", pace, slots),
 	}, nil
 }
 

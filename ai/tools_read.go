@@ -17,7 +17,7 @@ var readTools = []Tool{
 	allTenants(tool("overview", Read, "Get health, run counts, the busiest queues and top findings. Start here.", (*toolset).overview)),
 	tool("list_schedules", Read, "List schedules with their trigger, task and next tick.", (*toolset).listSchedules),
 	tool("get_schedule", Read, "Get a schedule's definition, next ticks and change history.", (*toolset).getSchedule),
-	tool("explain_tick", Read, "Explain why a schedule did or did not run at a time. With to, count tick outcomes in the range.", (*toolset).explainTick),
+	tool("explain_tick", Read, "Explain why a schedule did or did not run at a time, or count its tick outcomes up to the time \"to\".", (*toolset).explainTick),
 	tool("list_runs", Read, "List matching runs, newest first, with counts by state.", (*toolset).listRuns),
 	tool("get_run", Read, "Get a run's attempts and errors, and why it is waiting or how it finished.", (*toolset).getRun),
 	allTenants(tool("task_stats", Read, "Get daily or hourly runs, failed runs, failed attempts and durations of a task or schedule.", (*toolset).taskStats)),
@@ -471,7 +471,7 @@ func (ts *toolset) findings(ctx context.Context, _ Caller, in struct {
 	}
 	p := resultPage[Finding]{List: append([]Finding{}, found[:min(len(found), limit)]...), Fault: warning}
 	if len(found) > limit {
-		p.More = fmt.Sprintf("%d more; filter by rule", len(found)-limit)
+		p.More = fmt.Sprintf("%d more findings; filter by rule to see them", len(found)-limit)
 	}
 	return p, err
 }

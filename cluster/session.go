@@ -176,7 +176,7 @@ func (n *Node) noLeaderError(ended error) error {
 	} else if waits := n.waits.current(); waits != "" {
 		known = waits
 	} else if inst := n.inst.Load(); inst != nil {
-		known = fmt.Sprintf("none elected in term %d", inst.raft.CurrentTerm())
+		known = fmt.Sprintf("no leader was elected in Raft term %d", inst.raft.CurrentTerm())
 		if _, id := inst.raft.LeaderWithID(); id != "" {
 			known = fmt.Sprintf("node %q won term %d but is not responding", id, inst.raft.CurrentTerm())
 		} else if last := inst.raft.LastContact(); !last.IsZero() {

@@ -321,7 +321,7 @@ func TestCall_ExplainsMissingLeader(t *testing.T) {
 			cancel()
 			if !errors.Is(err, cluster.ErrNotLeader) || !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("%s: got %v, want ErrNotLeader and DeadlineExceeded", name, err)
-			} else if !strings.Contains(err.Error(), "none elected in term") {
+			} else if !strings.Contains(err.Error(), "no leader was elected") {
 				t.Errorf("%s: error %q lacks the term", name, err)
 			}
 		}

@@ -34,7 +34,7 @@ func (h *eventHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse
 	if !q.scope.unrestricted() {
 		// Global topics would reveal other tenants' activity.
 		if topics = slices.DeleteFunc(topics, func(t *topicSubscription) bool { return !h.inScope(q, t) }); len(topics) == 0 {
-			return nil, fmt.Errorf("%w: a restricted scope can subscribe only to its own runs and schedules", errForbidden)
+			return nil, fmt.Errorf("%w: a user with restricted access can subscribe only to their own runs and schedules", errForbidden)
 		}
 	}
 

@@ -208,7 +208,7 @@ func (row *claimedRow) decode(body []byte, specs *store.Specs) (call scheduler.C
 		return scheduler.Call{}, "", err
 	}
 	if len(b.Commands) != 1 || b.Commands[0].Enqueue == nil || len(b.Commands[0].Enqueue.Specs) != 1 || len(b.Commands[0].Enqueue.Runs) != 1 {
-		return scheduler.Call{}, "", fmt.Errorf("%w: row must contain exactly one call", store.ErrFormat)
+		return scheduler.Call{}, "", fmt.Errorf("%w: outbox row must contain exactly one enqueue request", store.ErrFormat)
 	}
 
 	e := b.Commands[0].Enqueue

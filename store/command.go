@@ -486,7 +486,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 	case len(rest) != 0:
 		return nil, fmt.Errorf("%w: batch has %d trailing bytes", ErrFormat, len(rest))
 	case b.Level == 0:
-		return nil, fmt.Errorf("%w: batch has no format version", ErrFormat)
+		return nil, fmt.Errorf("%w: log entry has no format version", ErrFormat)
 	}
 
 	for i := range b.Commands {

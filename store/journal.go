@@ -83,7 +83,7 @@ func appendText(b []byte, s string) []byte {
 }
 
 // ErrJournal is yielded by [UnpackEvents] for a row that is corrupt or from a newer build.
-var ErrJournal = errors.New("unreadable journal row")
+var ErrJournal = errors.New("cannot decode stored events")
 
 // UnpackEvents yields the events of a journal row in order. For a corrupt row it
 // yields the readable prefix, then [ErrJournal].

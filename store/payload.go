@@ -20,7 +20,7 @@ func isPlaceholder(b []byte) bool { return len(b) > 0 && &b[0] == &placeholder[0
 
 // ErrEvicted reports an attempt to store a run without loading its evicted
 // payloads; see [Eviction.Load].
-var ErrEvicted = errors.New("input or checkpoint is evicted")
+var ErrEvicted = errors.New("the run's input or checkpoint has not been loaded from disk")
 
 // A payloadRef identifies the content of an evicted payload.
 type payloadRef struct{ size, checksum uint32 }

@@ -23,8 +23,8 @@ import (
 
 var (
 	modes  = flag.String("modes", "afterfunc,at,stream,every,burst", "modes to measure, in order")
-	length = flag.Duration("d", 0, "how long a steady mode lasts (default 30s)")
-	rate   = flag.Int("rate", 1000, "runs per second in the steady modes")
+	length = flag.Duration("d", 0, "duration of each constant-rate mode (default 30s)")
+	rate   = flag.Int("rate", 1000, "runs per second in the constant-rate modes")
 	burst  = flag.Int("burst", 0, "runs that are due at one instant (default 10,000)")
 	slots  = flag.Int("slots", 0, "concurrency (default: the scheduler's)")
 )

@@ -32,7 +32,7 @@ var (
 	full      = flag.Bool("full", false, "ten million finished runs")
 	backlog   = flag.Int64("backlog", 20_000, "approximate unfinished runs under sustained load")
 	settle    = flag.Duration("settle", 10*time.Second, "idle time before each reading")
-	profile   = flag.String("memprofile", "", "write heap profiles of the settled parts to PREFIX.PART.pprof")
+	profile   = flag.String("memprofile", "", "write a heap profile at the end of each part to PREFIX.PART.pprof")
 	part      = flag.String("part", "", "internal: run one part (fill, reopen, register, reload or pass)")
 	in        = flag.String("in", "", "internal: data directory for -part")
 )

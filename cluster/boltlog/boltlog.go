@@ -97,7 +97,7 @@ func lockAndCheck(f *os.File) error {
 	}
 	content, err := disk.CheckBolt(f)
 	if err == nil && content.Behind {
-		err = &disk.CorruptError{Reason: "a meta page is unreadable, so the latest entries may be lost"}
+		err = &disk.CorruptError{Reason: "a bbolt metadata page is unreadable, so the latest Raft log entries may be lost"}
 	}
 	return err
 }

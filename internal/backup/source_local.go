@@ -52,7 +52,7 @@ func (d DirSource) Open(_ context.Context, history string, t time.Time) (*Restor
 	if history != "" && history != filepath.Base(dir) {
 		dir = filepath.Join(dir, history)
 		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("%s has no history %q: %w", d, history, store.ErrNotFound)
+			return nil, fmt.Errorf("%s has no backup history named %q: %w", d, history, store.ErrNotFound)
 		}
 	}
 	last, all, err := archive.Find(dir)

@@ -109,7 +109,7 @@ func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule Com
 	if !a.triggers.isCustom(&then) {
 		rule, err := a.cfg.Compile(e.st, &then)
 		if err != nil {
-			a.cfg.Logger.Error("cannot evaluate trigger; pending starts are stalled", keySchedule, sc.ID, keyError, err)
+			a.cfg.Logger.Error("cannot evaluate trigger; the schedule's queued runs cannot start", keySchedule, sc.ID, keyError, err)
 			return nil, false
 		}
 		return rule, false

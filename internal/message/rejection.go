@@ -33,9 +33,15 @@ var rejectionForms = []struct{ stored, display string }{
 		"batch has %s runs, but %s allows only %s pending at Low priority: split it",
 	},
 	{"tenant %s is not configured, or is like another one itself", "Tenant.Like refers to tenant %s, which is not configured or itself inherits from another tenant"},
+	{"a record needs a space and a key", "a record requires a namespace and a key"},
+	{"the space of a record has a control character", "the record's namespace contains a control character"},
 	{"records take too much room", "total size of records exceeds the limit"},
 
 	// Runs and workflows.
+	{"no such spec", "command refers to run options that it does not contain"},
+	{"no such clock", "the due time has an unknown clock type"},
+	{"its cleanup is being retried", "the run's cleanup steps are being retried"},
+	{"its run was retried and will clean up again", "the step's workflow was retried and will run its cleanup steps again"},
 	{"run has moved on", "run was modified concurrently"},
 	{"it is a step: retry its run, or ask for a new one if that has succeeded", "run is a step: retry its workflow, or enqueue a new one if it succeeded"},
 	{"steps of it were undone, so it cannot go on: RunAgain begins a new run like it", "the run's steps were compensated: use RunAgain to start a new run"},

@@ -74,7 +74,7 @@ func checkViewSize(st *store.State) error {
 	if st.Unflushed() <= maxViewRows {
 		return nil
 	}
-	return fmt.Errorf("a view of that time would need more than 1 GiB of memory; use RestoreAt instead: %w",
+	return fmt.Errorf("loading the state as of that time would need more than 1 GiB of memory; use RestoreAt instead: %w",
 		cluster.ErrOverloaded)
 }
 

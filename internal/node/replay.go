@@ -131,7 +131,7 @@ func (r *recordingReplayer) play(ctx context.Context, n *Node) ([]ReplayMismatch
 	err := r.declare(ctx, n)
 	r.declaring = false
 	if err != nil {
-		return nil, fmt.Errorf("apply declarations: %w", err)
+		return nil, fmt.Errorf("apply the configured queues and schedules: %w", err)
 	}
 
 	err = r.player.Play(replay.TargetScheduler{Dispatcher: n.dispatch, Set: r.now.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)

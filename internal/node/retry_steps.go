@@ -55,7 +55,7 @@ func (r *RunService) checkResumable(run *store.Run) error {
 		case err != nil:
 			return err
 		case step.State != store.Succeeded:
-			return fmt.Errorf("compensation %q must be retried first: %w", c.Name, store.ErrConflict)
+			return fmt.Errorf("the failed Undo step %q must be retried first: %w", c.Name, store.ErrConflict)
 		}
 	}
 	return nil

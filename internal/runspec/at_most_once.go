@@ -12,7 +12,7 @@ func resolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 	case !spec.AtMostOnce:
 		return nil
 	case attempts > 1:
-		return &OptionConflictError{"AtMostOnce", "Retry", "the run has only one attempt"}
+		return &OptionConflictError{"AtMostOnce", "Retry", "an at-most-once run has only one attempt"}
 	case BroadcastPolicy(spec) != "":
 		return &OptionConflictError{"AtMostOnce", "Broadcast", "a broadcast is a workflow, whose handler is replayed"}
 	case spec.Preemptible:
@@ -27,7 +27,7 @@ func atMostOnceCodec() optionCodec {
 	c := boolCodec(func(t *RunTemplate) *bool { return &t.AtMostOnce })
 	c.apply = func(t, defaults *RunTemplate, value any) error {
 		if value == false && defaults.AtMostOnce {
-			return &OptionConflictError{"at_most_once: false", "AtMostOnce", "the task requires it"}
+			return &OptionConflictError{"at_most_once: false", "AtMostOnce", "the task is declared as at-most-once"}
 		}
 		was := t.AtMostOnce
 		if t.AtMostOnce = value == true || defaults.AtMostOnce; was && !t.AtMostOnce && t.Retry.Attempts == 1 {

@@ -77,14 +77,14 @@ func (i *instruments) make(m metric.Meter) error {
 	i.attempts = k.counter("attempts.finished", "{attempt}", "Attempts that ended, by outcome.")
 	i.failedAttempts = k.counter("attempts.failed", "{attempt}", "Attempts that failed, whether or not they are retried.")
 	i.leaseEnds = k.counter("leases.ended", "{lease}", "Leases that ended, by outcome.")
-	i.tickRows = k.counter("ticks", "{tick}", "Rows of the tick ledger, by outcome.")
+	i.tickRows = k.counter("ticks", "{tick}", "Entries added to the history of schedule ticks, by outcome.")
 	i.flushFaults = k.counter("flush.errors", "{error}", "Flushes to disk that failed.")
 	i.leaderChanges = k.counter("leader.changes", "{change}", "Times this process won or lost leadership.")
 	i.outboxDuplicates = k.counter("outbox.duplicates", "{row}", "Outbox rows dropped because another run held their unique key.")
 
 	i.leader = k.upDown("leader", "{leader}", "1 while this process leads, else 0.")
 	i.filesRejected = k.upDown("schedule_files.rejected", "{node}", "1 while this node rejects its schedule files or sources, else 0.")
-	i.depth = k.upDown("queue.depth", "{run}", "Live runs of a queue, by state.")
+	i.depth = k.upDown("queue.depth", "{run}", "Unfinished runs of a queue, by state.")
 	i.oldest = k.gauge("queue.oldest_age", "s", "How long a queue's oldest ready run has been waiting.")
 	i.contact = k.gauge("node.contact_age", "s", "Time since another node's last heartbeat.")
 	i.clockOffset = k.gauge("node.clock_offset", "s", "Another node's wall clock minus the leader's.")
@@ -108,9 +108,9 @@ func (i *instruments) make(m metric.Meter) error {
 	i.reportTime = k.seconds("report.delay", "Time from the end of an attempt to its commit.", latenessBounds)
 	i.commitTime = k.seconds("commit.duration", "Time from encoding a batch to responding to its callers.", commitBounds)
 	i.flushTime = k.seconds("flush.duration", "Duration of a flush to disk.", flushBounds)
-	i.batchSize = k.sizes("commit.batch_size", "{command}", "Commands in a batch.", batchBounds)
-	i.entrySize = k.sizes("commit.entry_size", "By", "Encoded size of a batch.", sizeBounds)
-	i.flushRows = k.sizes("flush.rows", "{row}", "Rows written by a flush.", rowsBounds)
+	i.batchSize = k.sizes("commit.batch_size", "{command}", "Commands per Raft log entry.", batchBounds)
+	i.entrySize = k.sizes("commit.entry_size", "By", "Encoded size of a Raft log entry.", sizeBounds)
+	i.flushRows = k.sizes("flush.rows", "{row}", "Database rows written per flush.", rowsBounds)
 	return k.err
 }
 

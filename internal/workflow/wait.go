@@ -81,7 +81,7 @@ func (f *StepTracker) replayRaceLocked(ctx context.Context, marker *store.Run, i
 	}
 	winner := slices.IndexFunc(ids, func(id store.RunID) bool { return f.declared[id] == name })
 	if winner < 0 {
-		return -1, misfitf("step %q won race %q, but this release does not pass it to WaitAny", name, marker.Step.Name)
+		return -1, misfitf("step %q finished first in WaitAny %q, but this release no longer passes it to WaitAny", name, marker.Step.Name)
 	}
 
 	if err := f.activateLocked(ctx, ids); err != nil {

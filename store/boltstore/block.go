@@ -173,7 +173,7 @@ func openBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, e
 	return runs, nil
 }
 
-var errBlock = errors.New("malformed run block")
+var errBlock = errors.New("malformed block of run records")
 
 // findInBlock returns the run with the given ID, aliasing row, or nil. Errors:
 // [ErrCorrupt], [ErrNewer].

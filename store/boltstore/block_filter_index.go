@@ -75,7 +75,7 @@ func (w *runScanner) seekIndexed(p *blockCursor) {
 			if p.key, p.row = p.c.Seek(key); bytes.Equal(p.key, key) {
 				return
 			}
-			w.found = append(w.found, runScanResult{err: &CorruptError{Bucket: pathText(p.path), Key: keyText(key), Reason: "the run block is missing"}})
+			w.found = append(w.found, runScanResult{err: &CorruptError{Bucket: pathText(p.path), Key: keyText(key), Reason: "the index refers to a missing block of run records"}})
 		}
 		if p.bound = key; bytes.Compare(key, w.low) <= 0 {
 			break

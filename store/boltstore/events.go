@@ -21,7 +21,7 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 			err := s.view(func(tx *bbolt.Tx) error {
 				chunk = readEvents(tx.Bucket([]byte(journalBucket)), next, next == fromIndex)
 				if next != fromIndex && trimmed(tx, chunk, next) {
-					return fmt.Errorf("journal was trimmed up to entry %d while being read: %w", chunk[0].Index, store.ErrNotFound)
+					return fmt.Errorf("events up to log index %d were deleted while being read: %w", chunk[0].Index, store.ErrNotFound)
 				}
 				return nil
 			})

@@ -63,7 +63,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 		}
 	}
 	if got, want := repair.intact.runs+uint64(len(repair.runs)), s.header.sums[runsBucket].runs; got != want {
-		return corruptf("a repair would leave %d live runs instead of %d", got, want)
+		return corruptf("a repair would leave %d unfinished runs instead of %d", got, want)
 	}
 
 	next := databaseHeader{meta: s.header.meta, config: s.header.config, totals: s.header.totals}
@@ -106,7 +106,7 @@ func (r *runRepair) scan(b *bbolt.Bucket) error {
 		}
 
 		if size += len(row); size > maxRepairBytes {
-			return corruptf("more than %d MiB of live runs fail their checksums", maxRepairBytes>>20)
+			return corruptf("more than %d MiB of unfinished runs fail their checksums", maxRepairBytes>>20)
 		}
 		if !inRange {
 			r.ranges, inRange = append(r.ranges, next), true

@@ -90,7 +90,7 @@ func ReadEvicting(f *Reader, e *store.Eviction) (*store.State, error) {
 		return nil, err
 	}
 	if _, ok, err := f.Take(LiveEnd); err != nil || !ok {
-		return nil, &store.CorruptError{Reason: fmt.Sprintf("live state is truncated: %v", err)}
+		return nil, &store.CorruptError{Reason: fmt.Sprintf("state snapshot is truncated: %v", err)}
 	}
 	return state, nil
 }
@@ -146,7 +146,7 @@ func bodies(f *Reader, kind byte) func(func([]byte) error) error {
 			}
 			body, ok, err := f.Take(kind)
 			if errors.Is(err, io.EOF) || errors.Is(err, ErrTorn) {
-				return &store.CorruptError{Reason: "live state is truncated or fails its checksum"}
+				return &store.CorruptError{Reason: "state snapshot is truncated or fails its checksum"}
 			}
 			if err != nil || !ok {
 				return err

@@ -128,7 +128,7 @@ func (w *Worker) deliver(ctx context.Context) error {
 				break
 			}
 			if !shouldFailOver(err) && !overloaded(err) || !clock.Sleep(ctx, backoff) {
-				return fmt.Errorf("deliver spooled results: %w", err)
+				return fmt.Errorf("deliver results saved on disk: %w", err)
 			}
 		}
 		w.spool.clear()

@@ -44,7 +44,7 @@ func (s *durableReportQueue) save(session uint64, reports []store.Report) {
 		file, err = s.write(data)
 	}
 	if err != nil {
-		s.log.Warn("cannot spool results; keeping them in memory only", keyError, err)
+		s.log.Warn("cannot save undelivered results to disk; keeping them in memory only", keyError, err)
 		return
 	}
 	s.files, s.n = append(s.files, file), len(reports)
@@ -60,7 +60,7 @@ func decodeReports(data []byte) (*store.Complete, error) {
 		return nil, err
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Complete == nil {
-		return nil, errors.New("spooled batch must contain exactly one report command")
+		return nil, errors.New("saved results file must contain exactly one report command")
 	}
 	return entry.Commands[0].Complete, nil
 }
@@ -118,7 +118,7 @@ func (s *durableReportQueue) recovered() iter.Seq[*store.Complete] {
 				reports, err = decodeReports(data)
 			}
 			if err != nil {
-				s.log.Warn("cannot read spooled results; their runs will execute again", keyFile, file, keyError, err)
+				s.log.Warn("cannot read results saved on disk; their runs will execute again", keyFile, file, keyError, err)
 				_ = os.Remove(file)
 				continue
 			}

@@ -202,7 +202,7 @@ func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 		return nil, err
 	}
 	if h.To == 0 {
-		return nil, &store.CorruptError{Reason: "file is not a recording"}
+		return nil, &store.CorruptError{Reason: "file is not an exported scheduler recording"}
 	}
 	rec.From, rec.To = time.Unix(0, h.From).UTC(), time.Unix(0, h.To).UTC()
 

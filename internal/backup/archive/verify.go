@@ -37,7 +37,7 @@ func (a *Archive) next(p *Segment) *Segment {
 func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 	next := a.next(p)
 	if next == nil {
-		return fmt.Errorf("archive segment %s has no successor: %w", p.Path, store.ErrNotFound)
+		return fmt.Errorf("cannot verify archive segment %s without the segment that follows it: %w", p.Path, store.ErrNotFound)
 	}
 	state, err := next.live(ctx, nil)
 	if err != nil {

@@ -110,7 +110,7 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 		plan.Snapshot, err = bases[0].open(ctx, src.Bucket)
 		return plan, err
 	}
-	return nil, fmt.Errorf("no backup covers %s; the histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
+	return nil, fmt.Errorf("no backup covers %s; the available backup histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
 }
 
 // choose returns the given stream or, if id is empty, the only one not superseded.
@@ -215,7 +215,7 @@ func (src RestoreSource) chunksAfter(ctx context.Context, s *backupStream, index
 		index = chunks[n].last.Index
 	}
 	if index < s.head.Index {
-		err = &store.CorruptError{Reason: fmt.Sprintf("the log of history %s has a gap after entry %d", s.id, index)}
+		err = &store.CorruptError{Reason: fmt.Sprintf("backup history %s is missing log entries after index %d", s.id, index)}
 	}
 	return chunks[:n], err
 }

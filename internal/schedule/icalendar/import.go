@@ -93,7 +93,7 @@ func (m *importer) read(file []byte, filter EventFilter) *Error {
 	case len(events) == 0:
 		return &Error{Msg: "no events found"}
 	case !m.anySelected:
-		return &Error{Msg: "match and skip select no event: patterns search SUMMARY unless they name a property, as in DESCRIPTION:holiday"}
+		return &Error{Msg: "the match and skip filters select no event: patterns search SUMMARY unless they name a property, as in DESCRIPTION:holiday"}
 	case m.out.size == 0 && m.instantLine > 0:
 		return &Error{Line: m.instantLine, Msg: "no event has a duration: add DTEND or DURATION"}
 	}

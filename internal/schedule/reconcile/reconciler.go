@@ -201,12 +201,12 @@ func (r *Reconciler) recordDeferred(status *atomic.Pointer[error], err error) {
 	last := status.Load()
 	if err == nil {
 		if status.Store(nil); last != nil {
-			r.log.Info("deferred schedule declarations applied")
+			r.log.Info("declared schedules applied after a retry")
 		}
 		return
 	}
 	if status.Store(&err); last == nil || (*last).Error() != err.Error() {
-		r.log.Error("schedule declarations deferred; will retry", keyError, err)
+		r.log.Error("cannot apply the declared schedules yet; will retry", keyError, err)
 	}
 }
 

@@ -104,7 +104,7 @@ func CheckTrigger(t *store.Trigger) error {
 	case interval && (t.Zone != "" || t.DST != 0):
 		return fmt.Errorf("every %v: an interval has no zone or DST policy: %w", every, store.ErrInvalid)
 	case t.Kind == store.TriggerEvery && t.HashKey != "" && t.Jitter == 0:
-		return fmt.Errorf("every %v: a hash key on an interval requires jitter: %w", every, store.ErrInvalid)
+		return fmt.Errorf("every %v: HashKey has no effect on an interval without Jitter: %w", every, store.ErrInvalid)
 	case t.Jitter < 0:
 		return fmt.Errorf("jitter must not be negative, got %v: %w", time.Duration(t.Jitter), store.ErrInvalid)
 	case t.From != 0 && t.Until != 0 && t.From >= t.Until:
