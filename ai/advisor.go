@@ -74,7 +74,6 @@ func New(s *scheduler.Scheduler, c Config) (*Advisor, error) {
 	return assemble(s, &c), nil
 }
 
-// assemble creates the advisor's parts in dependency order.
 func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a := &Advisor{sched: s, cfg: c, log: c.Logger, budget: newCPUBudget()}
 	redact := &redactor{custom: c.Redact}

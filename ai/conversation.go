@@ -164,7 +164,6 @@ func (t *conversation) tokensLeft(tools []Tool) int {
 	return all*4/5 - t.tokens
 }
 
-// replyLimit returns the maximum number of tokens in the next reply.
 func (t *conversation) replyLimit(tools []Tool) int {
 	limit := max(t.window/4, 256)
 	if t.reasons {
@@ -211,7 +210,8 @@ func (t *conversation) size() (n int) {
 	return n
 }
 
-// shrink truncates the oldest tool results until an answer fits in the window.
+// shrink truncates the oldest tool results until an answer fits in the model's
+// context window.
 func (t *conversation) shrink() {
 	capacity := t.window * 3 * 7 / 10 // 70% of the window at three bytes per token
 	for i := range t.messages {
@@ -249,7 +249,7 @@ func (t *conversation) callTools(ctx context.Context, reply Reply) (progress boo
 	return progress
 }
 
-// callTool executes one call and truncates the result to fit the window.
+// callTool executes a tool call and truncates the result to fit the context window.
 func (t *conversation) callTool(ctx context.Context, c Call) (text json.RawMessage, proposal string) {
 	text, err := t.toolset.call(ctx, t.caller, c.Tool, c.Input)
 	if about := subjectOf(c); err == nil && about != (Subject{}) {
@@ -271,7 +271,7 @@ func (t *conversation) callTool(ctx context.Context, c Call) (text json.RawMessa
 	return text, proposal
 }
 
-// answer emits reply as the conversation's final step and returns that step.
+// answer emits the model's reply as the final [Step] and returns it.
 func (t *conversation) answer(reply Reply) Step {
 	if reply.Truncated {
 		t.emit(Step{Kind: "note", Text: "the answer was cut off at the token limit; increase Config.Window or ask a narrower question"})

@@ -44,7 +44,6 @@ func (ts *toolset) visibleSchedule(ctx context.Context, c Caller, id string) (sc
 	return sc, err
 }
 
-// restrict limits a filter to the caller's tenant.
 func (c Caller) restrict(f scheduler.RunFilter) scheduler.RunFilter {
 	if c.Tenant != "" {
 		f.Tenants = []string{c.Tenant}
@@ -159,7 +158,8 @@ func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
 	return s, nil
 }
 
-// withoutInput removes inputs from a definition unless [Config.Payloads] is set.
+// withoutInput removes task inputs from a schedule definition unless
+// [Config.Payloads] is set.
 func (ts *toolset) withoutInput(definition json.RawMessage) json.RawMessage {
 	var all map[string]json.RawMessage
 	if ts.cfg.Payloads || json.Unmarshal(definition, &all) != nil {
@@ -174,7 +174,8 @@ func (ts *toolset) withoutInput(definition json.RawMessage) json.RawMessage {
 	return data
 }
 
-// redactProposal removes inputs unless [Config.Payloads] is set. Reviewers still see them.
+// redactProposal removes task inputs unless [Config.Payloads] is set. Reviewers
+// still see them.
 func (ts *toolset) redactProposal(p Proposal) Proposal {
 	if !ts.cfg.Payloads && p.Set != nil {
 		p.Set = ts.withoutInput(p.Set)
@@ -306,7 +307,6 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 	return out, nil
 }
 
-// periodStats summarizes one day or hour of runs.
 type periodStats struct {
 	From           string `json:"from"`
 	Runs           int    `json:"runs"`

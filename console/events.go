@@ -63,7 +63,7 @@ func (h *eventHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse
 	}}, nil
 }
 
-// inScope reports whether a topic is a single run or schedule in the caller's scope.
+// inScope reports whether t subscribes to a single run or schedule that the caller may see.
 func (h *eventHandler) inScope(q *apiRequest, t *topicSubscription) (may bool) {
 	var err error
 	switch {

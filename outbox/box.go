@@ -192,7 +192,7 @@ func (b *Box) Wake() {
 	}
 }
 
-// encode returns a row's body, in the format that remote clients also use.
+// encode returns an outbox row's body, in the format that remote clients also use.
 func encode(spec []byte, run store.NewRun) ([]byte, error) {
 	run.Spec = 0
 	return store.EncodeCommand(store.Command{
@@ -200,7 +200,8 @@ func encode(spec []byte, run store.NewRun) ([]byte, error) {
 	})
 }
 
-// decode parses the row's body. unique is its scoped unique key, if any.
+// decode parses an outbox row's body. unique is the call's scoped
+// [scheduler.Unique] key, if any.
 func (row *claimedRow) decode(body []byte, specs *store.Specs) (call scheduler.Call, unique string, err error) {
 	body, written, claimed := splitTimestamps(body)
 	b, err := store.DecodeBatch(body)

@@ -18,7 +18,7 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// poolConfig configures the pool as on a node, but with writes sent over RPC.
+// poolConfig configures the worker pool as on a node, but with writes sent over RPC.
 func (w *Worker) poolConfig(maxPayload int) worker.Config {
 	set := w.opts
 	set.Host, set.MaxPayload = handlerClient{w.client, w, maxPayload}, maxPayload
@@ -104,7 +104,7 @@ func (w *Worker) report(ctx context.Context, reports []store.Report) error {
 	return nil
 }
 
-// spoolPeriodically spools unreported results every second until stop is called.
+// spoolPeriodically saves unreported results to disk every second until stop is called.
 func (w *Worker) spoolPeriodically(ctx context.Context) (stop func()) {
 	if w.spool.dir == "" {
 		return func() {}
@@ -119,7 +119,7 @@ func (w *Worker) spoolPeriodically(ctx context.Context) (stop func()) {
 	return func() { end(); wg.Wait() }
 }
 
-// deliver sends the results that earlier processes spooled.
+// deliver sends the attempt results that earlier worker processes saved to disk.
 func (w *Worker) deliver(ctx context.Context) error {
 	for left := range w.spool.recovered() {
 		for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
@@ -136,7 +136,7 @@ func (w *Worker) deliver(ctx context.Context) error {
 	return nil
 }
 
-// send submits a session's reports without retrying.
+// send submits attempt results to a node without retrying.
 func (w *Worker) send(ctx context.Context, session uint64, reports []store.Report) error {
 	records, err := encodeReports(session, reports)
 	if err != nil {
@@ -165,8 +165,8 @@ func (w *Worker) send(ctx context.Context, session uint64, reports []store.Repor
 	return nil
 }
 
-// sendSplit halves a batch that was too large. A single oversized result fails its
-// run permanently, since a retry would produce the same.
+// sendSplit sends an oversized batch of attempt results in halves. A single
+// oversized result fails its run permanently, since a retry would produce the same.
 func (w *Worker) sendSplit(ctx context.Context, session uint64, reports []store.Report, sizeErr error) error {
 	if half := len(reports) / 2; half > 0 {
 		if err := w.send(ctx, session, reports[:half]); err != nil {
@@ -189,7 +189,8 @@ func (w *Worker) checkpoint(ctx context.Context, c store.Checkpoint) error {
 	return err
 }
 
-// yield implements [worker.Config].Yield over RPC.
+// yield releases a waiting run's concurrency permit over RPC and reacquires it once
+// back is closed; see [worker.Config].Yield.
 func (w *Worker) yield(ctx context.Context, r *store.Run, back <-chan struct{}) error {
 	yieldCtx, end := context.WithCancel(ctx)
 	var waiting sync.WaitGroup

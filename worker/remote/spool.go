@@ -11,11 +11,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A durableReportQueue persists reports until a node acknowledges them. Each file holds
-// one encoded Complete command.
+// A durableReportQueue persists attempt results until a node acknowledges them.
+// Each file holds one encoded Complete command.
 //
 // Resending is harmless, because only the current lease holder's report is applied.
-// So the spool needs no file locks and tolerates failed deletions.
+// So it needs no file locks and tolerates failed deletions.
 type durableReportQueue struct {
 	dir     string // "" disables the spool
 	log     *slog.Logger
@@ -26,7 +26,7 @@ type durableReportQueue struct {
 
 const spoolPattern = "*.reports"
 
-// save writes the reports that are not yet on disk. Each call must pass the
+// save writes the attempt reports that are not yet on disk. Each call must pass the
 // previous reports followed by any new ones. Disk errors are only logged.
 //
 // After a session change it rewrites them all: a report is accepted only from the
@@ -65,7 +65,7 @@ func decodeReports(data []byte) (*store.Complete, error) {
 	return entry.Commands[0].Complete, nil
 }
 
-// write creates a spool file atomically.
+// write atomically saves encoded attempt results to a new file.
 func (s *durableReportQueue) write(data []byte) (name string, err error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return "", err
@@ -95,8 +95,8 @@ func (s *durableReportQueue) write(data []byte) (name string, err error) {
 	return name, err
 }
 
-// clear removes the files of an acknowledged batch. Newer reports form the next
-// batch and are saved again if it is delayed.
+// clear deletes the saved attempt results once a node has acknowledged them. Newer
+// results are saved again if their delivery is delayed.
 func (s *durableReportQueue) clear() {
 	for _, file := range s.files {
 		_ = os.Remove(file)
@@ -104,8 +104,8 @@ func (s *durableReportQueue) clear() {
 	s.files, s.n = nil, 0
 }
 
-// recovered yields the report batches that earlier processes left on disk. Calling
-// clear deletes the batch last yielded.
+// recovered yields the batches of attempt results that earlier processes left on
+// disk. Calling clear deletes the batch last yielded.
 func (s *durableReportQueue) recovered() iter.Seq[*store.Complete] {
 	return func(yield func(*store.Complete) bool) {
 		if s.dir == "" {
