@@ -27,7 +27,7 @@ func (s *proposalSequencer) begin() uint64 {
 	return s.low + uint64(len(s.done)) - 1
 }
 
-// end records that a call will not be retried.
+// end records that the command with sequence number seq will not be retried.
 func (s *proposalSequencer) end(seq uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -39,7 +39,7 @@ func (s *proposalSequencer) end(seq uint64) {
 	}
 }
 
-// acked returns the sequence number below which results may be discarded.
+// acked returns the lowest sequence number whose command may still be retried.
 func (s *proposalSequencer) acked() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -47,13 +47,13 @@ func (s *proposalSequencer) acked() uint64 {
 }
 
 // Propose commits a command, without retrying, and returns its result. Commands
-// that add work block while Storage lags by MaxUnflushed rows. The node takes
+// that add work block while Storage lags by MaxUnflushed records. The node takes
 // ownership of cmd, even on error.
 //
-// The command had no effect after [ErrNotLeader], [ErrOverloaded],
-// [ErrTooLarge], [ErrStorage], [ErrParked], [ErrClosed], [store.LevelError] or
-// the error of ctx, unless the error also wraps [ErrOutcomeUnknown]. That
-// happens, for example, if ctx is done after the command was batched.
+// The command had no effect after [ErrNotLeader], [ErrOverloaded], [ErrTooLarge],
+// [ErrStorage], [ErrParked], [ErrClosed], [store.LevelError] or the error of ctx,
+// unless the error also wraps [ErrOutcomeUnknown]. That happens, for example, if
+// ctx is done after the command was batched.
 func (n *Node) Propose(ctx context.Context, cmd store.Command) (store.Result, error) {
 	level, feature := cmd.RequiredLevel()
 	if err := n.RequireLevel(ctx, level, feature); err != nil {
@@ -186,7 +186,6 @@ func (n *Node) noLeaderError(ended error) error {
 	return fmt.Errorf("%w: %s: %w", ErrNotLeader, known, ended)
 }
 
-// withDiskFault adds the current disk fault, if any, to a context error.
 func (n *Node) withDiskFault(ended error) error {
 	if fault := n.health.fault(); fault != nil {
 		return fmt.Errorf("%w: %w", fault, ended)
@@ -205,7 +204,6 @@ func preferUnknown(unknownErr, err error) error {
 
 const retryInterval = 50 * time.Millisecond
 
-// awaitChange blocks until changed is closed, retryInterval passes or ctx is done.
 func awaitChange(ctx context.Context, changed <-chan struct{}) error {
 	timer := time.NewTimer(retryInterval)
 	defer timer.Stop()

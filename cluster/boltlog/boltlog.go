@@ -102,7 +102,7 @@ func lockAndCheck(f *os.File) error {
 	return err
 }
 
-// Bytes returns the size of the file.
+// Bytes returns the size of the log's database file.
 func (l *logStore) Bytes() int64 {
 	info, err := os.Stat(l.path)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 // maxStarts limits the number of runs that one start command creates.
 const maxStarts = 16
 
-// armWait sets the timer for a schedule's first queued start, if its overlap policy
-// allows one.
+// armWait sets the timer that starts a schedule's first queued tick or run, if its
+// overlap policy allows that.
 func (a *timerQueue) armWait(sc *store.Schedule, elapsed int64) {
 	at, armed := a.waits[sc.Number]
 	if sc.Room() == 0 {
@@ -30,7 +30,7 @@ func (a *timerQueue) armWait(sc *store.Schedule, elapsed int64) {
 	a.wheels[store.Elapsed].Set(due, scheduleTimer(sc.Number, startDue))
 }
 
-// disarmWait marks a schedule's start timer as stale.
+// disarmWait invalidates the timer that starts a schedule's queued runs.
 func (a *timerQueue) disarmWait(number uint64) {
 	if at, armed := a.waits[number]; armed && at != deciding {
 		a.stale++
@@ -121,7 +121,7 @@ func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule Com
 	return tickListTrigger(result.Ticks), true
 }
 
-// startCommand builds the command that starts the runs for sc.Waiting[0].
+// startCommand builds the command that starts a schedule's oldest queued runs.
 func (a *timerQueue) startCommand(e *logEntryBuilder, rule CompiledTrigger, sc *store.Schedule) *store.StartCommand {
 	w := sc.Waiting[0]
 	c := &store.StartCommand{Schedule: sc.ID, Wait: w}
@@ -154,7 +154,7 @@ func (a *timerQueue) startCommand(e *logEntryBuilder, rule CompiledTrigger, sc *
 	return c
 }
 
-// startRejected resets the timer of a queued start that State.Apply rejected.
+// startRejected resets a schedule's timer after its queued run failed to start.
 func (a *timerQueue) startRejected(st *store.State, c *store.StartCommand, res *store.Result) {
 	sc := st.Schedule(c.Schedule)
 	if sc == nil || a.waits[sc.Number] != deciding {

@@ -27,11 +27,11 @@ const errReadOnly closedError = "a historical view is read-only"
 // about 1 GiB.
 const maxViewRows = 1 << 20
 
-// At returns a read-only view of the node just after the last entry stamped at or
-// before t. It has no goroutines and needs no Shutdown.
+// At returns a read-only view of the node just after the last log entry stamped at
+// or before t. It has no goroutines and needs no Shutdown.
 //
-// The state is rebuilt from the archive. History older than the nearest segment
-// comes from current storage, without the rows written since.
+// The state is rebuilt from the log archive. History older than the nearest archive
+// file comes from current storage, without the records written since.
 //
 // Errors: [store.ErrNotFound] if t is not archived; [cluster.ErrOverloaded] if the
 // view is too large; [ErrCorrupt]; the context's error.
@@ -55,7 +55,7 @@ func (n *Node) At(ctx context.Context, t time.Time) (*Node, error) {
 	return n.historicalView(ctx, state, eviction, index, t)
 }
 
-// openArchive opens the archive after bringing it up to t.
+// openArchive opens the archive of past log entries after extending it to t.
 func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, error) {
 	if err := n.Replica.Read(ctx); err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, 
 	return n.backups.OpenArchive(ctx, t)
 }
 
-// checkViewSize rejects a state that exceeds maxViewRows.
+// checkViewSize rejects a point-in-time state that would take too much memory.
 func checkViewSize(st *store.State) error {
 	if st.Unflushed() <= maxViewRows {
 		return nil
@@ -86,7 +86,6 @@ func newThrottle() *throttle.CPUBudget {
 	return &throttle.CPUBudget{Pause: time.Millisecond}
 }
 
-// A fixedClock always returns the same time.
 type fixedClock time.Time
 
 func (f fixedClock) Now() time.Time { return time.Time(f) }
@@ -161,15 +160,15 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineConfig) (*Node, e
 	return p, nil
 }
 
-// noopWorker represents a worker in a historical view, so that Explain can evaluate
-// the gates.
+// noopWorker stands in for a worker in a point-in-time view, so that Explain can
+// report why a run had not started.
 type noopWorker struct{}
 
 func (noopWorker) Assign([]dispatch.LeaseGrant) {}
 func (noopWorker) Cancel(*store.Run, uint64)    {}
 func (noopWorker) Preempt(*store.Run, uint64)   {}
 
-// historicalLogs yields the live node's log lines for a run, up to the view's time.
+// historicalLogs yields the log lines that a run had at the viewed point in time.
 func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
 	return func(yield func(runlog.Entry, error) bool) {
 		if _, err := n.Runs.Get(ctx, id); err != nil {
@@ -205,7 +204,6 @@ func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) 
 	}
 }
 
-// historicalMembers returns the members recorded in the state.
 func (r *Replica) historicalMembers() (list []cluster.Member) {
 	r.View(func(st *store.State) {
 		for _, m := range st.Meta().Nodes {

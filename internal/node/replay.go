@@ -20,7 +20,7 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// A ReplayMismatch is a replayed decision that differs from the recorded one.
+// A ReplayMismatch is a scheduling decision that differs from its recording.
 type ReplayMismatch = replay.DecisionMismatch
 
 // Export writes an anonymized recording of a time range, for [Replay]. A zero to
@@ -91,7 +91,8 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 // final state.
 var ErrStateMismatch = errors.New("this build produces a different state from the same log")
 
-// A recordingReplayer drives an offline node through a recording and acts as its clock.
+// A recordingReplayer drives an offline node through recorded log entries and acts
+// as its clock.
 type recordingReplayer struct {
 	recording *archive.ReplayRecording
 	trace     *replay.Trace
@@ -115,7 +116,7 @@ func (r *recordingReplayer) loadTrace() error {
 	return err
 }
 
-// applied passes a replayed log entry's declarations or events to the player.
+// applied passes a replayed log entry's configuration or events to r.player.
 func (r *recordingReplayer) applied(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
 		r.player.Override(b)

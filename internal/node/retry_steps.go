@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// RetrySteps retries a finished run and repeats some of its descendants, even
-// if their failures were handled.
+// RetrySteps retries a finished workflow and repeats the given steps, even if their
+// failures were handled.
 func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) error {
 	if err := r.replica.RequireLevel(ctx, store.Level2, "RetrySteps"); err != nil {
 		return err

@@ -285,7 +285,7 @@ func (f *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout t
 	return context.Cause(racing)
 }
 
-// giveUpLocked records that a wait for runs failed, unless missed is nil.
+// giveUpLocked records a failed wait for the given steps, unless missed is nil.
 func (f *StepTracker) giveUpLocked(missed *observedFailure, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
@@ -320,7 +320,6 @@ func (f *StepTracker) deliver(ctx context.Context, r *store.Run) (failed error) 
 	return cmp.Or(err, failed)
 }
 
-// observeLocked records that the handler sees the outcome of a finished step.
 func (f *StepTracker) observeLocked(ctx context.Context, r *store.Run) (failed, err error) {
 	delete(f.idleTimers, r.ID)
 	if w := f.signals.byStep[r.ID]; w != nil {
