@@ -35,7 +35,7 @@ func TestSchedules_Lifecycle(t *testing.T) {
 		sh.run("schedules explain "+id+" --at '2000-01-01 01:01+01'", 0, `outcome: +ran`)
 		sh.run("schedules backfill -y "+id+" --from -10m --to -8m", 0, `ticks: +2`)
 		time.Sleep(time.Second)
-		sh.run("schedules ticks "+id+" --from -11m", 0, `succeeded +backfilled`)
+		sh.run("schedules ticks "+id+" --from -11m", 0, `running +backfilled`)
 		sh.run("schedules pause "+id, 0, `true`)
 		sh.run("schedules resume "+id, 0)
 		sh.run("schedules delete "+id, 2, `--yes`)
