@@ -158,7 +158,7 @@ func runPart(ctx context.Context, began time.Time, watch conditions.CPUMonitor) 
 		func(context.Context, string) error { executed.Add(1); return nil }))
 }
 
-// reopened prints the restart time and verifies the recovered count.
+// reopened prints the restart time and checks that no run or schedule was lost.
 func reopened(ctx context.Context, s *scheduler.Scheduler, ready time.Duration, watch conditions.CPUMonitor, got, want int, err error) error {
 	if err == nil && got != want {
 		err = fmt.Errorf("recovered %d runs or schedules after restart, want %d", got, want)
@@ -257,7 +257,7 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, opts ...schedul
 	}
 }
 
-// settled waits for flushing and an idle period, then prints memory use.
+// settled prints memory use once all state is on disk and the node has been idle.
 func settled(ctx context.Context, s *scheduler.Scheduler, err error) error {
 	for began := time.Now(); err == nil; {
 		var st scheduler.Stats

@@ -19,7 +19,7 @@ import (
 type tableRenderer func(doc json.RawMessage) [][]string
 
 // print writes a result to standard output, as JSON if --json is set and otherwise
-// through each view in turn.
+// as tables, one renderer after another.
 func (a *app) print(result any, views ...tableRenderer) error {
 	var doc bytes.Buffer
 	enc := json.NewEncoder(&doc)
@@ -66,7 +66,6 @@ func (a *app) printJSON(doc string) error {
 	return err
 }
 
-// appendSection appends section to rows, separated by an empty row.
 func appendSection(rows, section [][]string) [][]string {
 	if len(rows) > 0 && len(section) > 0 {
 		rows = append(rows, nil)

@@ -5,8 +5,8 @@ import "github.com/escapement-go/scheduler/store"
 // ErrAtMostOnceWorkflow rejects the use of steps by an at-most-once run.
 var ErrAtMostOnceWorkflow error = &OptionConflictError{"AtMostOnce", "Step", "workflow handlers are replayed, so set the option on a step instead"}
 
-// resolveAtMostOnce limits an at-most-once spec to one attempt, and rejects options
-// that would repeat the run. attempts is the explicitly requested number, or 0.
+// resolveAtMostOnce limits an at-most-once run to one attempt, and rejects options
+// that would repeat it. attempts is the explicitly requested number, or 0.
 func resolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 	switch {
 	case !spec.AtMostOnce:

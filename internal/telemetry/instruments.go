@@ -114,7 +114,6 @@ func (i *instruments) make(m metric.Meter) error {
 	return k.err
 }
 
-// An instrumentBuilder creates prefixed instruments and collects errors.
 type instrumentBuilder struct {
 	m   metric.Meter
 	err error

@@ -19,9 +19,9 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// A ReplayRecording is an anonymized, compressed segment that covers a time range and
-// ends with a digest of the final state. Its data starts at a segment boundary,
-// possibly before From.
+// A ReplayRecording is an anonymized, compressed extract of the Raft log for a time
+// range. It starts with a state snapshot, possibly from before From, and ends with
+// a digest of the final state.
 type ReplayRecording struct {
 	From, To time.Time
 
@@ -29,8 +29,8 @@ type ReplayRecording struct {
 	digest     uint64
 }
 
-// Record writes a recording for [ReadRecording]. check is called after each entry
-// and can abort it.
+// Record writes an anonymized extract of the log for [ReadRecording]. check is
+// called after each log entry and can abort it.
 //
 // Errors: those of [Archive.State] and w; [store.ErrInvalid] if the range spans a restore.
 func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, check func(*store.State) error) error {
@@ -122,8 +122,8 @@ func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segment
 	return state, cmp.Or(source.err, err)
 }
 
-// An errorTrackingReader retains the first read error, which a frame reader may report
-// as corruption.
+// An errorTrackingReader retains the first read error, which a decoder reading from
+// it may misreport as corruption.
 type errorTrackingReader struct {
 	r   io.Reader
 	err error
@@ -137,8 +137,8 @@ func (e *errorTrackingReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// image returns a view of the stored state that redacts records as they are read.
-// It omits replicated documents and the audit log.
+// image wraps a state snapshot so that personal data is redacted as it is read. It
+// omits replicated documents and the audit log.
 func (v *redactor) image(img *store.Image) *store.Image {
 	c := *img
 	v.redact(&c.Meta)
@@ -231,7 +231,8 @@ func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) 
 	return f, h, err
 }
 
-// State returns the state at From. Errors: [store.ErrCorrupt], [store.ErrFormat].
+// State returns the scheduler's state at time r.From. Errors: [store.ErrCorrupt],
+// [store.ErrFormat].
 func (r *ReplayRecording) State() (*store.State, error) {
 	f, _, err := r.open()
 	if err != nil {
@@ -255,7 +256,8 @@ func (r *ReplayRecording) State() (*store.State, error) {
 	return state, nil
 }
 
-// Entries yields the entries after an index. Each is valid only until the next iteration.
+// Entries yields the recorded Raft log entries after an index. Each is valid only
+// until the next iteration.
 func (r *ReplayRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		f, _, err := r.open()
@@ -277,7 +279,8 @@ func (r *ReplayRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 // Matches reports whether state equals the recorded final state.
 func (r *ReplayRecording) Matches(state *store.State) bool { return state.Digest() == r.digest }
 
-// entriesOf yields f's remaining entries. Each is valid only until the next iteration.
+// entriesOf yields the Raft log entries left in f. Each is valid only until the
+// next iteration.
 func entriesOf(f *frames.Reader) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		for {

@@ -21,7 +21,7 @@ func (a *Archive) Verifiable(node string, maxBytes int64) (list []Segment) {
 	return list
 }
 
-// next returns the segment that continues p without a gap, or nil.
+// next returns the archive file whose log continues p's without a gap, or nil.
 func (a *Archive) next(p *Segment) *Segment {
 	for i := range a.Segments {
 		if n := &a.Segments[i]; n.Node == p.Node && n.prev == p.Index && n.Index > p.Index && n.Index <= p.Last {
@@ -31,9 +31,9 @@ func (a *Archive) next(p *Segment) *Segment {
 	return nil
 }
 
-// Verify replays a segment and compares the result with the next segment's live
-// state. Errors: [store.ErrCorrupt] if they differ or either is unreadable; the
-// context's error.
+// Verify replays an archive file's log and compares the result with the snapshot
+// that begins the next file. Errors: [store.ErrCorrupt] if they differ or either is
+// unreadable; the context's error.
 func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 	next := a.next(p)
 	if next == nil {
@@ -71,7 +71,7 @@ func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 	return nil
 }
 
-// Check reads a segment's state and entries and verifies their checksums.
+// Check verifies the checksums of an archive file's snapshot and log entries.
 func (p *Segment) Check(ctx context.Context) error {
 	if _, err := p.live(ctx, &store.Eviction{Source: emptyRunSource{}}); err != nil {
 		return err
@@ -91,7 +91,7 @@ func (emptyRunSource) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 	return make([]*store.Run, len(ids)), nil
 }
 
-// live loads the segment's initial state.
+// live loads the state snapshot that begins the archive file.
 func (p *Segment) live(ctx context.Context, eviction *store.Eviction) (*store.State, error) {
 	r, file, err := p.open()
 	if err != nil {

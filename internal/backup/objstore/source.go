@@ -15,8 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A RestoreSource implements [backup.RestoreSource] for a bucket. A history is a stream together
-// with its ancestors.
+// A RestoreSource implements [backup.RestoreSource] for a bucket. Each timeline is
+// one leader term's uploads plus the earlier uploads that they continue.
 type RestoreSource struct{ Bucket Bucket }
 
 func (src RestoreSource) String() string { return src.Bucket.String() }
@@ -59,7 +59,7 @@ func (s *backupStream) history() backup.RestoreTimeline {
 	return h
 }
 
-// describe lists the restorable ranges for an error message.
+// describe lists the restorable time ranges for an error message.
 func (c backupCatalog) describe() string {
 	var ranges []string
 	for _, h := range c.histories() {
@@ -113,7 +113,8 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 	return nil, fmt.Errorf("no backup covers %s; the available backup histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
 }
 
-// choose returns the given stream or, if id is empty, the only one not superseded.
+// choose returns the backup stream to restore: the one named id or, if id is empty,
+// the only one not superseded.
 func (c backupCatalog) choose(id string) (*backupStream, error) {
 	current := c.current()
 	switch s := c.find(id); {
@@ -129,8 +130,8 @@ func (c backupCatalog) choose(id string) (*backupStream, error) {
 	return current[0], nil
 }
 
-// unrestorableChanges describes the recent streams that lack a snapshot. It fails
-// if the cause may be a corrupt manifest.
+// unrestorableChanges warns of uploaded log entries that lack a snapshot to apply
+// them to. It fails if the cause may be a corrupt manifest.
 func (c backupCatalog) unrestorableChanges(until int64) (warnings []string, err error) {
 	for _, s := range c {
 		if s.restorable || s.superseded || s.started > until {

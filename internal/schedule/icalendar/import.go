@@ -40,7 +40,6 @@ func Import(file []byte, filter EventFilter) (ImportResult, error) {
 // Overrides and rules multiply each other, so the file's size does not bound them.
 const maxWork = 4 << 20
 
-// An importer holds the state of one call to [Import].
 type importer struct {
 	match, skip   propertyPatterns
 	wantsWorkdays bool // the filter selects make-up working days on purpose

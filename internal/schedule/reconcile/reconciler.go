@@ -87,7 +87,7 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	return err
 }
 
-// Problems describes the declarations that have not been applied.
+// Problems describes the declared schedules that could not be applied.
 func (r *Reconciler) Problems() (reasons []string) {
 	if cause := r.filesErr.Load(); cause != nil {
 		reasons = append(reasons, fmt.Sprintf(message.ScheduleFilesRejected, (*cause).Error()))
@@ -134,8 +134,8 @@ func isRetryable(err error) bool {
 	return node.IsTriggerUnavailable(err) || busy
 }
 
-// declareAll applies defs. It returns those that failed with a retryable error, and
-// records their errors in status.
+// declareAll stores the declared schedules. It returns those that failed with a
+// retryable error, and records their errors in status.
 func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition, status *atomic.Pointer[error]) (deferred []*ScheduleDefinition, err error) {
 	timeout := triggereval.Timeout
 	var errs []error
@@ -162,7 +162,7 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 	return deferred, nil
 }
 
-// declare applies a declaration, unless it is unchanged since it was last declared.
+// declare stores a schedule, unless it is unchanged since it was last declared.
 func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	attempt := *d
 	var stored *store.Schedule
@@ -195,8 +195,8 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	return nil
 }
 
-// recordDeferred stores in status why declarations are deferred, and logs any
-// change. A nil err clears status.
+// recordDeferred stores in status why declared schedules await a retry, and logs
+// any change. A nil err clears status.
 func (r *Reconciler) recordDeferred(status *atomic.Pointer[error], err error) {
 	last := status.Load()
 	if err == nil {
@@ -216,7 +216,8 @@ const (
 	maxRetryDelay = 30 * time.Second
 )
 
-// retryDeferred retries declarations from code until all succeed or ctx is done.
+// retryDeferred keeps trying to store schedules declared in code, until all succeed
+// or ctx is done.
 func (r *Reconciler) retryDeferred(ctx context.Context, deferred []*ScheduleDefinition) {
 	pause := time.NewTimer(minRetryDelay)
 	defer pause.Stop()
