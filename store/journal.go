@@ -6,7 +6,7 @@ import (
 	"iter"
 )
 
-// EventRecord is an event as stored in the journal.
+// EventRecord is the form in which an [Event] is stored on disk.
 type EventRecord struct {
 	Index   uint64 // log index
 	Wall    int64  // ns, the entry's timestamp
@@ -30,7 +30,7 @@ type EventRecord struct {
 // journalVersion is the first byte of a packed row.
 const journalVersion = 1
 
-// packEvents encodes the events of one log entry as a journal row.
+// packEvents encodes the events of one log entry for storage.
 func packEvents(wall int64, events []Event) []byte {
 	b := make([]byte, 0, 16+len(events)*32)
 	b = append(b, journalVersion)
@@ -85,8 +85,8 @@ func appendText(b []byte, s string) []byte {
 // ErrJournal is yielded by [UnpackEvents] for a row that is corrupt or from a newer build.
 var ErrJournal = errors.New("cannot decode stored events")
 
-// UnpackEvents yields the events of a journal row in order. For a corrupt row it
-// yields the readable prefix, then [ErrJournal].
+// UnpackEvents decodes the stored events of one log entry, in order. For corrupt
+// data it yields the readable prefix, then [ErrJournal].
 func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 	return func(yield func(EventRecord, error) bool) {
 		d := journalDecoder{b: row.Data}
@@ -112,7 +112,7 @@ func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 	}
 }
 
-// journalDecoder reads the fields of a row and sets bad on malformed input.
+// journalDecoder reads the fields of stored events and sets bad on malformed input.
 type journalDecoder struct {
 	b    []byte
 	bad  bool

@@ -22,7 +22,7 @@ func isPlaceholder(b []byte) bool { return len(b) > 0 && &b[0] == &placeholder[0
 // payloads; see [Eviction.Load].
 var ErrEvicted = errors.New("the run's input or checkpoint has not been loaded from disk")
 
-// A payloadRef identifies the content of an evicted payload.
+// A payloadRef identifies a run input or checkpoint that was dropped from memory.
 type payloadRef struct{ size, checksum uint32 }
 
 func refOf(payload []byte) payloadRef {
@@ -78,13 +78,14 @@ func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 	return &n, nil
 }
 
-// Load replaces each evicted run in runs with a complete copy read from e.Source.
-// It does not use the state, so it needs no lock. e may be nil if no run is evicted.
+// Load replaces each run whose input or checkpoint was dropped from memory with a
+// complete copy read from e.Source. It does not use the state, so it needs no lock.
+// e may be nil if no run is evicted.
 //
-// Load stops at the first error, which names the run. It returns [ErrCorrupt] if
-// a stored payload differs from the evicted one. That also happens to an outdated
-// record whose payload has since been replaced or pruned. A payload that a repair
-// gave up is not an error; see [Run.PayloadLost].
+// Load stops at the first error, which names the run. It returns [ErrCorrupt] if a
+// stored payload differs from the evicted one. That also happens to an outdated
+// record whose payload has since been replaced or pruned. A payload lost to disk
+// corruption is not an error; see [Run.PayloadLost].
 func (e *Eviction) Load(runs []*Run) error {
 	var ids []RunID
 	for _, r := range runs {
@@ -137,7 +138,7 @@ func (e *Eviction) LoadFlush(f *Flush) (*Flush, error) {
 	return &whole, nil
 }
 
-// Evicted reports whether any run in the flush is evicted.
+// Evicted reports whether any run in f has had its payload dropped from memory.
 func (f *Flush) Evicted() bool {
 	return slices.ContainsFunc(f.Runs, func(c ChangedRun) bool { return c.Run.Evicted() })
 }

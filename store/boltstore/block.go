@@ -31,7 +31,7 @@ const (
 	maxBlockSpecs = 16
 )
 
-// An encodedRun is an encoded run within a block, a row that holds many runs.
+// An encodedRun is an encoded run within a block, a database value holding many runs.
 type encodedRun struct {
 	id    []byte // aliases body
 	spec  []byte
@@ -45,7 +45,7 @@ type encodedRun struct {
 	shared *store.Spec // decoded spec, set by shareSpecs
 }
 
-// size estimates the run's size in a block, excluding its spec.
+// size estimates the run's stored size in bytes, excluding its shared options.
 func (r *encodedRun) size() int { return len(r.body) + 10 }
 
 // Bit fields of a brief's first byte.
@@ -101,15 +101,15 @@ func bodyID(body []byte) []byte {
 	return id[:len(store.RunID{})]
 }
 
-// A blockWriter encodes runs into a block, reusing its buffers.
+// A blockWriter packs several runs into one database value, reusing its buffers.
 type blockWriter struct {
 	specs [][]byte
 	runs  []byte
 	block []byte
 }
 
-// pack encodes runs as a block, valid until the next call. old is the filter of the
-// block being rewritten; it is merged into the new filter if any of its runs remain.
+// pack encodes runs as one database value, valid until the next call. old is the
+// Bloom filter of the value being rewritten; it is merged in if any of its runs remain.
 func (w *blockWriter) pack(runs []encodedRun, old *blockFilter) []byte {
 	w.specs, w.runs = w.specs[:0], w.runs[:0]
 	var m blockFilter
@@ -144,7 +144,7 @@ func (w *blockWriter) pack(runs []encodedRun, old *blockFilter) []byte {
 	return w.block
 }
 
-// spec returns a spec's index in the block, and whether it was added.
+// spec interns encoded run options, returning their index and whether they are new.
 func (w *blockWriter) spec(spec []byte) (number int, added bool) {
 	for i := len(w.specs) - 1; i >= max(0, len(w.specs)-maxBlockSpecs); i-- {
 		if bytes.Equal(w.specs[i], spec) {
@@ -155,8 +155,8 @@ func (w *blockWriter) spec(spec []byte) (number int, added bool) {
 	return len(w.specs) - 1, true
 }
 
-// openBlock verifies the block stored in row and appends its runs, which alias row,
-// to runs. Errors: [ErrCorrupt], [ErrNewer].
+// openBlock verifies the database value row and appends the runs packed in it,
+// which alias row, to runs. Errors: [ErrCorrupt], [ErrNewer].
 func openBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, error) {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
@@ -175,8 +175,8 @@ func openBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, e
 
 var errBlock = errors.New("malformed block of run records")
 
-// findInBlock returns the run with the given ID, aliasing row, or nil. Errors:
-// [ErrCorrupt], [ErrNewer].
+// findInBlock returns the run with the given ID among those packed in the database
+// value row, which it aliases, or nil. Errors: [ErrCorrupt], [ErrNewer].
 func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
@@ -275,8 +275,7 @@ func cutUvarint(b []byte) (uint64, []byte, error) {
 	return v, b[n:], nil
 }
 
-// A runReader decodes runs. Equal specs are decoded once. Not safe for concurrent
-// use.
+// A runReader decodes runs, sharing equal options. It is not safe for concurrent use.
 type runReader struct {
 	specs store.Specs
 	block []*store.Spec // specs of the last block, by index
@@ -291,7 +290,7 @@ func (d *runReader) read(path string, p *encodedRun) (*store.Run, error) {
 	return r, nil
 }
 
-// readInto is like read, but decodes into the empty record r.
+// readInto decodes a stored run into r, which must be empty.
 func (d *runReader) readInto(r *store.Run, path string, p *encodedRun) error {
 	spec, err := p.shared, error(nil)
 	if spec == nil {
@@ -312,8 +311,8 @@ func (d *runReader) readInto(r *store.Run, path string, p *encodedRun) error {
 	return nil
 }
 
-// shareSpecs decodes each spec of a block once. A corrupt spec is left nil, and
-// read reports the error.
+// shareSpecs decodes the options that a block of runs shares. Corrupt ones are left
+// nil, and read reports the error.
 func (d *runReader) shareSpecs(runs []encodedRun) {
 	clear(d.block)
 	for i := range runs {

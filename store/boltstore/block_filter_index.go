@@ -15,7 +15,8 @@ import (
 
 func filterIndexKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
 
-// buildFilterIndex encodes a bucket's filter index, or returns nil if a filter is corrupt.
+// buildFilterIndex encodes a list of every [blockFilter] in a bucket; nil if one is
+// corrupt.
 func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
 	body := now.append(nil)
 	c := b.Cursor()
@@ -29,8 +30,8 @@ func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
 	return body
 }
 
-// readFilterIndex returns the row that collects all block filters of a history
-// bucket, or nil if it is missing or stale.
+// readFilterIndex returns the saved list of Bloom filters for a bucket of finished
+// runs, or nil if it is missing or stale.
 func readFilterIndex(tx *bbolt.Tx, p *segmentBucketCursor) []byte {
 	_, name := split(p.path)
 	key := filterIndexKey([]byte(name))
@@ -45,7 +46,7 @@ func readFilterIndex(tx *bbolt.Tx, p *segmentBucketCursor) []byte {
 	return body[sumSize:]
 }
 
-// cutIndexEntry splits off the first entry of an index. ok is false if it is truncated.
+// cutIndexEntry splits the first key and Bloom filter off a list; ok is false if truncated.
 func cutIndexEntry(index []byte) (key, filter, rest []byte, ok bool) {
 	at := len(lastRunKey) + filterSize - filterSumSize
 	if len(index) < at || len(index) < at+int(index[at-1]) {
@@ -55,7 +56,7 @@ func cutIndexEntry(index []byte) (key, filter, rest []byte, ok bool) {
 	return index[:len(lastRunKey)], index[len(lastRunKey):end], index[end:], true
 }
 
-// seekIndexed uses the filter index to move p to the next block that may have matches.
+// seekIndexed moves p to the next block of runs whose saved Bloom filter matches the query.
 func (w *runScanner) seekIndexed(p *blockCursor) {
 	for len(p.index) > 0 {
 		key, filter, rest, ok := cutIndexEntry(p.index)

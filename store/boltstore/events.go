@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Events yields the retained journal rows from an index on, in log order. A corrupt
-// row yields an error with its index, and the listing continues. If rows are
-// trimmed before a slow consumer reaches them, it ends with [store.ErrNotFound].
+// Events yields the retained events from a log index on, one item per log entry, in
+// order. A corrupt item yields an error with its index, and the listing continues.
+// If retention overtakes a slow consumer, it ends with [store.ErrNotFound].
 func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		for next, more := fromIndex, true; more; {
@@ -41,8 +41,8 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	}
 }
 
-// trimmed reports whether retention may have deleted journal rows between the
-// expected index, next, and the first row of chunk.
+// trimmed reports whether retention may have deleted events between the expected
+// log index, next, and the first event in chunk.
 func trimmed(tx *bbolt.Tx, chunk []eventScanResult, next uint64) bool {
 	if len(chunk) == 0 || chunk[0].err != nil || chunk[0].Index == next {
 		return false
@@ -56,8 +56,8 @@ type eventScanResult struct {
 	err error
 }
 
-// readEvents reads a chunk of the journal. For the first chunk it also verifies the
-// preceding row; see checkNeighbors.
+// readEvents reads a batch of stored events, starting at log index from. If first
+// is set, it also checks the preceding value for corruption; see checkNeighbors.
 func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventScanResult) {
 	seek := numberKey(from)
 	buckets := journal.Cursor()
@@ -102,8 +102,7 @@ func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventSc
 	return chunk
 }
 
-// journalBounds returns the first and the last index of the journal, 0 if it is
-// empty.
+// journalBounds returns the first and last log index with stored events, or zeros.
 func journalBounds(tx *bbolt.Tx) (first, last uint64) {
 	journal := tx.Bucket([]byte(journalBucket))
 	c := journal.Cursor()

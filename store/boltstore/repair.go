@@ -70,7 +70,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	return s.update(next, repair.write)
 }
 
-// A runRepair is a planned rewrite of the corrupt blocks of live runs.
+// A runRepair is a planned rewrite of the corrupt values in the unfinished runs' bucket.
 type runRepair struct {
 	intact bucketChecksum // of the other blocks
 	keys   [][]byte       // of the corrupt blocks
@@ -78,14 +78,14 @@ type runRepair struct {
 	runs   []store.ChangedRun // replace the corrupt blocks
 }
 
-// A corruptRange is a sequence of corrupt blocks. Their keys may be corrupt too, so
-// the intact runs on either side delimit it.
+// A corruptRange is a sequence of corrupt blocks of stored runs. Their keys may be
+// corrupt too, so the intact runs on either side delimit it.
 type corruptRange struct {
 	after, before store.RunID
 	data          []byte
 }
 
-// scan finds the corrupt blocks of b.
+// scan finds the corrupt blocks of runs in bucket b.
 func (r *runRepair) scan(b *bbolt.Bucket) error {
 	var block []encodedRun
 	size, next := 0, &corruptRange{before: lastRunKey}
@@ -116,7 +116,7 @@ func (r *runRepair) scan(b *bbolt.Bucket) error {
 	})
 }
 
-// write replaces the corrupt blocks.
+// write replaces the corrupt database values with the rebuilt runs.
 func (r *runRepair) write(w *flushWriter) error {
 	t, err := w.table(runsBucket, appendFill)
 	if err != nil {
