@@ -2,9 +2,9 @@ package store
 
 //msgp:ignore Flush VersionKey ChangedRun TickRow PackedEvents Image
 
-// A Flush holds the changes since the previous one. A backend writes it in one
-// durable transaction to reach Meta.Index. The records are immutable; the maps
-// belong to the Flush.
+// A Flush holds the state changes since the last write to disk. A backend writes it
+// in one durable transaction to reach Meta.Index. The records are immutable; the
+// maps belong to the Flush.
 type Flush struct {
 	Meta Meta
 
@@ -72,7 +72,7 @@ type TickRow struct {
 	Tick    Tick
 }
 
-// PackedEvents is the journal row of one log entry, see [UnpackEvents].
+// PackedEvents holds the encoded events of one log entry; see [UnpackEvents].
 type PackedEvents struct {
 	Index uint64
 	Data  []byte
@@ -127,7 +127,7 @@ type Arrivals struct {
 	Entries []Arrived `msg:"e"`
 }
 
-// Arrived counts the runs of an [Arrivals] page that belong to one log entry.
+// Arrived counts the runs that one log entry enqueued or retried; see [Arrivals].
 type Arrived struct {
 	Index uint64 `msg:"i"`
 	Runs  uint32 `msg:"r"`
@@ -141,9 +141,9 @@ type Unique struct {
 	Until  int64  `msg:"u"` // ns elapsed
 }
 
-// TakeFlush returns the changes since the last call, or nil if there are none. The
-// rows stay readable from the state until [State.Flushed]. The caller must retry a
-// failed flush before taking another. Cost: O(sessions + queues).
+// TakeFlush returns the state changes since the last call, or nil if there are
+// none. They stay readable from the state until [State.Flushed]. The caller must
+// retry a failed flush before taking another. Cost: O(sessions + queues).
 func (s *State) TakeFlush() *Flush {
 	if s.taken != nil {
 		panic("store: TakeFlush called with a flush in progress")
@@ -167,7 +167,7 @@ func (s *State) TakeFlush() *Flush {
 	return f
 }
 
-// Flushed records that f, the last flush taken, is durable.
+// Flushed records that f, the last result of [State.TakeFlush], is on disk.
 func (s *State) Flushed(f *Flush) {
 	if s.taken != f {
 		panic("store: Flushed called with the wrong flush")
@@ -206,9 +206,9 @@ func (f *Flush) rows() int {
 
 func (f *Flush) empty() bool { return f.rows() == 0 }
 
-// An Image is a backend's state at one index, as read by [State.Load]. Each
-// function calls yield per record and stops at the first error. The state takes
-// ownership of the records.
+// An Image is a snapshot of the stored state at one log index, as read by
+// [State.Load]. Each function calls yield per record and stops at the first error.
+// The state takes ownership of the records.
 type Image struct {
 	Meta      Meta
 	Runs      func(yield func(*Run) error) error

@@ -5,8 +5,8 @@ import (
 	"iter"
 )
 
-// runTable holds the live runs and tracks their rows in the next flush. To change a
-// run, modify a copy and publish it with [runTable.replace].
+// runTable holds the unfinished runs and tracks which must be written to disk. To
+// change a run, modify a copy and publish it with [runTable.replace].
 type runTable struct {
 	*sharedState
 	queues *queueTable
@@ -35,8 +35,8 @@ func newRunTable(b *sharedState, q *queueTable) *runTable {
 	}
 }
 
-// load adds a run read from disk, evicting it if the cache is full. If reused is
-// set, the caller will overwrite r and r.Input, so neither is retained.
+// load adds a run read from disk, dropping its payload if the cache is full. If
+// reused is set, the caller will overwrite r and r.Input, so neither is retained.
 func (s *runTable) load(r *Run, reused bool) error {
 	r.Spec = s.specs.share(r.Spec)
 	s.count(r, +1)
@@ -111,7 +111,7 @@ func (s *runTable) publish(r, n *Run, kind EventKind) {
 	s.emit(Event{Kind: kind, Run: n})
 }
 
-// requeue replaces r with n, which becomes pending. outcome is 0 unless an attempt ended.
+// requeue replaces run r with its pending copy n. outcome is 0 unless an attempt ended.
 func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 	n.State, n.Place = Scheduled, PlaceHeld
 	if s.queues.peek(r.Spec.Queue).RefundsStart(outcome) {
@@ -125,7 +125,7 @@ func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 	s.emit(e)
 }
 
-// archive removes the live run r and writes n to a history segment.
+// archive removes the unfinished run r and writes its finished copy n to the history.
 func (s *runTable) archive(r, n *Run, seg SegmentKey) {
 	if s.queues.admissionQueues > 0 {
 		s.updateAdmission(r, nil)
@@ -141,7 +141,7 @@ func (s *runTable) archive(r, n *Run, seg SegmentKey) {
 	s.dirty.finished.add(s.dirty.Runs, n.slot)
 }
 
-// rearchive stores a new row for a run that has already finished.
+// rearchive overwrites the history record of a run that has already finished.
 func (s *runTable) rearchive(n *Run, seg SegmentKey) {
 	n.window, n.listed = s.window, 0
 	s.recent.add(n.ID) // invalidates the commands that carry the old row
@@ -193,8 +193,8 @@ func (s *runTable) PausedBy(r *Run) *Run {
 	return nil
 }
 
-// Run returns a live run or an unflushed finished one. If it returns nil, the
-// backend may have the run.
+// Run returns an unfinished run, or a finished one not yet on disk. If it returns
+// nil, the backend may have the run.
 //
 // Flush progress differs between nodes, so Apply must use only live runs.
 func (s *runTable) Run(id RunID) *Run {
@@ -204,7 +204,7 @@ func (s *runTable) Run(id RunID) *Run {
 	return s.final(id)
 }
 
-// final returns the unflushed row of a finished run, or nil.
+// final returns a finished run that is not yet on disk, or nil.
 func (s *runTable) final(id RunID) *Run {
 	if c := s.dirty.finished.find(s.dirty.Runs, id); c != nil {
 		return c.Run
@@ -242,10 +242,10 @@ func (s *runTable) Newest(r *Run) bool {
 	return c.Run == r && !c.Final
 }
 
-// Live returns the number of live runs.
+// Live returns the number of unfinished runs.
 func (s *runTable) Live() int { return len(s.decoded) + s.onlyPacked }
 
-// An Unflushed is a run that changed since the last durable flush.
+// An Unflushed is a run that changed since the state was last written to disk.
 type Unflushed struct {
 	ID  RunID
 	Run *Run // latest record; nil if deleted

@@ -13,8 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Commit atomically and durably stores a flush and the cluster configuration at its
-// index. A nil configuration means unchanged. The flush is not retained.
+// Commit atomically and durably stores a flush (a set of state changes) and the
+// cluster configuration at its log index. A nil configuration means unchanged. The
+// flush is not retained.
 //
 // Commit is idempotent, so a failed flush can be retried. After a failed write or
 // fsync the file is reopened from disk rather than trusted.
@@ -63,7 +64,7 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 	return s.update(next, func(w *flushWriter) error { return cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))) })
 }
 
-// update commits change and makes next the header. The caller holds s.writing.
+// update commits change, with next as the new database metadata. It requires s.writing.
 func (s *Store) update(next databaseHeader, change func(*flushWriter) error) error {
 	w, stuck, err := s.write(&next, change)
 	if err != nil {
@@ -91,8 +92,8 @@ func (s *Store) update(next databaseHeader, change func(*flushWriter) error) err
 // bounds resident memory while keeping page faults negligible.
 const releasePagesEvery = 16
 
-// write commits change in one transaction. stuck reports that a fault prevented
-// the rollback, which leaves bbolt's locks held.
+// write commits change in one transaction. stuck reports that a memory fault
+// prevented the rollback, which leaves bbolt's locks held.
 func (s *Store) write(next *databaseHeader, change func(*flushWriter) error) (w *flushWriter, stuck bool, err error) {
 	w = &flushWriter{
 		rows: &rowArena{pool: &s.chunks}, known: s.header.sums, next: next,
@@ -128,8 +129,8 @@ func (s *Store) write(next *databaseHeader, change func(*flushWriter) error) (w 
 	return w, false, nil
 }
 
-// A flushWriter writes one flush in one transaction. It maintains the bucket
-// checksums, with which the next Open detects lost pages.
+// A flushWriter writes a set of state changes in one transaction. It maintains the
+// bucket checksums, with which the next Open detects lost pages.
 type flushWriter struct {
 	tx    *bbolt.Tx
 	rows  *rowArena
