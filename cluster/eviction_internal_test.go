@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"log/slog"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -112,5 +114,48 @@ func TestApplyWindow_NeverFillsRaftQueue(t *testing.T) {
 		if got := w.limit(log, reported, entries); got < reported+1000 {
 			t.Errorf("%d entries per commit: advanced only from %d to %d once the queue was empty", perCommit, reported, got)
 		}
+	}
+}
+
+// During startup no dispatcher requests entries, and the first call waits for the
+// correction to end.
+func TestFlusher_RequestsEntriesDuringClockCorrection(t *testing.T) {
+	n := newNode(t.Context(), Setup{Logger: slog.New(slog.DiscardHandler)})
+	defer n.cancel()
+	n.batcher.raft = new(raft.Raft)
+
+	const hour = int64(time.Hour)
+	st, enqueue, input := store.NewState(), enqueueOf(0, 10), make([]byte, 1<<20)
+	for i := range enqueue.Enqueue.Runs {
+		enqueue.Enqueue.Runs[i].Input, enqueue.Enqueue.Runs[i].Due = input, hour
+	}
+	for i, b := range []store.Batch{
+		{Wall: hour, Elapsed: hour, Commands: []store.Command{
+			{Kind: store.KindSetCluster, Cluster: &store.SetCluster{ID: "c", Level: store.Level2}},
+			{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Tasks: []string{"t"}}},
+			enqueue,
+		}},
+		{Wall: 3 * hour, Elapsed: 3 * hour, Leap: store.LeapInDoubt},
+		{Wall: hour, Leap: store.LeapSettled, False: 2 * hour},
+		{Wall: hour, Leap: store.LeapCorrecting},
+	} {
+		st.Apply(uint64(i+1), 1, &b)
+		n.batcher.kicked = false
+		n.flusher.changed(st)
+		if got, want := n.batcher.kicked, b.Leap == store.LeapSettled; got != want {
+			t.Errorf("entry %d: requested another entry: got %v, want %v", i+1, got, want)
+		}
+	}
+}
+
+// With a large flush due, rescheduling would be a busy loop.
+func TestFlusher_DoesNotRescheduleOnHaltedNode(t *testing.T) {
+	n := newNode(t.Context(), Setup{Logger: slog.New(slog.DiscardHandler)})
+	defer n.cancel()
+	n.flusher.dirty.Store(true)
+	_ = n.parking.park(store.ErrCorrupt)
+
+	if err := n.flusher.flush(); err != nil || len(n.flusher.wakeup) > 0 {
+		t.Errorf("flush returned %v and scheduled %d more", err, len(n.flusher.wakeup))
 	}
 }

@@ -85,6 +85,8 @@ func (f *stateFlusher) changed(st *store.State) {
 	f.setDirtyBytes(int64(st.DirtyBytes()))
 	if correcting := st.CorrectingLeap(); f.correcting.Swap(correcting) && !correcting {
 		f.node.batcher.wakeup.wake()
+	} else if correcting {
+		f.node.batcher.kick() // each entry corrects one batch of runs
 	}
 	rows := st.Unflushed()
 	before := int(f.rows.Swap(int64(rows)))
@@ -192,7 +194,7 @@ func (f *stateFlusher) flushLocked() error {
 		}
 	}
 
-	if f.dirty.Load() { // changed since pending was taken
+	if f.dirty.Load() && f.node.parking.err() == nil { // changed since pending was taken
 		f.wakeup.wake()
 	}
 	if inst := f.node.inst.Load(); inst != nil && inst.guard.truncate(f.node.truncationLimit(inst.guard, f.position().index)) {
