@@ -30,7 +30,7 @@ const (
 // slow flush does not block the log.
 //
 //   - The flusher truncates the log, since only flushed entries may be dropped.
-//   - At MaxUnflushed dirty rows the batcher applies backpressure, which limits
+//   - At MaxUnflushed dirty records the batcher applies backpressure, which limits
 //     both memory and the size of the next flush.
 //   - A failed flush is retried unchanged until it succeeds. Meanwhile calls are
 //     rejected or, in a cluster, go to a new leader; see autopilot.
@@ -80,7 +80,7 @@ func newStateFlusher(n *Node) *stateFlusher {
 func (f *stateFlusher) lock()   { f.busy <- struct{}{} }
 func (f *stateFlusher) unlock() { f.busy.unlock() }
 
-// changed records a state change and the number of unflushed rows.
+// changed notes a state change and how many records are not yet on disk.
 func (f *stateFlusher) changed(st *store.State) {
 	f.setDirtyBytes(int64(st.DirtyBytes()))
 	if correcting := st.CorrectingLeap(); f.correcting.Swap(correcting) && !correcting {
@@ -97,8 +97,8 @@ func (f *stateFlusher) changed(st *store.State) {
 	}
 }
 
-// limits returns two thresholds on unflushed rows. At urgent, a flush starts early.
-// At lag, the pause between flushes also drops to its minimum.
+// limits returns two thresholds on the records not yet written to disk. At urgent,
+// a flush starts early; at lag, the pause between flushes is minimal.
 func (f *stateFlusher) limits() (urgent, lag int) {
 	bound := f.node.cfg.MaxUnflushed
 	return min(flushRows, bound/2), min(flushLag, bound/4*3)
@@ -106,14 +106,13 @@ func (f *stateFlusher) limits() (urgent, lag int) {
 
 func (f *stateFlusher) failure() *StorageError { return f.fault.Load() }
 
-// full reports whether the unflushed rows or payloads have reached their limit, or
-// a clock correction is in progress, so that new work must wait. It is false while
-// Storage is failing, when calls are rejected instead.
+// full reports whether the records or payloads not yet on disk have reached their
+// limit, or a clock correction is in progress, so that new work must wait. It is
+// false while Storage is failing, when calls are rejected instead.
 func (f *stateFlusher) full() bool {
 	return (f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), blockIntakeAt) || f.correcting.Load()) && f.fault.Load() == nil
 }
 
-// run schedules flushes until quit is closed.
 func (f *stateFlusher) run() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -130,7 +129,6 @@ func (f *stateFlusher) run() {
 	}
 }
 
-// due returns the start time of the next flush.
 func (f *stateFlusher) due() time.Time {
 	f.lock()
 	defer f.unlock()
@@ -159,14 +157,13 @@ func (f *stateFlusher) due() time.Time {
 	return due
 }
 
-// flush commits pending changes and performs one step of log truncation.
+// flush writes state changes to Storage, then truncates part of the Raft log.
 func (f *stateFlusher) flush() error {
 	f.lock()
 	defer f.unlock()
 	return f.flushLocked()
 }
 
-// flushContext is like flush, but stops waiting when ctx is done.
 func (f *stateFlusher) flushContext(ctx context.Context) error {
 	if err := f.busy.lock(ctx); err != nil {
 		return err
@@ -251,7 +248,7 @@ func (f *stateFlusher) commitLocked() error {
 	return nil
 }
 
-// flushedLocked lets the state release the flushed records.
+// flushedLocked lets the in-memory state release the records now on disk.
 func (f *stateFlusher) flushedLocked() {
 	f.pending.Rest()
 
