@@ -67,13 +67,13 @@ type Node struct {
 
 // MarshalJSON implements [json.Marshaler]. Durations are strings like "1m30s".
 func (n Node) MarshalJSON() ([]byte, error) {
-	type nodeWithoutMarshaler Node
+	type nodeJSONFields Node
 	return json.Marshal(struct {
-		nodeWithoutMarshaler
+		nodeJSONFields
 		Contact     string `json:"contact,omitempty"`
 		ClockOffset string `json:"clock_offset,omitempty"`
 		ClockError  string `json:"clock_error,omitempty"`
-	}{nodeWithoutMarshaler(n), duration(n.Contact), duration(n.ClockOffset), duration(n.ClockError)})
+	}{nodeJSONFields(n), duration(n.Contact), duration(n.ClockOffset), duration(n.ClockError)})
 }
 
 // Nodes returns the cluster's members, sorted by ID.

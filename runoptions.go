@@ -100,17 +100,17 @@ func (s *runSettings) encode() {
 
 // Key and ForTenant have their own option types so that [Call.withShared] can detect them.
 type (
-	keyOption    string
-	tenantOption string
+	concurrencyKeyOption string
+	tenantOption         string
 )
 
-func (k keyOption) applyRun(s *runSettings) {
+func (k concurrencyKeyOption) applyRun(s *runSettings) {
 	s.check(runspec.CheckName("key", string(k)))
 	s.spec.Key = string(k)
 }
 
-func (k keyOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, k) }
-func (k keyOption) applyStep(s *stepSettings)        { s.run = append(s.run, k) }
+func (k concurrencyKeyOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, k) }
+func (k concurrencyKeyOption) applyStep(s *stepSettings)        { s.run = append(s.run, k) }
 
 func (name tenantOption) applyRun(s *runSettings) {
 	s.check(runspec.CheckUnreservedName("tenant name", string(name)))
@@ -129,7 +129,7 @@ func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.ru
 func (c Call) withShared(opts []RunOption) (Call, bool) {
 	for _, o := range opts {
 		switch o := o.(type) {
-		case keyOption:
+		case concurrencyKeyOption:
 			if c.key = string(o); runspec.CheckName("key", c.key) != nil {
 				return c, false // the slow path reports the error
 			}
@@ -218,7 +218,7 @@ func InQueue(name string) RunOption {
 // Key sets the run's concurrency key, such as a customer or account ID, for
 // [Queue].Ordered and the per-key limits. Keys are scoped to a queue and tenant.
 func Key(key string) RunOption {
-	return keyOption(key)
+	return concurrencyKeyOption(key)
 }
 
 // PriorityClass is a run's priority. Higher classes start first.

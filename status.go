@@ -432,12 +432,12 @@ type Demand struct {
 
 // MarshalJSON implements [json.Marshaler]. Durations are strings like "1m30s".
 func (d Demand) MarshalJSON() ([]byte, error) {
-	type demandWithoutMarshaler Demand
+	type workerDemandJSONFields Demand
 	return json.Marshal(struct {
-		demandWithoutMarshaler
+		workerDemandJSONFields
 		Oldest string `json:"oldest,omitempty"`
 		Work   string `json:"work,omitempty"`
-	}{demandWithoutMarshaler(d), duration(d.Oldest), duration(d.Work)})
+	}{workerDemandJSONFields(d), duration(d.Oldest), duration(d.Work)})
 }
 
 // Slots returns the total concurrency, including current runs, needed to start all
@@ -545,11 +545,11 @@ func (h Histogram) MarshalJSON() ([]byte, error) {
 
 // MarshalJSON implements [json.Marshaler]. State appears only in run events.
 func (e Event) MarshalJSON() ([]byte, error) {
-	type eventWithoutMarshaler Event
+	type eventJSONFields Event
 	v := struct {
-		eventWithoutMarshaler
+		eventJSONFields
 		State *RunState `json:"state,omitempty"`
-	}{eventWithoutMarshaler: eventWithoutMarshaler(e)}
+	}{eventJSONFields: eventJSONFields(e)}
 	if !e.Run.IsZero() {
 		v.State = &e.State
 	}

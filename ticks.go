@@ -59,20 +59,20 @@ type Tick struct {
 }
 
 type tickJSON struct {
-	*tickWithoutMarshaler
+	*tickJSONFields
 	Late string `json:"late,omitempty"`
 }
 
-type tickWithoutMarshaler Tick
+type tickJSONFields Tick
 
 // MarshalJSON implements [json.Marshaler].
 func (t Tick) MarshalJSON() ([]byte, error) {
-	return json.Marshal(tickJSON{(*tickWithoutMarshaler)(&t), duration(t.Late)})
+	return json.Marshal(tickJSON{(*tickJSONFields)(&t), duration(t.Late)})
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (t *Tick) UnmarshalJSON(data []byte) error {
-	v := tickJSON{tickWithoutMarshaler: (*tickWithoutMarshaler)(t)}
+	v := tickJSON{tickJSONFields: (*tickJSONFields)(t)}
 	if err := json.Unmarshal(data, &v); err != nil || v.Late == "" {
 		return err
 	}

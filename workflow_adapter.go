@@ -26,7 +26,7 @@ type remoteWorkflowAdapter interface {
 	MaxPayload() int
 }
 
-// A workflowAdapter implements [workflow.APIAdapter] for one attempt. Functions
+// A workflowAdapter implements [workflow.PublicAPIAdapter] for one attempt. Functions
 // such as [Step] use it to declare and wait for the steps of the calling handler.
 type workflowAdapter struct {
 	*workflow.StepTracker

@@ -46,7 +46,7 @@ type Advisor struct {
 
 	history   *statsHistory
 	proposals *proposalStore
-	analyzer  *ruleAnalyzer
+	analyzer  *ruleBasedAnalyzer
 	reports   *reportBuilder
 	planner   *proposalPlanner
 	monitor   *regressionMonitor
@@ -81,7 +81,7 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a.history.hours = newRollupStore(s, "advisor.hours", hourRetention, 0, a.history.computeHour)
 	a.history.days = newRollupStore(s, "advisor.days", dayRetention, dayFinalAfter, a.history.computeDay)
 	a.proposals = &proposalStore{sched: s, log: c.Logger, records: records.Open[Proposal](s, "advisor.proposals")}
-	a.analyzer = &ruleAnalyzer{
+	a.analyzer = &ruleBasedAnalyzer{
 		sched: s, log: c.Logger, budget: a.budget, redact: redact, history: a.history, proposals: a.proposals,
 		last: make(chan ruleEvaluation, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
 	}

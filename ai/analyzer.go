@@ -35,8 +35,8 @@ type Fact struct {
 
 var severities = []string{"fault", "warning", "note"}
 
-// ruleInput holds the schedules and run statistics that all analysis rules read.
-type ruleInput struct {
+// scheduleAnalysisInput holds the schedules and run statistics that all analysis rules read.
+type scheduleAnalysisInput struct {
 	now       time.Time
 	schedules []scheduler.Schedule
 	days      []dailyStatsRollup // oldest first, ending with today
@@ -44,24 +44,24 @@ type ruleInput struct {
 
 type analysisRule struct {
 	name string
-	find func(a *ruleAnalyzer, ctx context.Context, s *ruleInput) ([]Finding, error)
+	find func(a *ruleBasedAnalyzer, ctx context.Context, s *scheduleAnalysisInput) ([]Finding, error)
 }
 
 var rules = []analysisRule{
-	{"lint", (*ruleAnalyzer).checkLint},
-	{"failing", (*ruleAnalyzer).checkFailureRates},
-	{"slower", (*ruleAnalyzer).checkDurations},
-	{"skipped", (*ruleAnalyzer).checkSkippedTicks},
-	{"stuck", (*ruleAnalyzer).checkStuckRuns},
-	{"lately", (*ruleAnalyzer).checkRecentRuns},
-	{"full", (*ruleAnalyzer).checkCapacity},
-	{"growing", (*ruleAnalyzer).checkGrowth},
-	{"narrow", (*ruleAnalyzer).checkQueueLimits},
+	{"lint", (*ruleBasedAnalyzer).checkLint},
+	{"failing", (*ruleBasedAnalyzer).checkFailureRates},
+	{"slower", (*ruleBasedAnalyzer).checkDurations},
+	{"skipped", (*ruleBasedAnalyzer).checkSkippedTicks},
+	{"stuck", (*ruleBasedAnalyzer).checkStuckRuns},
+	{"lately", (*ruleBasedAnalyzer).checkRecentRuns},
+	{"full", (*ruleBasedAnalyzer).checkCapacity},
+	{"growing", (*ruleBasedAnalyzer).checkGrowth},
+	{"narrow", (*ruleBasedAnalyzer).checkQueueLimits},
 }
 
-// ruleAnalyzer evaluates the analysis rules and forecasts load. It never changes
+// ruleBasedAnalyzer evaluates the analysis rules and forecasts load. It never changes
 // the scheduler.
-type ruleAnalyzer struct {
+type ruleBasedAnalyzer struct {
 	sched     *scheduler.Scheduler
 	log       *slog.Logger
 	budget    *cpubudget.Budget
@@ -76,7 +76,7 @@ type ruleAnalyzer struct {
 	skipping      map[string]bool      // schedules that recently skipped ticks
 }
 
-func (a *ruleAnalyzer) findings(ctx context.Context) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) findings(ctx context.Context) (found []Finding, err error) {
 	found, err = a.evaluate(ctx)
 	if len(found) == 0 {
 		return found, err
@@ -99,7 +99,7 @@ func (a *ruleAnalyzer) findings(ctx context.Context) (found []Finding, err error
 
 // partialFindings returns the findings of the analysis rules. If only some rules
 // fail, their error is returned as a warning.
-func (a *ruleAnalyzer) partialFindings(ctx context.Context) (found []Finding, warning string, err error) {
+func (a *ruleBasedAnalyzer) partialFindings(ctx context.Context) (found []Finding, warning string, err error) {
 	found, err = a.findings(ctx)
 	if err != nil && len(found) > 0 {
 		return found, a.redact.clean("some rules failed: " + err.Error()), nil
@@ -110,7 +110,7 @@ func (a *ruleAnalyzer) partialFindings(ctx context.Context) (found []Finding, wa
 // A ruleEvaluation holds the progress and results of one pass over the analysis
 // rules, so that a canceled pass can be resumed.
 type ruleEvaluation struct {
-	input *ruleInput
+	input *scheduleAnalysisInput
 	next  int // index of the next rule
 	found []Finding
 	err   error
@@ -121,7 +121,7 @@ type ruleEvaluation struct {
 func (l *ruleEvaluation) done() bool { return l.input != nil && l.next == len(rules) }
 
 // evaluate returns cached findings or runs the analysis rules, one caller at a time.
-func (a *ruleAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
+func (a *ruleBasedAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	const cacheFactor, maxResumeAge = 9, time.Hour
 	var l ruleEvaluation
 	select {
@@ -149,7 +149,7 @@ func (a *ruleAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 
 // resume evaluates the analysis rules that have not run yet and collects their
 // errors. It fails only if their input cannot be loaded or ctx is done.
-func (a *ruleAnalyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
+func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
 	if l.input == nil {
 		if l.input, err = a.loadInput(ctx); err != nil {
 			return err
@@ -172,8 +172,8 @@ func (a *ruleAnalyzer) resume(ctx context.Context, l *ruleEvaluation) (err error
 	return nil
 }
 
-func (a *ruleAnalyzer) loadInput(ctx context.Context) (*ruleInput, error) {
-	s := &ruleInput{now: time.Now()}
+func (a *ruleBasedAnalyzer) loadInput(ctx context.Context) (*scheduleAnalysisInput, error) {
+	s := &scheduleAnalysisInput{now: time.Now()}
 	for sc, err := range a.sched.Schedules(ctx) {
 		if err != nil {
 			return nil, err
@@ -188,7 +188,7 @@ func (a *ruleAnalyzer) loadInput(ctx context.Context) (*ruleInput, error) {
 }
 
 // runRule evaluates one analysis rule. A rule that panics is disabled for a day.
-func (a *ruleAnalyzer) runRule(ctx context.Context, r analysisRule, s *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) runRule(ctx context.Context, r analysisRule, s *scheduleAnalysisInput) (found []Finding, err error) {
 	a.mu.Lock()
 	disabled := s.now.Before(a.disabledUntil[r.name])
 	a.mu.Unlock()

@@ -52,7 +52,7 @@ type llmAssistant struct {
 	cfg      *Config
 	log      *slog.Logger
 	redact   *redactor
-	analyzer *ruleAnalyzer
+	analyzer *ruleBasedAnalyzer
 	reports  *reportBuilder
 	tools    *toolset
 	answers  *answerCache

@@ -21,11 +21,11 @@ const (
 // withCanary returns the proposed schedule fields plus a "canary" field, which
 // makes the scheduler try them on some runs and then promote or discard them.
 func (p *Proposal) withCanary() json.RawMessage {
-	set := make(definitionFields)
+	set := make(scheduleOrQueuePatch)
 	if err := json.Unmarshal(p.Set, &set); err != nil {
 		panic(fmt.Sprintf("ai: decode fields of proposal %s: %v", p.ID, err)) // unreachable: validated when proposed
 	}
-	set["canary"] = definitionFields{"share": canaryShare, "runs": canaryRuns, "failures": allowedFailures(p.Watch.Before.Lost)}
+	set["canary"] = scheduleOrQueuePatch{"share": canaryShare, "runs": canaryRuns, "failures": allowedFailures(p.Watch.Before.Lost)}
 	return set.json()
 }
 

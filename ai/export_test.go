@@ -60,11 +60,11 @@ func ControlGroup(ctx context.Context, a *Advisor, queue string, since time.Time
 
 // CheckGrowth runs the growth rule on daily failure counts.
 func CheckGrowth(ctx context.Context, failed []int) ([]Finding, error) {
-	s := new(ruleInput)
+	s := new(scheduleAnalysisInput)
 	for _, n := range failed {
 		s.days = append(s.days, dailyStatsRollup{Tasks: map[string]taskStats{"report": {Runs: 1000, Failed: n, Median: time.Second}}})
 	}
-	return new(ruleAnalyzer).checkGrowth(ctx, s)
+	return new(ruleBasedAnalyzer).checkGrowth(ctx, s)
 }
 
 func Throttle(ctx context.Context, a *Advisor) context.Context { return throttle(ctx, a.budget) }

@@ -43,7 +43,7 @@ const maxSampledRuns = 2000
 
 // analyzeFailures groups the matching runs that had a failed attempt, even if they
 // later succeeded.
-func (a *ruleAnalyzer) analyzeFailures(ctx context.Context, filter scheduler.RunFilter) (f Failures, err error) {
+func (a *ruleBasedAnalyzer) analyzeFailures(ctx context.Context, filter scheduler.RunFilter) (f Failures, err error) {
 	var kinds stat.Groups
 	var cases []stat.Case
 	groups := make(map[int]*Failure)

@@ -25,9 +25,9 @@ type Load struct {
 	Slots int     `json:"slots"` // available concurrency
 }
 
-func (a *ruleAnalyzer) forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
+func (a *ruleBasedAnalyzer) forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
 	ctx = throttle(ctx, a.budget)
-	s := &ruleInput{now: time.Now()}
+	s := &scheduleAnalysisInput{now: time.Now()}
 	if !from.Before(to) || to.Sub(from) > 14*24*time.Hour || from.Before(s.now.Truncate(time.Hour)) {
 		return nil, fmt.Errorf("ai: forecast from %v to %v: range must be in the future and at most two weeks: %w", from, to, scheduler.ErrInvalid)
 	}
@@ -39,7 +39,7 @@ func (a *ruleAnalyzer) forecast(ctx context.Context, from, to time.Time) ([]Load
 	return a.predictLoad(ctx, s, from, to)
 }
 
-func (a *ruleAnalyzer) predictLoad(ctx context.Context, s *ruleInput, from, to time.Time) ([]Load, error) {
+func (a *ruleBasedAnalyzer) predictLoad(ctx context.Context, s *scheduleAnalysisInput, from, to time.Time) ([]Load, error) {
 	minutes, err := a.sched.Forecast(ctx, from, to)
 	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
 		return nil, fmt.Errorf("ai: forecast: %w", err)
@@ -79,7 +79,7 @@ func (a *ruleAnalyzer) predictLoad(ctx context.Context, s *ruleInput, from, to t
 
 // adHocRuns returns hourly counts of unscheduled runs, and the end of the last
 // complete hour.
-func adHocRuns(s *ruleInput) (hours []float64, end time.Time) {
+func adHocRuns(s *scheduleAnalysisInput) (hours []float64, end time.Time) {
 	end = s.now.UTC().Truncate(time.Hour)
 	for _, d := range s.days {
 		for _, n := range d.AdHoc {

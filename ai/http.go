@@ -22,7 +22,7 @@ type httpAPI struct {
 	cfg       *Config
 	redact    *redactor
 	proposals *proposalStore
-	analyzer  *ruleAnalyzer
+	analyzer  *ruleBasedAnalyzer
 	reports   *reportBuilder
 	reviewer  *proposalReviewer
 	assistant *llmAssistant

@@ -169,7 +169,7 @@ func (pl *proposalPlanner) checkMagnitude(ctx context.Context, p *Proposal, befo
 	if err := json.Unmarshal(definition, &after); err != nil {
 		return fmt.Errorf("decode schedule definition: %w", err)
 	}
-	far := make(definitionFields)
+	far := make(scheduleOrQueuePatch)
 	for _, name := range numericFields {
 		if prev, is := numericValue(before[name]), numericValue(after[name]); prev > 0 && (2*is < prev || is > 2*prev) {
 			far[name] = nil

@@ -38,7 +38,7 @@ func limitOf(set json.RawMessage) int {
 	return q.Limit
 }
 
-func limitChange(n int) json.RawMessage { return definitionFields{"limit": n}.json() }
+func limitChange(n int) json.RawMessage { return scheduleOrQueuePatch{"limit": n}.json() }
 
 func (pl *proposalPlanner) planQueue(ctx context.Context, p *Proposal) error {
 	q, err := findQueue(ctx, pl.sched, p.Queue)
@@ -56,7 +56,7 @@ func (pl *proposalPlanner) planQueue(ctx context.Context, p *Proposal) error {
 
 // checkQueueLimits finds queues whose limit has blocked runs for a while despite
 // idle workers.
-func (a *ruleAnalyzer) checkQueueLimits(ctx context.Context, _ *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) checkQueueLimits(ctx context.Context, _ *scheduleAnalysisInput) (found []Finding, err error) {
 	const long = 10 * time.Minute
 	free, err := totalSlots(ctx, a.sched)
 	if err != nil {

@@ -33,7 +33,7 @@ type reportBuilder struct {
 	budget   *cpubudget.Budget
 	redact   *redactor
 	history  *statsHistory
-	analyzer *ruleAnalyzer
+	analyzer *ruleBasedAnalyzer
 }
 
 func (b *reportBuilder) build(ctx context.Context, s Subject) (r Report, err error) {

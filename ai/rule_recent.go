@@ -14,20 +14,20 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// A taskScheduleKey is a task and, for scheduled runs, its schedule.
-type taskScheduleKey struct{ schedule, task string }
+// A taskAndSchedule is a task and, for scheduled runs, its schedule.
+type taskAndSchedule struct{ schedule, task string }
 
 // checkRecentRuns scans the last week's newest runs for retry backoffs that are too
 // short and for slow workers.
-func (a *ruleAnalyzer) checkRecentRuns(ctx context.Context, s *ruleInput) (found []Finding, err error) {
-	retries := make(map[taskScheduleKey][]stat.Retry)
+func (a *ruleBasedAnalyzer) checkRecentRuns(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
+	retries := make(map[taskAndSchedule][]stat.Retry)
 	took := make(map[string]map[string][]time.Duration) // by worker and task
 	for r, err := range scanRuns(ctx, a.sched, scheduler.RunFilter{From: s.now.Add(-lastWeek), Limit: maxSampledRuns}) {
 		if err != nil {
 			return nil, err
 		}
 		if len(r.Attempts) > 0 {
-			by := taskScheduleKey{r.Schedule, r.Task}
+			by := taskAndSchedule{r.Schedule, r.Task}
 			retries[by] = append(retries[by], retriesOf(&r)...)
 		}
 		if r.State == scheduler.Succeeded && r.Worker != "" {
@@ -38,7 +38,7 @@ func (a *ruleAnalyzer) checkRecentRuns(ctx context.Context, s *ruleInput) (found
 		}
 	}
 
-	for _, by := range slices.SortedFunc(maps.Keys(retries), func(x, y taskScheduleKey) int {
+	for _, by := range slices.SortedFunc(maps.Keys(retries), func(x, y taskAndSchedule) int {
 		return cmp.Or(cmp.Compare(x.schedule, y.schedule), cmp.Compare(x.task, y.task))
 	}) {
 		if f := s.checkBackoff(by, retries[by]); f != nil {
@@ -65,7 +65,7 @@ func retriesOf(r *scheduler.Run) (list []stat.Retry) {
 }
 
 // checkBackoff proposes a longer backoff if early retries fail more often than late ones.
-func (s *ruleInput) checkBackoff(by taskScheduleKey, retries []stat.Retry) *Finding {
+func (s *scheduleAnalysisInput) checkBackoff(by taskAndSchedule, retries []stat.Retry) *Finding {
 	wait, sooner, later := stat.Patience(retries)
 	if wait == 0 {
 		return nil
@@ -91,7 +91,7 @@ func (s *ruleInput) checkBackoff(by taskScheduleKey, retries []stat.Retry) *Find
 		return nil // already fixed
 	}
 
-	set := definitionFields{"backoff": backoff.String()}
+	set := scheduleOrQueuePatch{"backoff": backoff.String()}
 	if limit, _ := time.ParseDuration(is.Max); limit > 0 && limit < backoff {
 		set["max_backoff"] = backoff.String()
 	}
@@ -123,19 +123,19 @@ func slowWorkers(took map[string]map[string][]time.Duration) (found []Finding) {
 
 // spreadHotMinute proposes new cron minutes for schedules that fire in the
 // overloaded minute hot, longest runs first, until the workers can handle the rest.
-func (a *ruleAnalyzer) spreadHotMinute(ctx context.Context, s *ruleInput, hot time.Time) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) spreadHotMinute(ctx context.Context, s *scheduleAnalysisInput, hot time.Time) (found []Finding, err error) {
 	const limit = 10 // each needs a review
 	slots, err := totalSlots(ctx, a.sched)
 	if err != nil || slots == 0 {
 		return nil, err
 	}
 
-	type scheduleStartLoad struct {
+	type scheduleBusyTime struct {
 		sc   *scheduler.Schedule
 		busy time.Duration // slot time used within the minute
 		cron string        // replacement expression; "" if the minute is not fixed
 	}
-	var starts []scheduleStartLoad
+	var starts []scheduleBusyTime
 	var busy time.Duration
 	yesterday := s.days[max(len(s.days)-2, 0)].Tasks
 	for i := range s.schedules {
@@ -144,7 +144,7 @@ func (a *ruleAnalyzer) spreadHotMinute(ctx context.Context, s *ruleInput, hot ti
 		if sc.Paused || err != nil || len(next) == 0 || next[0].Sub(hot) >= time.Minute {
 			continue
 		}
-		b := scheduleStartLoad{sc, min(yesterday[sc.Task].Median, time.Minute), hashMinute(sc.Definition())}
+		b := scheduleBusyTime{sc, min(yesterday[sc.Task].Median, time.Minute), hashMinute(sc.Definition())}
 		busy += b.busy
 		starts = append(starts, b)
 	}
@@ -152,7 +152,7 @@ func (a *ruleAnalyzer) spreadHotMinute(ctx context.Context, s *ruleInput, hot ti
 	capacity := time.Duration(slots) * time.Minute * 4 / 5
 	why := fmt.Sprintf("%d schedules start at %s and need %s of the worker slots in that minute; write H in the cron minute field to spread them out",
 		len(starts), hot.UTC().Format("15:04 MST"), formatPercent(int(busy/time.Millisecond), slots*60_000))
-	slices.SortStableFunc(starts, func(x, y scheduleStartLoad) int { return cmp.Compare(y.busy, x.busy) })
+	slices.SortStableFunc(starts, func(x, y scheduleBusyTime) int { return cmp.Compare(y.busy, x.busy) })
 	for _, b := range starts {
 		if busy <= capacity || len(found) == limit {
 			break
@@ -163,7 +163,7 @@ func (a *ruleAnalyzer) spreadHotMinute(ctx context.Context, s *ruleInput, hot ti
 		busy -= b.busy
 		found = append(found, Finding{
 			Rule: string(scheduler.RuleHotMinute), Severity: "warning", Schedule: b.sc.ID, Task: b.sc.Task, Text: why,
-			draft: &Draft{Schedule: b.sc.ID, Version: b.sc.Version, Set: definitionFields{"cron": b.cron}.json(), Why: why, By: "rule:" + string(scheduler.RuleHotMinute)},
+			draft: &Draft{Schedule: b.sc.ID, Version: b.sc.Version, Set: scheduleOrQueuePatch{"cron": b.cron}.json(), Why: why, By: "rule:" + string(scheduler.RuleHotMinute)},
 		})
 	}
 	return found, nil

@@ -21,7 +21,7 @@ const (
 
 // checkSkippedTicks finds schedules that skip ticks because of overlap and suggests
 // a fix. It also checks timeouts, which need the same data.
-func (a *ruleAnalyzer) checkSkippedTicks(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) checkSkippedTicks(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	scanned := 0
 	for i := range s.schedules {
 		sc := &s.schedules[i]
@@ -57,7 +57,7 @@ func (a *ruleAnalyzer) checkSkippedTicks(ctx context.Context, s *ruleInput) (fou
 
 // hasSkipped reports whether the previous analysis found that the schedule skipped
 // ticks. Aggregated statistics cannot show this once a hung attempt has been retried.
-func (a *ruleAnalyzer) hasSkipped(id string) bool {
+func (a *ruleBasedAnalyzer) hasSkipped(id string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.skipping[id]
@@ -65,7 +65,7 @@ func (a *ruleAnalyzer) hasSkipped(id string) bool {
 
 // mayOverlap is a cheap test of whether sc's runs may overlap: it has an unfinished
 // run, or its task recently failed or took longer than the interval between ticks.
-func (s *ruleInput) mayOverlap(sc *scheduler.Schedule) bool {
+func (s *scheduleAnalysisInput) mayOverlap(sc *scheduler.Schedule) bool {
 	next, err := sc.Trigger.Next(s.now, 2)
 	if err != nil || len(next) < 2 {
 		return false
@@ -175,7 +175,7 @@ func policyOf(definition json.RawMessage) (p stat.Policy) {
 
 // draftOverlapFix drafts a change that reduces skipped ticks: a shorter timeout or
 // else overlap queue(1). It returns nil if neither helps enough.
-func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week weeklyScheduleHistory) *Draft {
+func (s *scheduleAnalysisInput) draftOverlapFix(sc *scheduler.Schedule, week weeklyScheduleHistory) *Draft {
 	before := policyOf(sc.Definition())
 	if before.Overlap != "" && before.Overlap != "skip" {
 		return nil
@@ -188,7 +188,7 @@ func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week weeklyScheduleH
 		with := before
 		with.Timeout = timeout
 		if o := stat.Replay(week.ticks, with); helps(as, o) {
-			d.Set, d.Evidence = definitionFields{"timeout": timeout.String()}.json(), facts
+			d.Set, d.Evidence = scheduleOrQueuePatch{"timeout": timeout.String()}.json(), facts
 			d.Why = "hung runs block later ticks, and successful runs finish well within this timeout"
 			return d
 		}
@@ -197,7 +197,7 @@ func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week weeklyScheduleH
 	with := before
 	with.Overlap, with.Queue = "queue", 1
 	if o := stat.Replay(week.ticks, with); helps(as, o) {
-		d.Set = definitionFields{"overlap": "queue(1)"}.json()
+		d.Set = scheduleOrQueuePatch{"overlap": "queue(1)"}.json()
 		d.Why = "a tick that overlaps briefly can be queued instead of skipped"
 		return d
 	}

@@ -13,7 +13,7 @@ import (
 
 // suggestTimeout derives a task's timeout from two weeks of run durations. It
 // returns 0 if there are too few runs or their durations are heavy-tailed.
-func (s *ruleInput) suggestTimeout(task string) (time.Duration, []Fact) {
+func (s *scheduleAnalysisInput) suggestTimeout(task string) (time.Duration, []Fact) {
 	const least, far = 10 * time.Second, 100
 	n := 0
 	var median, long, longest time.Duration
@@ -55,7 +55,7 @@ func (a *attemptStats) add(r *scheduler.Run) {
 
 // checkTimeout returns a finding if sc's timeout is too short for normal runs or
 // far longer than they need. It ignores a timeout that never fired.
-func (s *ruleInput) checkTimeout(sc *scheduler.Schedule, week attemptStats) *Finding {
+func (s *scheduleAnalysisInput) checkTimeout(sc *scheduler.Schedule, week attemptStats) *Finding {
 	const few, often, tooLong = 5, 1000, 20
 	is := policyOf(sc.Definition()).Timeout
 	f := &Finding{Rule: "timeout", Severity: "note", Schedule: sc.ID, Task: sc.Task}
@@ -76,13 +76,13 @@ func (s *ruleInput) checkTimeout(sc *scheduler.Schedule, week attemptStats) *Fin
 	default:
 		return nil
 	}
-	f.draft = &Draft{Schedule: sc.ID, Version: sc.Version, Set: definitionFields{"timeout": to.String()}.json(), Evidence: facts, Why: f.Text, By: "rule:timeout"}
+	f.draft = &Draft{Schedule: sc.ID, Version: sc.Version, Set: scheduleOrQueuePatch{"timeout": to.String()}.json(), Evidence: facts, Why: f.Text, By: "rule:timeout"}
 	return f
 }
 
 // checkStuckRuns finds runs that have taken far longer than any successful run of
 // their task.
-func (a *ruleAnalyzer) checkStuckRuns(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) checkStuckRuns(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	const limit = 10
 	executing := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}, Limit: maxSampledRuns}
 	for r, err := range scanRuns(ctx, a.sched, executing) {

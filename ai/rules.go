@@ -16,7 +16,7 @@ import (
 )
 
 // checkLint returns the schedule linter's findings, with fixes where possible.
-func (a *ruleAnalyzer) checkLint(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) checkLint(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	all, err := a.sched.Lint(ctx)
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (a *ruleAnalyzer) checkLint(ctx context.Context, s *ruleInput) (found []Fin
 
 // draftCatchUpPace drafts a change that paces a schedule's catch-up runs after an
 // outage, so that they use a fifth of the workers' total concurrency.
-func (a *ruleAnalyzer) draftCatchUpPace(ctx context.Context, s *ruleInput, id string) (*Draft, error) {
+func (a *ruleBasedAnalyzer) draftCatchUpPace(ctx context.Context, s *scheduleAnalysisInput, id string) (*Draft, error) {
 	i := slices.IndexFunc(s.schedules, func(sc scheduler.Schedule) bool { return sc.ID == id })
 	slots, err := totalSlots(ctx, a.sched)
 	if i < 0 || slots == 0 || err != nil {
@@ -52,7 +52,7 @@ func (a *ruleAnalyzer) draftCatchUpPace(ctx context.Context, s *ruleInput, id st
 	took := s.days[len(s.days)-1].Tasks[s.schedules[i].Task].Median
 	pace := max(5*took/time.Duration(slots), time.Second).Round(time.Second)
 	return &Draft{
-		Schedule: id, Version: s.schedules[i].Version, Set: definitionFields{"catch_up_pace": pace.String()}.json(), By: "rule:" + string(scheduler.RuleStorm),
+		Schedule: id, Version: s.schedules[i].Version, Set: scheduleOrQueuePatch{"catch_up_pace": pace.String()}.json(), By: "rule:" + string(scheduler.RuleStorm),
 		Why: fmt.Sprintf("after an outage, all missed ticks would start at once; starting one every %v uses a fifth of the %d worker slots", pace, slots),
 	}, nil
 }
@@ -65,10 +65,10 @@ func totalSlots(ctx context.Context, sched *scheduler.Scheduler) (n int, err err
 	return n, err
 }
 
-// definitionFields is a partial schedule or queue definition, keyed by field name.
-type definitionFields map[string]any
+// scheduleOrQueuePatch is a partial schedule or queue definition, keyed by field name.
+type scheduleOrQueuePatch map[string]any
 
-func (f definitionFields) json() json.RawMessage {
+func (f scheduleOrQueuePatch) json() json.RawMessage {
 	data, err := json.Marshal(f)
 	if err != nil {
 		panic(fmt.Sprintf("ai: encode schedule fields %v: %v", f, err)) // unreachable: values are strings and numbers
@@ -77,7 +77,7 @@ func (f definitionFields) json() json.RawMessage {
 }
 
 // checkFailureRates finds tasks whose failure rate has risen or is at least 50%.
-func (a *ruleAnalyzer) checkFailureRates(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) checkFailureRates(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	recent := s.days[max(len(s.days)-2, 0):]
 	earlier := s.days[max(len(s.days)-9, 0):max(len(s.days)-2, 0)]
 	now, before := failureRates(recent), failureRates(earlier)
@@ -123,7 +123,7 @@ func failureRates(days []dailyStatsRollup) map[string]stat.Share {
 
 // checkDurations finds tasks whose run duration differs from the same hours on
 // previous days.
-func (a *ruleAnalyzer) checkDurations(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) checkDurations(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	const days = 7
 	hours := make(map[int]hourlyStatsRollup) // by offset in hours from now
 	for d := range days + 1 {
@@ -160,7 +160,7 @@ func (a *ruleAnalyzer) checkDurations(ctx context.Context, s *ruleInput) (found 
 
 // addOnset appends to facts the hour in which a task's median duration crossed
 // threshold, and the schedule changes and worker starts around that time.
-func (a *ruleAnalyzer) addOnset(ctx context.Context, s *ruleInput, task string, threshold float64, facts []Fact) ([]Fact, error) {
+func (a *ruleBasedAnalyzer) addOnset(ctx context.Context, s *scheduleAnalysisInput, task string, threshold float64, facts []Fact) ([]Fact, error) {
 	day := scheduler.RunFilter{Tasks: []string{task}, States: succeeded, From: s.now.Add(-24 * time.Hour).Truncate(time.Hour)}
 	hours, err := a.sched.Count(ctx, day, "hour")
 	if err != nil || len(hours) == 0 {
@@ -203,7 +203,7 @@ func durationFinding(task string, times float64, what string, now time.Duration)
 }
 
 // checkInfrequentTasks detects slowdowns in tasks with too few runs for hourly statistics.
-func (a *ruleAnalyzer) checkInfrequentTasks(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) checkInfrequentTasks(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	const often, limit = 60, 100
 	scanned := 0
 	today := s.days[len(s.days)-1].Tasks
@@ -227,7 +227,7 @@ func (a *ruleAnalyzer) checkInfrequentTasks(ctx context.Context, s *ruleInput) (
 }
 
 // checkCapacity finds hours in the next week with forecast utilization above 80%.
-func (a *ruleAnalyzer) checkCapacity(ctx context.Context, s *ruleInput) ([]Finding, error) {
+func (a *ruleBasedAnalyzer) checkCapacity(ctx context.Context, s *scheduleAnalysisInput) ([]Finding, error) {
 	loads, err := a.predictLoad(ctx, s, s.now.Truncate(time.Hour), s.now.Add(7*24*time.Hour))
 	if err != nil {
 		return nil, err
@@ -253,7 +253,7 @@ func (a *ruleAnalyzer) checkCapacity(ctx context.Context, s *ruleInput) ([]Findi
 }
 
 // checkGrowth finds upward trends in each task's daily runs, failures and duration.
-func (a *ruleAnalyzer) checkGrowth(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+func (a *ruleBasedAnalyzer) checkGrowth(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	past := s.days[:len(s.days)-1] // today is incomplete
 	if len(past) == 0 {
 		return nil, nil

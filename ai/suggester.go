@@ -16,7 +16,7 @@ import (
 type fixSuggester struct {
 	cfg       *Config
 	proposals *proposalStore
-	analyzer  *ruleAnalyzer
+	analyzer  *ruleBasedAnalyzer
 	planner   *proposalPlanner
 	reviewer  *proposalReviewer
 

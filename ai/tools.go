@@ -56,7 +56,7 @@ type toolset struct {
 	redact    *redactor
 	history   *statsHistory
 	proposals *proposalStore
-	analyzer  *ruleAnalyzer
+	analyzer  *ruleBasedAnalyzer
 	planner   *proposalPlanner
 	reviewer  *proposalReviewer
 }

@@ -53,7 +53,7 @@ func (c Caller) restrict(f scheduler.RunFilter) scheduler.RunFilter {
 
 type noArguments struct{}
 
-type overviewResult struct {
+type schedulerOverview struct {
 	Health   scheduler.Health `json:"health"`
 	Stats    scheduler.Stats  `json:"stats"`
 	Slots    int              `json:"slots"`
@@ -83,7 +83,7 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, 
 		states[c.State.String()] = c.N
 	}
 	found, warning, err := ts.analyzer.partialFindings(ctx)
-	return overviewResult{ts.sched.Health(ctx), stats, slots, found[:min(len(found), 5)], warning, states}, err
+	return schedulerOverview{ts.sched.Health(ctx), stats, slots, found[:min(len(found), 5)], warning, states}, err
 }
 
 // A resultPage is a possibly truncated list in a tool result or HTTP response.
@@ -307,7 +307,7 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 	return out, nil
 }
 
-type periodStats struct {
+type periodRunStats struct {
 	From           string `json:"from"`
 	Runs           int    `json:"runs"`
 	Failed         int    `json:"failed"` // permanently
@@ -317,7 +317,7 @@ type periodStats struct {
 	Longest        string `json:"longest"`
 }
 
-func (p *periodStats) add(c *scheduler.Count) {
+func (p *periodRunStats) add(c *scheduler.Count) {
 	p.Runs += c.N
 	p.FailedAttempts += c.FailedAttempts
 	switch c.State {
@@ -355,18 +355,18 @@ func (ts *toolset) taskStats(ctx context.Context, _ Caller, in struct {
 		return nil, err
 	}
 
-	list := make([]periodStats, len(days))
+	list := make([]periodRunStats, len(days))
 	for i, d := range days {
 		f := d.Tasks[in.Task]
-		list[i] = periodStats{now.UTC().AddDate(0, 0, i+1-len(days)).Format(time.DateOnly), f.Runs, f.Failed, f.FailedAttempts, formatDuration(f.Median), formatDuration(f.P995), formatDuration(f.Longest)}
+		list[i] = periodRunStats{now.UTC().AddDate(0, 0, i+1-len(days)).Format(time.DateOnly), f.Runs, f.Failed, f.FailedAttempts, formatDuration(f.Median), formatDuration(f.P995), formatDuration(f.Longest)}
 	}
 	return list, nil
 }
 
 // byDay returns daily statistics for the last n days. It reads the run history,
 // since rollups are not stored per schedule.
-func (ts *toolset) byDay(ctx context.Context, filter scheduler.RunFilter, now time.Time, n int) ([]periodStats, error) {
-	list := make([]periodStats, n)
+func (ts *toolset) byDay(ctx context.Context, filter scheduler.RunFilter, now time.Time, n int) ([]periodRunStats, error) {
+	list := make([]periodRunStats, n)
 	for i := range list {
 		filter.From = now.UTC().Truncate(24*time.Hour).AddDate(0, 0, i+1-n)
 		filter.To = filter.From.AddDate(0, 0, 1)
@@ -382,17 +382,17 @@ func (ts *toolset) byDay(ctx context.Context, filter scheduler.RunFilter, now ti
 	return list, nil
 }
 
-func (ts *toolset) byHour(ctx context.Context, filter scheduler.RunFilter) ([]periodStats, error) {
+func (ts *toolset) byHour(ctx context.Context, filter scheduler.RunFilter) ([]periodRunStats, error) {
 	counts, err := ts.sched.Count(ctx, filter, "hour", "state")
 	if err != nil {
 		return nil, err
 	}
 	slices.SortStableFunc(counts, func(x, y scheduler.Count) int { return x.Time.Compare(y.Time) })
 
-	list := []periodStats{}
+	list := []periodRunStats{}
 	for i := range counts {
 		if hour := counts[i].Time.UTC().Format("2006-01-02 15:04 MST"); len(list) == 0 || list[len(list)-1].From != hour {
-			list = append(list, periodStats{From: hour})
+			list = append(list, periodRunStats{From: hour})
 		}
 		list[len(list)-1].add(&counts[i])
 	}

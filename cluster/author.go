@@ -6,16 +6,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-type authorContextKey struct{}
+type auditAuthorContextKey struct{}
 
 // By returns a context that attributes changes to a in the audit log. The caller
 // must not modify a afterward.
 func By(ctx context.Context, a *store.Author) context.Context {
-	return context.WithValue(ctx, authorContextKey{}, a)
+	return context.WithValue(ctx, auditAuthorContextKey{}, a)
 }
 
 // AuthorOf returns the audit log author set by [By], or nil.
 func AuthorOf(ctx context.Context) *store.Author {
-	a, _ := ctx.Value(authorContextKey{}).(*store.Author)
+	a, _ := ctx.Value(auditAuthorContextKey{}).(*store.Author)
 	return a
 }

@@ -44,7 +44,7 @@ type commandBatcher struct {
 	drained      chan struct{}    // closed when inflight becomes empty, if not nil
 	senders      *batchSenderPool // nil before start
 	lastReleased chan struct{}    // the released field of the senders' last batch, or nil
-	progress     proposalQueueProgress
+	progress     proposalStallDetector
 
 	commitLatency atomic.Int64 // moving average, ns
 	pool          sync.Pool    // of *pendingProposal

@@ -17,7 +17,7 @@ import (
 type clusterClock struct {
 	id     string // local node ID
 	wall   Clock
-	anchor atomic.Pointer[clockReferencePoint] // nil until this process leads or receives elapsed time
+	anchor atomic.Pointer[clusterClockReading] // nil until this process leads or receives elapsed time
 
 	mu      sync.Mutex // serializes updates and guards leading
 	leading bool       // while set, peers' readings are ignored
@@ -30,14 +30,14 @@ type clusterClock struct {
 	unsyncedAt atomic.Int64 // elapsed ns when the wall clock was last found unsynchronized
 }
 
-// clockReferencePoint is a reading of the cluster's clocks and the local time it was taken.
-type clockReferencePoint struct {
+// clusterClockReading is a reading of the cluster's clocks and the local time it was taken.
+type clusterClockReading struct {
 	elapsed, wall int64
 	node          string // source of wall
 	at            time.Time
 }
 
-func (k *clockReferencePoint) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
+func (k *clusterClockReading) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
 
 // observe updates the local estimate of cluster time from a peer's clock readings,
 // which are at most trip ns old. The estimate is only clamped to the range they
@@ -56,7 +56,7 @@ func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 	if k := c.anchor.Load(); k != nil {
 		elapsed = min(max(k.elapsedAt(now), elapsed), elapsed+trip)
 	}
-	c.anchor.Store(&clockReferencePoint{elapsed, wall, node, now})
+	c.anchor.Store(&clusterClockReading{elapsed, wall, node, now})
 }
 
 // maxUnverifiedLeap is the longest downtime, in ns, that is added to elapsed time
@@ -74,7 +74,7 @@ func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.leading = true
 	c.settled.Store(nil)
 
-	next := &clockReferencePoint{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
+	next := &clusterClockReading{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
 
 	switch k := c.anchor.Load(); {
 	case k != nil:

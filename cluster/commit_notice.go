@@ -34,7 +34,7 @@ func (c *commitNotifier) notify(at logPosition) {
 }
 
 func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
-	round := &commitNoticeSender{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
+	round := &commitIndexSender{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
 	for {
 		select {
 		case <-c.wakeup:
@@ -45,7 +45,7 @@ func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
 	}
 }
 
-type commitNoticeSender struct {
+type commitIndexSender struct {
 	*commitNotifier
 	inst *raftInstance
 
@@ -55,7 +55,7 @@ type commitNoticeSender struct {
 
 // send sends the commit index to the followers. A follower whose previous message
 // is still in flight gets the latest index afterward.
-func (r *commitNoticeSender) send() {
+func (r *commitIndexSender) send() {
 	at := r.committed.Load()
 	if at == nil || r.inst.raft.LastIndex() != at.index {
 		return // the next entry carries the commit index
@@ -77,7 +77,7 @@ func (r *commitNoticeSender) send() {
 
 // begin marks a commit notice to a follower as in flight, or returns false if one
 // already is.
-func (r *commitNoticeSender) begin(id raft.ServerID) bool {
+func (r *commitIndexSender) begin(id raft.ServerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -86,7 +86,7 @@ func (r *commitNoticeSender) begin(id raft.ServerID) bool {
 	return free
 }
 
-func (r *commitNoticeSender) end(id raft.ServerID) {
+func (r *commitIndexSender) end(id raft.ServerID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.busy[id] = false
@@ -99,7 +99,7 @@ const (
 )
 
 // sendTo tells follower s that an entry is committed, retrying briefly if s lacks it.
-func (r *commitNoticeSender) sendTo(s raft.Server, at *logPosition) {
+func (r *commitIndexSender) sendTo(s raft.Server, at *logPosition) {
 	self := []byte(r.node.cfg.ID)
 	for range maxNoticeAttempts {
 		taken, err := r.inst.trans.sendNotice(s.ID, s.Address, &raft.AppendEntriesRequest{

@@ -7,26 +7,26 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// configurationFormat is the version of storedConfiguration.
+// configurationFormat is the version of storedRaftConfiguration.
 const configurationFormat = 1
 
-// storedConfiguration is the Raft membership as persisted in Storage.
-type storedConfiguration struct {
-	Format  int            `json:"format"`
-	Index   uint64         `json:"index"` // index of the configuration entry
-	Servers []storedServer `json:"servers"`
+// storedRaftConfiguration is the Raft membership as persisted in Storage.
+type storedRaftConfiguration struct {
+	Format  int                `json:"format"`
+	Index   uint64             `json:"index"` // index of the configuration entry
+	Servers []storedRaftServer `json:"servers"`
 }
 
-type storedServer struct {
+type storedRaftServer struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
 	Voter   bool   `json:"voter"`
 }
 
 func encodeConfiguration(index uint64, c raft.Configuration) []byte {
-	stored := storedConfiguration{Format: configurationFormat, Index: index}
+	stored := storedRaftConfiguration{Format: configurationFormat, Index: index}
 	for _, s := range c.Servers {
-		stored.Servers = append(stored.Servers, storedServer{string(s.ID), string(s.Address), s.Suffrage == raft.Voter})
+		stored.Servers = append(stored.Servers, storedRaftServer{string(s.ID), string(s.Address), s.Suffrage == raft.Voter})
 	}
 	b, err := json.Marshal(stored)
 	if err != nil {
@@ -36,7 +36,7 @@ func encodeConfiguration(index uint64, c raft.Configuration) []byte {
 }
 
 func decodeConfiguration(b []byte) (uint64, raft.Configuration, error) {
-	var stored storedConfiguration
+	var stored storedRaftConfiguration
 	var c raft.Configuration
 	if err := json.Unmarshal(b, &stored); err != nil {
 		return 0, c, corruptf("decode stored Raft configuration: %v", err)

@@ -2,9 +2,9 @@ package cluster
 
 import "time"
 
-// proposalQueueProgress records when the queue of calls last advanced, so that
+// proposalStallDetector records when the queue of calls last advanced, so that
 // [Node.Strain] can detect a stall without timestamping each call.
-type proposalQueueProgress struct {
+type proposalStallDetector struct {
 	since time.Time
 	taken int
 }
@@ -19,11 +19,11 @@ func (n *Node) Strain() time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.intake.bytes <= n.cfg.MaxBatchBytes {
-		b.progress = proposalQueueProgress{}
+		b.progress = proposalStallDetector{}
 		return 0
 	}
 	if b.progress.since.IsZero() || b.progress.taken != b.intake.taken {
-		b.progress = proposalQueueProgress{time.Now(), b.intake.taken}
+		b.progress = proposalStallDetector{time.Now(), b.intake.taken}
 	}
 	ahead := time.Duration(int64(b.intake.bytes/n.cfg.MaxBatchBytes) * b.commitLatency.Load())
 	return max(ahead, time.Since(b.progress.since))

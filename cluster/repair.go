@@ -48,7 +48,7 @@ func (f *stateFlusher) repairLocked(cause error) bool {
 		return false
 	}
 
-	started, b := time.Now(), runRebuilder{node: n}
+	started, b := time.Now(), corruptRunRebuilder{node: n}
 	err := storage.RepairRuns(cause, f.position().index, b.rebuild)
 	if err != nil || b.rebuilt == 0 {
 		// An attempt blocks flushes, so futile ones get a tenth of the time.
@@ -68,16 +68,16 @@ func (f *stateFlusher) repairLocked(cause error) bool {
 	return true
 }
 
-// A runRebuilder reconstructs corrupt stored runs from memory, the intact parts of
+// A corruptRunRebuilder reconstructs corrupt stored runs from memory, the intact parts of
 // their records, and copies on peers or in backups.
-type runRebuilder struct {
+type corruptRunRebuilder struct {
 	node    *Node
 	rebuilt int
 	lost    []store.RunID
 }
 
 // rebuild reconstructs the runs between two IDs, whose stored data is corrupt.
-func (b *runRebuilder) rebuild(after, before store.RunID, data []byte) (runs []*store.Run, _ error) {
+func (b *corruptRunRebuilder) rebuild(after, before store.RunID, data []byte) (runs []*store.Run, _ error) {
 	n := b.node
 	runs = slices.Collect(Walk(n, func(st *store.State) iter.Seq[*store.Run] { return st.FlushedRuns(after, before) }))
 	current := make([]*store.Run, len(runs))

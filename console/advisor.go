@@ -15,16 +15,16 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// advisorProxy applies the console's access control to [Config.Advisor]. The
+// aiAdvisorProxy applies the console's access control to [Config.Advisor]. The
 // advisor covers all tenants and queues, so it requires an unrestricted scope.
-type advisorProxy struct {
+type aiAdvisorProxy struct {
 	sched     *scheduler.Scheduler
 	admission *admissionController
 	denials   *accessDenialLog
 	next      http.Handler
 }
 
-func (p *advisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (p *aiAdvisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	route := apiRoute{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[noContent]()}
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/ask"):
@@ -81,7 +81,7 @@ func rejectAsOf(q *apiRequest) error {
 
 // authorizeProposal checks that the user could make the proposal's change directly,
 // so that approving or reverting it grants no extra permissions.
-func (p *advisorProxy) authorizeProposal(q *apiRequest) error {
+func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 	r := q.http.Clone(q.ctx())
 	r.Method, r.Body, r.ContentLength = http.MethodGet, http.NoBody, 0
 	r.URL.Path, r.URL.RawPath, r.URL.RawQuery = path.Dir(r.URL.Path), "", ""
@@ -137,7 +137,7 @@ func (p *advisorProxy) authorizeProposal(q *apiRequest) error {
 	return nil
 }
 
-func (p *advisorProxy) authorizeSchedule(q *apiRequest, id string, set Fields, do string) error {
+func (p *aiAdvisorProxy) authorizeSchedule(q *apiRequest, id string, set Fields, do string) error {
 	prev, err := findSchedule(q.ctx(), p.sched, id)
 	if errors.Is(err, scheduler.ErrNotFound) {
 		prev, err = scheduler.Schedule{ID: id}, nil // the proposal creates it

@@ -12,8 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// alertInput is the scheduler state that alert rules evaluate.
-type alertInput struct {
+// alertRuleInput is the scheduler state that alert rules evaluate.
+type alertRuleInput struct {
 	now           time.Time
 	health        scheduler.Health
 	causes        []Cause        // failures in the last 15 minutes
@@ -22,17 +22,17 @@ type alertInput struct {
 	queues        []Queue
 	unschedulable []Run // one run for each task that no worker can run
 	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
-	proposals     []pendingProposal
+	proposals     []unreviewedAIProposal
 }
 
 // alertRules generate the overview's alerts. They are few, to avoid alert fatigue.
-var alertRules = []func(*alertInput) []Need{healthAlerts, causeAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
+var alertRules = []func(*alertRuleInput) []Need{healthAlerts, causeAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
 
 // alertLevels is ordered by decreasing severity.
 var alertLevels = []string{"failed", "blocked", "warn", "person"}
 
 // evaluateAlerts returns deduplicated alerts, most severe first.
-func evaluateAlerts(s *alertInput) []Need {
+func evaluateAlerts(s *alertRuleInput) []Need {
 	all := []Need{}
 	for _, rule := range alertRules {
 		all = append(all, rule(s)...)
@@ -68,7 +68,7 @@ func (n *Need) mentionedIn(reason string) bool {
 	return false
 }
 
-func healthAlerts(s *alertInput) (found []Need) {
+func healthAlerts(s *alertRuleInput) (found []Need) {
 	if s.health.Role == "past" { // a historical view's health is not actionable
 		return nil
 	}
@@ -91,7 +91,7 @@ const (
 )
 
 // causeAlerts reports failure causes that are frequent or far above their baseline.
-func causeAlerts(s *alertInput) (found []Need) {
+func causeAlerts(s *alertRuleInput) (found []Need) {
 	for _, c := range s.causes {
 		usual := float64(s.baseline[c.Cause]) / (24 * 4)
 		if c.Failed < failureThreshold && (c.N < spikeFactor || float64(c.N) < spikeFactor*usual) {
@@ -109,7 +109,7 @@ func causeAlerts(s *alertInput) (found []Need) {
 
 // tickAlerts reports schedules with failed, blocked, skipped or missed ticks since
 // their last success.
-func tickAlerts(s *alertInput) (found []Need) {
+func tickAlerts(s *alertRuleInput) (found []Need) {
 	for _, sc := range s.schedules {
 		if sc.Paused {
 			continue
@@ -167,7 +167,7 @@ func ticksTitle(n *Need) string {
 	}
 }
 
-func workerAlerts(s *alertInput) (found []Need) {
+func workerAlerts(s *alertRuleInput) (found []Need) {
 	for _, r := range s.unschedulable {
 		found = append(found, Need{
 			Kind: "no_worker", Level: "blocked", Since: r.Due, Title: "No worker for " + r.Task,
@@ -181,7 +181,7 @@ func workerAlerts(s *alertInput) (found []Need) {
 // longWait is how long a run may be ready before its queue raises an alert.
 const longWait = time.Minute
 
-func queueAlerts(s *alertInput) (found []Need) {
+func queueAlerts(s *alertRuleInput) (found []Need) {
 	for _, q := range s.queues {
 		if q.Oldest == nil || s.now.Sub(q.Oldest.Due) < longWait || slices.ContainsFunc(s.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID }) {
 			continue
@@ -207,7 +207,7 @@ func queueAlerts(s *alertInput) (found []Need) {
 }
 
 // signalAlerts raises one alert per signal name that workflows are waiting for.
-func signalAlerts(s *alertInput) (found []Need) {
+func signalAlerts(s *alertRuleInput) (found []Need) {
 	for _, r := range s.signalWaits {
 		i := slices.IndexFunc(found, func(n Need) bool { return n.Values.Signal == r.Signal })
 		if i < 0 {
@@ -223,7 +223,7 @@ func signalAlerts(s *alertInput) (found []Need) {
 	return found
 }
 
-func proposalAlerts(s *alertInput) []Need {
+func proposalAlerts(s *alertRuleInput) []Need {
 	if len(s.proposals) == 0 {
 		return nil
 	}

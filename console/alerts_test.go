@@ -26,28 +26,28 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 
 	examples := []struct {
 		name  string
-		input alertInput
+		input alertRuleInput
 	}{
-		{"healthy", alertInput{health: scheduler.Health{OK: true}, schedules: []Schedule{schedule("daily", false, skipped, ran)}}},
-		{"a node without a leader", alertInput{health: scheduler.Health{Node: "a", Reasons: []string{"no leader: calls block and no runs can start"}}}},
-		{"a node with a late backup", alertInput{health: scheduler.Health{Node: "a", OK: true, Reasons: []string{"the last backup failed: disk full"}}}},
-		{"19 failures at the baseline rate", alertInput{causes: []Cause{{Cause: "c", Task: "mail", N: 19, Failed: 19}}, baseline: map[string]int{"c": 19 * 96}}},
-		{"20 failures at the baseline rate", alertInput{causes: []Cause{{Cause: "c", Task: "mail", N: 20, Failed: 20}}, baseline: map[string]int{"c": 20 * 96}}},
-		{"five retrying runs with a new cause", alertInput{causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}}},
-		{"a run that hangs", alertInput{schedules: []Schedule{schedule("sync", false, ran, Mark{Outcome: scheduler.TickRan, State: "running"}, skipped, skipped)}}},
-		{"a run that has failed", alertInput{schedules: []Schedule{schedule("payroll", false, ran, Mark{Outcome: scheduler.TickRan, State: "failed"})}}},
-		{"a schedule whose task already has an alert", alertInput{
+		{"healthy", alertRuleInput{health: scheduler.Health{OK: true}, schedules: []Schedule{schedule("daily", false, skipped, ran)}}},
+		{"a node without a leader", alertRuleInput{health: scheduler.Health{Node: "a", Reasons: []string{"no leader: calls block and no runs can start"}}}},
+		{"a node with a late backup", alertRuleInput{health: scheduler.Health{Node: "a", OK: true, Reasons: []string{"the last backup failed: disk full"}}}},
+		{"19 failures at the baseline rate", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 19, Failed: 19}}, baseline: map[string]int{"c": 19 * 96}}},
+		{"20 failures at the baseline rate", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 20, Failed: 20}}, baseline: map[string]int{"c": 20 * 96}}},
+		{"five retrying runs with a new cause", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}}},
+		{"a run that hangs", alertRuleInput{schedules: []Schedule{schedule("sync", false, ran, Mark{Outcome: scheduler.TickRan, State: "running"}, skipped, skipped)}}},
+		{"a run that has failed", alertRuleInput{schedules: []Schedule{schedule("payroll", false, ran, Mark{Outcome: scheduler.TickRan, State: "failed"})}}},
+		{"a schedule whose task already has an alert", alertRuleInput{
 			causes:    []Cause{{Cause: "c", Task: "payroll", N: 20, Failed: 20}},
 			schedules: []Schedule{schedule("payroll", false, Mark{Outcome: scheduler.TickRan, State: "failed"})},
 		}},
-		{"an unregistered trigger", alertInput{schedules: []Schedule{schedule("tides", false, Mark{Outcome: scheduler.TickBlocked})}}},
-		{"ticks that were missed in a pause", alertInput{schedules: []Schedule{schedule("purge", true, ran, Mark{Outcome: scheduler.TickMissed})}}},
-		{"a queue at its limit", alertInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "media", Limit: 16, Leased: 16, Waiting: 900}, 9*time.Minute)}}},
-		{"a queue that is paused", alertInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Paused: true, Waiting: 1}, time.Hour)}}},
-		{"a short wait", alertInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Waiting: 5}, 59*time.Second)}}},
-		{"a task without a handler", alertInput{unschedulable: []Run{{Run: scheduler.Run{Task: "old.name"}}}}},
-		{"three waits on two signals", alertInput{signalWaits: []Run{person("editors"), person("editors"), person("legal")}}},
-		{"a proposal", alertInput{proposals: []pendingProposal{{Created: now}}}},
+		{"an unregistered trigger", alertRuleInput{schedules: []Schedule{schedule("tides", false, Mark{Outcome: scheduler.TickBlocked})}}},
+		{"ticks that were missed in a pause", alertRuleInput{schedules: []Schedule{schedule("purge", true, ran, Mark{Outcome: scheduler.TickMissed})}}},
+		{"a queue at its limit", alertRuleInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "media", Limit: 16, Leased: 16, Waiting: 900}, 9*time.Minute)}}},
+		{"a queue that is paused", alertRuleInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Paused: true, Waiting: 1}, time.Hour)}}},
+		{"a short wait", alertRuleInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Waiting: 5}, 59*time.Second)}}},
+		{"a task without a handler", alertRuleInput{unschedulable: []Run{{Run: scheduler.Run{Task: "old.name"}}}}},
+		{"three waits on two signals", alertRuleInput{signalWaits: []Run{person("editors"), person("editors"), person("legal")}}},
+		{"a proposal", alertRuleInput{proposals: []unreviewedAIProposal{{Created: now}}}},
 	}
 	var got bytes.Buffer
 	for _, x := range examples {

@@ -41,7 +41,7 @@ type bulkOptions struct {
 	Note  string `json:"note,omitempty"`
 }
 
-type operationPathParams struct {
+type bulkOperationPathParams struct {
 	ID scheduler.RunID `path:"id"`
 }
 

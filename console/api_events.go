@@ -19,7 +19,7 @@ type Message struct {
 	Index uint64 `json:"index"`
 }
 
-type journalQuery struct {
+type eventJournalQuery struct {
 	After    uint64          `query:"after"` // return events after this log index
 	Run      scheduler.RunID `query:"run"`
 	Schedule string          `query:"schedule"`
@@ -27,7 +27,7 @@ type journalQuery struct {
 	Wait     string          `query:"wait"`   // long-poll timeout, capped at 25s
 }
 
-func (in *journalQuery) waitTime() (time.Duration, error) {
+func (in *eventJournalQuery) waitTime() (time.Duration, error) {
 	if in.Wait == "" {
 		return 0, nil
 	}

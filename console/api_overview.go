@@ -73,7 +73,7 @@ type NextTick struct {
 	At       time.Time `json:"at"`
 }
 
-type activityQuery struct {
+type runActivityQuery struct {
 	Minutes int `query:"minutes"` // default 60, at most 1440
 	runsFilter
 }

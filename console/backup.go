@@ -42,7 +42,7 @@ func (h *backupHandler) download(q *apiRequest, _ noContent) (*streamResponse, e
 		ctx, cancel := h.shutdown.watch(q.http)
 		defer cancel()
 
-		body := &writeTracker{w: w}
+		body := &writeDetectingWriter{w: w}
 		err := h.sched.Backup(ctx, body)
 		switch {
 		case err == nil:
@@ -58,12 +58,12 @@ func (h *backupHandler) download(q *apiRequest, _ noContent) (*streamResponse, e
 	return &streamResponse{media: "application/octet-stream", file: name, write: write}, nil
 }
 
-type writeTracker struct {
+type writeDetectingWriter struct {
 	w    io.Writer
 	used bool
 }
 
-func (t *writeTracker) Write(data []byte) (int, error) {
+func (t *writeDetectingWriter) Write(data []byte) (int, error) {
 	t.used = true
 	return t.w.Write(data)
 }

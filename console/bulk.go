@@ -218,7 +218,7 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 // existing returns the bulk operation that an earlier request started with the same
 // idempotency key.
 func (h *bulkHandler) existing(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
-	o, err := h.runner.status(q, operationPathParams{ID: id})
+	o, err := h.runner.status(q, bulkOperationPathParams{ID: id})
 	if err == nil && (o.Action != action || o.Filter != q.http.URL.RawQuery) {
 		return Operation{}, errKeyUsed
 	}

@@ -296,7 +296,7 @@ func (b *bulkOperationRunner) prune(ctx context.Context) {
 // presumed dead.
 const abandonedAfter = time.Minute
 
-func (b *bulkOperationRunner) status(q *apiRequest, in operationPathParams) (Operation, error) {
+func (b *bulkOperationRunner) status(q *apiRequest, in bulkOperationPathParams) (Operation, error) {
 	_, r, err := b.lookup(q, in.ID)
 	if err == nil && r.Version != 0 && r.Value.Ended.IsZero() && time.Since(r.Changed) > abandonedAfter {
 		r.Value.State, r.Value.Reason, r.Value.Ended = "stopped", message.BulkNodeLost, r.Changed
@@ -321,7 +321,7 @@ func (b *bulkOperationRunner) lookup(q *apiRequest, id scheduler.RunID) (*bulkOp
 	return o, r, err
 }
 
-func (b *bulkOperationRunner) stop(q *apiRequest, in operationPathParams) (Operation, error) {
+func (b *bulkOperationRunner) stop(q *apiRequest, in bulkOperationPathParams) (Operation, error) {
 	o, r, err := b.lookup(q, in.ID)
 	if o != nil {
 		o.cancel(errStopped)

@@ -199,10 +199,10 @@ type cacheRefreshBudget struct {
 	spawn func(func(context.Context)) bool // runs a function in the background and reports whether it could; may be nil
 	log   *slog.Logger
 
-	mu     sync.Mutex             // guards the fields below
-	loads  map[any]refreshCPUCost // by cache
-	cores  float64                // sum of loads
-	pruned time.Time              // when expired loads were last removed
+	mu     sync.Mutex                  // guards the fields below
+	loads  map[any]cacheRefreshCPUCost // by cache
+	cores  float64                     // sum of loads
+	pruned time.Time                   // when expired loads were last removed
 }
 
 // maxRefreshes limits concurrent refreshes, which may be disk-intensive.
@@ -225,8 +225,8 @@ func newSpawner(s *scheduler.Scheduler) func(func(context.Context)) bool {
 	}
 }
 
-// A refreshCPUCost is the CPU that one cache would use if refreshed at every expiry.
-type refreshCPUCost struct {
+// A cacheRefreshCPUCost is the CPU that one cache would use if refreshed at every expiry.
+type cacheRefreshCPUCost struct {
 	cores float64
 	until time.Time // when to consider the cache unused
 }
@@ -250,10 +250,10 @@ func (t *cacheRefreshBudget) record(key any, d, ttl time.Duration) {
 	defer t.mu.Unlock()
 	now := time.Now()
 	if t.loads == nil {
-		t.loads = make(map[any]refreshCPUCost)
+		t.loads = make(map[any]cacheRefreshCPUCost)
 	}
 	t.cores -= t.loads[key].cores
-	t.loads[key] = refreshCPUCost{d.Seconds() / ttl.Seconds(), now.Add(2 * max(ttl, maxTTL))}
+	t.loads[key] = cacheRefreshCPUCost{d.Seconds() / ttl.Seconds(), now.Add(2 * max(ttl, maxTTL))}
 	t.cores += t.loads[key].cores
 
 	if now.Sub(t.pruned) < maxTTL {

@@ -28,7 +28,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		rt.mux.Handle(r.method+" /api/v1/"+r.path, rt.routeHandler(i))
 	}
 	if c.Advisor != nil {
-		rt.mux.Handle("/api/v1/advisor/", &advisorProxy{
+		rt.mux.Handle("/api/v1/advisor/", &aiAdvisorProxy{
 			sched: s, admission: rt.admission, denials: rt.denials, next: http.StripPrefix("/api/v1/advisor", c.Advisor),
 		})
 	}

@@ -18,11 +18,11 @@ import (
 type accessDenialLog struct {
 	sched *scheduler.Scheduler
 
-	mu      sync.Mutex                         // guards repeats
-	repeats map[accessDenialKey]map[string]int // by target
+	mu      sync.Mutex                       // guards repeats
+	repeats map[userActionKey]map[string]int // by target
 }
 
-type accessDenialKey struct {
+type userActionKey struct {
 	user   string
 	action Action
 }
@@ -45,7 +45,7 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errOrigin) && !errors.Is(err, errUnauthorized) {
 		return
 	}
-	key := accessDenialKey{cmp.Or(q.user, q.from), q.route.action}
+	key := userActionKey{cmp.Or(q.user, q.from), q.route.action}
 	target, first := d.count(key, deniedTarget(q.target))
 	if !first {
 		return
@@ -60,7 +60,7 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 
 // count records a denied request. It returns the resource name it was counted under
 // ("" if too many are tracked) and whether this is that resource's first denial.
-func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, first bool) {
+func (d *accessDenialLog) count(key userActionKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	targets := d.repeats[key]
@@ -69,7 +69,7 @@ func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, f
 			return "", false
 		}
 		if d.repeats == nil {
-			d.repeats = make(map[accessDenialKey]map[string]int)
+			d.repeats = make(map[userActionKey]map[string]int)
 		}
 		targets = make(map[string]int)
 		d.repeats[key] = targets
@@ -88,7 +88,7 @@ func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, f
 
 // flushRepeats periodically logs the number of repeated access denials for a
 // resource, until they stop. It flushes immediately on shutdown.
-func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key accessDenialKey, target string) {
+func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key userActionKey, target string) {
 	wait := time.NewTicker(denialFlushInterval)
 	defer wait.Stop()
 	for {
@@ -106,7 +106,7 @@ func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reaso
 
 // take returns and resets the number of unlogged access denials for a resource. If
 // there are none, it stops tracking it.
-func (d *accessDenialLog) take(key accessDenialKey, target string) int {
+func (d *accessDenialLog) take(key userActionKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	n := d.repeats[key][target]
@@ -116,7 +116,7 @@ func (d *accessDenialLog) take(key accessDenialKey, target string) int {
 	return n
 }
 
-func (d *accessDenialLog) forgetLocked(key accessDenialKey, target string) {
+func (d *accessDenialLog) forgetLocked(key userActionKey, target string) {
 	if delete(d.repeats[key], target); len(d.repeats[key]) == 0 {
 		delete(d.repeats, key)
 	}

@@ -19,15 +19,15 @@ var tableOptions = slices.DeleteFunc(slices.Clone(runspec.AllFields), func(optio
 	})
 })
 
-// AcceptsField implements httpbind.Extensible.
+// AcceptsField implements httpbind.ExtraFieldsUnmarshaler.
 func (*enqueueRequest) AcceptsField(name string) bool {
 	return slices.ContainsFunc(tableOptions, func(f runspec.OptionField) bool { return f.Name == name })
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (s *enqueueRequest) UnmarshalJSON(data []byte) error {
-	type declaredFields enqueueRequest // without this method
-	return errors.Join(json.Unmarshal(data, (*declaredFields)(s)), json.Unmarshal(data, &s.fields))
+	type enqueueRequestFields enqueueRequest // without this method
+	return errors.Join(json.Unmarshal(data, (*enqueueRequestFields)(s)), json.Unmarshal(data, &s.fields))
 }
 
 // parseTableOptions parses the request's run options that are listed in

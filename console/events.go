@@ -128,7 +128,7 @@ func (h *eventHandler) listen(ctx context.Context, l *feedSubscriber, send func(
 }
 
 // journal long-polls for events and returns them as JSON Lines.
-func (h *eventHandler) journal(q *apiRequest, in journalQuery) (*streamResponse, error) {
+func (h *eventHandler) journal(q *apiRequest, in eventJournalQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, errForbidden
 	}

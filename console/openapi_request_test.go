@@ -17,7 +17,7 @@ func headerParameters(r *apiRoute) (params []any) {
 	if r.method == http.MethodPost {
 		add("Idempotency-Key", "string", "Any unique string; deduplicates enqueues, signals and bulk operations")
 	}
-	if upsert || r.method != http.MethodGet && reflect.PointerTo(r.in).Implements(reflect.TypeFor[versionedInput]()) {
+	if upsert || r.method != http.MethodGet && reflect.PointerTo(r.in).Implements(reflect.TypeFor[ifMatchChecker]()) {
 		add("If-Match", "string", "ETag of the version to change; any other version results in 412")
 	}
 	if upsert {

@@ -24,7 +24,7 @@ type overviewHandler struct {
 	causes      cachedValue[[]Cause]
 	signalWaits cachedValue[[]stepAwaitingSignal]
 	running     cachedValue[[]scheduler.Run]
-	proposals   cachedValue[[]pendingProposal]
+	proposals   cachedValue[[]unreviewedAIProposal]
 }
 
 // overviewWindow is the period that the overview's metrics cover.
@@ -33,7 +33,7 @@ const overviewWindow = 15 * time.Minute
 func (h *overviewHandler) get(q *apiRequest, _ noContent) (Overview, error) {
 	ctx := q.ctx()
 	out := Overview{Next: []NextTick{}, Longest: []Run{}, States: make(map[string]int)}
-	s := &alertInput{now: h.now(), health: h.sched.Health(ctx)}
+	s := &alertRuleInput{now: h.now(), health: h.sched.Health(ctx)}
 	if !q.scope.unrestricted() {
 		s.health.Reasons = nil // they may name out-of-scope tasks and schedules
 	}
@@ -65,7 +65,7 @@ func (h *overviewHandler) get(q *apiRequest, _ noContent) (Overview, error) {
 }
 
 // loadAlertInput loads the failures, schedules and pending signals that alert rules need.
-func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertInput) (err error) {
+func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err error) {
 	f, err := runsFilter{}.matcher(q)
 	if err != nil || f.none {
 		return err
@@ -200,13 +200,13 @@ func (h *overviewHandler) addMetrics(q *apiRequest, out *Overview) error {
 	return q.allowPartial(err)
 }
 
-type pendingProposal struct {
+type unreviewedAIProposal struct {
 	Created time.Time
 }
 
 // openProposals returns the proposals awaiting review, or nil if the advisor fails
 // or is slow. A late response is cached for the next request.
-func (h *overviewHandler) openProposals(q *apiRequest) []pendingProposal {
+func (h *overviewHandler) openProposals(q *apiRequest) []unreviewedAIProposal {
 	if h.advisor == nil || !q.scope.unrestricted() {
 		return nil
 	}
@@ -214,7 +214,7 @@ func (h *overviewHandler) openProposals(q *apiRequest) []pendingProposal {
 	const maxWait = 100 * time.Millisecond
 	shortWait := *q
 	shortWait.started = time.Now().Add(maxWait - maxCacheWait)
-	list, err := h.proposals.get(&shortWait, shortTTL, func(ctx context.Context) ([]pendingProposal, error) {
+	list, err := h.proposals.get(&shortWait, shortTTL, func(ctx context.Context) ([]unreviewedAIProposal, error) {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout) // a hung call would block all later refreshes
 		defer cancel()
 
@@ -226,7 +226,7 @@ func (h *overviewHandler) openProposals(q *apiRequest) []pendingProposal {
 			return nil, err
 		}
 
-		var answer struct{ List []pendingProposal }
+		var answer struct{ List []unreviewedAIProposal }
 		if said.status != http.StatusOK {
 			return nil, nil
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type restoreInput struct {
+type restoreScheduleInput struct {
 	ID   string                 `path:"id"`
 	Body restoreScheduleRequest `body:""`
 
@@ -23,7 +23,7 @@ type restoreScheduleRequest struct {
 
 // target loads the schedule as of the requested time and returns its authorization
 // target. The handler authorizes the current schedule.
-func (in *restoreInput) target(v *handlerSet, q *apiRequest) (Target, error) {
+func (in *restoreScheduleInput) target(v *handlerSet, q *apiRequest) (Target, error) {
 	on := Target{Schedule: in.ID}
 	if in.Body.At.IsZero() {
 		return on, fmt.Errorf("%w: field \"at\" is required", scheduler.ErrNotFound)
@@ -45,7 +45,7 @@ func (in *restoreInput) target(v *handlerSet, q *apiRequest) (Target, error) {
 }
 
 // restore recreates or reverts a schedule from its definition at an earlier time.
-func (h *scheduleEditor) restore(q *apiRequest, in restoreInput) (Schedule, error) {
+func (h *scheduleEditor) restore(q *apiRequest, in restoreScheduleInput) (Schedule, error) {
 	var fields Fields
 	_ = json.Unmarshal(in.historical.Definition(), &fields)      // always valid
 	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just recreated it

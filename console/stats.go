@@ -34,7 +34,7 @@ func (h *statsHandler) tally(q *apiRequest, in runCountsQuery) (Tally, error) {
 	return out, err
 }
 
-func (h *statsHandler) pulse(q *apiRequest, in activityQuery) (Pulse, error) {
+func (h *statsHandler) pulse(q *apiRequest, in runActivityQuery) (Pulse, error) {
 	minutes := clampOrDefault(in.Minutes, 60, 24*60)
 	now := h.now().UTC()
 	out := Pulse{From: now.Truncate(time.Minute).Add(time.Duration(1-minutes) * time.Minute), Minutes: make([]Minute, minutes), Soon: []Coming{}}

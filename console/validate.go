@@ -146,8 +146,8 @@ func countTrue(conditions ...bool) (n int) {
 	return n
 }
 
-// A versionedInput addresses a resource that supports If-Match.
-type versionedInput interface {
+// An ifMatchChecker addresses a resource that supports If-Match.
+type ifMatchChecker interface {
 	checkVersion(*handlerSet, *apiRequest) error
 }
 
@@ -165,7 +165,7 @@ func checkPreconditions(q *apiRequest, v *handlerSet, in any) error {
 	if tag := q.http.Header.Get("If-Match"); tag == "" || tag == "*" || upsert {
 		return nil
 	}
-	if resource, ok := in.(versionedInput); ok {
+	if resource, ok := in.(ifMatchChecker); ok {
 		return resource.checkVersion(v, q)
 	}
 	return invalid("header If-Match is not supported by %s %s", q.route.method, q.route.path)

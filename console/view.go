@@ -17,7 +17,7 @@ import (
 type handlerSet struct {
 	sched   *scheduler.Scheduler
 	routes  []apiRoute
-	history *historicalViewCache // nil in a historical view
+	history *pointInTimeCache // nil in a historical view
 
 	meta      *metadataHandler
 	events    *eventHandler
@@ -46,7 +46,7 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *handlerSet {
 
 	readOnly := *c
 	readOnly.ReadOnly = true
-	v.history = &historicalViewCache{load: func(ctx context.Context, t time.Time) (*handlerSet, error) {
+	v.history = &pointInTimeCache{load: func(ctx context.Context, t time.Time) (*handlerSet, error) {
 		snapshot, err := s.At(ctx, t)
 		if err != nil {
 			return nil, err

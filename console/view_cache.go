@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// A historicalViewCache is an LRU cache of the historical views requested with as_of.
-type historicalViewCache struct {
+// A pointInTimeCache is an LRU cache of the historical views requested with as_of.
+type pointInTimeCache struct {
 	load    func(context.Context, time.Time) (*handlerSet, error)
 	loading sync.Mutex // serializes loads, which use a lot of memory
 
-	mu      sync.Mutex             // guards entries and their expiry timers
-	entries []*historicalViewEntry // most recently used last
+	mu      sync.Mutex         // guards entries and their expiry timers
+	entries []*pointInTimeView // most recently used last
 }
 
-type historicalViewEntry struct {
+type pointInTimeView struct {
 	at     time.Time
 	ready  chan struct{} // closed once view and err are set
 	view   *handlerSet
@@ -32,7 +32,7 @@ const (
 
 // open returns a read-only view of the scheduler at time t. Concurrent requests
 // share one load, which does not block views that are already cached.
-func (p *historicalViewCache) open(ctx context.Context, t time.Time) (*handlerSet, error) {
+func (p *pointInTimeCache) open(ctx context.Context, t time.Time) (*handlerSet, error) {
 	x, first := p.entry(t)
 	if first {
 		p.fill(ctx, x)
@@ -47,7 +47,7 @@ func (p *historicalViewCache) open(ctx context.Context, t time.Time) (*handlerSe
 
 // entry finds or creates the cache entry for time t. If it is new, first is true
 // and the caller must load it with fill.
-func (p *historicalViewCache) entry(t time.Time) (x *historicalViewEntry, first bool) {
+func (p *pointInTimeCache) entry(t time.Time) (x *pointInTimeView, first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, x := range p.entries {
@@ -66,14 +66,14 @@ func (p *historicalViewCache) entry(t time.Time) (x *historicalViewEntry, first 
 		}
 		p.entries = p.entries[1:]
 	}
-	x = &historicalViewEntry{at: t, ready: make(chan struct{})}
+	x = &pointInTimeView{at: t, ready: make(chan struct{})}
 	p.entries = append(p.entries, x)
 	return x, true
 }
 
 // fill loads a historical view of the scheduler, even if the request that triggered
 // it is canceled.
-func (p *historicalViewCache) fill(ctx context.Context, x *historicalViewEntry) {
+func (p *pointInTimeCache) fill(ctx context.Context, x *pointInTimeView) {
 	defer close(x.ready)
 	p.loading.Lock()
 	defer p.loading.Unlock()
@@ -95,13 +95,13 @@ func (p *historicalViewCache) fill(ctx context.Context, x *historicalViewEntry) 
 	}
 }
 
-func (p *historicalViewCache) contains(x *historicalViewEntry) bool {
+func (p *pointInTimeCache) contains(x *pointInTimeView) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Contains(p.entries, x)
 }
 
-func (p *historicalViewCache) remove(x *historicalViewEntry) {
+func (p *pointInTimeCache) remove(x *pointInTimeView) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range p.entries {

@@ -60,7 +60,7 @@ func (o *alertEvaluator) observeCluster(ctx context.Context) (seen notify.Active
 	unavailable := make(map[string]bool)
 	for _, h := range internals.Node(o.sched).MemberHealth(ctx) {
 		if unavailable[h.Node] = !h.OK; h.OK {
-			alerts = append(alerts, healthAlerts(&alertInput{health: scheduler.Health{Node: h.Node, OK: true, Reasons: h.Reasons}})...)
+			alerts = append(alerts, healthAlerts(&alertRuleInput{health: scheduler.Health{Node: h.Node, OK: true, Reasons: h.Reasons}})...)
 		}
 	}
 
@@ -96,7 +96,7 @@ func (o *alertEvaluator) workloadAlerts(ctx context.Context) (alerts []Need, err
 	defer end()
 	q.http = r // loading a large history may exceed the request timeout
 
-	in := &alertInput{now: time.Now()}
+	in := &alertRuleInput{now: time.Now()}
 	if in.queues, in.unschedulable, err = o.overview.queues.backlog(q); err != nil {
 		return nil, err
 	}

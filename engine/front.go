@@ -23,25 +23,25 @@ func (a *heapItem[P]) before(b *heapItem[P]) bool {
 	return a.due < b.due || a.due == b.due && a.seq < b.seq
 }
 
-// nearTimerHeap, the front heap, orders the timers that are due soonest. It is a
+// dueSoonTimerHeap, the front heap, orders the timers that are due soonest. It is a
 // 4-ary heap, stored in chunks so that growing it never copies. Canceled timers
 // leave stale items, because tracking positions would cost a cache miss per swap.
-type nearTimerHeap[P any] struct {
+type dueSoonTimerHeap[P any] struct {
 	chunks []*[frontChunk]heapItem[P]
 	end    int // the items are at [frontTop, end)
 	stale  int // items whose timer was canceled or rescheduled
 }
 
-func (f *nearTimerHeap[P]) clear() { f.end, f.stale = frontTop, 0 }
+func (f *dueSoonTimerHeap[P]) clear() { f.end, f.stale = frontTop, 0 }
 
-func (f *nearTimerHeap[P]) len() int { return f.end - frontTop }
+func (f *dueSoonTimerHeap[P]) len() int { return f.end - frontTop }
 
-func (f *nearTimerHeap[P]) at(i int) *heapItem[P] { return &f.chunks[i>>frontBits][i&frontMask] }
+func (f *dueSoonTimerHeap[P]) at(i int) *heapItem[P] { return &f.chunks[i>>frontBits][i&frontMask] }
 
-func (f *nearTimerHeap[P]) first() *heapItem[P] { return f.at(frontTop) }
+func (f *dueSoonTimerHeap[P]) first() *heapItem[P] { return f.at(frontTop) }
 
 // push adds a timer in O(log n), or O(1) on average if it is due later than most.
-func (f *nearTimerHeap[P]) push(it heapItem[P]) {
+func (f *dueSoonTimerHeap[P]) push(it heapItem[P]) {
 	if f.end>>frontBits >= len(f.chunks) {
 		f.chunks = append(f.chunks, new([frontChunk]heapItem[P]))
 	}
@@ -59,7 +59,7 @@ func (f *nearTimerHeap[P]) push(it heapItem[P]) {
 }
 
 // pop removes the earliest timer. The heap must not be empty.
-func (f *nearTimerHeap[P]) pop() heapItem[P] {
+func (f *dueSoonTimerHeap[P]) pop() heapItem[P] {
 	top := *f.first()
 	f.end--
 	if f.end > frontTop {
@@ -69,7 +69,7 @@ func (f *nearTimerHeap[P]) pop() heapItem[P] {
 }
 
 // down places an item in the heap by sifting down from the vacant index i.
-func (f *nearTimerHeap[P]) down(i int, it heapItem[P]) {
+func (f *dueSoonTimerHeap[P]) down(i int, it heapItem[P]) {
 	hole := f.at(i)
 	for {
 		i = 4 * (i - 2)
@@ -93,7 +93,7 @@ func (f *nearTimerHeap[P]) down(i int, it heapItem[P]) {
 	*hole = it
 }
 
-func (f *nearTimerHeap[P]) build() {
+func (f *dueSoonTimerHeap[P]) build() {
 	if f.len() < 2 {
 		return
 	}

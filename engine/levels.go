@@ -225,7 +225,7 @@ func (w *Wheel[P]) file(i uint32) {
 }
 
 // detach removes a pending timer from its wheel slot. One already in the
-// [nearTimerHeap] is only counted as stale, and removed later.
+// [dueSoonTimerHeap] is only counted as stale, and removed later.
 func (w *Wheel[P]) detach(i uint32) {
 	node := w.link(i)
 	if node.prev == inFront {

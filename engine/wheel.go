@@ -17,7 +17,7 @@ const (
 type Wheel[P any] struct {
 	timerSlab[P]
 	timingWheelLevels
-	front nearTimerHeap[P]
+	front dueSoonTimerHeap[P]
 	seq   uint64 // sequence number of the last timer set; breaks ties in due time
 	n     int    // pending timers
 

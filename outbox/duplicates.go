@@ -28,22 +28,22 @@ func dropDuplicates(rows []*claimedRow, holder scheduler.RunID) []*claimedRow {
 
 const duplicateWarningInterval = time.Minute
 
-// A duplicateReporter counts and logs outbox rows dropped because of
+// A duplicateRowReporter counts and logs outbox rows dropped because of
 // [scheduler.Unique]. Applications may produce them constantly, so warnings are aggregated.
-type duplicateReporter struct {
+type duplicateRowReporter struct {
 	log     *slog.Logger
 	metrics *telemetry.Telemetry // nil for a remote client
 
-	unreported  map[string]duplicateSummary // by task
+	unreported  map[string]duplicateRowSummary // by task
 	nextWarning time.Time
 }
 
-type duplicateSummary struct {
+type duplicateRowSummary struct {
 	count       int
 	run, holder string
 }
 
-func (d *duplicateReporter) add(deleted []claimedRow) {
+func (d *duplicateRowReporter) add(deleted []claimedRow) {
 	for _, row := range deleted {
 		if row.duplicateOf.IsZero() {
 			continue
@@ -53,20 +53,20 @@ func (d *duplicateReporter) add(deleted []claimedRow) {
 		d.log.Debug("outbox row dropped as a duplicate", keyTask, row.task, keyRun, row.id, keyHolder, holder)
 
 		if d.unreported == nil {
-			d.unreported = make(map[string]duplicateSummary)
+			d.unreported = make(map[string]duplicateRowSummary)
 		}
-		d.unreported[row.task] = duplicateSummary{d.unreported[row.task].count + 1, row.id, holder}
+		d.unreported[row.task] = duplicateRowSummary{d.unreported[row.task].count + 1, row.id, holder}
 	}
 }
 
-func (d *duplicateReporter) flushIfDue() {
+func (d *duplicateRowReporter) flushIfDue() {
 	if len(d.unreported) > 0 && !time.Now().Before(d.nextWarning) {
 		d.flush()
 	}
 }
 
 // flush logs one warning for each task with newly dropped duplicate calls.
-func (d *duplicateReporter) flush() {
+func (d *duplicateRowReporter) flush() {
 	for task, s := range d.unreported {
 		d.log.Warn("outbox rows dropped because another run holds their unique key",
 			keyTask, task, keyCalls, s.count, keyRun, s.run, keyHolder, s.holder)

@@ -37,7 +37,7 @@ type relay struct {
 
 	// Owned by the relay's goroutine.
 	specs           store.Specs
-	duplicates      duplicateReporter
+	duplicates      duplicateRowReporter
 	nextMaintenance time.Time
 	batchSize       int  // rows per claim
 	requeued        bool // set-aside rows were retried at startup

@@ -11,7 +11,7 @@ import (
 // is accepted only with the run's current token, so a worker that was wrongly
 // presumed lost cannot change the run.
 type attemptCommandHandler struct {
-	*sharedState
+	*stateMachineContext
 	queues    *queueTable
 	sessions  *sessionTable
 	runs      *runTable

@@ -41,7 +41,7 @@ func (r *Run) setDebounce(d DebounceState) {
 
 // debounceDue returns a debounced run's new due time: c.Delay from now, but at most
 // c.MaxDelay after the first enqueue. That time (since) and the result are monotonic.
-func (s *sharedState) debounceDue(c *Debounce, since int64) int64 {
+func (s *stateMachineContext) debounceDue(c *Debounce, since int64) int64 {
 	due := s.after(c.Delay)
 	if c.MaxDelay > 0 && c.MaxDelay < due-since {
 		return since + c.MaxDelay

@@ -5,7 +5,7 @@ import "fmt"
 // enqueueCommandHandler applies the commands that enqueue, reschedule and manually
 // retry runs.
 type enqueueCommandHandler struct {
-	*sharedState
+	*stateMachineContext
 	history       *historySegmentTable
 	sessions      *sessionTable
 	runs          *runTable

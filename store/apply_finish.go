@@ -15,7 +15,7 @@ import (
 // Finishing a run may release or finish others. [runFinalizer.followUp] processes them
 // from work lists after each command, which avoids deep recursion.
 type runFinalizer struct {
-	*sharedState
+	*stateMachineContext
 	history       *historySegmentTable
 	runs          *runTable
 	uniques       *uniqueKeyTable

@@ -4,7 +4,7 @@ package store
 // tick history and in [Schedule].Decided. Its methods modify a schedule copy that
 // the caller stores.
 type tickOutcomeRecorder struct {
-	*sharedState
+	*stateMachineContext
 	history *historySegmentTable
 }
 

@@ -12,7 +12,7 @@ import (
 // A *Schedule parameter named n is a copy that the method may modify and the caller
 // then stores.
 type scheduleCommandHandler struct {
-	*sharedState
+	*stateMachineContext
 	queues    *queueTable
 	sessions  *sessionTable
 	calendars *calendarTable

@@ -9,7 +9,7 @@ import (
 
 // scheduledRunCreator creates a schedule's runs, for its ticks and for manual starts.
 type scheduledRunCreator struct {
-	*sharedState
+	*stateMachineContext
 	runs          *runTable
 	calendars     *calendarTable
 	schedules     *scheduleTable

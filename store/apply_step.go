@@ -4,7 +4,7 @@ import "slices"
 
 // stepCommandHandler adds workflow steps, suspends handlers and delivers signals.
 type stepCommandHandler struct {
-	*sharedState
+	*stateMachineContext
 	sessions  *sessionTable
 	runs      *runTable
 	stepIndex *stepIndex

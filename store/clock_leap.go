@@ -119,7 +119,7 @@ const correctionBatchBytes = 8 << 20
 // CorrectingLeap reports whether run times are being adjusted for overestimated
 // downtime ([LeapCorrection]). Meanwhile the leader must keep appending log
 // entries, and should start no runs.
-func (s *sharedState) CorrectingLeap() bool { return s.meta.Correction != nil }
+func (s *stateMachineContext) CorrectingLeap() bool { return s.meta.Correction != nil }
 
 // correctLeap starts correcting stored times for overestimated downtime, after a
 // full restart with a wrong wall clock. It leaves unfinished runs to correctRuns.

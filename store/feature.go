@@ -38,7 +38,7 @@ func (e *LevelError) Unwrap() error { return ErrFormatLevel }
 
 // AtLevel reports whether the given format level is active. Once true, it
 // stays true.
-func (s *sharedState) AtLevel(level uint16) bool { return s.meta.Level >= level }
+func (s *stateMachineContext) AtLevel(level uint16) bool { return s.meta.Level >= level }
 
 // A versionGatedFeature is a command kind or field that was added after [Level1].
 type versionGatedFeature struct {

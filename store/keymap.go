@@ -44,7 +44,7 @@ func KeyNamed(name string) KeyID {
 // A KeyMap is a hash map for short-lived state per concurrency key. Most keys have
 // a single run, so it recycles values and lets the caller hash a key once. It uses
 // linear probing and is at most half full.
-type KeyMap[T any, P keyedRecordPointer[T]] struct {
+type KeyMap[T any, P keyMapValueConstraint[T]] struct {
 	seed  maphash.Seed
 	slots []hashTableSlot[T] // length is a power of two
 	n     int
@@ -64,7 +64,7 @@ type Keyed struct {
 
 func (k *Keyed) keyed() *Keyed { return k }
 
-type keyedRecordPointer[T any] interface {
+type keyMapValueConstraint[T any] interface {
 	*T
 	keyed() *Keyed
 }

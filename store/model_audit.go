@@ -25,9 +25,9 @@ type Author struct {
 	Filter    string `msg:"fi,omitempty"` // how that operation selected its runs
 }
 
-// encodedAuthor carries the generated codec for [Author]. Generating it on Author
+// encodedAuditAuthor carries the generated codec for [Author]. Generating it on Author
 // would turn its released value-receiver methods into pointer-receiver ones.
-type encodedAuthor struct {
+type encodedAuditAuthor struct {
 	Name      string `msg:"n"`
 	Note      string `msg:"t,omitempty"`
 	From      string `msg:"f,omitempty"`
@@ -36,13 +36,15 @@ type encodedAuthor struct {
 }
 
 // MarshalMsg implements msgp.Marshaler.
-func (a Author) MarshalMsg(b []byte) ([]byte, error) { return (*encodedAuthor)(&a).MarshalMsg(b) }
+func (a Author) MarshalMsg(b []byte) ([]byte, error) { return (*encodedAuditAuthor)(&a).MarshalMsg(b) }
 
 // UnmarshalMsg implements msgp.Unmarshaler.
-func (a *Author) UnmarshalMsg(b []byte) ([]byte, error) { return (*encodedAuthor)(a).UnmarshalMsg(b) }
+func (a *Author) UnmarshalMsg(b []byte) ([]byte, error) {
+	return (*encodedAuditAuthor)(a).UnmarshalMsg(b)
+}
 
 // Msgsize implements msgp.Sizer.
-func (a Author) Msgsize() int { return (*encodedAuthor)(&a).Msgsize() }
+func (a Author) Msgsize() int { return (*encodedAuditAuthor)(&a).Msgsize() }
 
 // Check validates the author's name and note. A nil Author is valid.
 func (a *Author) Check() error {

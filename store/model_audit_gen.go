@@ -252,7 +252,7 @@ func (z *Change) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *encodedAuthor) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *encodedAuditAuthor) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
 	zb0001Len := uint32(5)
@@ -307,7 +307,7 @@ func (z *encodedAuthor) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *encodedAuthor) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *encodedAuditAuthor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -367,7 +367,7 @@ func (z *encodedAuthor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *encodedAuthor) Msgsize() (s int) {
+func (z *encodedAuditAuthor) Msgsize() (s int) {
 	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.StringPrefixSize + len(z.Note) + 2 + msgp.StringPrefixSize + len(z.From) + 3 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Filter)
 	return
 }

@@ -105,7 +105,7 @@ type Run struct {
 	More *RunMore `msg:"m,omitempty"`
 
 	slot uint32 // see listed
-	hash uint32 // cached hash of Key in [limitUsageTable]
+	hash uint32 // cached hash of Key in [rateAndConcurrencyTable]
 
 	inputRef, checkpointRef payloadRef // valid while the payload is evicted; see [Run.Evicted]
 }

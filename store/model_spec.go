@@ -78,9 +78,9 @@ type Spec struct {
 	raw []byte
 }
 
-// encodedSpec is the encoded form of a Spec's fields. It is a type of its own so
+// encodedRunSpec is the encoded form of a Spec's fields. It is a type of its own so
 // that a Spec can be written as one opaque, comparable blob.
-type encodedSpec struct {
+type encodedRunSpec struct {
 	Task            string   `msg:"t"`
 	Queue           string   `msg:"q"`
 	Tenant          string   `msg:"n,omitempty"`
@@ -188,7 +188,7 @@ func (s *Spec) Copy() *Spec {
 
 // Encode returns the canonical encoded form of s, which identifies it.
 func (s *Spec) Encode() []byte {
-	b, err := (*encodedSpec)(s).MarshalMsg(nil)
+	b, err := (*encodedRunSpec)(s).MarshalMsg(nil)
 	if err != nil {
 		panic("store: encode spec: " + err.Error()) // encoding cannot fail
 	}
@@ -213,7 +213,7 @@ func (s *Spec) UnmarshalMsg(b []byte) ([]byte, error) {
 }
 
 func (s *Spec) decode(raw []byte) error {
-	var body encodedSpec
+	var body encodedRunSpec
 	if _, err := body.UnmarshalMsg(raw); err != nil {
 		return err
 	}
@@ -228,7 +228,7 @@ func (s *Spec) decode(raw []byte) error {
 // Msgsize implements [msgp.Sizer].
 func (s *Spec) Msgsize() int {
 	if s.raw == nil {
-		return msgp.BytesPrefixSize + (*encodedSpec)(s).Msgsize()
+		return msgp.BytesPrefixSize + (*encodedRunSpec)(s).Msgsize()
 	}
 	return msgp.BytesPrefixSize + len(s.raw)
 }

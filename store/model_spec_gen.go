@@ -260,7 +260,7 @@ func (z Use) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *encodedSpec) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
 	zb0001Len := uint32(20)
@@ -448,7 +448,7 @@ func (z *encodedSpec) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *encodedSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -686,7 +686,7 @@ func (z *encodedSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *encodedSpec) Msgsize() (s int) {
+func (z *encodedRunSpec) Msgsize() (s int) {
 	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Labels {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Key) + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Value)

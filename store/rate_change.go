@@ -7,7 +7,7 @@ import (
 
 // changeRate converts a rate limiter's state when its limit changes. It resets the
 // state instead if either rate is unlimited, or before [Level2].
-func (s *limitUsageTable) changeRate(id KeyID, from, to Rate) {
+func (s *rateAndConcurrencyTable) changeRate(id KeyID, from, to Rate) {
 	switch m := s.byKey.Get(id); {
 	case m == nil || from == to:
 	case s.AtLevel(Level2) && from.N > 0 && to.N > 0:
@@ -24,7 +24,7 @@ func (s *limitUsageTable) changeRate(id KeyID, from, to Rate) {
 // Lowering Burst caps them. Raising it adds tokens, minus any that were spent under
 // an earlier high Burst and have not refilled, so alternating between two settings
 // gains nothing.
-func (s *limitUsageTable) carryOver(m *limitUsage, from, to Rate) {
+func (s *rateAndConcurrencyTable) carryOver(m *rateAndConcurrencyUsage, from, to Rate) {
 	now := s.meta.Elapsed
 	if m.paidOffAt() <= now {
 		return // other nodes may have evicted it

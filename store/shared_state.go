@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// sharedState is shared by all components of a [State]: the log position, the
+// stateMachineContext is shared by all components of a [State]: the log position, the
 // clocks, the current log entry's events and the changes not yet on disk.
 // Components add each change to dirty, so a flush needs no scan.
-type sharedState struct {
+type stateMachineContext struct {
 	meta   Meta
 	specs  Specs
 	events []Event // emitted by the current entry
@@ -21,17 +21,17 @@ type sharedState struct {
 	throttle func() // see [State.Rest]; usually nil
 }
 
-func newSharedState() *sharedState {
-	return &sharedState{meta: Meta{Format: Level1, Level: Level1}, dirty: newFlush(0), window: 1}
+func newStateMachineContext() *stateMachineContext {
+	return &stateMachineContext{meta: Meta{Format: Level1, Level: Level1}, dirty: newFlush(0), window: 1}
 }
 
 // Meta returns the state's log position and clocks.
-func (s *sharedState) Meta() Meta { return s.meta }
+func (s *stateMachineContext) Meta() Meta { return s.meta }
 
 // advanceClocks sets the state's clocks to b's timestamps. If b reports that the
 // cluster's downtime was overestimated (see [Leap]), it returns the correction to
 // apply to stored times, and otherwise nil.
-func (s *sharedState) advanceClocks(b *Batch) *LeapCorrection {
+func (s *stateMachineContext) advanceClocks(b *Batch) *LeapCorrection {
 	before := s.meta
 	s.meta.Wall = b.Wall
 	s.meta.Elapsed = max(before.Elapsed, b.Elapsed)
@@ -60,7 +60,7 @@ func (s *sharedState) advanceClocks(b *Batch) *LeapCorrection {
 }
 
 // now returns the current log entry's timestamp on clock c.
-func (s *sharedState) now(c Clock) int64 {
+func (s *stateMachineContext) now(c Clock) int64 {
 	if c == Wall {
 		return s.meta.Wall
 	}
@@ -68,12 +68,12 @@ func (s *sharedState) now(c Clock) int64 {
 }
 
 // after returns the monotonic time max(d, 0) ns from now, saturating on overflow.
-func (s *sharedState) after(d int64) int64 {
+func (s *stateMachineContext) after(d int64) int64 {
 	return s.meta.Elapsed + min(max(d, 0), math.MaxInt64-s.meta.Elapsed)
 }
 
 // until returns the time left until r is due, in ns, as of the current log entry.
-func (s *sharedState) until(r *Run) int64 {
+func (s *stateMachineContext) until(r *Run) int64 {
 	if r.Clock == Wall {
 		return r.Due - s.meta.Wall
 	}
@@ -81,21 +81,23 @@ func (s *sharedState) until(r *Run) int64 {
 }
 
 // elapsedAt converts a time on clock c to the monotonic clock.
-func (s *sharedState) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
+func (s *stateMachineContext) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
 
 // passed reports whether the monotonic time t has certainly been reached, as
 // irreversible decisions require. It does not trust a downtime estimate ([Leap])
 // that is unverified or still being corrected.
-func (s *sharedState) passed(t int64) bool {
+func (s *stateMachineContext) passed(t int64) bool {
 	c := s.meta.Correction
 	return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) && (c == nil || !c.Leap.Passed(t))
 }
 
 // expired reports whether a run's start deadline has certainly passed. Unlike
 // [RunMore.expiredBy], it is false for a deadline within unverified downtime ([Leap]).
-func (s *sharedState) expired(m *RunMore) bool { return m.ExpireAt != 0 && s.passed(m.ExpireAt) }
+func (s *stateMachineContext) expired(m *RunMore) bool {
+	return m.ExpireAt != 0 && s.passed(m.ExpireAt)
+}
 
-func (s *sharedState) emit(e Event) {
+func (s *stateMachineContext) emit(e Event) {
 	s.events = append(s.events, e)
 	if s.throttle != nil {
 		s.throttle()
@@ -103,7 +105,7 @@ func (s *sharedState) emit(e Event) {
 }
 
 // unflushed returns the changes being written to disk, if any, followed by the newer ones.
-func (s *sharedState) unflushed() []*Flush {
+func (s *stateMachineContext) unflushed() []*Flush {
 	if s.taken == nil {
 		return []*Flush{s.dirty}
 	}
@@ -111,7 +113,7 @@ func (s *sharedState) unflushed() []*Flush {
 }
 
 // Unflushed returns the number of changed records not yet known to be on disk.
-func (s *sharedState) Unflushed() int {
+func (s *stateMachineContext) Unflushed() int {
 	n := s.dirty.rows()
 	if s.taken != nil {
 		n += s.taken.rows()
@@ -120,7 +122,7 @@ func (s *sharedState) Unflushed() int {
 }
 
 // UnflushedEvents yields the encoded events not yet known to be durable, in log order.
-func (s *sharedState) UnflushedEvents() iter.Seq[PackedEvents] {
+func (s *stateMachineContext) UnflushedEvents() iter.Seq[PackedEvents] {
 	return func(yield func(PackedEvents) bool) {
 		for _, f := range s.unflushed() {
 			for _, row := range f.Events {
@@ -133,7 +135,7 @@ func (s *sharedState) UnflushedEvents() iter.Seq[PackedEvents] {
 }
 
 // UnflushedTicks yields the tick outcomes not yet known to be durable, oldest first.
-func (s *sharedState) UnflushedTicks() iter.Seq[*Tick] {
+func (s *stateMachineContext) UnflushedTicks() iter.Seq[*Tick] {
 	return func(yield func(*Tick) bool) {
 		for _, f := range s.unflushed() {
 			rows := f.Ticks // immutable, but a prune may replace the slice
@@ -154,7 +156,7 @@ type ChangedVersion struct {
 
 // UnflushedVersions yields the schedule version changes not yet known to be
 // durable. Changes to the same version are in order.
-func (s *sharedState) UnflushedVersions() iter.Seq[ChangedVersion] {
+func (s *stateMachineContext) UnflushedVersions() iter.Seq[ChangedVersion] {
 	return func(yield func(ChangedVersion) bool) {
 		for _, f := range s.unflushed() {
 			for key, v := range f.Versions {

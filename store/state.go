@@ -18,7 +18,7 @@ import (
 type State struct {
 	// Each component depends only on those listed before it.
 
-	*sharedState
+	*stateMachineContext
 
 	// Tables hold records and indexes, and add their changes to the next flush.
 	// Their query methods are promoted to State.
@@ -47,17 +47,17 @@ type State struct {
 
 // NewState returns an empty state at log index 0.
 func NewState() *State {
-	b := newSharedState()
-	s := &State{sharedState: b, historySegmentTable: newHistorySegmentTable(b), queueTable: newQueueTable(b), documentTable: newDocumentTable(b), calendarTable: newCalendarTable(b), scheduleTable: newScheduleTable(b)}
+	b := newStateMachineContext()
+	s := &State{stateMachineContext: b, historySegmentTable: newHistorySegmentTable(b), queueTable: newQueueTable(b), documentTable: newDocumentTable(b), calendarTable: newCalendarTable(b), scheduleTable: newScheduleTable(b)}
 	s.sessionTable = newSessionTable(b, s.queueTable)
 	s.runTable = newRunTable(b, s.queueTable)
 	s.uniqueKeyTable = newUniqueKeyTable(b, s.runTable)
 	s.stepIndex = newStepIndex(s.runTable)
 
-	s.audit = &auditLog{sharedState: b}
+	s.audit = &auditLog{stateMachineContext: b}
 	s.ledger = &tickOutcomeRecorder{b, s.historySegmentTable}
 	s.scheduleRules = &scheduleCommandHandler{b, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.ledger}
-	s.finisher = &runFinalizer{sharedState: b, history: s.historySegmentTable, runs: s.runTable, uniques: s.uniqueKeyTable, stepIndex: s.stepIndex, scheduleRules: s.scheduleRules}
+	s.finisher = &runFinalizer{stateMachineContext: b, history: s.historySegmentTable, runs: s.runTable, uniques: s.uniqueKeyTable, stepIndex: s.stepIndex, scheduleRules: s.scheduleRules}
 	s.enqueuer = &enqueueCommandHandler{b, s.historySegmentTable, s.sessionTable, s.runTable, s.uniqueKeyTable, s.stepIndex, s.scheduleTable, s.scheduleRules, s.finisher}
 	s.steps = &stepCommandHandler{b, s.sessionTable, s.runTable, s.stepIndex, s.finisher, s.enqueuer}
 	s.attempts = &attemptCommandHandler{b, s.queueTable, s.sessionTable, s.runTable, s.scheduleTable, s.finisher, s.steps}

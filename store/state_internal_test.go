@@ -8,7 +8,7 @@ import (
 )
 
 func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
-	h := newHistorySegmentTable(newSharedState())
+	h := newHistorySegmentTable(newStateMachineContext())
 	first := h.addRow(RunSegment, 7, 100)
 	h.segments[first].Rows = SegmentRows
 
@@ -25,7 +25,7 @@ func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
 
 // Retained steps count with their own size, not the segment's average.
 func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
-	h := newHistorySegmentTable(newSharedState())
+	h := newHistorySegmentTable(newStateMachineContext())
 	id := NewRunID(time.UnixMilli(7*3_600_000), [10]byte{1})
 	step := &Run{ID: id, Step: &Step{Parent: id, Name: "a"}, More: &RunMore{Result: make([]byte, 10_000)}}
 	other := &Run{ID: id, Input: make([]byte, 100)}
@@ -55,12 +55,12 @@ func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
 
 func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	h := newHistorySegmentTable(newSharedState())
+	h := newHistorySegmentTable(newStateMachineContext())
 	step := &Run{Step: &Step{Name: "a"}}
 	for range 3000 {
 		h.meta.Elapsed += rng.Int64N(3)
 		hour := uint32(rng.IntN(20))
-		switch seg := h.segments[SegmentKey{RunSegment, hour, h.parts[segmentPeriodKey{RunSegment, hour}]}]; {
+		switch seg := h.segments[SegmentKey{RunSegment, hour, h.parts[historyTimeBucketKey{RunSegment, hour}]}]; {
 		case seg != nil && rng.IntN(20) == 0:
 			h.drop(seg, nil, rng.Int64N(3))
 		case seg != nil && rng.IntN(4) == 0:
@@ -120,7 +120,7 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 }
 
 func TestQueueTable_OrdersResumingRunsByFence(t *testing.T) {
-	q := newQueueTable(newSharedState())
+	q := newQueueTable(newStateMachineContext())
 	for _, fence := range []uint64{5, 3, 9} {
 		q.count(&Run{ID: RunID{byte(fence)}, Spec: &Spec{Queue: "mail"}, State: Running, Place: PlaceResuming, Fence: fence}, +1)
 	}
@@ -138,7 +138,7 @@ func TestQueueTable_OrdersResumingRunsByFence(t *testing.T) {
 }
 
 func TestLedger_GivesTickOneOutcome(t *testing.T) {
-	b := newSharedState()
+	b := newStateMachineContext()
 	l := &tickOutcomeRecorder{b, newHistorySegmentTable(b)}
 	sc := &Schedule{ID: "report", Number: 1}
 

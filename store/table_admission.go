@@ -5,16 +5,16 @@ import (
 	"slices"
 )
 
-// admissionTable enforces [Queue].Ordered, MaxActive and KeyMaxActive. Unlike
+// activeRunLimiter enforces [Queue].Ordered, MaxActive and KeyMaxActive. Unlike
 // concurrency limits, these are checked only before a run's first attempt:
 //
 //	waiting ── first lease ──▶ active ── final state ──▶ removed
 //
 // An active run is never blocked again, so retries and resumed workflows cannot
 // deadlock. The table is derived from the unfinished runs and the queue settings.
-type admissionTable struct {
+type activeRunLimiter struct {
 	queues  *queueTable
-	keys    keyIndex
+	keys    concurrencyKeyIndex
 	changes []AdmissionChange // made by the current entry
 }
 
@@ -32,8 +32,8 @@ type AdmissionCounts struct {
 	Behind int // not the first of their key in an ordered queue
 }
 
-// An admissionEntry describes how a run counts toward its queue's order and active limits.
-type admissionEntry struct {
+// A runAdmissionState describes how a run counts toward its queue's order and active limits.
+type runAdmissionState struct {
 	queue  *queueState // nil if the run is exempt
 	key    KeyID
 	order  runSortKey
@@ -69,18 +69,18 @@ func (r *Run) active() bool {
 // waits for.
 func (r *Run) queued() bool { return r.released() || r.Asked }
 
-func (s *admissionTable) entryOf(r *Run) admissionEntry {
+func (s *activeRunLimiter) entryOf(r *Run) runAdmissionState {
 	if r == nil || r.exemptStep() || !r.queued() {
-		return admissionEntry{}
+		return runAdmissionState{}
 	}
 	q := s.queues.of(r.Spec)[0]
 	if !q.ControlsAdmission() {
-		return admissionEntry{}
+		return runAdmissionState{}
 	}
-	return admissionEntry{q, KeyID{q.Name, r.Spec.Tenant, r.Key}, orderOf(r), r.active()}
+	return runAdmissionState{q, KeyID{q.Name, r.Spec.Tenant, r.Key}, orderOf(r), r.active()}
 }
 
-func (e *admissionEntry) ordered() bool { return e.key.Key != "" && e.queue.Ordered }
+func (e *runAdmissionState) ordered() bool { return e.key.Key != "" && e.queue.Ordered }
 
 // updateAdmission updates queue order and active run counts when run r is replaced
 // by n, and sets n's admission fields. r is nil for a new run, and n for a finished one.
@@ -120,7 +120,7 @@ func (s *runTable) updateAdmission(r, n *Run) {
 }
 
 // add counts a run and, in an ordered queue, places it last for its concurrency key.
-func (s *admissionTable) add(e *admissionEntry) {
+func (s *activeRunLimiter) add(e *runAdmissionState) {
 	if e.active {
 		e.queue.admission.Active++
 	}
@@ -141,7 +141,7 @@ func (s *admissionTable) add(e *admissionEntry) {
 }
 
 // setActive updates active run counts when a run is first leased or returned unstarted.
-func (s *admissionTable) setActive(e *admissionEntry) {
+func (s *activeRunLimiter) setActive(e *runAdmissionState) {
 	by := -1
 	if e.active {
 		by = +1
@@ -159,7 +159,7 @@ func (s *admissionTable) setActive(e *admissionEntry) {
 	s.changes = append(s.changes, change)
 }
 
-func (s *admissionTable) remove(e *admissionEntry) {
+func (s *activeRunLimiter) remove(e *runAdmissionState) {
 	if e.active {
 		e.queue.admission.Active--
 	}
@@ -186,16 +186,16 @@ func (s *admissionTable) remove(e *admissionEntry) {
 
 // rebuildIfStale recomputes queue order and active run counts, without modifying
 // runs, after a load or after ordering or an active limit was toggled on a nonempty queue.
-func (s *admissionTable) rebuildIfStale(runs iter.Seq[*Run]) {
+func (s *activeRunLimiter) rebuildIfStale(runs iter.Seq[*Run]) {
 	if !s.queues.admissionStale {
 		return
 	}
-	s.queues.admissionStale, s.keys = false, newKeyIndex()
+	s.queues.admissionStale, s.keys = false, newConcurrencyKeyIndex()
 	for _, q := range s.queues.byName { // order does not matter
 		q.admission = AdmissionCounts{}
 	}
 
-	var ordered []admissionEntry
+	var ordered []runAdmissionState
 	for r := range runs {
 		if e := s.entryOf(r); e.ordered() {
 			ordered = append(ordered, e)
@@ -203,14 +203,14 @@ func (s *admissionTable) rebuildIfStale(runs iter.Seq[*Run]) {
 			s.add(&e)
 		}
 	}
-	slices.SortFunc(ordered, func(a, b admissionEntry) int { return a.order.compare(b.order) })
+	slices.SortFunc(ordered, func(a, b runAdmissionState) int { return a.order.compare(b.order) })
 	for i := range ordered {
 		s.add(&ordered[i])
 	}
 }
 
 // admits reports whether queue order and active run limits allow leasing the run r.
-func (s *admissionTable) admits(r *Run) bool {
+func (s *activeRunLimiter) admits(r *Run) bool {
 	e := s.entryOf(r)
 	switch q := e.queue; {
 	case q == nil || e.active:

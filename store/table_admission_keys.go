@@ -6,30 +6,31 @@ import (
 	"slices"
 )
 
-// A keyIndex tracks each concurrency key's active run count and, in ordered queues,
+// A concurrencyKeyIndex tracks each concurrency key's active run count and, in ordered queues,
 // its run order. Keys may be as numerous as runs, so a key with a single run is
 // stored without pointers to spare the garbage collector.
-type keyIndex struct {
+type concurrencyKeyIndex struct {
 	seeds [2]maphash.Seed
-	heads map[keyHash]keyStateHeader
-	rest  map[keyHash][]runSortKey // the runs after the first, sorted
+	heads map[concurrencyKeyHash]concurrencyKeySummary
+	rest  map[concurrencyKeyHash][]runSortKey // the runs after the first, sorted
 }
 
-// A keyHash is the hash of a concurrency key. With 128 randomly seeded bits, a
+// A concurrencyKeyHash is the hash of a concurrency key. With 128 randomly seeded bits, a
 // collision is less likely than one between run IDs.
-type keyHash [2]uint64
+type concurrencyKeyHash [2]uint64
 
-// A keyStateHeader holds a concurrency key's run counts and its first run.
-type keyStateHeader struct {
+// A concurrencyKeySummary holds a concurrency key's run counts and its first run.
+type concurrencyKeySummary struct {
 	first  runSortKey // zero if length is 0
 	length int32      // ordered runs, including active ones
 	active int32
 }
 
-// A keyIndexEntry is a copy of a concurrency key's run counts; [keyIndex.put] stores it.
-type keyIndexEntry struct {
-	keyStateHeader
-	hash keyHash
+// A concurrencyKeyEntry is a copy of a concurrency key's run counts;
+// [concurrencyKeyIndex.put] stores it.
+type concurrencyKeyEntry struct {
+	concurrencyKeySummary
+	hash concurrencyKeyHash
 }
 
 // A runSortKey is a run's position among those with its key in an ordered queue.
@@ -59,31 +60,31 @@ func (r *Run) setPosition(position int64) {
 	}
 }
 
-func newKeyIndex() keyIndex {
-	return keyIndex{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, make(map[keyHash]keyStateHeader), make(map[keyHash][]runSortKey)}
+func newConcurrencyKeyIndex() concurrencyKeyIndex {
+	return concurrencyKeyIndex{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, make(map[concurrencyKeyHash]concurrencyKeySummary), make(map[concurrencyKeyHash][]runSortKey)}
 }
 
-func (x *keyIndex) get(key KeyID) keyIndexEntry {
-	hash := keyHash{maphash.Comparable(x.seeds[0], key), maphash.Comparable(x.seeds[1], key)}
-	return keyIndexEntry{x.heads[hash], hash}
+func (x *concurrencyKeyIndex) get(key KeyID) concurrencyKeyEntry {
+	hash := concurrencyKeyHash{maphash.Comparable(x.seeds[0], key), maphash.Comparable(x.seeds[1], key)}
+	return concurrencyKeyEntry{x.heads[hash], hash}
 }
 
-func (x *keyIndex) put(k *keyIndexEntry) {
+func (x *concurrencyKeyIndex) put(k *concurrencyKeyEntry) {
 	if k.length == 0 && k.active == 0 {
 		delete(x.heads, k.hash)
 	} else {
-		x.heads[k.hash] = k.keyStateHeader
+		x.heads[k.hash] = k.concurrencyKeySummary
 	}
 }
 
 // isNext reports whether a run is first for its concurrency key, with none active.
-func (x *keyIndex) isNext(key KeyID, run RunID) bool {
+func (x *concurrencyKeyIndex) isNext(key KeyID, run RunID) bool {
 	k := x.get(key)
 	return k.active == 0 && k.first.id == run
 }
 
 // push queues run e for concurrency key k and returns it, adjusted if needed to sort last.
-func (x *keyIndex) push(k *keyIndexEntry, e runSortKey) runSortKey {
+func (x *concurrencyKeyIndex) push(k *concurrencyKeyEntry, e runSortKey) runSortKey {
 	if k.length++; k.length == 1 {
 		k.first = e
 		return e
@@ -100,7 +101,7 @@ func (x *keyIndex) push(k *keyIndexEntry, e runSortKey) runSortKey {
 }
 
 // remove removes run e from its concurrency key's queue, in O(distance to the nearer end).
-func (x *keyIndex) remove(k *keyIndexEntry, e runSortKey) {
+func (x *concurrencyKeyIndex) remove(k *concurrencyKeyEntry, e runSortKey) {
 	if k.length--; k.length == 0 {
 		k.first = runSortKey{}
 		return

@@ -32,7 +32,7 @@ const (
 )
 
 type auditLog struct {
-	*sharedState
+	*stateMachineContext
 	rows [len(auditSpaces)][]*Record // by class, oldest first, at most MaxChanges each
 }
 

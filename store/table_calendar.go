@@ -8,12 +8,12 @@ import (
 )
 
 type calendarTable struct {
-	*sharedState
+	*stateMachineContext
 	byName map[string]*Calendar
 }
 
-func newCalendarTable(b *sharedState) *calendarTable {
-	return &calendarTable{sharedState: b, byName: make(map[string]*Calendar)}
+func newCalendarTable(b *stateMachineContext) *calendarTable {
+	return &calendarTable{stateMachineContext: b, byName: make(map[string]*Calendar)}
 }
 
 // put sets or deletes a calendar. Deletion fails if any schedule uses it.

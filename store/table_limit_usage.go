@@ -5,56 +5,60 @@ import (
 	"slices"
 )
 
-// limitUsageTable tracks usage against per-key concurrency limits and rate limits.
+// rateAndConcurrencyTable tracks usage against per-key concurrency limits and rate limits.
 //
 // Idle counters can be deleted without effect. A key's are deleted when its last
 // run ends, if they are idle by then; the rest are swept whenever the table has doubled.
-type limitUsageTable struct {
-	*sharedState
-	byKey   KeyMap[limitUsage, *limitUsage] // queues, tenants and call quotas set only KeyID.Queue
-	changed []*limitUsage                   // changed since the last flush
-	sweepAt int                             // size that triggers the next sweep
+type rateAndConcurrencyTable struct {
+	*stateMachineContext
+	byKey   KeyMap[rateAndConcurrencyUsage, *rateAndConcurrencyUsage] // queues, tenants and call quotas set only KeyID.Queue
+	changed []*rateAndConcurrencyUsage                                // changed since the last flush
+	sweepAt int                                                       // size that triggers the next sweep
 
 	last struct { // caches the last lookup
 		spec  *Spec
 		key   string
-		byKey *limitUsage
+		byKey *rateAndConcurrencyUsage
 	}
 }
 
-type limitUsage struct {
+type rateAndConcurrencyUsage struct {
 	Keyed
 	busy       uint32 // runs holding a permit for the key
-	changedPos uint32 // 1 + index in limitUsageTable.changed, or 0
+	changedPos uint32 // 1 + index in rateAndConcurrencyTable.changed, or 0
 	next       int64  // see [Rate.Opens]
 	excess     int64  // see [Rated].Excess
 	stored     bool   // may have a stored row
 }
 
 // paidOffAt returns the monotonic time at which m's token bucket is full for any Burst.
-func (m *limitUsage) paidOffAt() int64 { return saturatingAdd(m.next, m.excess) }
+func (m *rateAndConcurrencyUsage) paidOffAt() int64 { return saturatingAdd(m.next, m.excess) }
 
-func (m *limitUsage) row() *Rated { return &Rated{m.Name(), m.next, m.excess} }
+func (m *rateAndConcurrencyUsage) row() *Rated { return &Rated{m.Name(), m.next, m.excess} }
 
 // minSweepSize is the size up to which the table is never swept.
 const minSweepSize = 4096
 
-func newLimitUsageTable(b *sharedState) limitUsageTable { return limitUsageTable{sharedState: b} }
+func newRateAndConcurrencyTable(b *stateMachineContext) rateAndConcurrencyTable {
+	return rateAndConcurrencyTable{stateMachineContext: b}
+}
 
-func (s *limitUsageTable) ensure(id KeyID) *limitUsage { return s.byKey.At(s.byKey.Hash(id), id) }
+func (s *rateAndConcurrencyTable) ensure(id KeyID) *rateAndConcurrencyUsage {
+	return s.byKey.At(s.byKey.Hash(id), id)
+}
 
 // ofRun returns the usage counters of a run's concurrency key.
-func (s *limitUsageTable) ofRun(r *Run) *limitUsage {
+func (s *rateAndConcurrencyTable) ofRun(r *Run) *rateAndConcurrencyUsage {
 	if s.last.byKey == nil || s.last.key != r.Key || s.last.spec != r.Spec {
 		s.last.spec, s.last.key, s.last.byKey = r.Spec, r.Key, s.byKey.At(r.hash, r.KeyID())
 	}
 	return s.last.byKey
 }
 
-func (s *limitUsageTable) acquire(r *Run) { s.ofRun(r).busy++ }
+func (s *rateAndConcurrencyTable) acquire(r *Run) { s.ofRun(r).busy++ }
 
 // release frees r's permit for its concurrency key, and deletes the key's counters if idle.
-func (s *limitUsageTable) release(r *Run) {
+func (s *rateAndConcurrencyTable) release(r *Run) {
 	m := s.ofRun(r)
 	if m.busy--; s.idle(m) {
 		s.evict(m)
@@ -63,13 +67,15 @@ func (s *limitUsageTable) release(r *Run) {
 
 // idle reports whether m holds no concurrency permits and its rate limit has fully
 // recovered. Unverified downtime (see [Leap]) does not count toward recovery.
-func (s *limitUsageTable) idle(m *limitUsage) bool { return m.busy == 0 && s.rateExpired(m) }
+func (s *rateAndConcurrencyTable) idle(m *rateAndConcurrencyUsage) bool {
+	return m.busy == 0 && s.rateExpired(m)
+}
 
-func (s *limitUsageTable) rateExpired(m *limitUsage) bool {
+func (s *rateAndConcurrencyTable) rateExpired(m *rateAndConcurrencyUsage) bool {
 	return s.passed(m.next) && (m.excess == 0 || s.passed(m.paidOffAt()))
 }
 
-func (s *limitUsageTable) evict(m *limitUsage) {
+func (s *rateAndConcurrencyTable) evict(m *rateAndConcurrencyUsage) {
 	if m.stored {
 		s.dirty.Paces[m.Name()] = nil
 	}
@@ -86,11 +92,11 @@ func (s *limitUsageTable) evict(m *limitUsage) {
 }
 
 // allows reports whether the rate limit permits a run of the given cost to start now.
-func (s *limitUsageTable) allows(r Rate, m *limitUsage, cost uint32) bool {
+func (s *rateAndConcurrencyTable) allows(r Rate, m *rateAndConcurrencyUsage, cost uint32) bool {
 	return m.next <= s.meta.Elapsed || r.OpensFor(m.next, cost) <= s.meta.Elapsed
 }
 
-func (s *limitUsageTable) charge(r Rate, m *limitUsage) {
+func (s *rateAndConcurrencyTable) charge(r Rate, m *rateAndConcurrencyUsage) {
 	if unused := s.meta.Elapsed - m.next; unused > 0 {
 		m.excess = max(m.excess-unused, 0)
 	}
@@ -99,27 +105,27 @@ func (s *limitUsageTable) charge(r Rate, m *limitUsage) {
 
 // refund returns one start's tokens to the rate limiter m. It does nothing if the
 // bucket has already refilled, because other nodes may have deleted m by then.
-func (s *limitUsageTable) refund(r Rate, m *limitUsage) {
+func (s *rateAndConcurrencyTable) refund(r Rate, m *rateAndConcurrencyUsage) {
 	if !s.passed(m.next) {
 		s.set(m, r.Undo(m.next))
 	}
 }
 
-func (s *limitUsageTable) set(m *limitUsage, next int64) {
+func (s *rateAndConcurrencyTable) set(m *rateAndConcurrencyUsage, next int64) {
 	if m.next = next; m.changedPos == 0 {
 		s.changed = append(s.changed, m)
 		m.changedPos = uint32(len(s.changed))
 	}
 }
 
-func (s *limitUsageTable) load(r *Rated) {
+func (s *rateAndConcurrencyTable) load(r *Rated) {
 	m := s.ensure(KeyNamed(r.Key))
 	m.next, m.excess, m.stored = r.Next, r.Excess, true
 }
 
 // addToFlush adds the changed rate limit states to f. Expired states are deleted
 // instead, so that a later clock correction cannot make them apply again.
-func (s *limitUsageTable) addToFlush(f *Flush) {
+func (s *rateAndConcurrencyTable) addToFlush(f *Flush) {
 	for _, m := range s.changed {
 		m.changedPos = 0
 		switch {
@@ -136,7 +142,7 @@ func (s *limitUsageTable) addToFlush(f *Flush) {
 }
 
 // sweep deletes idle concurrency keys' counters each time the table doubles in size.
-func (s *limitUsageTable) sweep() {
+func (s *rateAndConcurrencyTable) sweep() {
 	if s.byKey.Len() <= max(s.sweepAt, minSweepSize) {
 		return
 	}
@@ -149,7 +155,7 @@ func (s *limitUsageTable) sweep() {
 }
 
 // ahead returns the unexpired rate limit states, sorted by key.
-func (s *limitUsageTable) ahead() (list []*Rated) {
+func (s *rateAndConcurrencyTable) ahead() (list []*Rated) {
 	for m := range s.byKey.All() {
 		if m.paidOffAt() > s.meta.Elapsed {
 			list = append(list, m.row())
@@ -159,7 +165,7 @@ func (s *limitUsageTable) ahead() (list []*Rated) {
 	return list
 }
 
-func (s *limitUsageTable) correctLeap(c *clockJumpAdjuster) {
+func (s *rateAndConcurrencyTable) correctLeap(c *clockJumpAdjuster) {
 	for m := range s.byKey.All() { // order does not matter
 		if right := c.shift(m.next, false); right != m.next {
 			s.set(m, right)

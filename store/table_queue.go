@@ -11,16 +11,16 @@ import (
 // queueTable holds the configuration and run counts of queues and tenants. Every
 // change to a live run passes through [queueTable.count].
 type queueTable struct {
-	*sharedState
+	*stateMachineContext
 	byName map[string]*queueState
 	freed  []*queueState // may have free permits for [attemptCommandHandler.resume]; empty between commands
 
-	meters    limitUsageTable
+	meters    rateAndConcurrencyTable
 	resources resourceUsage
 	slots     uint64 // see Slots
 
 	admissionQueues int  // queues for which [Queue.ControlsAdmission] is true
-	admissionStale  bool // the [admissionTable] must be rebuilt; false between commands
+	admissionStale  bool // the [activeRunLimiter] must be rebuilt; false between commands
 
 	quotas      bool            // a quota may be configured
 	any         *queueState     // the [AnyTenant] queue
@@ -39,28 +39,28 @@ type queueAndTenant [2]*queueState
 
 type queueState struct {
 	Queue
-	effective *Queue      // a tenant's cached [queueTable.limits]
-	revision  int         // revision at which effective was computed
-	starts    *limitUsage // see [queueTable.meter]
+	effective *Queue                   // a tenant's cached [queueTable.limits]
+	revision  int                      // revision at which effective was computed
+	starts    *rateAndConcurrencyUsage // see [queueTable.meter]
 	waiting   int
 	dequeued  uint64 // departures from the pending state since the process started
 	leased    int
-	critical  int           // leased runs with Critical priority
-	yielded   int           // leased runs without a permit
-	resuming  []resumingRun // yielded runs waiting for a permit, sorted by fence
+	critical  int                       // leased runs with Critical priority
+	yielded   int                       // leased runs without a permit
+	resuming  []concurrencyPermitWaiter // yielded runs waiting for a permit, sorted by fence
 
 	admission   AdmissionCounts
 	trippedKeys map[KeyID]Shut // see [Queue].KeyBreaker
 }
 
-// resumingRun is a leased run that is waiting to reacquire its concurrency permit.
-type resumingRun struct {
+// concurrencyPermitWaiter is a leased run that is waiting to reacquire its concurrency permit.
+type concurrencyPermitWaiter struct {
 	fence uint64
 	run   RunID
 }
 
-func newQueueTable(b *sharedState) *queueTable {
-	s := &queueTable{sharedState: b, byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage), meters: newLimitUsageTable(b)}
+func newQueueTable(b *stateMachineContext) *queueTable {
+	s := &queueTable{stateMachineContext: b, byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage), meters: newRateAndConcurrencyTable(b)}
 	s.any = s.ensure(TenantQueue(AnyTenant))
 	return s
 }
@@ -113,7 +113,7 @@ func (s *queueTable) fits(in queueAndTenant, r *Run) bool {
 	return s.hasCapacity(own, class) && s.hasCapacity(in[1], class) && (own.KeyLimit == 0 || r.Key == "" || s.meters.ofRun(r).busy < own.KeyLimit)
 }
 
-func (s *queueTable) meter(q *queueState) *limitUsage {
+func (s *queueTable) meter(q *queueState) *rateAndConcurrencyUsage {
 	if id := (KeyID{Queue: q.Name}); q.starts == nil || q.starts.KeyID != id { // evicted
 		q.starts = s.meters.ensure(id)
 	}
@@ -159,7 +159,7 @@ func (s *queueTable) refundStart(r *Run) { s.eachRate(r, s.meters.refund) }
 func costsOf(r *Run) [2]uint32 { return [2]uint32{r.Spec.Cost, 1} }
 
 // eachRate calls f for each rate limit that applies to r, scaled by its cost.
-func (s *queueTable) eachRate(r *Run, f func(Rate, *limitUsage)) {
+func (s *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
 	in := s.of(r.Spec)
 	for i, q := range in {
 		if rate := s.limits(q).Rate; rate.N > 0 {
@@ -373,9 +373,9 @@ func (s *queueTable) countPermit(q *queueState, r *Run, n int) {
 	if r.Place != PlaceResuming {
 		return
 	}
-	at, _ := slices.BinarySearchFunc(q.resuming, r.Fence, func(o resumingRun, fence uint64) int { return cmp.Compare(o.fence, fence) })
+	at, _ := slices.BinarySearchFunc(q.resuming, r.Fence, func(o concurrencyPermitWaiter, fence uint64) int { return cmp.Compare(o.fence, fence) })
 	if n > 0 {
-		q.resuming = slices.Insert(q.resuming, at, resumingRun{r.Fence, r.ID})
+		q.resuming = slices.Insert(q.resuming, at, concurrencyPermitWaiter{r.Fence, r.ID})
 	} else {
 		q.resuming = slices.Delete(q.resuming, at, at+1)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// recentRuns records the IDs of recently enqueued or retried runs, to detect stale reads.
+// recentRunIDs records the IDs of recently enqueued or retried runs, to detect stale reads.
 //
 // Apply never reads the history. A command that relies on it, for example to show
 // that an ID is unused, carries the log index of its read, and is valid unless the
@@ -15,13 +15,13 @@ import (
 //
 // IDs are stored in pages, oldest first, so a flush writes only the newest. A
 // lookup visits the pages newer than the command's index, usually one.
-type recentRuns struct {
-	*sharedState
-	pages []*recentRunPage
+type recentRunIDs struct {
+	*stateMachineContext
+	pages []*recentRunIDPage
 }
 
-// A recentRunPage is a page of recent run IDs with a Bloom filter for lookups.
-type recentRunPage struct {
+// A recentRunIDPage is a page of recent run IDs with a Bloom filter for lookups.
+type recentRunIDPage struct {
 	Arrivals
 	flushed int                        // number of runs already flushed
 	filter  [pageRuns * 16 / 64]uint64 // a Bloom filter of the runs, with two bits each
@@ -34,10 +34,10 @@ const (
 	maxPages = 2048 // 262,144 runs in 5 MiB
 )
 
-func (l *recentRuns) add(id RunID) {
+func (l *recentRunIDs) add(id RunID) {
 	n := len(l.pages)
 	if n == 0 || len(l.pages[n-1].Runs) == pageRuns {
-		next := &recentRunPage{}
+		next := &recentRunIDPage{}
 		if n > 0 {
 			next.Number, next.newest = l.pages[n-1].Number+1, l.pages[n-1].newest
 		}
@@ -60,7 +60,7 @@ func (l *recentRuns) add(id RunID) {
 
 // arrivedAfter reports whether the run was enqueued or retried after the given log
 // index. It may miss a run if index predates the retained run IDs (Meta.Forgotten).
-func (l *recentRuns) arrivedAfter(id RunID, index uint64) bool {
+func (l *recentRunIDs) arrivedAfter(id RunID, index uint64) bool {
 	for _, p := range slices.Backward(l.pages) {
 		if p.last() <= index || p.newest < idPrefix(id) {
 			return false
@@ -72,7 +72,7 @@ func (l *recentRuns) arrivedAfter(id RunID, index uint64) bool {
 	return false
 }
 
-func (l *recentRuns) addToFlush(f *Flush) {
+func (l *recentRunIDs) addToFlush(f *Flush) {
 	for _, p := range slices.Backward(l.pages) {
 		if p.flushed == len(p.Runs) {
 			return
@@ -84,18 +84,18 @@ func (l *recentRuns) addToFlush(f *Flush) {
 }
 
 // load restores the recent run IDs from their stored pages, given in any order.
-func (l *recentRuns) load(pages []*Arrivals) {
+func (l *recentRunIDs) load(pages []*Arrivals) {
 	slices.SortFunc(pages, func(a, b *Arrivals) int { return cmp.Compare(a.Number, b.Number) })
 	var newest uint64
 	for _, rec := range pages {
 		for _, id := range rec.Runs {
 			newest = max(newest, idPrefix(id))
 		}
-		l.pages = append(l.pages, &recentRunPage{Arrivals: *rec, flushed: len(rec.Runs), newest: newest})
+		l.pages = append(l.pages, &recentRunIDPage{Arrivals: *rec, flushed: len(rec.Runs), newest: newest})
 	}
 }
 
-func (p *recentRunPage) add(id RunID, index uint64) {
+func (p *recentRunIDPage) add(id RunID, index uint64) {
 	if n := len(p.Entries); n == 0 || p.Entries[n-1].Index != index {
 		p.Entries = append(p.Entries, Arrived{Index: index})
 	}
@@ -107,9 +107,9 @@ func (p *recentRunPage) add(id RunID, index uint64) {
 // idPrefix returns the first half of a run ID, which increases with its creation time.
 func idPrefix(id RunID) uint64 { return binary.BigEndian.Uint64(id[:8]) }
 
-func (p *recentRunPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
+func (p *recentRunIDPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
 
-func (p *recentRunPage) has(id RunID, index uint64) bool {
+func (p *recentRunIDPage) has(id RunID, index uint64) bool {
 	end := len(p.Runs)
 	for _, e := range slices.Backward(p.Entries) {
 		if e.Index <= index {
@@ -125,7 +125,7 @@ func (p *recentRunPage) has(id RunID, index uint64) bool {
 }
 
 // mayHave checks the page's Bloom filter for a run ID. It has no false negatives.
-func (p *recentRunPage) mayHave(id RunID) bool {
+func (p *recentRunIDPage) mayHave(id RunID) bool {
 	for ; p.marked < len(p.Runs); p.marked++ {
 		a, b := filterBits(p.Runs[p.marked])
 		p.filter[a/64] |= 1 << (a % 64)

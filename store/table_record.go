@@ -10,13 +10,13 @@ import (
 )
 
 type documentTable struct {
-	*sharedState
+	*stateMachineContext
 	byID  map[string]*Record // tool records
 	bytes int                // total size of byID
 }
 
-func newDocumentTable(b *sharedState) *documentTable {
-	return &documentTable{sharedState: b, byID: make(map[string]*Record)}
+func newDocumentTable(b *stateMachineContext) *documentTable {
+	return &documentTable{stateMachineContext: b, byID: make(map[string]*Record)}
 }
 
 func (s *documentTable) put(p *PutRecord) Result {

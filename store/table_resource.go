@@ -42,9 +42,9 @@ func (ses *Session) Has(resource string) int {
 }
 
 // resourceUsage tracks the worker resources held by leased runs.
-type resourceUsage map[resourceKey]int
+type resourceUsage map[workerResourceKey]int
 
-type resourceKey struct {
+type workerResourceKey struct {
 	session  uint64
 	resource string
 }
@@ -52,7 +52,7 @@ type resourceKey struct {
 // count adds (n = 1) or removes (n = -1) the resources of a leased run.
 func (u resourceUsage) count(r *Run, n int) {
 	for _, use := range r.Spec.Uses {
-		of := resourceKey{r.Session, use.Name}
+		of := workerResourceKey{r.Session, use.Name}
 		if u[of] += n * int(use.N); u[of] == 0 {
 			delete(u, of)
 		}
@@ -65,6 +65,6 @@ func (u resourceUsage) count(r *Run, n int) {
 // leases, and a repeated enqueue may carry other options than the stored run.
 func (u resourceUsage) fits(ses *Session, r *Run) bool {
 	return ses.Labeled(r.Spec.Labels) && !slices.ContainsFunc(r.Spec.Uses, func(use Use) bool {
-		return u[resourceKey{ses.ID, use.Name}]+int(use.N) > ses.Has(use.Name)
+		return u[workerResourceKey{ses.ID, use.Name}]+int(use.N) > ses.Has(use.Name)
 	})
 }

@@ -8,9 +8,9 @@ import (
 // runTable holds the unfinished runs and tracks which must be written to disk. To
 // change a run, modify a copy and publish it with [runTable.replace].
 type runTable struct {
-	*sharedState
+	*stateMachineContext
 	queues *queueTable
-	recent *recentRuns
+	recent *recentRunIDs
 
 	// Look runs up with LiveRun. When a packed run changes, its new version goes
 	// into decoded and shadows the packed one.
@@ -25,13 +25,13 @@ type runTable struct {
 	paused  int                // number of directly paused runs
 
 	successors map[RunID]RunID // by [Waits].Origin
-	admission  admissionTable
+	admission  activeRunLimiter
 }
 
-func newRunTable(b *sharedState, q *queueTable) *runTable {
+func newRunTable(b *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
-		sharedState: b, queues: q, recent: &recentRuns{sharedState: b}, decoded: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
-		successors: make(map[RunID]RunID), admission: admissionTable{queues: q, keys: newKeyIndex()},
+		stateMachineContext: b, queues: q, recent: &recentRunIDs{stateMachineContext: b}, decoded: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
+		successors: make(map[RunID]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
 	}
 }
 

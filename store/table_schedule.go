@@ -13,16 +13,16 @@ import (
 // scheduleTable holds the schedules and the tombstones of deleted ones. Idle
 // schedules are kept encoded to save memory; see [scheduleEntry].
 type scheduleTable struct {
-	*sharedState
+	*stateMachineContext
 	byID     map[string]*scheduleEntry
 	deleted  map[string]*Schedule // tombstones by ID
 	silenced map[string]struct{}  // IDs, see [State.Silenced]
 	owned    map[string]int       // schedule count per tenant
-	graph    scheduleGraph
+	graph    scheduleDependencyGraph
 }
 
-func newScheduleTable(b *sharedState) *scheduleTable {
-	return &scheduleTable{sharedState: b, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), silenced: make(map[string]struct{}), owned: make(map[string]int)}
+func newScheduleTable(b *stateMachineContext) *scheduleTable {
+	return &scheduleTable{stateMachineContext: b, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), silenced: make(map[string]struct{}), owned: make(map[string]int)}
 }
 
 func (s *scheduleTable) publish(sc *Schedule) {

@@ -8,16 +8,16 @@ import (
 	"github.com/escapement-go/scheduler/dag"
 )
 
-// scheduleGraph indexes the dependencies of [TriggerAfterAll] schedules. It is
+// scheduleDependencyGraph indexes the dependencies of [TriggerAfterAll] schedules. It is
 // derived from the schedules and not stored.
 //
 // A cycle would stall silently, so a change that creates one is rejected. A
 // dependency need not exist yet, because schedules are declared in any order.
-type scheduleGraph struct{ graph *dag.Graph } // nil until the first dependency
+type scheduleDependencyGraph struct{ graph *dag.Graph } // nil until the first dependency
 
 // set replaces a schedule's dependencies. If that would create a cycle, it returns
 // the cycle and changes nothing.
-func (c *scheduleGraph) set(id string, after []string) (cycle []string) {
+func (c *scheduleDependencyGraph) set(id string, after []string) (cycle []string) {
 	if c.graph == nil {
 		if len(after) == 0 {
 			return nil
@@ -51,7 +51,7 @@ func (c *scheduleGraph) set(id string, after []string) (cycle []string) {
 	return cycle
 }
 
-func (c *scheduleGraph) dropIsolated(ids []string) {
+func (c *scheduleDependencyGraph) dropIsolated(ids []string) {
 	for _, id := range ids {
 		if isEmpty(c.graph.Needs(id)) && isEmpty(c.graph.NeededBy(id)) {
 			c.graph.Remove(id)
@@ -68,7 +68,7 @@ func isEmpty(list iter.Seq[string]) bool {
 
 // path returns the shortest path from a schedule to a dependent. Ties are broken by
 // ID, because replicas may have inserted edges in different orders.
-func (c *scheduleGraph) path(from, to string) (path []string) {
+func (c *scheduleDependencyGraph) path(from, to string) (path []string) {
 	previous := map[string]string{from: ""}
 	for next := []string{from}; len(next) > 0 && previous[to] == "" && from != to; next = next[1:] {
 		for _, id := range c.dependents(next[0]) {
@@ -86,7 +86,7 @@ func (c *scheduleGraph) path(from, to string) (path []string) {
 }
 
 // dependents returns a schedule's direct dependents, sorted for determinism.
-func (c *scheduleGraph) dependents(id string) []string {
+func (c *scheduleDependencyGraph) dependents(id string) []string {
 	if c.graph == nil || !c.graph.Has(id) {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 // order, and removed schedules must leave no nodes.
 func TestScheduleGraph_IsIndependentOfHistory(t *testing.T) {
 	for _, order := range [][]string{{"b", "c"}, {"c", "b"}} {
-		var c scheduleGraph
+		var c scheduleDependencyGraph
 		for _, id := range order {
 			c.set(id, []string{"a"})
 		}

@@ -167,7 +167,7 @@ func (o *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
 			var t Trigger
 			b, err = t.Kind.UnmarshalMsg(b)
 			o.clock = t.TickClock()
-			o.needsDecode = o.needsDecode || t.Kind == TriggerCustom || t.Kind == TriggerAfterAll // needed by scheduleGraph
+			o.needsDecode = o.needsDecode || t.Kind == TriggerCustom || t.Kind == TriggerAfterAll // needed by scheduleDependencyGraph
 		case "x", "f", "u":
 			o.needsDecode = true
 			b, err = msgp.Skip(b)

@@ -12,9 +12,9 @@ import (
 // are in the backend; the sizes are replicated so that all nodes prune the same
 // segments. A busy hour or day has several segments ("parts"), and only the last grows.
 type historySegmentTable struct {
-	*sharedState
+	*stateMachineContext
 	segments      map[SegmentKey]*Segment
-	parts         map[segmentPeriodKey]uint32 // the part that is being filled
+	parts         map[historyTimeBucketKey]uint32 // the part that is being filled
 	dirtySegments map[SegmentKey]struct{}
 
 	order    *list.List                   // segments, least recently written first
@@ -23,14 +23,14 @@ type historySegmentTable struct {
 	bytes    int64                        // total
 }
 
-type segmentPeriodKey struct {
+type historyTimeBucketKey struct {
 	kind SegmentKind
 	time uint32
 }
 
-func newHistorySegmentTable(b *sharedState) *historySegmentTable {
+func newHistorySegmentTable(b *stateMachineContext) *historySegmentTable {
 	return &historySegmentTable{
-		sharedState: b, segments: make(map[SegmentKey]*Segment), parts: make(map[segmentPeriodKey]uint32), dirtySegments: make(map[SegmentKey]struct{}),
+		stateMachineContext: b, segments: make(map[SegmentKey]*Segment), parts: make(map[historyTimeBucketKey]uint32), dirtySegments: make(map[SegmentKey]struct{}),
 		order: list.New(), elements: make(map[SegmentKey]*list.Element),
 	}
 }
@@ -39,7 +39,7 @@ func newHistorySegmentTable(b *sharedState) *historySegmentTable {
 func (s *historySegmentTable) load(seg *Segment) {
 	s.segments[seg.Key()] = seg
 	s.count(seg, seg.Rows, seg.Bytes)
-	at := segmentPeriodKey{seg.Kind, seg.Time}
+	at := historyTimeBucketKey{seg.Kind, seg.Time}
 	s.parts[at] = max(s.parts[at], seg.Part)
 }
 
@@ -68,7 +68,7 @@ func (s *historySegmentTable) addToFlush(f *Flush) {
 
 // addRow counts a new finished run or tick, and returns the history segment for it.
 func (s *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
-	at := segmentPeriodKey{kind, time}
+	at := historyTimeBucketKey{kind, time}
 	part := s.parts[at]
 	seg := s.segments[SegmentKey{kind, time, part}]
 	if seg != nil && seg.Rows >= SegmentRows {
@@ -169,7 +169,7 @@ func (s *historySegmentTable) markTorn(gone *Segment) {
 // the pruned segment seg. If the hour has several segments, its run count may be
 // too high, though never above seg's, until it is pruned too.
 func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
-	at := segmentPeriodKey{seg.Kind, seg.Time}
+	at := historyTimeBucketKey{seg.Kind, seg.Time}
 	s.parts[at]++
 	bytes := seg.StepBytes * steps / seg.Steps
 	left := &Segment{
@@ -185,7 +185,7 @@ func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey 
 // resetPart directs new runs or ticks to the last history segment that pruning left
 // for their hour or day, as a state loaded from disk would.
 func (s *historySegmentTable) resetPart(key SegmentKey) {
-	at := segmentPeriodKey{key.Kind, key.Time}
+	at := historyTimeBucketKey{key.Kind, key.Time}
 	delete(s.parts, at)
 	for k := range s.segments { // order does not matter
 		if k.Kind == at.kind && k.Time == at.time {

@@ -12,7 +12,7 @@ import (
 // registered. It caches each command's result by sequence number until it is
 // acknowledged, so that retries are idempotent.
 type sessionTable struct {
-	*sharedState
+	*stateMachineContext
 	queues *queueTable
 
 	byID          map[uint64]*sessionState
@@ -25,9 +25,9 @@ type sessionState struct {
 	results map[uint64]Result
 }
 
-func newSessionTable(b *sharedState, q *queueTable) *sessionTable {
+func newSessionTable(b *stateMachineContext, q *queueTable) *sessionTable {
 	return &sessionTable{
-		sharedState: b, queues: q,
+		stateMachineContext: b, queues: q,
 		byID: make(map[uint64]*sessionState), dirtySessions: make(map[uint64]struct{}), tasks: make(map[string]struct{}),
 	}
 }

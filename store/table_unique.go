@@ -5,7 +5,7 @@ import "container/heap"
 // uniqueKeyTable maps unique keys to their holders. A key is held while its run is
 // live, and optionally for some time afterward.
 type uniqueKeyTable struct {
-	*sharedState
+	*stateMachineContext
 	runs *runTable
 
 	byKey map[string]*Unique
@@ -14,8 +14,8 @@ type uniqueKeyTable struct {
 	debounced debounceIndex
 }
 
-func newUniqueKeyTable(b *sharedState, r *runTable) *uniqueKeyTable {
-	return &uniqueKeyTable{sharedState: b, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
+func newUniqueKeyTable(b *stateMachineContext, r *runTable) *uniqueKeyTable {
+	return &uniqueKeyTable{stateMachineContext: b, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
 }
 
 // load restores a unique key that a finished run still holds.
@@ -77,7 +77,9 @@ func (s *uniqueKeyTable) release(r *Run) {
 	delete(s.byKey, key)
 }
 
-func (s *uniqueKeyTable) scheduleExpiry(u *Unique) { heap.Push(&s.held, keyExpiry{u.Until, u.Key}) }
+func (s *uniqueKeyTable) scheduleExpiry(u *Unique) {
+	heap.Push(&s.held, uniqueKeyExpiry{u.Until, u.Key})
+}
 
 // UniquesOver reports whether a [Prune] command may find expired unique keys to delete.
 func (s *uniqueKeyTable) UniquesOver() bool {
@@ -104,24 +106,24 @@ func (s *uniqueKeyTable) free() {
 	}
 }
 
-// A keyExpiry is the expiry of a finished run's unique key. It is stale if the key
+// A uniqueKeyExpiry is the expiry of a finished run's unique key. It is stale if the key
 // was acquired again.
-type keyExpiry struct {
+type uniqueKeyExpiry struct {
 	until int64 // ns elapsed
 	key   string
 }
 
-type expiryHeap []keyExpiry
+type expiryHeap []uniqueKeyExpiry
 
 func (l expiryHeap) Len() int           { return len(l) }
 func (l expiryHeap) Less(i, j int) bool { return l[i].until < l[j].until }
 func (l expiryHeap) Swap(i, j int)      { l[i], l[j] = l[j], l[i] }
 
-func (l *expiryHeap) Push(x any) { *l = append(*l, x.(keyExpiry)) }
+func (l *expiryHeap) Push(x any) { *l = append(*l, x.(uniqueKeyExpiry)) }
 
 func (l *expiryHeap) Pop() any {
 	last := (*l)[len(*l)-1]
-	(*l)[len(*l)-1] = keyExpiry{}
+	(*l)[len(*l)-1] = uniqueKeyExpiry{}
 	*l = (*l)[:len(*l)-1]
 	return last
 }

@@ -43,7 +43,7 @@ type attemptBatchKey struct {
 // mu guards it.
 type attemptBatch[In, Out any] struct {
 	like    attemptBatchKey
-	members []*batchMember[In, Out] // in arrival order; fixed once begun
+	members []*batchedExecution[In, Out] // in arrival order; fixed once begun
 	begun   bool
 	ended   int // members canceled during the call
 
@@ -54,7 +54,7 @@ type attemptBatch[In, Out any] struct {
 	call *Execution
 }
 
-type batchMember[In, Out any] struct {
+type batchedExecution[In, Out any] struct {
 	x   *Execution
 	in  In
 	out Out
@@ -63,7 +63,7 @@ type batchMember[In, Out any] struct {
 
 // Do adds in to a batch and returns its result. ctx must derive from the handler's context.
 func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
-	m := &batchMember[In, Out]{x: Current(ctx), in: in}
+	m := &batchedExecution[In, Out]{x: Current(ctx), in: in}
 	g := b.join(m)
 	if g == nil {
 		m.x.end(ErrShutdown)
@@ -91,7 +91,7 @@ func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 
 // join adds an attempt to a compatible batch that still has room, or starts a new
 // batch. It returns nil if the pool is draining.
-func (b *Batch[In, Out]) join(m *batchMember[In, Out]) *attemptBatch[In, Out] {
+func (b *Batch[In, Out]) join(m *batchedExecution[In, Out]) *attemptBatch[In, Out] {
 	x, p := m.x, m.x.pool
 	now := p.now().at
 	p.mu.Lock()
@@ -150,7 +150,7 @@ func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
 
 // leave removes a canceled attempt from batch g unless the batch function has
 // started. last reports that no uncanceled member remains.
-func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchMember[In, Out]) (left, last bool) {
+func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchedExecution[In, Out]) (left, last bool) {
 	p := m.x.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -159,7 +159,7 @@ func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchMember[In, Out]
 		return false, g.ended == len(g.members)
 	}
 
-	g.members = slices.DeleteFunc(g.members, func(other *batchMember[In, Out]) bool { return other == m })
+	g.members = slices.DeleteFunc(g.members, func(other *batchedExecution[In, Out]) bool { return other == m })
 	if len(g.members) > 0 {
 		return true, false
 	}

@@ -58,7 +58,7 @@ type Pool struct {
 	prefetch  prefetchEstimator
 	resources resourceAllocator
 	health    healthSampler // has its own lock
-	timers    timerState
+	timers    poolTimerDeadlines
 	executors executorSet
 	deadline  startDeadline
 	watchdog  stuckHandlerWatchdog
@@ -103,7 +103,7 @@ func New(cfg Config) (*Pool, error) {
 	p.running.init()
 	p.prefetch.slots = cfg.Slots
 	p.prefetch.offered = cfg.Slots
-	p.timers = timerState{alarmAt: never, overdueAt: never}
+	p.timers = poolTimerDeadlines{alarmAt: never, overdueAt: never}
 	return p, nil
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// timerState holds the timer loop's deadlines, in ns on the pool's clock or never.
-type timerState struct {
+// poolTimerDeadlines holds the timer loop's deadlines, in ns on the pool's clock or never.
+type poolTimerDeadlines struct {
 	alarmAt   int64  // an attempt becomes due
 	overdueAt int64  // check for attempts that waited too long for a slot
 	mark      uint64 // slots.started when overdueAt was set

@@ -21,7 +21,7 @@ type benchmarkDriver struct {
 
 type nodeProcess struct {
 	*harness.Process
-	replies chan operationResult
+	replies chan timeAndHeapUsage
 }
 
 // start starts a node, and returns how long it took to become ready.
@@ -29,9 +29,9 @@ func (x *benchmarkDriver) start(cfg nodeConfig) (*nodeProcess, time.Duration) {
 	if x.err != nil {
 		return nil, 0
 	}
-	n := &nodeProcess{replies: make(chan operationResult, 1)}
+	n := &nodeProcess{replies: make(chan timeAndHeapUsage, 1)}
 	n.Process, x.err = harness.Spawn("", "node", cfg, func(line []byte) {
-		var r operationResult
+		var r timeAndHeapUsage
 		if json.Unmarshal(line, &r) == nil {
 			n.replies <- r
 		}
@@ -44,7 +44,7 @@ func (x *benchmarkDriver) start(cfg nodeConfig) (*nodeProcess, time.Duration) {
 }
 
 // call runs a named benchmark step, such as "fill", in the node process n.
-func (x *benchmarkDriver) call(n *nodeProcess, op string) (r operationResult) {
+func (x *benchmarkDriver) call(n *nodeProcess, op string) (r timeAndHeapUsage) {
 	if x.err != nil {
 		return r
 	}

@@ -52,7 +52,7 @@ var cases = map[string]struct {
 }
 
 func main() {
-	harness.Main(map[string]harness.ChildMainFunc{"node": serve})
+	harness.Main(map[string]harness.SubprocessMainFunc{"node": serve})
 	program.Main(run)
 }
 

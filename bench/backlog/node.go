@@ -35,8 +35,8 @@ type nodeConfig struct {
 	Self, Seed   cluster.Peer // zero for a single node
 }
 
-// An operationResult holds the measurements of one benchmark step.
-type operationResult struct {
+// A timeAndHeapUsage holds the measurements of one benchmark step.
+type timeAndHeapUsage struct {
 	Took           time.Duration
 	Heap, PeakHeap uint64 // live bytes: afterward, and the most during it
 	Term           uint64 // Raft term afterward
@@ -62,7 +62,7 @@ type benchmarkNode struct {
 }
 
 // serve runs a node in a child process and executes the parent's commands.
-func serve(c *harness.ParentConn) (err error) {
+func serve(c *harness.ParentProcessConn) (err error) {
 	n := new(benchmarkNode)
 	if err := c.Parse(&n.nodeConfig); err != nil {
 		return err
@@ -127,7 +127,7 @@ func (n *benchmarkNode) options() []scheduler.Option {
 }
 
 // measure times an operation and samples the live heap while it runs.
-func (n *benchmarkNode) measure(op string, do func(context.Context) error) (r operationResult, err error) {
+func (n *benchmarkNode) measure(op string, do func(context.Context) error) (r timeAndHeapUsage, err error) {
 	if n.Profile != "" {
 		f, err := os.Create(n.Profile + "." + op + ".pprof")
 		if err != nil {

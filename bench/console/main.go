@@ -81,7 +81,7 @@ func database(ctx context.Context, p *program.BenchmarkConfig, node string) erro
 	return errors.Join(err, s.Close())
 }
 
-func (w *dataset) report(ctx context.Context, s *boltstore.Store, began time.Time) error {
+func (w *syntheticRunHistory) report(ctx context.Context, s *boltstore.Store, began time.Time) error {
 	fmt.Printf("%d unfinished and %d finished runs, %d MiB, written in %.0f s\n\n", *live, *ended, s.Stats().Bytes>>20, time.Since(began).Seconds())
 
 	fmt.Printf("%-44s %8s %8s %8s %10s %8s\n", "query", "p50 ms", "p99 ms", "max ms", "CPU ms", "runs")
@@ -93,7 +93,7 @@ func (w *dataset) report(ctx context.Context, s *boltstore.Store, began time.Tim
 	return nil
 }
 
-type queryCase struct {
+type queryBenchmarkCase struct {
 	name  string
 	query func() *store.Query
 	count bool
@@ -103,7 +103,7 @@ type queryCase struct {
 
 const page = 50
 
-func (q *queryCase) measure(ctx context.Context, s *boltstore.Store) error {
+func (q *queryBenchmarkCase) measure(ctx context.Context, s *boltstore.Store) error {
 	times := make([]time.Duration, *repeat)
 	var got int64
 	before := conditions.CPU()
@@ -143,7 +143,7 @@ func (q *queryCase) measure(ctx context.Context, s *boltstore.Store) error {
 	return nil
 }
 
-func (w *dataset) queries() []queryCase {
+func (w *syntheticRunHistory) queries() []queryBenchmarkCase {
 	at := func(change func(q *store.Query)) func() *store.Query {
 		return func() *store.Query {
 			q := &store.Query{Wall: w.end.UnixNano(), Elapsed: w.end.UnixNano()}
@@ -152,7 +152,7 @@ func (w *dataset) queries() []queryCase {
 		}
 	}
 	failed := store.StatesOf(store.Failed)
-	return []queryCase{
+	return []queryBenchmarkCase{
 		{name: "newest page", query: at(func(*store.Query) {}), want: page},
 		{name: "any page", query: at(func(q *store.Query) { q.Before = w.id(w.rng.Int64N(int64(7 * 24 * time.Hour))) }), want: -1},
 		{name: "page of failed runs of a task", query: at(func(q *store.Query) {
@@ -181,8 +181,8 @@ const (
 	perFlush  = 50_000
 )
 
-// A dataset is a week of synthetic run history.
-type dataset struct {
+// A syntheticRunHistory is a week of synthetic run history.
+type syntheticRunHistory struct {
 	rng        *rand.Rand
 	begin, end time.Time
 	specs      []*store.Spec
@@ -190,13 +190,13 @@ type dataset struct {
 	meta       store.Meta                          // of the last flush
 }
 
-func (w *dataset) id(after int64) store.RunID {
+func (w *syntheticRunHistory) id(after int64) store.RunID {
 	return store.NewRunID(w.begin.Add(time.Duration(after)), store.Entropy(uint16(w.rng.Uint32()), w.rng.Uint64()))
 }
 
-func fill(ctx context.Context, s *boltstore.Store) (*dataset, error) {
+func fill(ctx context.Context, s *boltstore.Store) (*syntheticRunHistory, error) {
 	end := time.Now().Truncate(time.Minute)
-	w := &dataset{rng: rand.New(rand.NewPCG(1, 2)), begin: end.Add(-7 * 24 * time.Hour), end: end, segments: make(map[store.SegmentKey]*store.Segment)}
+	w := &syntheticRunHistory{rng: rand.New(rand.NewPCG(1, 2)), begin: end.Add(-7 * 24 * time.Hour), end: end, segments: make(map[store.SegmentKey]*store.Segment)}
 
 	for i := range tasks * tenants {
 		w.specs = append(w.specs, &store.Spec{
@@ -228,14 +228,14 @@ func fill(ctx context.Context, s *boltstore.Store) (*dataset, error) {
 	return w, nil
 }
 
-func (w *dataset) run(i int, id store.RunID) *store.Run {
+func (w *syntheticRunHistory) run(i int, id store.RunID) *store.Run {
 	at := id.Time().UnixNano()
 	return &store.Run{
 		ID: id, Spec: w.specs[w.rng.IntN(len(w.specs))], Input: fmt.Appendf(nil, `{"order":%d,"amount":%d}`, i, w.rng.IntN(1000)), Created: at, Due: at,
 	}
 }
 
-func (w *dataset) endedRun(i int) store.ChangedRun {
+func (w *syntheticRunHistory) endedRun(i int) store.ChangedRun {
 	r := w.run(i, w.id(int64(float64(i)/float64(*ended)*float64(7*24*time.Hour))))
 	r.State, r.Started, r.Attempt, r.Fence = store.Succeeded, r.Created+1e6, 1, uint64(i)
 	r.Finished = r.Started + int64(1e6*(1+w.rng.ExpFloat64()*50))
@@ -258,7 +258,7 @@ func (w *dataset) endedRun(i int) store.ChangedRun {
 }
 
 // liveRun generates the i-th pending run. Every third run is due in the future.
-func (w *dataset) liveRun(i int) store.ChangedRun {
+func (w *syntheticRunHistory) liveRun(i int) store.ChangedRun {
 	r := w.run(i, w.id(int64(6*24*time.Hour)+int64(float64(i)/float64(*live)*float64(24*time.Hour))))
 	if i%3 == 0 {
 		r.Due = w.end.Add(time.Hour).UnixNano()

@@ -25,7 +25,7 @@ import (
 )
 
 // node creates a data directory by restoring a backup of the database.
-func (w *dataset) node(p *program.BenchmarkConfig, s *boltstore.Store, dir string) (err error) {
+func (w *syntheticRunHistory) node(p *program.BenchmarkConfig, s *boltstore.Store, dir string) (err error) {
 	members, err := cluster.Restored(filepath.Join(p.Dir, "members"), w.meta, "bench")
 	if err != nil {
 		return err

@@ -37,7 +37,7 @@ var (
 )
 
 func main() {
-	harness.Main(map[string]harness.ChildMainFunc{"node": node})
+	harness.Main(map[string]harness.SubprocessMainFunc{"node": node})
 	program.Main(run)
 }
 
@@ -46,7 +46,7 @@ type nodeConfig struct {
 	Skip                bool
 }
 
-type nodeEvent struct {
+type nodeProcessMessage struct {
 	Started bool               `json:",omitempty"` // the scheduler is ready
 	Leader  string             `json:",omitempty"` // observed leader, or "none"
 	Ran     int64              `json:",omitempty"` // handler start in Unix nanoseconds
@@ -64,7 +64,7 @@ const schedule = "beat"
 var beat = scheduler.NewJob[int]("beat")
 
 // node is the entry point of a child process.
-func node(c *harness.ParentConn) error {
+func node(c *harness.ParentProcessConn) error {
 	var a harness.NodeArgs
 	var e nodeConfig
 	if err := errors.Join(c.Parse(&a), json.Unmarshal(a.Extra, &e)); err != nil {
@@ -83,7 +83,7 @@ func node(c *harness.ParentConn) error {
 		scheduler.WithCluster(cfg),
 		scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, nil))),
 		scheduler.WithFunc(beat, func(ctx context.Context, _ int) error {
-			c.Report(nodeEvent{Ran: time.Now().UnixNano(), Tick: scheduler.Current(ctx).ScheduledAt().UnixNano()})
+			c.Report(nodeProcessMessage{Ran: time.Now().UnixNano(), Tick: scheduler.Current(ctx).ScheduledAt().UnixNano()})
 			return nil
 		}),
 		scheduler.WithSchedule(schedule, scheduler.Every(e.Interval), beat.With(0), scheduler.Overlap(policy)),
@@ -96,7 +96,7 @@ func node(c *harness.ParentConn) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	c.Report(nodeEvent{Started: true})
+	c.Report(nodeProcessMessage{Started: true})
 	go watch(ctx, s, c) // exits with the process
 
 	for order := ""; c.Receive(&order); {
@@ -106,7 +106,7 @@ func node(c *harness.ParentConn) error {
 			if err != nil {
 				return err
 			}
-			c.Report(nodeEvent{Ledger: &t})
+			c.Report(nodeProcessMessage{Ledger: &t})
 		case "stop":
 			return s.Shutdown(ctx)
 		}
@@ -115,7 +115,7 @@ func node(c *harness.ParentConn) error {
 }
 
 // watch reports Raft leader changes to the parent process.
-func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.ParentConn) {
+func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.ParentProcessConn) {
 	for seen := "?"; ; time.Sleep(5 * time.Millisecond) {
 		h := s.Health(ctx)
 		leader := h.Leader
@@ -124,7 +124,7 @@ func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.ParentConn) {
 		}
 		if leader != seen {
 			seen = leader
-			c.Report(nodeEvent{Leader: leader})
+			c.Report(nodeProcessMessage{Leader: leader})
 		}
 	}
 }
@@ -174,7 +174,7 @@ type testCluster struct {
 }
 
 func (t *testCluster) handleEvent(id string, _ int, line []byte) {
-	var w nodeEvent
+	var w nodeProcessMessage
 	if json.Unmarshal(line, &w) != nil {
 		return
 	}

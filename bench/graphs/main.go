@@ -21,19 +21,19 @@ import (
 
 func main() { program.Main(run) }
 
-type edge [2]int64
+type graphEdge [2]int64
 
 // random returns the shuffled edges of a random DAG.
-func random(nodes, edges int) []edge {
+func random(nodes, edges int) []graphEdge {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	numbers := rnd.Perm(nodes)
-	all := make([]edge, edges)
+	all := make([]graphEdge, edges)
 	for i := range all {
 		a, b := rnd.IntN(nodes), rnd.IntN(nodes-1)
 		if b >= a {
 			b++
 		}
-		all[i] = edge{int64(numbers[min(a, b)]), int64(numbers[max(a, b)])}
+		all[i] = graphEdge{int64(numbers[min(a, b)]), int64(numbers[max(a, b)])}
 	}
 	return all
 }
@@ -77,7 +77,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 }
 
 // gonum builds the graph with gonum, timing a cycle check for the last edges.
-func gonum(ctx context.Context, all []edge, last int) ([]time.Duration, error) {
+func gonum(ctx context.Context, all []graphEdge, last int) ([]time.Duration, error) {
 	g := simple.NewDirectedGraph()
 	took := make([]time.Duration, 0, last)
 	for i, e := range all {

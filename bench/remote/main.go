@@ -37,7 +37,7 @@ var (
 )
 
 func main() {
-	harness.Main(map[string]harness.ChildMainFunc{"worker": work})
+	harness.Main(map[string]harness.SubprocessMainFunc{"worker": work})
 	program.Main(run)
 }
 
@@ -95,7 +95,7 @@ func throughput(ctx context.Context, p *program.BenchmarkConfig) error {
 
 		last := *profiles != "" && i == *repeat-1
 		err = serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
-			w, err := spawn(ctx, childConfig{Address: address, Names: []string{"a"}})
+			w, err := spawn(ctx, workerProcessConfig{Address: address, Names: []string{"a"}})
 			if err != nil {
 				return err
 			}
@@ -107,7 +107,7 @@ func throughput(ctx context.Context, p *program.BenchmarkConfig) error {
 					return err
 				}
 				defer stop()
-				if err := w.Send(childRequest{Profile: *profiles + ".worker.pprof"}); err != nil {
+				if err := w.Send(workerProfilingRequest{Profile: *profiles + ".worker.pprof"}); err != nil {
 					return err
 				}
 			}
@@ -117,7 +117,7 @@ func throughput(ctx context.Context, p *program.BenchmarkConfig) error {
 			})
 			away = append(away, rate)
 			if last {
-				err = errors.Join(err, w.Send(childRequest{End: true}))
+				err = errors.Join(err, w.Send(workerProfilingRequest{End: true}))
 				_, usageErr := w.usage(ctx) // responds after the profile is written
 				err = errors.Join(err, usageErr)
 			}
@@ -182,7 +182,7 @@ func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, workerC
 // lateness measures the start lateness of timed runs on the worker.
 func lateness(ctx context.Context, p *program.BenchmarkConfig) error {
 	return serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
-		w, err := spawn(ctx, childConfig{Address: address, Names: []string{"a"}})
+		w, err := spawn(ctx, workerProcessConfig{Address: address, Names: []string{"a"}})
 		if err != nil {
 			return err
 		}
@@ -241,7 +241,7 @@ func kills(ctx context.Context, p *program.BenchmarkConfig) error {
 
 func kill(ctx context.Context, p *program.BenchmarkConfig, again bool) (took time.Duration, err error) {
 	return took, serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
-		first, err := spawn(ctx, childConfig{Address: address, Names: []string{"a"}})
+		first, err := spawn(ctx, workerProcessConfig{Address: address, Names: []string{"a"}})
 		if err != nil {
 			return err
 		}
@@ -259,7 +259,7 @@ func kill(ctx context.Context, p *program.BenchmarkConfig, again bool) (took tim
 		}
 		var second *workerProcess
 		if !again {
-			if second, err = spawn(ctx, childConfig{Address: address, Names: []string{name}}); err != nil {
+			if second, err = spawn(ctx, workerProcessConfig{Address: address, Names: []string{name}}); err != nil {
 				return err
 			}
 			defer second.Kill()
@@ -267,7 +267,7 @@ func kill(ctx context.Context, p *program.BenchmarkConfig, again bool) (took tim
 		began := time.Now()
 		first.Signal(syscall.SIGKILL)
 		if again {
-			if second, err = spawn(ctx, childConfig{Address: address, Names: []string{name}}); err != nil {
+			if second, err = spawn(ctx, workerProcessConfig{Address: address, Names: []string{name}}); err != nil {
 				return err
 			}
 			defer second.Kill()
@@ -281,7 +281,7 @@ func kill(ctx context.Context, p *program.BenchmarkConfig, again bool) (took tim
 // idlers measures the cost of idle workers.
 func idlers(ctx context.Context, p *program.BenchmarkConfig) error {
 	return serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
-		one, err := spawn(ctx, childConfig{Address: address, Names: []string{"one"}})
+		one, err := spawn(ctx, workerProcessConfig{Address: address, Names: []string{"one"}})
 		if err != nil {
 			return err
 		}
@@ -316,7 +316,7 @@ func idlers(ctx context.Context, p *program.BenchmarkConfig) error {
 			defer stop()
 		}
 		began := time.Now()
-		all, err := spawn(ctx, childConfig{Address: address, Names: names, Slots: 1})
+		all, err := spawn(ctx, workerProcessConfig{Address: address, Names: names, Slots: 1})
 		if err != nil {
 			return err
 		}

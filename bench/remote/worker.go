@@ -37,15 +37,15 @@ func handlers(held func()) []scheduler.Option {
 	}
 }
 
-type childConfig struct {
+type workerProcessConfig struct {
 	Address string
 	Names   []string
 	Slots   int // 0: the default
 }
 
-// A childRequest makes a worker process start or stop profiling or, if empty,
+// A workerProfilingRequest makes a worker process start or stop profiling or, if empty,
 // report its resource usage.
-type childRequest struct {
+type workerProfilingRequest struct {
 	Profile string // the file
 	End     bool
 }
@@ -63,8 +63,8 @@ type resourceUsage struct {
 }
 
 // work is the entry point of a worker process.
-func work(c *harness.ParentConn) error {
-	var p childConfig
+func work(c *harness.ParentProcessConn) error {
+	var p workerProcessConfig
 	if err := c.Parse(&p); err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func work(c *harness.ParentConn) error {
 	c.Report(workerProcessEvent{Attached: true})
 
 	stop := func() {}
-	for o := (childRequest{}); c.Receive(&o); o = (childRequest{}) {
+	for o := (workerProfilingRequest{}); c.Receive(&o); o = (workerProfilingRequest{}) {
 		switch {
 		case o.End:
 			stop()
@@ -118,7 +118,7 @@ type workerProcess struct {
 }
 
 // spawn starts a process, and waits until its workers are attached.
-func spawn(ctx context.Context, p childConfig) (*workerProcess, error) {
+func spawn(ctx context.Context, p workerProcessConfig) (*workerProcess, error) {
 	c := &workerProcess{events: make(chan workerProcessEvent, 16)} // exceeds any burst of events
 	var err error
 	c.Process, err = harness.Spawn("", "worker", p, func(line []byte) {
@@ -149,7 +149,7 @@ func (c *workerProcess) next(ctx context.Context) (workerProcessEvent, error) {
 }
 
 func (c *workerProcess) usage(ctx context.Context) (resourceUsage, error) {
-	if err := c.Send(childRequest{}); err != nil {
+	if err := c.Send(workerProfilingRequest{}); err != nil {
 		return resourceUsage{}, err
 	}
 	w, err := c.next(ctx)

@@ -25,8 +25,8 @@ type invoicePayload struct {
 }
 
 var inputs = map[string]workload{
-	"text": typedWorkload[string]{scheduler.NewJob[string]("text"), strings.Repeat("x", inputBytes-2)},
-	"struct": typedWorkload[invoicePayload]{scheduler.NewJob[invoicePayload]("struct"), invoicePayload{
+	"text": taskWorkload[string]{scheduler.NewJob[string]("text"), strings.Repeat("x", inputBytes-2)},
+	"struct": taskWorkload[invoicePayload]{scheduler.NewJob[invoicePayload]("struct"), invoicePayload{
 		Number: 20260417, Customer: "Jane Appleseed", Email: "jane.appleseed@example.com", Amount: 1249.95, Currency: "EUR",
 		Note: "Deliver to the back door, please; ring twice. " + strings.Repeat("x", 69),
 	}},
@@ -37,19 +37,19 @@ type workload interface {
 	handler(done *cpuSampler) scheduler.Option
 }
 
-type typedWorkload[In any] struct {
+type taskWorkload[In any] struct {
 	task scheduler.Task[In, scheduler.None]
 	in   In
 }
 
-func (k typedWorkload[In]) call(opts ...scheduler.RunOption) scheduler.Call {
+func (k taskWorkload[In]) call(opts ...scheduler.RunOption) scheduler.Call {
 	if *attempts > 0 {
 		opts = append(opts, scheduler.Retry(scheduler.Backoff{Attempts: uint32(*attempts)}))
 	}
 	return k.task.With(k.in, opts...)
 }
 
-func (k typedWorkload[In]) handler(done *cpuSampler) scheduler.Option {
+func (k taskWorkload[In]) handler(done *cpuSampler) scheduler.Option {
 	return scheduler.WithFunc(k.task, func(context.Context, In) error {
 		if *takes > 0 {
 			time.Sleep(*takes)

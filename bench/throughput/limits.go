@@ -19,8 +19,8 @@ var under = flag.String("limits", "", "comma-separated configurations to compare
 
 var debounceDelay = flag.Duration("debounce", 0, "delay of the debounced and delayed configurations")
 
-// A limitConfig selects the queue and tenant limits to benchmark.
-type limitConfig struct {
+// A queueLimitConfig selects the queue and tenant limits to benchmark.
+type queueLimitConfig struct {
 	name          string
 	bounded       bool // queue limit equal to the slot count
 	tenants, keys int  // cardinalities
@@ -35,7 +35,7 @@ const manyKeys = 100_000
 // debouncedCalls selects keys in turn, so that as few calls as possible are merged.
 var debouncedCalls atomic.Int64
 
-var limits = map[string]limitConfig{
+var limits = map[string]queueLimitConfig{
 	"none":      {},
 	"queue":     {bounded: true},
 	"tenants":   {tenants: 10_000},
@@ -46,7 +46,7 @@ var limits = map[string]limitConfig{
 	"all":       {bounded: true, tenants: 10_000, keys: manyKeys, rated: true},
 }
 
-func (l limitConfig) options() []scheduler.Option {
+func (l queueLimitConfig) options() []scheduler.Option {
 	var q scheduler.Queue
 	var t scheduler.Tenant
 	if l.bounded {
@@ -74,7 +74,7 @@ func (l limitConfig) options() []scheduler.Option {
 }
 
 // tenant returns an option that picks a random tenant, or nil if none are used.
-func (l limitConfig) tenant() scheduler.RunOption {
+func (l queueLimitConfig) tenant() scheduler.RunOption {
 	if l.tenants == 0 {
 		return nil
 	}
@@ -83,7 +83,7 @@ func (l limitConfig) tenant() scheduler.RunOption {
 
 // with appends the tenant and concurrency key to opts. It formats a key even if
 // none is used, so that all benchmark configurations pay the same cost.
-func (l limitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption) []scheduler.RunOption {
+func (l queueLimitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption) []scheduler.RunOption {
 	if tenant != nil {
 		opts = append(opts, tenant)
 	}
@@ -102,7 +102,7 @@ func (l limitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption
 
 // compare benchmarks the named limit configurations and prints their results
 // relative to the first. It alternates between them to even out machine load.
-func (k *scenario) compare(ctx context.Context, p *program.BenchmarkConfig, names []string) error {
+func (k *enqueueScenario) compare(ctx context.Context, p *program.BenchmarkConfig, names []string) error {
 	fmt.Printf("\n%s, alternating\n", k.title)
 	rates, cpus := make(map[string][]float64), make(map[string][]float64)
 	passes := program.Pick(p, *repeat, 1)

@@ -59,7 +59,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	}
 	fmt.Printf("%s input of %d B: %.0f B of log per run\n", *kind, inputBytes, perRun)
 
-	cases := []*scenario{
+	cases := []*enqueueScenario{
 		{"many", fmt.Sprintf("EnqueueMany of %d from %d goroutines", perCall, *callers), many, program.Pick(p, 500_000, 20_000), limits["none"]},
 		{"single", fmt.Sprintf("%d goroutines calling Enqueue", singles), single, program.Pick(p, 200_000, 5_000), limits["none"]},
 	}
@@ -101,15 +101,15 @@ func loggedBytes(ctx context.Context, p *program.BenchmarkConfig) (float64, erro
 	return sum / n, err
 }
 
-// A scenario is an enqueueing pattern. It creates n runs unless -d is set.
-type scenario struct {
+// An enqueueScenario is an enqueueing pattern. It creates n runs unless -d is set.
+type enqueueScenario struct {
 	name, title string
-	enqueue     func(context.Context, *scheduler.Scheduler, *stopCondition) (*enqueueRecorder, error)
+	enqueue     func(context.Context, *scheduler.Scheduler, *benchmarkStopCondition) (*enqueueRecorder, error)
 	n           int
-	limit       limitConfig
+	limit       queueLimitConfig
 }
 
-func (k *scenario) run(ctx context.Context, p *program.BenchmarkConfig, perRun float64) error {
+func (k *enqueueScenario) run(ctx context.Context, p *program.BenchmarkConfig, perRun float64) error {
 	fmt.Printf("\n%s\n", k.title)
 	var rates, raws, shares []float64
 	for i := range program.Pick(p, *repeat, 1) {
@@ -131,7 +131,7 @@ func (k *scenario) run(ctx context.Context, p *program.BenchmarkConfig, perRun f
 	return nil
 }
 
-func (k *scenario) rawLog(p *program.BenchmarkConfig) (rate rawlog.Throughput, err error) {
+func (k *enqueueScenario) rawLog(p *program.BenchmarkConfig) (rate rawlog.Throughput, err error) {
 	dir, err := p.TempDir("raw")
 	if err != nil {
 		return rate, err
@@ -146,7 +146,7 @@ func (k *scenario) rawLog(p *program.BenchmarkConfig) (rate rawlog.Throughput, e
 }
 
 // pass measures a fresh node and returns runs/s and CPU microseconds per run.
-func (k *scenario) pass(ctx context.Context, p *program.BenchmarkConfig, last bool) (rate, cpu float64, err error) {
+func (k *enqueueScenario) pass(ctx context.Context, p *program.BenchmarkConfig, last bool) (rate, cpu float64, err error) {
 	dir, err := p.TempDir("node")
 	if err != nil {
 		return 0, 0, err
@@ -196,7 +196,7 @@ func (k *scenario) pass(ctx context.Context, p *program.BenchmarkConfig, last bo
 	}, k.options(&done)...)
 }
 
-func (k *scenario) profile(last bool) (stop func(), err error) {
+func (k *enqueueScenario) profile(last bool) (stop func(), err error) {
 	if *profiles == "" || !last {
 		return func() {}, nil
 	}
@@ -214,7 +214,7 @@ func (k *scenario) profile(last bool) (stop func(), err error) {
 	return func() { pprof.StopCPUProfile(); f.Close() }, nil
 }
 
-func (k *scenario) options(done *cpuSampler) []scheduler.Option {
+func (k *enqueueScenario) options(done *cpuSampler) []scheduler.Option {
 	opts := append(k.limit.options(), inputs[*kind].handler(done))
 	if *slots > 0 {
 		opts = append(opts, scheduler.WithConcurrency(*slots))
@@ -222,20 +222,20 @@ func (k *scenario) options(done *cpuSampler) []scheduler.Option {
 	return opts
 }
 
-// A stopCondition ends a measurement after a number of runs or at a deadline.
-type stopCondition struct {
+// A benchmarkStopCondition ends a measurement after a number of runs or at a deadline.
+type benchmarkStopCondition struct {
 	left  atomic.Int64
 	end   time.Time // zero: none
-	limit limitConfig
+	limit queueLimitConfig
 }
 
-func (a *stopCondition) under(l limitConfig) *stopCondition {
+func (a *benchmarkStopCondition) under(l queueLimitConfig) *benchmarkStopCondition {
 	a.limit = l
 	return a
 }
 
-func quota(n int, d time.Duration) *stopCondition {
-	a := new(stopCondition)
+func quota(n int, d time.Duration) *benchmarkStopCondition {
+	a := new(benchmarkStopCondition)
 	a.left.Store(int64(n))
 	if d > 0 {
 		a.end = time.Now().Add(d)
@@ -244,7 +244,7 @@ func quota(n int, d time.Duration) *stopCondition {
 }
 
 // take returns how many of n more runs the benchmark may still enqueue.
-func (a *stopCondition) take(n int) int {
+func (a *benchmarkStopCondition) take(n int) int {
 	if !a.end.IsZero() {
 		if time.Now().After(a.end) {
 			return 0
@@ -305,7 +305,7 @@ func (c *enqueueRecorder) callers(n int, call func(add func([]scheduler.RunID, t
 	return errors.Join(errs...)
 }
 
-func many(ctx context.Context, s *scheduler.Scheduler, a *stopCondition) (*enqueueRecorder, error) {
+func many(ctx context.Context, s *scheduler.Scheduler, a *benchmarkStopCondition) (*enqueueRecorder, error) {
 	c, in := new(enqueueRecorder), inputs[*kind]
 	return c, c.callers(*callers, func(add func([]scheduler.RunID, time.Duration)) error {
 		for {
@@ -330,7 +330,7 @@ func many(ctx context.Context, s *scheduler.Scheduler, a *stopCondition) (*enque
 	})
 }
 
-func single(ctx context.Context, s *scheduler.Scheduler, a *stopCondition) (*enqueueRecorder, error) {
+func single(ctx context.Context, s *scheduler.Scheduler, a *benchmarkStopCondition) (*enqueueRecorder, error) {
 	c, in := new(enqueueRecorder), inputs[*kind]
 	return c, c.callers(singles, func(add func([]scheduler.RunID, time.Duration)) error {
 		for a.take(1) == 1 {

@@ -1,24 +1,24 @@
 package seglog
 
-type segmentSizes struct{ first, max int64 }
+type segmentSizeLimits struct{ first, max int64 }
 
 // An Option configures a Log. Options may differ between nodes and between calls to Open.
-type Option func(*segmentSizes)
+type Option func(*segmentSizeLimits)
 
 // WithSegmentBytes sets the maximum segment size, clamped to between 8 KiB and 1
 // GiB. The default is 64 MiB. Disk space is reclaimed in whole segments.
 func WithSegmentBytes(n int64) Option {
-	return func(s *segmentSizes) { s.max = min(max(n, 8<<10), maxSegment) }
+	return func(s *segmentSizeLimits) { s.max = min(max(n, 8<<10), maxSegment) }
 }
 
 // WithFirstSegmentBytes sets the size of a new log's first segment (default 256
 // KiB, minimum 8 KiB). Each later segment is four times larger, up to [WithSegmentBytes].
 func WithFirstSegmentBytes(n int64) Option {
-	return func(s *segmentSizes) { s.first = min(max(n, 8<<10), maxSegment) }
+	return func(s *segmentSizeLimits) { s.first = min(max(n, 8<<10), maxSegment) }
 }
 
-func newSizes(opts []Option) segmentSizes {
-	s := segmentSizes{first: 256 << 10, max: 64 << 20}
+func newSizes(opts []Option) segmentSizeLimits {
+	s := segmentSizeLimits{first: 256 << 10, max: 64 << 20}
 	for _, o := range opts {
 		o(&s)
 	}
@@ -26,7 +26,7 @@ func newSizes(opts []Option) segmentSizes {
 }
 
 // after returns the size of the log file to follow one of size prev (0 if none).
-func (s segmentSizes) after(prev int64) int64 {
+func (s segmentSizeLimits) after(prev int64) int64 {
 	if prev == 0 {
 		return roundUp(min(s.first, s.max), pageSize)
 	}

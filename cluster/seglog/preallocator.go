@@ -16,7 +16,7 @@ import (
 // journal commit costs less than writing every byte twice.
 type segmentPreallocator struct {
 	dir    logDirectory
-	sizes  segmentSizes
+	sizes  segmentSizeLimits
 	nextID func() uint64
 	adopt  func(id uint64) error // adds a segment to the manifest
 

@@ -22,7 +22,7 @@ type nodeSupervisor struct {
 	dir   string
 	peers []string // "a=127.0.0.1:4711", …
 	nodes map[string]*nodeProcess
-	lines chan outputLine // node output; dropped when the buffer is full
+	lines chan nodeOutputLine // node output; dropped when the buffer is full
 }
 
 type nodeProcess struct {
@@ -31,10 +31,10 @@ type nodeProcess struct {
 	ended chan struct{}
 }
 
-type outputLine struct{ node, text string }
+type nodeOutputLine struct{ node, text string }
 
 func newNodeSupervisor(dir string) (*nodeSupervisor, error) {
-	f := &nodeSupervisor{dir: dir, nodes: make(map[string]*nodeProcess), lines: make(chan outputLine, 1024)} // holds the output between calls to await
+	f := &nodeSupervisor{dir: dir, nodes: make(map[string]*nodeProcess), lines: make(chan nodeOutputLine, 1024)} // holds the output between calls to await
 	var held []net.Listener
 	for _, id := range ids {
 		ln, err := hold()
@@ -105,7 +105,7 @@ func (f *nodeSupervisor) start(id string) error {
 		for in := bufio.NewScanner(out); in.Scan(); {
 			fmt.Printf("[%s] %s\n", id, in.Text())
 			select {
-			case f.lines <- outputLine{id, in.Text()}:
+			case f.lines <- nodeOutputLine{id, in.Text()}:
 			default:
 			}
 		}

@@ -26,7 +26,7 @@ import (
 // Writes never wait for it. Unarchived entries stay in the Raft log; if the log has
 // to be truncated anyway, the archive gets a gap and a new backup is requested.
 type logArchiver struct {
-	replica   SourceReplica
+	replica   ReplicaToBackUp
 	clock     clock.Clock
 	backupDir string
 	dataDir   string

@@ -56,7 +56,7 @@ func TestArchiver_ReleasesLogWhenDiskIsFull(t *testing.T) {
 
 // failingReplica counts its Image calls, all of which fail.
 type failingReplica struct {
-	SourceReplica
+	ReplicaToBackUp
 	log failingLog
 }
 

@@ -17,7 +17,7 @@ type OffsiteUploader interface {
 	RestoreSource
 
 	// Start begins uploading in the background, until Close.
-	Start(ctx context.Context, n UploadSourceNode)
+	Start(ctx context.Context, n NodeToBackUp)
 	// Close uploads the remaining changes, giving up when ctx is done. It may
 	// be called without Start.
 	Close(ctx context.Context)
@@ -25,8 +25,8 @@ type OffsiteUploader interface {
 	Status() (status OffsiteUploadStatus, problems []string)
 }
 
-// An UploadSourceNode is the node being backed up.
-type UploadSourceNode struct {
+// A NodeToBackUp is the node being backed up.
+type NodeToBackUp struct {
 	DataDir       string // for temporary files
 	Raft          *cluster.Node
 	WriteSnapshot func(ctx context.Context, w io.Writer) (store.Meta, error)

@@ -22,8 +22,8 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A SourceReplica is the node being backed up. [New] calls none of its methods.
-type SourceReplica interface {
+// A ReplicaToBackUp is the node being backed up. [New] calls none of its methods.
+type ReplicaToBackUp interface {
 	ID() string
 	ClusterID() string // empty until the first leader assigns it
 	Log() RaftLogReader
@@ -54,7 +54,7 @@ type Config struct {
 // A Service maintains one node's backups and log archive. It is safe for
 // concurrent use.
 type Service struct {
-	replica  SourceReplica
+	replica  ReplicaToBackUp
 	policy   Policy
 	clock    clock.Clock
 	log      *slog.Logger
@@ -65,7 +65,7 @@ type Service struct {
 }
 
 // New creates a service without starting it.
-func New(r SourceReplica, cfg Config) *Service {
+func New(r ReplicaToBackUp, cfg Config) *Service {
 	return &Service{
 		replica: r, policy: cfg.Policy, clock: cfg.Clock, log: cfg.Logger, throttle: cfg.Throttle,
 		archiver: &logArchiver{
@@ -109,7 +109,7 @@ func (s *Service) OpenArchive(ctx context.Context, t time.Time) (*archive.Archiv
 }
 
 // clusterDir returns the cluster's subdirectory of root, or "" if it has no ID yet.
-func clusterDir(r SourceReplica, root string) string {
+func clusterDir(r ReplicaToBackUp, root string) string {
 	id := r.ClusterID()
 	if id == "" {
 		return ""

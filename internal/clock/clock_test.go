@@ -73,7 +73,7 @@ func TestSkewed(t *testing.T) {
 	})
 }
 
-func ExampleSkewed() {
+func ExampleSkewedClock() {
 	node := clock.NewSkewedClock(fixed{}, 0)
 	fmt.Println(node.Now())
 	node.Step(50 * 365 * 24 * time.Hour)

@@ -59,7 +59,7 @@ func (q *queueState) syncAdmission(st *store.State) {
 	q.unblock()
 }
 
-func (lim *limitTracker) syncKeyActive(st *store.State, q *queueState, id store.KeyID) {
+func (lim *rateAndConcurrencyLimiter) syncKeyActive(st *store.State, q *queueState, id store.KeyID) {
 	if q.KeyMaxActive == 0 || id.Key == "" {
 		return
 	}

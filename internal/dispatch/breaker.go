@@ -28,7 +28,7 @@ const (
 
 // recordAttempt counts a finished attempt and trips or resets the circuit breakers
 // of its queue and concurrency key.
-func (lim *limitTracker) recordAttempt(l *leaseState, outcome store.Outcome) {
+func (lim *rateAndConcurrencyLimiter) recordAttempt(l *leaseState, outcome store.Outcome) {
 	q := l.queue
 	if q.Breaker.Min > 0 {
 		if next := q.record(q.Breaker, q.Shut, l.probe, outcome, lim.elapsed); next != q.Shut {
@@ -87,7 +87,7 @@ func (k *circuitBreaker) count(half, elapsed int64, failed uint32) {
 }
 
 // setBreaker trips or resets a queue's breaker; proposeBreakers replicates the change.
-func (lim *limitTracker) setBreaker(q *queueState, next store.Shut) {
+func (lim *rateAndConcurrencyLimiter) setBreaker(q *queueState, next store.Shut) {
 	if q.Shut.Pause > 0 && next.Pause == 0 {
 		lim.fair.joinAll(q)
 	}
@@ -95,7 +95,7 @@ func (lim *limitTracker) setBreaker(q *queueState, next store.Shut) {
 	lim.changedBreakers = append(lim.changedBreakers, q)
 }
 
-func (lim *limitTracker) proposeBreakers(e *logEntryBuilder) {
+func (lim *rateAndConcurrencyLimiter) proposeBreakers(e *logEntryBuilder) {
 	for _, q := range lim.changedBreakers {
 		e.add(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueueShut, Queue: &store.Queue{Name: q.Name, Shut: q.Shut}})
 	}

@@ -66,16 +66,16 @@ type canaryState struct {
 	proposed []byte // record data in flight, or nil
 }
 
-// releaseChannel selects canary or stable workers.
-type releaseChannel uint8
+// canaryOrStable selects canary or stable workers.
+type canaryOrStable uint8
 
 const (
-	anyRelease releaseChannel = iota
+	anyRelease canaryOrStable = iota
 	canaryRelease
 	stableRelease
 )
 
-func (t *canaryTracker) releaseOf(spec *store.Spec, id store.RunID) releaseChannel {
+func (t *canaryTracker) releaseOf(spec *store.Spec, id store.RunID) canaryOrStable {
 	c := t.byTask[spec.Task]
 	switch {
 	case c == nil:

@@ -6,29 +6,29 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxClockHold limits a clockJumpDelay (ns), since the time server may be unreachable.
+// maxClockHold limits a clockSyncGracePeriod (ns), since the time server may be unreachable.
 const maxClockHold = int64(2 * time.Minute)
 
-// A clockJumpDelay delays the runs that appear to have become due while a single
+// A clockSyncGracePeriod delays the runs that appear to have become due while a single
 // node was down, because its clock may be about to be corrected. It applies if
 // NTP had synchronized the clock before the restart but has not done so since.
-type clockJumpDelay struct {
+type clockSyncGracePeriod struct {
 	leap  *store.Leap
 	until int64 // elapsed ns
 	wall  int64 // wall clock when the hold began, ns
 }
 
-// newClockJumpDelay returns the delay that keeps runs from starting while the clock
+// newClockSyncGracePeriod returns the delay that keeps runs from starting while the clock
 // is unsynchronized after a restart, or nil if none applies.
-func newClockJumpDelay(m store.Meta, now clockReading) *clockJumpDelay {
+func newClockSyncGracePeriod(m store.Meta, now clockReading) *clockSyncGracePeriod {
 	if m.Leap == nil || m.Known == nil || now.elapsed >= m.Leap.To()+maxClockHold {
 		return nil
 	}
-	return &clockJumpDelay{leap: m.Leap, until: m.Leap.To() + maxClockHold, wall: now.wall}
+	return &clockSyncGracePeriod{leap: m.Leap, until: m.Leap.To() + maxClockHold, wall: now.wall}
 }
 
 // covers reports whether r must wait for the clock to synchronize. h may be nil.
-func (h *clockJumpDelay) covers(r *store.Run) bool {
+func (h *clockSyncGracePeriod) covers(r *store.Run) bool {
 	switch {
 	case h == nil || r.Created > h.leap.Wall: // enqueued after the restart
 		return false
@@ -42,7 +42,7 @@ func (h *clockJumpDelay) covers(r *store.Run) bool {
 // and resets the timers of the runs that it delayed.
 func (d *Dispatcher) setClockHold(st *store.State, now clockReading) {
 	before := d.timers.hold
-	d.timers.hold = newClockJumpDelay(st.Meta(), now)
+	d.timers.hold = newClockSyncGracePeriod(st.Meta(), now)
 	if before != nil {
 		d.armRuns(st, now, before.covers)
 	}

@@ -17,7 +17,7 @@ import (
 //	calls ─▶ batch ── Prepare ──▶ Raft log ─▶ State.Apply ── Applied ──▶ Worker.Assign
 //
 // A run moves from the [timerQueue] to the [readyQueue] to the [leaseTracker]. The
-// ready queue consults the [limitTracker], [fairShareScheduler] and [workerIndex].
+// ready queue consults the [rateAndConcurrencyLimiter], [fairShareScheduler] and [workerIndex].
 //
 // Several entries are in flight at once, so decisions are marked when proposed: a
 // tick as [deciding], a lease by a zero fence. State.Apply validates each one, and
@@ -37,7 +37,7 @@ type Dispatcher struct {
 	leading      bool
 	timers       timerQueue
 	ready        readyQueue
-	limits       limitTracker
+	limits       rateAndConcurrencyLimiter
 	fair         fairShareScheduler
 	index        workerIndex
 	canaries     canaryTracker
@@ -58,7 +58,7 @@ func New(cfg Config) *Dispatcher {
 	d := &Dispatcher{cfg: cfg, wake: make(chan struct{}, 1)}
 	d.index = workerIndex{canaries: &d.canaries}
 	d.fair = fairShareScheduler{index: &d.index}
-	d.limits = limitTracker{fair: &d.fair}
+	d.limits = rateAndConcurrencyLimiter{fair: &d.fair}
 	d.ready = readyQueue{limits: &d.limits, fair: &d.fair, index: &d.index}
 	d.timers = timerQueue{cfg: &d.cfg, ready: &d.ready}
 	d.tracker = leaseTracker{

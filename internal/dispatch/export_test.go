@@ -25,21 +25,21 @@ func (d *Dispatcher) Miscounted() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	type places = [store.PlaceResuming + 1]int32
-	has, want := make(map[*limitUsage]places), make(map[*limitUsage]places)
+	has, want := make(map[*rateAndConcurrencyUsage]places), make(map[*rateAndConcurrencyUsage]places)
 	for _, q := range d.limits.queues {
-		has[&q.limitUsage] = q.permits
+		has[&q.rateAndConcurrencyUsage] = q.permits
 	}
 	for _, t := range d.fair.tenants {
-		has[&t.limitUsage] = t.permits
+		has[&t.rateAndConcurrencyUsage] = t.permits
 	}
 	for k := range d.limits.keys.All() {
-		has[&k.limitUsage] = k.permits
+		has[&k.rateAndConcurrencyUsage] = k.permits
 	}
 
 	for _, l := range d.tracker.leases {
-		of := []*limitUsage{&l.queue.limitUsage, &l.tenant.limitUsage}
+		of := []*rateAndConcurrencyUsage{&l.queue.rateAndConcurrencyUsage, &l.tenant.rateAndConcurrencyUsage}
 		if l.key != nil {
-			of = append(of, &l.key.limitUsage)
+			of = append(of, &l.key.rateAndConcurrencyUsage)
 		}
 		for _, u := range of {
 			p := want[u]

@@ -12,7 +12,7 @@ type fairShareScheduler struct {
 	index *workerIndex
 
 	tenants map[string]*tenantState
-	elapsed int64   // set by [limitTracker.advance]
+	elapsed int64   // set by [rateAndConcurrencyLimiter.advance]
 	level   float64 // highest usage of a tenant when it was served
 	floor   float64 // minimum usage of every tenant
 }

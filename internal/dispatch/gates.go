@@ -9,15 +9,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// preconditionInput holds what the dispatch conditions ([leasePrecondition]) need to evaluate a run. It
+// runStartCheckInput holds what a [runStartCheck] needs to evaluate a run. It
 // points into the dispatcher's data, so it is valid only while the lock is held.
-type preconditionInput struct {
+type runStartCheckInput struct {
 	clockReading
 	slots        uint64 // [store.State.Slots]
 	at           runPartitionKey
 	queue        *queueState
 	tenant       *tenantState
-	key          *keyLimitUsage // nil if the queue does not use keys
+	key          *concurrencyKeyUsage // nil if the queue does not use keys
 	group        *workerGroup
 	class        store.Priority
 	clock        store.Clock
@@ -25,7 +25,7 @@ type preconditionInput struct {
 	cost         uint32 // [store.Spec].Cost
 	avoidSession uint32 // low 32 bits of the session that could not decode the input, or 0
 	doubt        bool   // see [timerQueue.inDoubt]
-	awaitsSync   bool   // see [clockJumpDelay]
+	awaitsSync   bool   // see [clockSyncGracePeriod]
 	debouncing   bool   // calls can replace its input until it is due, so it is never leased early
 
 	prefetch prefetchPolicy
@@ -66,9 +66,9 @@ func (w *runHeap) prefetch() prefetchPolicy {
 
 // inputFor returns the data needed to decide whether an unqueued run may start. The
 // caller sets its due time.
-func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) preconditionInput {
+func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) runStartCheckInput {
 	needs := b.index.requirementsOf(spec, id)
-	l := preconditionInput{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
+	l := runStartCheckInput{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
 	l.at = runPartitionKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
 	l.cost = spec.Cost
 	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, spec.LastChance(crashes)), &b.reservation
@@ -77,7 +77,7 @@ func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID,
 }
 
 // setKey changes the concurrency key, so that l can be reused for a similar run.
-func (l *preconditionInput) setKey(lim *limitTracker, key store.KeyID) {
+func (l *runStartCheckInput) setKey(lim *rateAndConcurrencyLimiter, key store.KeyID) {
 	l.key, l.at.key = nil, nil
 	if l.queue.Keyed() {
 		l.key = lim.key(key)
@@ -86,16 +86,16 @@ func (l *preconditionInput) setKey(lim *limitTracker, key store.KeyID) {
 }
 
 // headInput returns the data needed to decide whether the first run in w may start.
-func (b *readyQueue) headInput(w *runHeap, now clockReading) preconditionInput {
+func (b *readyQueue) headInput(w *runHeap, now clockReading) runStartCheckInput {
 	e := w.head()
-	return preconditionInput{
+	return runStartCheckInput{
 		clockReading: now, slots: b.limits.slots, at: w.partition.at, queue: w.partition.queue, tenant: w.partition.tenant, key: w.partition.at.key, group: w.partition.group, class: w.class, clock: e.clock, due: e.due,
 		prefetch: w.prefetch(), avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }
 
 // ahead returns how early, in ns, the run may be sent to a worker.
-func (l *preconditionInput) ahead() int64 {
+func (l *runStartCheckInput) ahead() int64 {
 	if l.debouncing || l.prefetch != prefetchFull || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // rate limits are charged at grant time
 		return 0
 	}
@@ -103,73 +103,73 @@ func (l *preconditionInput) ahead() int64 {
 }
 
 // left returns the time until the run is due, in ns.
-func (l *preconditionInput) left() int64 { return l.due - l.on(l.clock) }
+func (l *runStartCheckInput) left() int64 { return l.due - l.on(l.clock) }
 
-// A leasePrecondition, or gate, is a condition that a run must meet to be leased.
-type leasePrecondition struct {
+// A runStartCheck, or gate, is a condition that a run must meet to be leased.
+type runStartCheck struct {
 	name string
 	// blocker returns what to suspend when the gate blocks a heap's first run:
 	// its queue, tenant, key or the heap. If nil, the whole [priorityTier] waits.
-	blocker func(*runHeap) blockingCondition
+	blocker func(*runHeap) runStartBlocker
 	// blocks reports whether the run must wait.
-	blocks func(*preconditionInput) bool
+	blocks func(*runStartCheckInput) bool
 	// reason explains why the run must wait.
-	reason func(*preconditionInput) string
+	reason func(*runStartCheckInput) string
 	// counts, if set, fills in the usage of a concurrency limit.
-	counts func(*preconditionInput, *PreconditionResult)
+	counts func(*runStartCheckInput, *RunStartCheckResult)
 	// opens, if set, returns when the gate opens, in elapsed ns.
-	opens func(*preconditionInput) int64
+	opens func(*runStartCheckInput) int64
 	// reserve, if set, creates a [rateLimitReservation] for a heap's first run.
-	reserve func(*limitTracker, *runHeap)
+	reserve func(*rateAndConcurrencyLimiter, *runHeap)
 	// listed, if set, reports whether Explain includes the gate for a queue.
 	listed func(*queueState) bool
 }
 
-func queueBlocker(w *runHeap) blockingCondition  { return w.partition.queue }
-func tenantBlocker(w *runHeap) blockingCondition { return w.partition.tenant }
-func keyBlocker(w *runHeap) blockingCondition    { return w.partition.at.key }
-func heapBlocker(w *runHeap) blockingCondition   { return w }
+func queueBlocker(w *runHeap) runStartBlocker  { return w.partition.queue }
+func tenantBlocker(w *runHeap) runStartBlocker { return w.partition.tenant }
+func keyBlocker(w *runHeap) runStartBlocker    { return w.partition.at.key }
+func heapBlocker(w *runHeap) runStartBlocker   { return w }
 
 // gates lists the conditions for leasing a run, in evaluation order. Explain uses it too.
-var gates = [...]leasePrecondition{
+var gates = [...]runStartCheck{
 	{
 		name:    "paused",
 		blocker: queueBlocker,
-		blocks:  func(l *preconditionInput) bool { return l.queue.Paused },
-		reason:  func(l *preconditionInput) string { return fmt.Sprintf(message.QueuePaused, l.at.queue) },
+		blocks:  func(l *runStartCheckInput) bool { return l.queue.Paused },
+		reason:  func(l *runStartCheckInput) string { return fmt.Sprintf(message.QueuePaused, l.at.queue) },
 	},
 	{
 		name:    "breaker",
 		blocker: queueBlocker,
-		blocks:  func(l *preconditionInput) bool { return l.queue.Shut.Until > l.elapsed },
-		reason:  func(l *preconditionInput) string { return l.queue.breakerReason(l.elapsed) },
-		opens:   func(l *preconditionInput) int64 { return l.queue.Shut.Until },
+		blocks:  func(l *runStartCheckInput) bool { return l.queue.Shut.Until > l.elapsed },
+		reason:  func(l *runStartCheckInput) string { return l.queue.breakerReason(l.elapsed) },
+		opens:   func(l *runStartCheckInput) int64 { return l.queue.Shut.Until },
 	},
 	{
 		name:    "tenant_paused",
 		blocker: tenantBlocker,
-		blocks:  func(l *preconditionInput) bool { return l.tenant.Paused },
-		reason:  func(l *preconditionInput) string { return fmt.Sprintf(message.TenantPaused, l.at.tenant) },
+		blocks:  func(l *runStartCheckInput) bool { return l.tenant.Paused },
+		reason:  func(l *runStartCheckInput) string { return fmt.Sprintf(message.TenantPaused, l.at.tenant) },
 	},
 	{
 		name:    "key_breaker",
 		blocker: keyBlocker,
-		blocks:  (*preconditionInput).keyTripped,
-		reason: func(l *preconditionInput) string {
+		blocks:  (*runStartCheckInput).keyTripped,
+		reason: func(l *runStartCheckInput) string {
 			s := l.key.breakerState()
 			return fmt.Sprintf(message.KeyBreakerTripped, l.key.Key, l.at.queue, s.Failed, s.Of, time.Duration(s.Until-l.elapsed).Round(time.Millisecond))
 		},
-		opens:  func(l *preconditionInput) int64 { return l.key.breakerState().Until },
+		opens:  func(l *runStartCheckInput) int64 { return l.key.breakerState().Until },
 		listed: func(q *queueState) bool { return q.KeyBreaker.Min > 0 },
 	},
 	{
 		name:    "queue_active",
 		blocker: queueBlocker,
-		blocks:  func(l *preconditionInput) bool { return l.at.activates && l.queue.active.free(l.queue.MaxActive) == 0 },
-		reason: func(l *preconditionInput) string {
+		blocks:  func(l *runStartCheckInput) bool { return l.at.activates && l.queue.active.free(l.queue.MaxActive) == 0 },
+		reason: func(l *runStartCheckInput) string {
 			return fmt.Sprintf(message.QueueAtMaxActive, l.at.queue, l.queue.MaxActive)
 		},
-		counts: func(l *preconditionInput, g *PreconditionResult) {
+		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
 			g.Have, g.Most = l.queue.active.total(), int(l.queue.MaxActive)
 		},
 		listed: func(q *queueState) bool { return q.MaxActive > 0 },
@@ -177,11 +177,11 @@ var gates = [...]leasePrecondition{
 	{
 		name:    "key_active",
 		blocker: keyBlocker,
-		blocks:  (*preconditionInput).keyAtMaxActive,
-		reason: func(l *preconditionInput) string {
+		blocks:  (*runStartCheckInput).keyAtMaxActive,
+		reason: func(l *runStartCheckInput) string {
 			return fmt.Sprintf(message.KeyAtMaxActive, l.key.Key, l.at.queue, l.queue.KeyMaxActive)
 		},
-		counts: func(l *preconditionInput, g *PreconditionResult) {
+		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
 			g.Have, g.Most = l.key.active.total(), int(l.queue.KeyMaxActive)
 		},
 		listed: func(q *queueState) bool { return q.KeyMaxActive > 0 },
@@ -189,36 +189,36 @@ var gates = [...]leasePrecondition{
 	{
 		name:    "tenant_limit",
 		blocker: tenantBlocker,
-		blocks: func(l *preconditionInput) bool {
+		blocks: func(l *runStartCheckInput) bool {
 			return l.tenant.full(l.tenant.Limit) && !l.tenant.limitExceedsSlots(l)
 		},
-		reason: func(l *preconditionInput) string {
+		reason: func(l *runStartCheckInput) string {
 			return fmt.Sprintf(message.TenantAtLimit, l.at.tenant, l.tenant.Limit, l.tenant.executing(l.slots))
 		},
-		counts: func(l *preconditionInput, g *PreconditionResult) {
+		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
 			g.Have, g.Most = l.tenant.executing(l.slots), int(l.tenant.Limit)
 		},
 	},
 	{
 		name:    "queue_limit",
 		blocker: queueBlocker,
-		blocks:  func(l *preconditionInput) bool { return l.queue.full(l.queue.Limit) && !l.queue.limitExceedsSlots(l) },
-		reason: func(l *preconditionInput) string {
+		blocks:  func(l *runStartCheckInput) bool { return l.queue.full(l.queue.Limit) && !l.queue.limitExceedsSlots(l) },
+		reason: func(l *runStartCheckInput) string {
 			text := fmt.Sprintf(message.QueueAtLimit, l.at.queue, l.queue.Limit, l.queue.executing(l.slots))
 			if n := l.queue.permits[store.PlaceResuming]; n > 0 {
 				text += fmt.Sprintf("; "+message.ResumingAhead, n)
 			}
 			return text
 		},
-		counts: func(l *preconditionInput, g *PreconditionResult) {
+		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
 			g.Have, g.Most = l.queue.executing(l.slots), int(l.queue.Limit)
 		},
 	},
 	{
 		name:    "key_limit",
 		blocker: keyBlocker,
-		blocks:  func(l *preconditionInput) bool { return l.key != nil && l.key.full(l.queue.KeyLimit) },
-		reason: func(l *preconditionInput) string {
+		blocks:  func(l *runStartCheckInput) bool { return l.key != nil && l.key.full(l.queue.KeyLimit) },
+		reason: func(l *runStartCheckInput) string {
 			if l.at.queue == store.Locks {
 				return fmt.Sprintf(message.LockHeld, l.key.Key, l.key.last)
 			}
@@ -227,49 +227,49 @@ var gates = [...]leasePrecondition{
 			}
 			return fmt.Sprintf(message.KeyAtLimit, l.key.Key, l.at.queue, l.queue.KeyLimit)
 		},
-		counts: func(l *preconditionInput, g *PreconditionResult) {
+		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
 			g.Have, g.Most, g.By = l.key.busy(), int(l.queue.KeyLimit), l.key.last
 		},
 	},
 	{
 		name:    "tenant_rate",
 		blocker: tenantBlocker,
-		blocks:  func(l *preconditionInput) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
-		reason: func(l *preconditionInput) string {
+		blocks:  func(l *runStartCheckInput) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
+		reason: func(l *runStartCheckInput) string {
 			return fmt.Sprintf(message.TenantRateLimited, l.at.tenant, l.describeRate(l.tenant.Rate, l.tenant.Rate.Opens(l.tenant.next)))
 		},
-		opens: func(l *preconditionInput) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
+		opens: func(l *runStartCheckInput) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
 	},
 	{
 		name:    "queue_rate",
 		blocker: queueBlocker,
-		blocks: func(l *preconditionInput) bool {
+		blocks: func(l *runStartCheckInput) bool {
 			return l.queue.Rate.N > 0 && l.queue.rateOpens(l.queue.Rate, l) > l.elapsed
 		},
-		reason: func(l *preconditionInput) string {
+		reason: func(l *runStartCheckInput) string {
 			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.describeRate(l.queue.Rate, l.queue.rateOpens(l.queue.Rate, l))) + l.describeCost()
 		},
-		opens: func(l *preconditionInput) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
-		reserve: func(lim *limitTracker, w *runHeap) {
-			lim.reserveRate(w, &w.partition.queue.limitUsage, w.partition.queue.Rate)
+		opens: func(l *runStartCheckInput) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
+		reserve: func(lim *rateAndConcurrencyLimiter, w *runHeap) {
+			lim.reserveRate(w, &w.partition.queue.rateAndConcurrencyUsage, w.partition.queue.Rate)
 		},
 	},
 	{
 		name:    "key_rate",
 		blocker: keyBlocker,
-		blocks:  (*preconditionInput).keyRateLimited,
-		reason: func(l *preconditionInput) string {
+		blocks:  (*runStartCheckInput).keyRateLimited,
+		reason: func(l *runStartCheckInput) string {
 			return fmt.Sprintf(message.KeyRateLimited, l.key.Key, l.at.queue, l.describeRate(l.queue.KeyRate, l.key.rateOpens(l.queue.KeyRate, l))) + l.describeCost()
 		},
-		opens: func(l *preconditionInput) int64 { return l.key.rateOpens(l.queue.KeyRate, l) },
-		reserve: func(lim *limitTracker, w *runHeap) {
-			lim.reserveRate(w, &w.partition.at.key.limitUsage, w.partition.queue.KeyRate)
+		opens: func(l *runStartCheckInput) int64 { return l.key.rateOpens(l.queue.KeyRate, l) },
+		reserve: func(lim *rateAndConcurrencyLimiter, w *runHeap) {
+			lim.reserveRate(w, &w.partition.at.key.rateAndConcurrencyUsage, w.partition.queue.KeyRate)
 		},
 	},
 	{
 		name:   "clock",
-		blocks: func(l *preconditionInput) bool { return l.doubt },
-		reason: func(l *preconditionInput) string {
+		blocks: func(l *runStartCheckInput) bool { return l.doubt },
+		reason: func(l *runStartCheckInput) string {
 			if l.awaitsSync {
 				return message.AwaitingClockSync
 			}
@@ -282,34 +282,34 @@ var gates = [...]leasePrecondition{
 	{
 		name:    "due",
 		blocker: heapBlocker,
-		blocks:  func(l *preconditionInput) bool { return l.left() > l.ahead() },
-		reason:  func(l *preconditionInput) string { return message.NotDue },
-		opens:   func(l *preconditionInput) int64 { return l.elapsedAt(l.clock, l.due) },
+		blocks:  func(l *runStartCheckInput) bool { return l.left() > l.ahead() },
+		reason:  func(l *runStartCheckInput) string { return message.NotDue },
+		opens:   func(l *runStartCheckInput) int64 { return l.elapsedAt(l.clock, l.due) },
 	},
 	{
 		name: "worker",
-		blocks: func(l *preconditionInput) bool {
+		blocks: func(l *runStartCheckInput) bool {
 			l.worker = l.choose()
 			return l.worker == nil && len(l.group.workers) > 0 // with no workers, an earlier gate blocks the run
 		},
-		reason: (*preconditionInput).busy,
+		reason: (*runStartCheckInput).busy,
 	},
 }
 
-func (l *preconditionInput) keyTripped() bool {
+func (l *runStartCheckInput) keyTripped() bool {
 	return l.key != nil && l.key.breakerState().Until > l.elapsed
 }
 
-func (l *preconditionInput) keyAtMaxActive() bool {
+func (l *runStartCheckInput) keyAtMaxActive() bool {
 	return l.key != nil && l.at.activates && l.key.active.free(l.queue.KeyMaxActive) == 0
 }
 
-func (l *preconditionInput) keyRateLimited() bool {
+func (l *runStartCheckInput) keyRateLimited() bool {
 	return l.key != nil && l.key.rateOpens(l.queue.KeyRate, l) > l.elapsed
 }
 
 // describeCost describes how many rate limit tokens the run needs, if several.
-func (l *preconditionInput) describeCost() string {
+func (l *runStartCheckInput) describeCost() string {
 	if l.cost <= 1 {
 		return ""
 	}
@@ -317,13 +317,13 @@ func (l *preconditionInput) describeCost() string {
 }
 
 // describeRate describes a rate limit and when it next lets a run start.
-func (l *preconditionInput) describeRate(r store.Rate, opens int64) string {
+func (l *runStartCheckInput) describeRate(r store.Rate, opens int64) string {
 	wait := time.Duration(opens - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
 }
 
 // busy explains why no worker accepts the run.
-func (l *preconditionInput) busy() string {
+func (l *runStartCheckInput) busy() string {
 	if l.needsResources() {
 		return fmt.Sprintf(message.ResourcesBusy, useText(l.at.requires.uses), l.at.task)
 	}
@@ -352,7 +352,7 @@ func (l *preconditionInput) busy() string {
 
 // soleTenant returns the tenant that occupies every worker slot the run could use.
 // It returns nil if there is none, or if it is unnamed or the run's own.
-func (l *preconditionInput) soleTenant() (t *tenantState) {
+func (l *runStartCheckInput) soleTenant() (t *tenantState) {
 	for _, has := range l.leases {
 		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {
 			continue // occupies none of those slots
@@ -366,7 +366,7 @@ func (l *preconditionInput) soleTenant() (t *tenantState) {
 }
 
 // blocked returns the first precondition that the run does not meet, or nil.
-func (l *preconditionInput) blocked() *leasePrecondition {
+func (l *runStartCheckInput) blocked() *runStartCheck {
 	for i := range gates {
 		if gates[i].blocks(l) {
 			return &gates[i]
@@ -375,8 +375,8 @@ func (l *preconditionInput) blocked() *leasePrecondition {
 	return nil
 }
 
-// A PreconditionResult reports whether a run meets one condition for starting.
-type PreconditionResult struct {
+// A RunStartCheckResult reports whether a run meets one condition for starting.
+type RunStartCheckResult struct {
 	Name   string `json:"name"`
 	Open   bool   `json:"open,omitempty"`
 	Reason string `json:"reason,omitempty"` // human-readable reason that the gate is closed
@@ -388,11 +388,11 @@ type PreconditionResult struct {
 	By   store.RunID `json:"by,omitzero"`    // for a key limit, the most recently started run
 }
 
-func (g *leasePrecondition) evaluate(l *preconditionInput) PreconditionResult {
+func (g *runStartCheck) evaluate(l *runStartCheckInput) RunStartCheckResult {
 	if !g.blocks(l) {
-		return PreconditionResult{Name: g.name, Open: true}
+		return RunStartCheckResult{Name: g.name, Open: true}
 	}
-	closed := PreconditionResult{Name: g.name, Reason: g.reason(l)}
+	closed := RunStartCheckResult{Name: g.name, Reason: g.reason(l)}
 	if g.opens != nil {
 		closed.Until = g.opens(l) - l.elapsed + l.on(l.clock)
 	}
@@ -404,7 +404,7 @@ func (g *leasePrecondition) evaluate(l *preconditionInput) PreconditionResult {
 
 // Explain evaluates every precondition for starting a pending run, in order. The
 // first one that is not Open blocks the run. ok is false on a follower.
-func (d *Dispatcher) Explain(r *store.Run) (all []PreconditionResult, ok bool) {
+func (d *Dispatcher) Explain(r *store.Run) (all []RunStartCheckResult, ok bool) {
 	now := d.cfg.now()
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -54,7 +54,7 @@ type schedulingPass struct {
 	waiting runSortKey              // upper bound on the urgency of grantable queued runs
 	leases  map[uint64]*store.Lease // by session
 
-	input preconditionInput // input of the previous fresh run, for reuse
+	input runStartCheckInput // input of the previous fresh run, for reuse
 	last  uncommittedRun
 	held  *store.Spec // last spec blocked regardless of key; gates never reopen within a pass
 
@@ -182,7 +182,7 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 
 // lease assigns the run to l.worker. The caller must have checked the run's limits
 // since the previous call.
-func (g *schedulingPass) lease(l *preconditionInput, run store.RunID) {
+func (g *schedulingPass) lease(l *runStartCheckInput, run store.RunID) {
 	w := l.worker
 	if g.leases == nil {
 		g.leases = make(map[uint64]*store.Lease)
@@ -208,7 +208,7 @@ func (g *schedulingPass) lease(l *preconditionInput, run store.RunID) {
 // could be prefetched.
 type leaseCandidate struct {
 	heap  *runHeap
-	input preconditionInput
+	input runStartCheckInput
 	runSortKey
 
 	prefetching []*workerState // not empty if the run must wait for a slot on one of these
@@ -248,7 +248,7 @@ func (g *schedulingPass) pick() leaseCandidate {
 // front returns the heap with the next run to lease in t; see [readyQueue.front].
 // Runs that are no longer due because the clock was set back return to the timer
 // queue, so that they block no others.
-func (g *schedulingPass) front(t *priorityTier) (*runHeap, preconditionInput, *leasePrecondition) {
+func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCheckInput, *runStartCheck) {
 	for {
 		w, lk, closed := g.ready.front(t, g.clockReading)
 		if w == nil || lk.left() <= releaseAhead {

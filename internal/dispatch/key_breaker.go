@@ -20,7 +20,7 @@ type keyCircuitBreaker struct {
 const keyBreakerTTL = int64(24 * time.Hour)
 
 // breakerState returns a concurrency key's circuit breaker state. k may be nil.
-func (k *keyLimitUsage) breakerState() store.Shut {
+func (k *concurrencyKeyUsage) breakerState() store.Shut {
 	if k == nil || k.breaker == nil {
 		return store.Shut{}
 	}
@@ -33,14 +33,14 @@ func (b *keyCircuitBreaker) idle(elapsed int64) bool {
 }
 
 // syncBreaker reloads a concurrency key's circuit breaker from replicated state.
-func (k *keyLimitUsage) syncBreaker(st *store.State) {
+func (k *concurrencyKeyUsage) syncBreaker(st *store.State) {
 	if state := st.KeyBreaker(k.KeyID); state != k.breakerState() {
 		k.breaker = &keyCircuitBreaker{state: state}
 		k.unblock()
 	}
 }
 
-func (lim *limitTracker) recordKeyAttempt(l *leaseState, outcome store.Outcome) {
+func (lim *rateAndConcurrencyLimiter) recordKeyAttempt(l *leaseState, outcome store.Outcome) {
 	if l.key.breaker == nil {
 		l.key.breaker = new(keyCircuitBreaker)
 	}
@@ -53,13 +53,13 @@ func (lim *limitTracker) recordKeyAttempt(l *leaseState, outcome store.Outcome) 
 
 // setKeyBreaker trips or resets a concurrency key's circuit breaker;
 // proposeBreakers replicates the change.
-func (lim *limitTracker) setKeyBreaker(k *keyLimitUsage, next store.Shut) {
+func (lim *rateAndConcurrencyLimiter) setKeyBreaker(k *concurrencyKeyUsage, next store.Shut) {
 	k.breaker = &keyCircuitBreaker{state: next}
 	lim.changedKeys = append(lim.changedKeys, &store.Queue{Name: k.Name(), Shut: next})
 }
 
 // expireKeyBreakers resets per-key circuit breakers unprobed for keyBreakerTTL.
-func (lim *limitTracker) expireKeyBreakers(e *logEntryBuilder) {
+func (lim *rateAndConcurrencyLimiter) expireKeyBreakers(e *logEntryBuilder) {
 	var expired []store.KeyID
 	for name := range lim.queues {
 		for id := range e.st.TrippedKeys(name) {

@@ -8,12 +8,12 @@ type internedKeyID uint32
 // keyInterner assigns an [internedKeyID] to each concurrency key while queued runs
 // refer to it.
 type keyInterner struct {
-	keys []*keyLimitUsage // by handle - 1
+	keys []*concurrencyKeyUsage // by handle - 1
 	free []internedKeyID
 }
 
 // retain adds a reference to a concurrency key and returns its interned ID.
-func (t *keyInterner) retain(k *keyLimitUsage) internedKeyID {
+func (t *keyInterner) retain(k *concurrencyKeyUsage) internedKeyID {
 	if k.loose++; k.loose > 1 {
 		return k.handle
 	}
@@ -28,7 +28,7 @@ func (t *keyInterner) retain(k *keyLimitUsage) internedKeyID {
 }
 
 // release drops one reference to an interned concurrency key, and returns it.
-func (t *keyInterner) release(h internedKeyID) *keyLimitUsage {
+func (t *keyInterner) release(h internedKeyID) *concurrencyKeyUsage {
 	k := t.keys[h-1]
 	if k.loose--; k.loose == 0 {
 		t.keys[h-1], t.free = nil, append(t.free, h)

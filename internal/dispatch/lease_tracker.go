@@ -17,7 +17,7 @@ import (
 type leaseTracker struct {
 	cfg      *Config
 	ready    *readyQueue
-	limits   *limitTracker
+	limits   *rateAndConcurrencyLimiter
 	fair     *fairShareScheduler
 	canaries *canaryTracker
 
@@ -30,8 +30,8 @@ type leaseTracker struct {
 
 	silent map[uint64]int64 // when to drop disconnected remote workers (elapsed ns), by session
 
-	revoked  map[uint64]int64               // by session: ns elapsed at which its revoked leases end unless its worker is attached
-	heldKeys map[store.RunID]*keyLimitUsage // see [store.Run.HoldsKey]
+	revoked  map[uint64]int64                     // by session: ns elapsed at which its revoked leases end unless its worker is attached
+	heldKeys map[store.RunID]*concurrencyKeyUsage // see [store.Run.HoldsKey]
 
 	victims     map[store.RunID]*preemptionVictim
 	lastPreempt int64 // last preemption check, elapsed ns
@@ -60,7 +60,7 @@ func (r *leaseTracker) reset() {
 	r.deliveries.reset()
 	r.leases, r.victims = make(map[store.RunID]leaseState), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
-	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*keyLimitUsage)
+	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*concurrencyKeyUsage)
 	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
 	r.silent = make(map[uint64]int64)
@@ -255,7 +255,7 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 }
 
 // reserve counts a lease toward the limits and its worker's load as soon as it is proposed.
-func (r *leaseTracker) reserve(run store.RunID, input *preconditionInput) {
+func (r *leaseTracker) reserve(run store.RunID, input *runStartCheckInput) {
 	w := input.worker
 	l := leaseState{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.at.uses(), urgent: input.class == store.Critical}
 	l.activates, l.cost = input.at.activates, input.cost

@@ -8,34 +8,34 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A limitTracker accounts for concurrency limits, rate limits and circuit breakers.
-type limitTracker struct {
+// A rateAndConcurrencyLimiter accounts for concurrency limits, rate limits and circuit breakers.
+type rateAndConcurrencyLimiter struct {
 	fair *fairShareScheduler
 
 	queues          map[string]*queueState
-	keys            store.KeyMap[keyLimitUsage, *keyLimitUsage] // only for queues with per-key limits
-	keysLeft        int                                         // size after the last forgetKeys
-	reopenTimers    *engine.Wheel[blockingCondition]            // blockers that open at a known time
-	changedBreakers []*queueState                               // breaker changes not yet proposed
-	changedKeys     []*store.Queue                              // likewise for keys; see [store.QueueKeyShut]
-	reservations    int                                         // calls of reserveRate
-	elapsed         int64                                       // monotonic, ns
-	slots           uint64                                      // [store.State.Slots]
+	keys            store.KeyMap[concurrencyKeyUsage, *concurrencyKeyUsage] // only for queues with per-key limits
+	keysLeft        int                                                     // size after the last forgetKeys
+	reopenTimers    *engine.Wheel[runStartBlocker]                          // blockers that open at a known time
+	changedBreakers []*queueState                                           // breaker changes not yet proposed
+	changedKeys     []*store.Queue                                          // likewise for keys; see [store.QueueKeyShut]
+	reservations    int                                                     // calls of reserveRate
+	elapsed         int64                                                   // monotonic, ns
+	slots           uint64                                                  // [store.State.Slots]
 }
 
-func (lim *limitTracker) reset() {
-	*lim = limitTracker{fair: lim.fair, queues: make(map[string]*queueState), elapsed: lim.elapsed, slots: lim.slots}
+func (lim *rateAndConcurrencyLimiter) reset() {
+	*lim = rateAndConcurrencyLimiter{fair: lim.fair, queues: make(map[string]*queueState), elapsed: lim.elapsed, slots: lim.slots}
 }
 
-func (lim *limitTracker) lead(now clockReading) {
-	lim.reopenTimers = engine.New[blockingCondition](now.elapsed)
+func (lim *rateAndConcurrencyLimiter) lead(now clockReading) {
+	lim.reopenTimers = engine.New[runStartBlocker](now.elapsed)
 	lim.advance(now.elapsed)
 }
 
 // fewKeys is the number of keys below which forgetKeys does nothing.
 const fewKeys = 4096
 
-func (lim *limitTracker) queue(name string) *queueState {
+func (lim *rateAndConcurrencyLimiter) queue(name string) *queueState {
 	q := lim.queues[name]
 	if q == nil {
 		q = &queueState{Queue: store.NewQueue(name)}
@@ -45,7 +45,7 @@ func (lim *limitTracker) queue(name string) *queueState {
 }
 
 // key finds or creates the usage of a concurrency key; nil if the key is empty.
-func (lim *limitTracker) key(id store.KeyID) *keyLimitUsage {
+func (lim *rateAndConcurrencyLimiter) key(id store.KeyID) *concurrencyKeyUsage {
 	if id.Key == "" {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (lim *limitTracker) key(id store.KeyID) *keyLimitUsage {
 }
 
 // forgetKey drops a concurrency key's usage counters if it is idle.
-func (lim *limitTracker) forgetKey(k *keyLimitUsage) {
+func (lim *rateAndConcurrencyLimiter) forgetKey(k *concurrencyKeyUsage) {
 	if k.idle(lim.elapsed) {
 		lim.keys.Delete(k)
 	}
@@ -61,7 +61,7 @@ func (lim *limitTracker) forgetKey(k *keyLimitUsage) {
 
 // forgetKeys sweeps the idle concurrency keys that were not dropped with their last
 // lease. It runs only after the number of keys has doubled, which amortizes the scan.
-func (lim *limitTracker) forgetKeys() {
+func (lim *rateAndConcurrencyLimiter) forgetKeys() {
 	if lim.keys.Len() <= max(2*lim.keysLeft, fewKeys) {
 		return
 	}
@@ -72,7 +72,7 @@ func (lim *limitTracker) forgetKeys() {
 }
 
 // setSlots records the total number of worker slots and reconsiders blocked runs.
-func (lim *limitTracker) setSlots(n uint64) {
+func (lim *rateAndConcurrencyLimiter) setSlots(n uint64) {
 	if lim.slots == n {
 		return
 	}
@@ -86,7 +86,7 @@ func (lim *limitTracker) setSlots(n uint64) {
 }
 
 // restoreRate loads the stored rate limiter of a queue, tenant or concurrency key.
-func (lim *limitTracker) restoreRate(r *store.Rated) {
+func (lim *rateAndConcurrencyLimiter) restoreRate(r *store.Rated) {
 	switch tenant, is := strings.CutPrefix(r.Key, "\x00"); {
 	case is:
 		lim.fair.tenant(tenant).next = r.Next
@@ -99,7 +99,7 @@ func (lim *limitTracker) restoreRate(r *store.Rated) {
 }
 
 // forgetIdle drops idle queues and tenants that have no configuration.
-func (lim *limitTracker) forgetIdle(elapsed int64) {
+func (lim *rateAndConcurrencyLimiter) forgetIdle(elapsed int64) {
 	for name, q := range lim.queues {
 		if q.idle() {
 			delete(lim.queues, name)
@@ -116,7 +116,7 @@ func (lim *limitTracker) forgetIdle(elapsed int64) {
 }
 
 // keyOf returns the usage of r's concurrency key, or nil if none is tracked.
-func (lim *limitTracker) keyOf(r *store.Run) *keyLimitUsage {
+func (lim *rateAndConcurrencyLimiter) keyOf(r *store.Run) *concurrencyKeyUsage {
 	if r.Key == "" {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (lim *limitTracker) keyOf(r *store.Run) *keyLimitUsage {
 
 // block suspends dispatch of w's runs, or of their whole queue or tenant, until the
 // condition g is met.
-func (lim *limitTracker) block(w *runHeap, l *preconditionInput, g *leasePrecondition) {
+func (lim *rateAndConcurrencyLimiter) block(w *runHeap, l *runStartCheckInput, g *runStartCheck) {
 	by := g.blocker(w)
 	by.block(w)
 	if l.cost > 1 && g.reserve != nil {
@@ -140,7 +140,7 @@ func (lim *limitTracker) block(w *runHeap, l *preconditionInput, g *leasePrecond
 }
 
 // advance moves the clock forward and unblocks the runs whose delay has elapsed.
-func (lim *limitTracker) advance(elapsed int64) {
+func (lim *rateAndConcurrencyLimiter) advance(elapsed int64) {
 	lim.elapsed = max(lim.elapsed, elapsed)
 	lim.fair.elapsed = lim.elapsed
 	for {
@@ -158,7 +158,7 @@ type leaseState struct {
 	fence   uint64      // 0 while the grant is being proposed
 	queue   *queueState // retained while it has leases
 	tenant  *tenantState
-	key     *keyLimitUsage // nil if the queue does not use keys
+	key     *concurrencyKeyUsage // nil if the queue does not use keys
 	place   store.RunPlace
 	uses    []store.Use // worker resources
 	probe   bool        // probe for the queue's tripped circuit breaker
@@ -175,7 +175,7 @@ type leaseState struct {
 func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l.tenant.queueState} }
 
 // start counts a proposed lease toward its concurrency and rate limits.
-func (lim *limitTracker) start(l *leaseState, run store.RunID) {
+func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
 	l.tenant.used += shortRun / l.tenant.weight()
 	lim.count(l, +1)
 	l.countProposed(+1)
@@ -196,7 +196,7 @@ func (lim *limitTracker) start(l *leaseState, run store.RunID) {
 
 // count adds n (+1 or -1) to the concurrency usage of the lease's queue, tenant and
 // concurrency key.
-func (lim *limitTracker) count(l *leaseState, n int) {
+func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	lim.fair.accrue(l.tenant)
 	for _, q := range l.queues() {
 		if q.permits[l.place] += int32(n); l.urgent {
@@ -212,7 +212,7 @@ func (lim *limitTracker) count(l *leaseState, n int) {
 }
 
 // end releases a lease, refunding its rate budget if it was never applied.
-func (lim *limitTracker) end(l *leaseState) {
+func (lim *rateAndConcurrencyLimiter) end(l *leaseState) {
 	lim.count(l, -1)
 	l.countProposed(-1)
 	if l.fence == 0 {
@@ -236,7 +236,7 @@ func (l *leaseState) refundRate() {
 // startReturned refunds a run's unused rate limit token. It is called when the run
 // is requeued, rather than when the worker reports, so that another run cannot take
 // the token first.
-func (lim *limitTracker) startReturned(st *store.State, r *store.Run) {
+func (lim *rateAndConcurrencyLimiter) startReturned(st *store.State, r *store.Run) {
 	l := leaseState{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r), cost: r.Spec.Cost}
 	l.refundRate()
 	l.syncRates(st) // the state may have denied the refund, or the entry may contain other starts

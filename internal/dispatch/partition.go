@@ -12,9 +12,9 @@ type runPartitionKey struct {
 	queue    string
 	task     string
 	tenant   string
-	key      *keyLimitUsage      // see [queueState.partitionKeyFor]
-	within   int64               // [store.Spec.Within]
-	requires *workerRequirements // nil if only a handler is required
+	key      *concurrencyKeyUsage // see [queueState.partitionKeyFor]
+	within   int64                // [store.Spec.Within]
+	requires *workerRequirements  // nil if only a handler is required
 
 	activates bool // see [queueState.activates]
 }
@@ -46,8 +46,8 @@ type runHeap struct {
 	entries   []queuedRun
 	partition *pendingRunPartition
 	class     store.Priority
-	share     *tenantReadyRuns  // nil until first ranked
-	blockedBy blockingCondition // the blocking key, the heap itself if its head is not due, or nil
+	share     *tenantReadyRuns // nil until first ranked
+	blockedBy runStartBlocker  // the blocking key, the heap itself if its head is not due, or nil
 }
 
 // A queuedRun refers to a run awaiting a worker. The run may have changed since.
@@ -58,7 +58,7 @@ type queuedRun struct {
 	clock store.Clock
 
 	lastAttempt bool // see prefetchLimited
-	debouncing  bool // see [preconditionInput]
+	debouncing  bool // see [runStartCheckInput]
 
 	loose        internedKeyID // the run's key, if its partition is shared by many keys
 	avoidSession uint32
@@ -217,7 +217,7 @@ func (w *runHeap) pop() queuedRun {
 
 // headChanged updates the dispatch order after the heap's first run has changed.
 func (w *runHeap) headChanged() {
-	if w.blockedBy == blockingCondition(w) {
+	if w.blockedBy == runStartBlocker(w) {
 		w.blockedBy = nil
 	}
 	w.reposition()
@@ -230,7 +230,7 @@ func (w *runHeap) block(*runHeap) {
 }
 
 func (w *runHeap) unblock() {
-	if w.blockedBy == blockingCondition(w) {
+	if w.blockedBy == runStartBlocker(w) {
 		w.headChanged()
 	}
 }

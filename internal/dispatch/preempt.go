@@ -27,7 +27,7 @@ type preemptionVictim struct {
 
 // critical calls yield for each Critical run that is next in line and waits only
 // for a free worker.
-func (b *readyQueue) critical(now clockReading, yield func(w *runHeap, l *preconditionInput)) {
+func (b *readyQueue) critical(now clockReading, yield func(w *runHeap, l *runStartCheckInput)) {
 	for _, c := range b.index.groups {
 		for _, aging := range c.aging {
 			for i := range aging.tiers[store.Critical] {
@@ -46,7 +46,7 @@ func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
 	if len(d.tracker.victims) == 0 {
 		return sleep
 	}
-	d.ready.critical(now, func(w *runHeap, _ *preconditionInput) {
+	d.ready.critical(now, func(w *runHeap, _ *runStartCheckInput) {
 		at := w.head().since + preemptAfter
 		if looked := d.tracker.lastPreempt; looked >= at {
 			at = looked + int64(time.Second)
@@ -62,7 +62,7 @@ func (d *Dispatcher) preempt(e *logEntryBuilder) {
 		return
 	}
 	d.tracker.lastPreempt = e.elapsed
-	d.ready.critical(e.clockReading, func(w *runHeap, l *preconditionInput) {
+	d.ready.critical(e.clockReading, func(w *runHeap, l *runStartCheckInput) {
 		if e.elapsed-w.head().since >= preemptAfter {
 			d.tracker.preemptFor(e, l, len(w.entries))
 		}
@@ -71,7 +71,7 @@ func (d *Dispatcher) preempt(e *logEntryBuilder) {
 
 // preemptFor preempts up to wanted runs, but at most an eighth of the eligible
 // workers' slots at once.
-func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *preconditionInput, wanted int) {
+func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCheckInput, wanted int) {
 	slots, queried := 0, 0
 	for _, w := range l.group.workers {
 		slots += w.slots
@@ -111,7 +111,7 @@ func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *preconditionInput, want
 }
 
 // makesRoom reports whether the run would fit on w if the given resources were freed.
-func (w *workerState) makesRoom(l *preconditionInput, has []store.Use) bool {
+func (w *workerState) makesRoom(l *runStartCheckInput, has []store.Use) bool {
 	for _, u := range l.at.uses() {
 		left := w.capabilities.Has(u.Name) - w.used[u.Name]
 		for _, had := range has {
@@ -128,7 +128,7 @@ func (w *workerState) makesRoom(l *preconditionInput, has []store.Use) bool {
 
 // keeps returns how many of the worker's slots the run may not use, because
 // preemption freed them for Critical runs.
-func (w *workerState) keeps(l *preconditionInput) int {
+func (w *workerState) keeps(l *runStartCheckInput) int {
 	if w.kept == 0 || l.class == store.Critical || l.elapsed > w.keptUntil {
 		return 0
 	}

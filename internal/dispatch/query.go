@@ -105,9 +105,9 @@ func (k precomputedTrigger) Last(armed, at int64) int64 {
 	return armed
 }
 
-type tickListTrigger []int64
+type fixedTimesTrigger []int64
 
-func (l tickListTrigger) Next(after int64) int64 {
+func (l fixedTimesTrigger) Next(after int64) int64 {
 	if at, _ := slices.BinarySearch(l, after+1); at < len(l) {
 		return l[at]
 	}
@@ -115,7 +115,7 @@ func (l tickListTrigger) Next(after int64) int64 {
 }
 
 // Last exists only to satisfy [CompiledTrigger].
-func (tickListTrigger) Last(armed, _ int64) int64 { return armed }
+func (fixedTimesTrigger) Last(armed, _ int64) int64 { return armed }
 
 // A memoizedTrigger caches the results of a custom trigger's Next method.
 type memoizedTrigger struct {

@@ -4,7 +4,7 @@ import "container/heap"
 
 // A priorityTier holds the runs that share a priority, worker group and prefetch policy.
 // They are ordered by tenant usage, then by due time. Blocked runs are left out;
-// see [blockingCondition].
+// see [runStartBlocker].
 type priorityTier struct {
 	groups fairShareHeap[*queueReadyRuns]
 	held   fairShareHeap[*queueReadyRuns] // blocked by their queue

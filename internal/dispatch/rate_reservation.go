@@ -11,7 +11,7 @@ import "github.com/escapement-go/scheduler/store"
 type rateLimitReservation [store.NumPriorities]int64
 
 // rateOpens returns when a rate limit allows the run to start, in elapsed ns.
-func (u *limitUsage) rateOpens(rate store.Rate, l *preconditionInput) int64 {
+func (u *rateAndConcurrencyUsage) rateOpens(rate store.Rate, l *runStartCheckInput) int64 {
 	at := rate.OpensFor(u.next, l.cost)
 	if u.reserved != nil {
 		return max(at, u.reserved[l.class])
@@ -21,7 +21,7 @@ func (u *limitUsage) rateOpens(rate store.Rate, l *preconditionInput) int64 {
 
 // reserveRate reserves rate limit tokens for the first run in w. Only runs with a
 // higher priority than that run has after aging may still take them.
-func (lim *limitTracker) reserveRate(w *runHeap, u *limitUsage, rate store.Rate) {
+func (lim *rateAndConcurrencyLimiter) reserveRate(w *runHeap, u *rateAndConcurrencyUsage, rate store.Rate) {
 	if u.reserved == nil {
 		u.reserved = new(rateLimitReservation)
 	}
@@ -34,7 +34,7 @@ func (lim *limitTracker) reserveRate(w *runHeap, u *limitUsage, rate store.Rate)
 
 // cancelReservations drops the rate limit reservations of r's queue and concurrency
 // key. Other runs that still need one reserve again.
-func (lim *limitTracker) cancelReservations(r *store.Run) {
+func (lim *rateAndConcurrencyLimiter) cancelReservations(r *store.Run) {
 	q := lim.queue(r.Spec.Queue)
 	q.reserved = nil
 	q.unblock()

@@ -21,7 +21,7 @@ import (
 //
 // Entries may be stale and are checked against the state when popped.
 type readyQueue struct {
-	limits *limitTracker
+	limits *rateAndConcurrencyLimiter
 	fair   *fairShareScheduler
 	index  *workerIndex
 
@@ -127,7 +127,7 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 	return l
 }
 
-func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *keyLimitUsage) runPartitionKey {
+func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *concurrencyKeyUsage) runPartitionKey {
 	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID), q.activates(r)}
 }
 
@@ -149,7 +149,7 @@ func (b *readyQueue) push(r *store.Run, now clockReading) {
 
 // admitKey reports whether the limits of r's concurrency key let it start. If not,
 // r is requeued separately, so that it does not block runs with other keys.
-func (b *readyQueue) admitKey(key *keyLimitUsage, r *store.Run, l *preconditionInput) bool {
+func (b *readyQueue) admitKey(key *concurrencyKeyUsage, r *store.Run, l *runStartCheckInput) bool {
 	if key == nil {
 		return true
 	}
@@ -177,7 +177,7 @@ func entryOf(r *store.Run, now clockReading) queuedRun {
 
 // pop removes and returns the first run in w, and frees its [pendingRunPartition] if that
 // is now empty. key is set only if the partition is shared by many concurrency keys.
-func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *keyLimitUsage) {
+func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
 	e = w.pop()
 	if e.loose != 0 {
 		key = b.looseKeys.release(e.loose)
@@ -199,7 +199,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	if r.ID == b.reservation.run {
 		b.reservation = resourceReservation{}
 	}
-	for _, k := range [...]*keyLimitUsage{nil, b.limits.keyOf(r)} {
+	for _, k := range [...]*concurrencyKeyUsage{nil, b.limits.keyOf(r)} {
 		if l := b.partitions[b.partitionOf(r, b.limits.queue(r.Spec.Queue), k)]; l != nil {
 			for w := &l.heaps[r.Spec.Priority]; len(w.entries) > 0 && !w.isCurrent(w.head(), st.LiveRun(w.head().id)); {
 				b.pop(w)
@@ -211,7 +211,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 // front returns the heap with the next run to lease in t, or nil, skipping runs
 // blocked by a queue, tenant or key limit. If that run cannot start either, it also
 // returns the unmet precondition.
-func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, preconditionInput, *leasePrecondition) {
+func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, runStartCheckInput, *runStartCheck) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
 		if own := w.partition.tenant; own.asOf != b.limits.elapsed && b.fair.contested() {
@@ -225,7 +225,7 @@ func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, precond
 		}
 		b.limits.block(w, &lk, g)
 	}
-	return nil, preconditionInput{}, nil
+	return nil, runStartCheckInput{}, nil
 }
 
 // next returns the time, in ns, until a blocked run may become eligible to start.

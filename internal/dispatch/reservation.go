@@ -29,7 +29,7 @@ func (b *readyQueue) updateReservation(now clockReading) {
 	if len(b.index.interned) == 0 {
 		return
 	}
-	first, needs, in := leastUrgent, (*preconditionInput)(nil), (*pendingRunPartition)(nil)
+	first, needs, in := leastUrgent, (*runStartCheckInput)(nil), (*pendingRunPartition)(nil)
 	for t := range b.index.tiers() {
 		w, lk, g := b.front(t, now)
 		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.needsResources() {
@@ -59,7 +59,7 @@ func (b *readyQueue) updateReservation(now clockReading) {
 
 // nearest returns the worker with the smallest resource shortfall, or nil if all
 // are draining.
-func (l *preconditionInput) nearest() (best *workerState) {
+func (l *runStartCheckInput) nearest() (best *workerState) {
 	least := 0
 	for _, w := range l.group.workers {
 		if w.draining() {
@@ -77,7 +77,7 @@ func (l *preconditionInput) nearest() (best *workerState) {
 }
 
 // excludes reports whether the run would use resources reserved on w.
-func (s *resourceReservation) excludes(w *workerState, l *preconditionInput) bool {
+func (s *resourceReservation) excludes(w *workerState, l *runStartCheckInput) bool {
 	if s.worker != w || s.partition.group == l.group && slices.Equal(s.partition.at.uses(), l.at.uses()) {
 		return false
 	}

@@ -13,7 +13,7 @@ const (
 )
 
 // choose returns the best worker with capacity for the run, or nil.
-func (l *preconditionInput) choose() *workerState {
+func (l *runStartCheckInput) choose() *workerState {
 	if l.queue.Routing == store.RouteByKey && l.key != nil {
 		l.loadLimit = l.group.loadLimit()
 	}
@@ -30,7 +30,7 @@ func (l *preconditionInput) choose() *workerState {
 // prefetch policy. They must apply that policy to less urgent runs too. Otherwise a
 // backlog would keep their buffers full, and the run would never find a free slot.
 // closed is the result of l.blocked.
-func (l *preconditionInput) prefetchingWorkers(closed *leasePrecondition) (workers []*workerState) {
+func (l *runStartCheckInput) prefetchingWorkers(closed *runStartCheck) (workers []*workerState) {
 	if l.prefetch == prefetchFull || closed == nil || closed.name != "worker" {
 		return nil
 	}
@@ -45,7 +45,7 @@ func (l *preconditionInput) prefetchingWorkers(closed *leasePrecondition) (worke
 }
 
 // prefers reports whether w is a better choice than other under the queue's routing.
-func (l *preconditionInput) prefers(w, other *workerState) bool {
+func (l *runStartCheckInput) prefers(w, other *workerState) bool {
 	if a, b := l.avoids(w), l.avoids(other); a != b {
 		return b
 	}
@@ -73,7 +73,7 @@ func (l *preconditionInput) prefers(w, other *workerState) bool {
 
 // avoids reports whether w is a last resort: it is unhealthy, or could not decode
 // the input.
-func (l *preconditionInput) avoids(w *workerState) bool {
+func (l *runStartCheckInput) avoids(w *workerState) bool {
 	return w.health < poorHealth || l.avoidSession != 0 && uint32(w.session) == l.avoidSession
 }
 

@@ -87,16 +87,16 @@ func (w *workerState) score(task string) (score float64, ok bool) {
 
 // explainRouter appends an informational result that names the custom router's
 // error or preferred worker, if any. The run's preconditions must have been evaluated.
-func (d *Dispatcher) explainRouter(all []PreconditionResult, l *preconditionInput) []PreconditionResult {
+func (d *Dispatcher) explainRouter(all []RunStartCheckResult, l *runStartCheckInput) []RunStartCheckResult {
 	if l.queue.Routing != store.RouteLeastLoaded {
 		return all
 	}
 	if text := d.scores[l.at.task].Error; text != "" {
-		return append(all, PreconditionResult{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterFailed, text)})
+		return append(all, RunStartCheckResult{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterFailed, text)})
 	}
 	if w := l.worker; w != nil {
 		if _, ok := w.score(l.at.task); ok {
-			return append(all, PreconditionResult{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterPrefers, w.capabilities.Node)})
+			return append(all, RunStartCheckResult{Name: "router", Open: true, Reason: fmt.Sprintf(message.RouterPrefers, w.capabilities.Node)})
 		}
 	}
 	return all

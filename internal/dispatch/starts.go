@@ -93,7 +93,7 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
-		return tickListTrigger{w.From}, false
+		return fixedTimesTrigger{w.From}, false
 	}
 	if w.Since == 0 && !a.triggers.isCustom(sc) {
 		rule, err := a.triggers.rule(e.st, sc)
@@ -118,7 +118,7 @@ func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule Com
 	if result == nil {
 		return nil, true
 	}
-	return tickListTrigger(result.Ticks), true
+	return fixedTimesTrigger(result.Ticks), true
 }
 
 // startCommand builds the command that starts a schedule's oldest queued runs.

@@ -32,9 +32,9 @@ type timerQueue struct {
 	triggers    triggerCache
 	queries     triggerQueryTracker
 
-	leap   *store.Leap     // unconfirmed jump of the elapsed clock, if any
-	hold   *clockJumpDelay // nil unless runs are waiting for clock synchronization
-	offset int64           // wall - elapsed, as last seen
+	leap   *store.Leap           // unconfirmed jump of the elapsed clock, if any
+	hold   *clockSyncGracePeriod // nil unless runs are waiting for clock synchronization
+	offset int64                 // wall - elapsed, as last seen
 }
 
 // A timerEntry refers to a run, or to a schedule whose number is stored in the first
@@ -82,7 +82,7 @@ func (a *timerQueue) reset() {
 
 // lead creates the timing wheels at the start of a leader term.
 func (a *timerQueue) lead(st *store.State, now clockReading) {
-	a.leap, a.hold = st.Meta().Leap, newClockJumpDelay(st.Meta(), now)
+	a.leap, a.hold = st.Meta().Leap, newClockSyncGracePeriod(st.Meta(), now)
 	// Start from the stored offset to detect clock steps between terms.
 	a.offset = st.Meta().Wall - st.Meta().Elapsed
 	a.wheels[store.Elapsed] = engine.New[timerEntry](now.elapsed)
@@ -106,7 +106,7 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	return min(sleep, a.queries.retryAt-now.elapsed)
 }
 
-// inDoubt reports whether r only appears expired (or, during a [clockJumpDelay],
+// inDoubt reports whether r only appears expired (or, during a [clockSyncGracePeriod],
 // due) because of an unconfirmed clock jump. Such a run is not leased until the
 // jump is resolved or the delay ends, which resets its timers.
 func (a *timerQueue) inDoubt(r *store.Run) bool {

@@ -6,16 +6,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A blockingCondition excludes runs from dispatch while a limit, pause or due time prevents
+// A runStartBlocker excludes runs from dispatch while a limit, pause or due time prevents
 // them from starting.
-type blockingCondition interface {
+type runStartBlocker interface {
 	block(w *runHeap)
 	unblock()
 }
 
-// limitUsage counts the concurrency and rate limit usage of a queue or concurrency
+// rateAndConcurrencyUsage counts the concurrency and rate limit usage of a queue or concurrency
 // key. A lease counts from the moment it is proposed.
-type limitUsage struct {
+type rateAndConcurrencyUsage struct {
 	permits    [store.PlaceResuming + 1]int32 // leases by permit state
 	partitions int32
 	next       int64 // see [store.Rate.Opens]
@@ -26,12 +26,12 @@ type limitUsage struct {
 
 // full reports whether the concurrency limit is reached, counting handlers that are
 // waiting to resume.
-func (u *limitUsage) full(limit uint32) bool {
+func (u *rateAndConcurrencyUsage) full(limit uint32) bool {
 	return limit > 0 && u.busy() >= int(limit)
 }
 
 // busy counts the leases that hold or are reacquiring a concurrency permit.
-func (u *limitUsage) busy() int {
+func (u *rateAndConcurrencyUsage) busy() int {
 	return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])
 }
 
@@ -46,7 +46,7 @@ func freePermits(limit uint32, busy int) int {
 // limitExceedsSlots reports whether the queue's concurrency limit is at least the
 // total number of worker slots, so that workers may prefetch its runs. It is false
 // while a Critical run is pending, which prefetching would starve.
-func (q *queueState) limitExceedsSlots(l *preconditionInput) bool {
+func (q *queueState) limitExceedsSlots(l *runStartCheckInput) bool {
 	return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
 }
 
@@ -55,12 +55,14 @@ func (q *queueState) executing(slots uint64) int {
 	return int(min(uint64(q.permits[store.PlaceHeld]), slots+uint64(q.critical)))
 }
 
-func (u *limitUsage) unused() bool { return u.partitions == 0 && u.permits == [len(u.permits)]int32{} }
+func (u *rateAndConcurrencyUsage) unused() bool {
+	return u.partitions == 0 && u.permits == [len(u.permits)]int32{}
+}
 
 // queueState holds a queue's configuration and its usage of each limit.
 type queueState struct {
 	store.Queue
-	limitUsage
+	rateAndConcurrencyUsage
 	circuitBreaker
 	critical int // leases of class Critical
 	urgent   int // pending Critical runs
@@ -101,10 +103,10 @@ func (q *queueState) unblock() {
 	}
 }
 
-// keyLimitUsage is the usage of one concurrency key in a queue with per-key limits.
+// concurrencyKeyUsage is the usage of one concurrency key in a queue with per-key limits.
 // There may be one per run, so keep it small.
-type keyLimitUsage struct {
-	limitUsage
+type concurrencyKeyUsage struct {
+	rateAndConcurrencyUsage
 	loose  int32         // runs waiting in shared partitions; see [queueState.partitionKeyFor]
 	handle internedKeyID // valid while loose > 0
 	store.Keyed
@@ -115,17 +117,17 @@ type keyLimitUsage struct {
 }
 
 // idle reports whether the concurrency key's usage counters can be dropped.
-func (k *keyLimitUsage) idle(elapsed int64) bool {
+func (k *concurrencyKeyUsage) idle(elapsed int64) bool {
 	return k.unused() && k.loose == 0 && k.next <= elapsed && k.active.total() == 0 && k.breaker.idle(elapsed)
 }
 
-func (k *keyLimitUsage) block(w *runHeap) {
+func (k *concurrencyKeyUsage) block(w *runHeap) {
 	w.blockedBy = k
 	k.heaps = append(k.heaps, w)
 	w.reposition()
 }
 
-func (k *keyLimitUsage) unblock() {
+func (k *concurrencyKeyUsage) unblock() {
 	lines := k.heaps
 	k.heaps = nil
 	for _, w := range lines {
@@ -137,7 +139,7 @@ func (k *keyLimitUsage) unblock() {
 // partitionKeyFor returns k if that key's limits may block its runs, which then need a
 // [pendingRunPartition] of their own. Otherwise it returns nil and the runs share one, so that
 // many keys with a run or two each cost almost nothing.
-func (q *queueState) partitionKeyFor(k *keyLimitUsage, elapsed int64) *keyLimitUsage {
+func (q *queueState) partitionKeyFor(k *concurrencyKeyUsage, elapsed int64) *concurrencyKeyUsage {
 	if k == nil || !partitionPerKey(&q.Queue) && k.partitions == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
 		return nil
 	}
@@ -149,7 +151,7 @@ func (q *queueState) partitionKeyFor(k *keyLimitUsage, elapsed int64) *keyLimitU
 const maxLooseWithBreaker = 16
 
 // keyCapacity estimates how many more runs a concurrency key's limits let start.
-func (q *queueState) keyCapacity(k *keyLimitUsage, elapsed int64) int {
+func (q *queueState) keyCapacity(k *concurrencyKeyUsage, elapsed int64) int {
 	n := min(freePermits(q.KeyLimit, k.busy()), k.active.free(q.KeyMaxActive), q.KeyRate.Room(k.next, elapsed))
 	switch {
 	case q.KeyBreaker.Min == 0:

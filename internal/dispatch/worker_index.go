@@ -135,7 +135,7 @@ func (c *workerGroup) tier(w *runHeap) *priorityTier {
 type workerRequirements struct {
 	labels  []store.Pair
 	uses    []store.Use
-	release releaseChannel          // see [CanaryRollout]
+	release canaryOrStable          // see [CanaryRollout]
 	groupOf map[string]*workerGroup // by task
 
 	index *workerIndex
@@ -209,7 +209,7 @@ func (w *workerState) count(l *leaseState, n int) {
 
 // lacking returns the name and description of the requirement that no worker meets,
 // or empty strings if a worker is eligible.
-func (l *preconditionInput) lacking() (gate, what string) {
+func (l *runStartCheckInput) lacking() (gate, what string) {
 	if len(l.group.workers) > 0 {
 		return "", ""
 	}
@@ -258,8 +258,8 @@ func (n *workerRequirements) unmatchedReason(task string) string {
 
 // lacks returns a predicate that reports whether no worker meets the named
 // requirement: "handler", "labels" or "resources".
-func lacks(gate string) func(*preconditionInput) bool {
-	return func(l *preconditionInput) bool {
+func lacks(gate string) func(*runStartCheckInput) bool {
+	return func(l *runStartCheckInput) bool {
 		if len(l.group.workers) > 0 { // nearly always
 			return false
 		}
@@ -268,14 +268,14 @@ func lacks(gate string) func(*preconditionInput) bool {
 	}
 }
 
-func lackingReason(l *preconditionInput) string {
+func lackingReason(l *runStartCheckInput) string {
 	_, what := l.lacking()
 	return what
 }
 
 // needsResources reports whether the run lacks only worker resources, such as GPUs,
 // and not a free worker slot.
-func (l *preconditionInput) needsResources() bool {
+func (l *runStartCheckInput) needsResources() bool {
 	if len(l.at.uses()) == 0 {
 		return false
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// backupSource implements [backup.SourceReplica] and tracks the backups in progress,
+// backupSource implements [backup.ReplicaToBackUp] and tracks the backups in progress,
 // so that shutdown can cancel and wait for them.
 type backupSource struct {
 	replica   *Replica

@@ -8,18 +8,18 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-type waiterContextKey struct{}
+type waitingRunContextKey struct{}
 
 // WithWaiter marks ctx as belonging to the remote handler of a run, so that
 // [RunService.Await] can detect a deadlock.
 func WithWaiter(ctx context.Context, run store.RunID) context.Context {
-	return context.WithValue(ctx, waiterContextKey{}, run)
+	return context.WithValue(ctx, waitingRunContextKey{}, run)
 }
 
 // checkDeadlock returns [store.ErrInvalid] if ctx belongs to a handler, and awaited
 // cannot start until that handler's run or one of its ancestors has finished.
 func (r *RunService) checkDeadlock(ctx context.Context, awaited *store.Run) (err error) {
-	waiter, _ := ctx.Value(waiterContextKey{}).(store.RunID)
+	waiter, _ := ctx.Value(waitingRunContextKey{}).(store.RunID)
 	if x := worker.Current(ctx); x != nil {
 		waiter = x.ID()
 	}

@@ -22,7 +22,7 @@ type RunStateExplanation struct {
 
 	// Gates are the conditions for a pending run to start, in order. The first
 	// closed one blocks it.
-	Gates []dispatch.PreconditionResult
+	Gates []dispatch.RunStartCheckResult
 	Ahead int // runs ahead of it in its queue; see [dispatch.Dispatcher.Ahead]
 
 	SignalWait store.RunID // the step waiting for a signal, if any
@@ -30,7 +30,7 @@ type RunStateExplanation struct {
 
 // block records the named condition as the only reason that the run cannot start.
 func (e *RunStateExplanation) block(name, reason string) {
-	e.Reason, e.Gates = reason, []dispatch.PreconditionResult{{Name: name, Reason: reason}}
+	e.Reason, e.Gates = reason, []dispatch.RunStartCheckResult{{Name: name, Reason: reason}}
 }
 
 // Explain reports why a run has not started, its progress, or how it finished. For
@@ -75,7 +75,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 			e.Reason += "; " + message.RunPausedWhileRunning
 		}
 		if gate != "" {
-			e.Gates = []dispatch.PreconditionResult{{Name: gate, Reason: strings.TrimPrefix(waits, "; ")}}
+			e.Gates = []dispatch.RunStartCheckResult{{Name: gate, Reason: strings.TrimPrefix(waits, "; ")}}
 		}
 	case phase == store.Assigned:
 		e.block("due", message.RunAssigned)
@@ -108,7 +108,7 @@ func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation)
 			explainDue(g, run)
 		}
 	}
-	closed := slices.IndexFunc(e.Gates, func(g dispatch.PreconditionResult) bool { return !g.Open })
+	closed := slices.IndexFunc(e.Gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open })
 	switch {
 	case closed >= 0:
 		e.Reason = e.Gates[closed].Reason

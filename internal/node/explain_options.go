@@ -10,7 +10,7 @@ import (
 )
 
 // explainDue sets g.Reason to why a pending run is not due yet, such as a retry backoff.
-func explainDue(g *dispatch.PreconditionResult, run *store.Run) {
+func explainDue(g *dispatch.RunStartCheckResult, run *store.Run) {
 	switch {
 	case run.UnreadableTo() != 0: // this does not use up an attempt
 		g.Reason = fmt.Sprintf(message.AwaitingCompatibleCode, displayError(run))

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// historicalStorage serves a point-in-time view. It reads history up to log index
+// pointInTimeStorage serves a point-in-time view. It reads history up to log index
 // upTo from the node's current storage, and later changes from the replayed state.
-type historicalStorage struct {
+type pointInTimeStorage struct {
 	Storage
 	upTo  uint64
 	state *store.State
@@ -21,17 +21,17 @@ type historicalStorage struct {
 }
 
 // Commit, Restore and Backup fail. Close leaves the live node's storage open.
-func (*historicalStorage) Commit(*store.Flush, []byte) error { return errReadOnly }
-func (*historicalStorage) Restore(io.Reader) error           { return errReadOnly }
-func (*historicalStorage) Backup(io.Writer) (store.Meta, []byte, error) {
+func (*pointInTimeStorage) Commit(*store.Flush, []byte) error { return errReadOnly }
+func (*pointInTimeStorage) Restore(io.Reader) error           { return errReadOnly }
+func (*pointInTimeStorage) Backup(io.Writer) (store.Meta, []byte, error) {
 	return store.Meta{}, nil, errReadOnly
 }
-func (*historicalStorage) Close() error { return nil }
+func (*pointInTimeStorage) Close() error { return nil }
 
 // existed reports whether r had finished by log index s.upTo.
-func (s *historicalStorage) existed(r *store.Run) bool { return r.State.Final() && r.Index <= s.upTo }
+func (s *pointInTimeStorage) existed(r *store.Run) bool { return r.State.Final() && r.Index <= s.upTo }
 
-func (s *historicalStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
+func (s *pointInTimeStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
 	r, at, err := s.Storage.FinalRun(id)
 	if r != nil && !s.existed(r) {
 		return nil, store.SegmentKey{}, nil
@@ -40,12 +40,12 @@ func (s *historicalStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentK
 }
 
 // Runs yields the matching runs, finished or not, as of the viewed point in time.
-func (s *historicalStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
+func (s *pointInTimeStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return s.scan(ctx, q, true)
 }
 
 // scan implements Runs. Unless whole is set, the runs may lack their payloads.
-func (s *historicalStorage) scan(ctx context.Context, q *store.Query, whole bool) iter.Seq2[*store.Run, error] {
+func (s *pointInTimeStorage) scan(ctx context.Context, q *store.Query, whole bool) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		next, stop := iter.Pull2(s.finished(ctx, q))
 		defer stop()
@@ -74,7 +74,7 @@ func (s *historicalStorage) scan(ctx context.Context, q *store.Query, whole bool
 }
 
 // finished yields the matching runs that had finished by log index s.upTo.
-func (s *historicalStorage) finished(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
+func (s *pointInTimeStorage) finished(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	if !q.Wants(store.Final) {
 		return func(func(*store.Run, error) bool) {}
 	}
@@ -87,7 +87,7 @@ func (s *historicalStorage) finished(ctx context.Context, q *store.Query) iter.S
 }
 
 // Count scans the runs, because stored counts reflect the present.
-func (s *historicalStorage) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
+func (s *pointInTimeStorage) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
 	tally := make(store.Tally)
 	for r, err := range s.scan(ctx, q, false) {
 		if err != nil {
@@ -101,15 +101,15 @@ func (s *historicalStorage) Count(ctx context.Context, q *store.Query, by store.
 	return tally, nil
 }
 
-func (s *historicalStorage) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
+func (s *pointInTimeStorage) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return filterRows(s.Storage.Ticks(schedule, from, to, newestFirst), func(t *store.Tick) bool { return t.Index <= s.upTo })
 }
 
-func (s *historicalStorage) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error] {
+func (s *pointInTimeStorage) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error] {
 	return filterRows(s.Storage.Versions(schedule), func(v *store.ScheduleVersion) bool { return v.At <= s.wall })
 }
 
-func (s *historicalStorage) Events(from uint64) iter.Seq2[store.PackedEvents, error] {
+func (s *pointInTimeStorage) Events(from uint64) iter.Seq2[store.PackedEvents, error] {
 	return filterRows(s.Storage.Events(from), func(e store.PackedEvents) bool { return e.Index <= s.upTo })
 }
 

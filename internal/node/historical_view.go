@@ -92,9 +92,9 @@ func (f fixedClock) Now() time.Time { return time.Time(f) }
 
 // historicalView wraps state in a read-only node that shares n's history up to index.
 func (n *Node) historicalView(ctx context.Context, state *store.State, eviction *store.Eviction, index uint64, t time.Time) (*Node, error) {
-	p, err := newOfflineNode(ctx, n.cfg, &offlineConfig{
+	p, err := newOfflineNode(ctx, n.cfg, &offlineNodeConfig{
 		id: n.Replica.id, state: state, clock: fixedClock(t),
-		storage:  &historicalStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano(), eviction: eviction},
+		storage:  &pointInTimeStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano(), eviction: eviction},
 		setup:    func(s *cluster.Setup) { s.Eviction = eviction },
 		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.TriggerQuery) {} },
 	})
@@ -112,8 +112,8 @@ func (n *Node) historicalView(ctx context.Context, state *store.State, eviction 
 	return p, nil
 }
 
-// offlineConfig configures a node that has no Raft log.
-type offlineConfig struct {
+// offlineNodeConfig configures a node that has no Raft log.
+type offlineNodeConfig struct {
 	id      string
 	state   *store.State
 	clock   clock.Clock
@@ -124,7 +124,7 @@ type offlineConfig struct {
 }
 
 // newOfflineNode creates a node that serves queries from a given state, without goroutines.
-func newOfflineNode(ctx context.Context, cfg Config, s *offlineConfig) (*Node, error) {
+func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Node, error) {
 	cfg.Dir, cfg.Backups, cfg.Clock = "", backup.Policy{}, s.clock
 	cfg.LogHandler, cfg.Meters, cfg.Tracers = slog.DiscardHandler, nil, nil
 	cfg.Failed, cfg.Recovered, cfg.Missed, cfg.Undeclared = nil, nil, nil, nil

@@ -17,7 +17,7 @@ func (n *Node) startOffsite(ctx context.Context) {
 	if n.cfg.Offsite == nil {
 		return
 	}
-	n.cfg.Offsite.Start(ctx, backup.UploadSourceNode{
+	n.cfg.Offsite.Start(ctx, backup.NodeToBackUp{
 		DataDir: n.cfg.Dir, Raft: n.Replica.raft, WriteSnapshot: n.Replica.WriteSnapshot, Clock: n.cfg.Clock, Logger: n.log,
 	})
 }

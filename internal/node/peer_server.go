@@ -20,29 +20,29 @@ type peerRequest struct {
 	Gates          *store.RunID         `json:"gates,omitempty"`   // gates of this pending run
 	Trigger        *triggereval.Request `json:"trigger,omitempty"` // evaluate a custom trigger; any node
 	Stalled        string               `json:"waits,omitempty"`   // why this schedule's trigger is stalled
-	Running        *progressRequest     `json:"running,omitempty"` // progress of local handlers; any node
+	Running        *runProgressRequest  `json:"running,omitempty"` // progress of local handlers; any node
 	Ready          bool                 `json:"ready,omitempty"`   // runs waiting for a worker
 	RemoteProgress uint64               `json:"said,omitempty"`    // progress of this remote worker session
 	Workers        bool                 `json:"workers,omitempty"` // attached workers
-	Log            *logRequest          `json:"log,omitempty"`     // run logs; any node
+	Log            *runLogRequest       `json:"log,omitempty"`     // run logs; any node
 	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
 
 	Broadcast *store.RunID `json:"broadcast,omitempty"` // workers that match this broadcast
 	Run       *store.RunID `json:"run,omitempty"`       // the record of this run; any node
 }
 
-// A progressRequest queries a peer for the progress of Run, or of all if zero.
-type progressRequest struct {
+// A runProgressRequest queries a peer for the progress of Run, or of all if zero.
+type runProgressRequest struct {
 	Run store.RunID `json:"run,omitzero"`
 }
 
 // A peerResponse answers a [peerRequest]. Only the requested fields are set.
 type peerResponse struct {
-	Gates   []dispatch.PreconditionResult `json:"gates,omitempty"`
-	Ahead   int                           `json:"ahead,omitempty"` // runs ahead in the queue
-	Trigger *triggereval.Response         `json:"trigger,omitempty"`
-	Stalled string                        `json:"waits,omitempty"` // empty if not stalled
-	Running []worker.Running              `json:"running,omitempty"`
+	Gates   []dispatch.RunStartCheckResult `json:"gates,omitempty"`
+	Ahead   int                            `json:"ahead,omitempty"` // runs ahead in the queue
+	Trigger *triggereval.Response          `json:"trigger,omitempty"`
+	Stalled string                         `json:"waits,omitempty"` // empty if not stalled
+	Running []worker.Running               `json:"running,omitempty"`
 
 	Ready          map[string]dispatch.ReadyRunStats `json:"ready,omitzero"` // by queue; nil only if the node does not lead
 	RemoteProgress []session.HandlerProgress         `json:"said,omitempty"`

@@ -89,13 +89,13 @@ func (p *PeerClient) running(ctx context.Context, session uint64, id store.RunID
 	if of.Worker {
 		return p.remoteProgress(ctx, session)
 	}
-	return p.tryRequest(ctx, of.Node, peerRequest{Running: &progressRequest{id}}).Running
+	return p.tryRequest(ctx, of.Node, peerRequest{Running: &runProgressRequest{id}}).Running
 }
 
 // gates queries the leader for a run's start preconditions (nil if it is no longer
 // pending) and the number of runs ahead of it. Errors: [cluster.ErrNotLeader]; the
 // context's error.
-func (p *PeerClient) gates(ctx context.Context, r *store.Run) (all []dispatch.PreconditionResult, ahead int, err error) {
+func (p *PeerClient) gates(ctx context.Context, r *store.Run) (all []dispatch.RunStartCheckResult, ahead int, err error) {
 	if all, leads := p.dispatch.Explain(r); leads {
 		return all, p.dispatch.Ahead(r), nil
 	}

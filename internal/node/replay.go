@@ -53,7 +53,7 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 	if err != nil {
 		return nil, nil, StorageError(err)
 	}
-	r := &recordingReplayer{recording: rec, check: func(st *store.State) error { return errors.Join(checkViewSize(st), context.Cause(ctx)) }}
+	r := &archivedLogReplayer{recording: rec, check: func(st *store.State) error { return errors.Join(checkViewSize(st), context.Cause(ctx)) }}
 	if err := r.loadTrace(); err != nil {
 		return nil, nil, StorageError(err)
 	}
@@ -65,8 +65,8 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 	r.player = replay.NewTracePlayer(r.trace, state, slices.Collect(maps.Keys(cfg.Handlers)))
 	r.now.Store(state.Meta().Wall)
 	cfg.Cluster, cfg.OpenLog = nil, nil
-	n, err = newOfflineNode(ctx, cfg, &offlineConfig{
-		id: "replay", state: state, clock: r, storage: &historicalStorage{Storage: memstore.New(memstore.Options{}), state: state},
+	n, err = newOfflineNode(ctx, cfg, &offlineNodeConfig{
+		id: "replay", state: state, clock: r, storage: &pointInTimeStorage{Storage: memstore.New(memstore.Options{}), state: state},
 		dispatch: func(c *dispatch.Config) {
 			c.Mint, c.Random = r.player.Mint, rand.New(rand.NewPCG(1, 2)).Uint64 // deterministic
 			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
@@ -91,9 +91,9 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 // final state.
 var ErrStateMismatch = errors.New("this build produces a different state from the same log")
 
-// A recordingReplayer drives an offline node through recorded log entries and acts
+// An archivedLogReplayer drives an offline node through recorded log entries and acts
 // as its clock.
-type recordingReplayer struct {
+type archivedLogReplayer struct {
 	recording *archive.ReplayRecording
 	trace     *replay.Trace
 	player    *replay.TracePlayer
@@ -103,10 +103,10 @@ type recordingReplayer struct {
 	declaring bool
 }
 
-func (r *recordingReplayer) Now() time.Time { return time.Unix(0, r.now.Load()) }
+func (r *archivedLogReplayer) Now() time.Time { return time.Unix(0, r.now.Load()) }
 
 // loadTrace applies the recording unchanged, to extract its inputs and outcomes.
-func (r *recordingReplayer) loadTrace() error {
+func (r *archivedLogReplayer) loadTrace() error {
 	state, err := r.recording.State()
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (r *recordingReplayer) loadTrace() error {
 }
 
 // applied passes a replayed log entry's configuration or events to r.player.
-func (r *recordingReplayer) applied(st *store.State, b *store.Batch, events []store.Event) {
+func (r *archivedLogReplayer) applied(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
 		r.player.Override(b)
 		return
@@ -125,7 +125,7 @@ func (r *recordingReplayer) applied(st *store.State, b *store.Batch, events []st
 	r.player.Outcomes.Observe(st, events)
 }
 
-func (r *recordingReplayer) play(ctx context.Context, n *Node) ([]ReplayMismatch, error) {
+func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismatch, error) {
 	end := n.Replica.raft.Rehearse()
 	defer end()
 	r.declaring = true
@@ -144,7 +144,7 @@ func (r *recordingReplayer) play(ctx context.Context, n *Node) ([]ReplayMismatch
 
 // declare applies the program's task, queue and schedule declarations. It stops their
 // background retries, since a missing custom trigger cannot appear during a replay.
-func (r *recordingReplayer) declare(ctx context.Context, n *Node) error {
+func (r *archivedLogReplayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
 	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))
 	asks := store.OpenSession{Node: n.Replica.id, App: n.cfg.App, Gen: n.cfg.Generation}

@@ -108,7 +108,7 @@ func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) i
 
 		r := &logReader{
 			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.Position),
-			query: logRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
+			query: runLogRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
 		}
 		for again, sure := true, false; ; {
 			// Check before reading: if the run has finished, this read is complete.
@@ -142,7 +142,7 @@ func (l *runLogService) ended(id store.RunID) bool {
 	return err != nil || run.State.Final()
 }
 
-type logRequest struct {
+type runLogRequest struct {
 	runlog.Query
 	Wait bool `json:"wait,omitzero"` // long-poll for new lines
 }
@@ -151,7 +151,7 @@ type logRequest struct {
 type logReader struct {
 	replica *Replica
 	logs    *runLogService
-	query   logRequest
+	query   runLogRequest
 	merger  *runlog.PageMerger
 	cursors map[string]runlog.Position // by node
 }
@@ -225,7 +225,7 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	return more, nil
 }
 
-func (r *logReader) fetch(ctx context.Context, node string, q logRequest) (runlog.Page, error) {
+func (r *logReader) fetch(ctx context.Context, node string, q runLogRequest) (runlog.Page, error) {
 	if node == r.replica.id {
 		return r.logs.page(ctx, q)
 	}
@@ -237,7 +237,7 @@ func (r *logReader) fetch(ctx context.Context, node string, q logRequest) (runlo
 
 // page reads a page of a run's log from this node. Unless long-polling, it flushes
 // buffered lines first.
-func (l *runLogService) page(ctx context.Context, q logRequest) (runlog.Page, error) {
+func (l *runLogService) page(ctx context.Context, q runLogRequest) (runlog.Page, error) {
 	if !q.Wait {
 		_ = l.sender.Flush(ctx) // unwritten lines appear in a later read
 	}

@@ -15,8 +15,8 @@ type metricRegistry struct {
 	samples *callbackQueue[histogramSample] // for the histograms
 
 	tasks  *boundedLabelMap[*taskCounters]
-	leases *countersByEnum[store.Outcome]
-	ticks  *countersByEnum[store.TickOutcome]
+	leases *enumLabeledCounters[store.Outcome]
+	ticks  *enumLabeledCounters[store.TickOutcome]
 
 	duplicates  *boundedLabelMap[*metricSeries] // outbox rows, by task
 	flushErrors *metricSeries
@@ -40,8 +40,8 @@ type metricRegistry struct {
 type taskCounters struct {
 	enqueued, started *metricSeries
 	failed            *metricSeries // attempts
-	attempts          *countersByEnum[store.Outcome]
-	finished          *countersByEnum[store.RunState]
+	attempts          *enumLabeledCounters[store.Outcome]
+	finished          *enumLabeledCounters[store.RunState]
 }
 
 func newTaskCounters(name string) *taskCounters {
@@ -50,16 +50,16 @@ func newTaskCounters(name string) *taskCounters {
 		enqueued: newSeries(task),
 		started:  newSeries(task),
 		failed:   newSeries(task),
-		attempts: newCountersByEnum[store.Outcome](outcomePlaces, "outcome", task),
-		finished: newCountersByEnum[store.RunState](statePlaces, "state", task),
+		attempts: newEnumLabeledCounters[store.Outcome](outcomePlaces, "outcome", task),
+		finished: newEnumLabeledCounters[store.RunState](statePlaces, "state", task),
 	}
 }
 
 func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 	m := &metricRegistry{
 		tasks:       newBoundedLabelMap(maxNames, newTaskCounters),
-		leases:      newCountersByEnum[store.Outcome](outcomePlaces, "outcome"),
-		ticks:       newCountersByEnum[store.TickOutcome](tickPlaces, "outcome"),
+		leases:      newEnumLabeledCounters[store.Outcome](outcomePlaces, "outcome"),
+		ticks:       newEnumLabeledCounters[store.TickOutcome](tickPlaces, "outcome"),
 		duplicates:  newBoundedLabelMap(maxNames, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
 		flushErrors: newSeries(),
 		leadChanges: newSeries(),

@@ -30,15 +30,15 @@ func (s *metricSeries) report(o metric.Observer, c metric.Int64Observable) {
 	o.ObserveInt64(c, s.n.Load(), s.observe...)
 }
 
-// Sizes of a countersByEnum: one element per value, plus one for unknown values.
+// Sizes of an enumLabeledCounters: one element per value, plus one for unknown values.
 const (
 	outcomePlaces = int(store.Outcomes) + 1
 	tickPlaces    = int(store.TickBlocked) + 2
 	statePlaces   = int(store.Skipped) + 2
 )
 
-// A countersByEnum holds one lazily created counter per outcome or run state.
-type countersByEnum[W stringerEnum] struct {
+// An enumLabeledCounters holds one lazily created counter per outcome or run state.
+type enumLabeledCounters[W stringerEnum] struct {
 	key  string               // attribute key of the enum
 	with []attribute.KeyValue // the other attributes
 	of   []atomic.Pointer[metricSeries]
@@ -49,12 +49,12 @@ type stringerEnum interface {
 	String() string
 }
 
-func newCountersByEnum[W stringerEnum](places int, key string, with ...attribute.KeyValue) *countersByEnum[W] {
-	return &countersByEnum[W]{key: key, with: with, of: make([]atomic.Pointer[metricSeries], places)}
+func newEnumLabeledCounters[W stringerEnum](places int, key string, with ...attribute.KeyValue) *enumLabeledCounters[W] {
+	return &enumLabeledCounters[W]{key: key, with: with, of: make([]atomic.Pointer[metricSeries], places)}
 }
 
 // at returns the metric series for an enum value, creating it on first use.
-func (f *countersByEnum[W]) at(w W) *metricSeries {
+func (f *enumLabeledCounters[W]) at(w W) *metricSeries {
 	if int(w) >= len(f.of)-1 {
 		w = math.MaxUint8
 	}
@@ -66,7 +66,7 @@ func (f *countersByEnum[W]) at(w W) *metricSeries {
 	return place.Load()
 }
 
-func (f *countersByEnum[W]) report(o metric.Observer, c metric.Int64Observable) {
+func (f *enumLabeledCounters[W]) report(o metric.Observer, c metric.Int64Observable) {
 	for i := range f.of {
 		if s := f.of[i].Load(); s != nil {
 			s.report(o, c)

@@ -13,8 +13,8 @@ const (
 	maxBatchBytes = 1 << 20
 )
 
-// A stepBuffer holds the steps that are not yet known to be committed.
-type stepBuffer struct {
+// An uncommittedStepBuffer holds the steps that are not yet known to be committed.
+type uncommittedStepBuffer struct {
 	written uint32 // steps that the run has in the log
 	steps   []store.NewStep
 	sent    int // length of the prefix of steps that was sent with unknown outcome
@@ -36,7 +36,7 @@ type stepBuffer struct {
 }
 
 // add buffers a step. Its tenant and priority default to those of parent.
-func (b *stepBuffer) add(n store.NewStep, spec, parent *store.Spec) {
+func (b *uncommittedStepBuffer) add(n store.NewStep, spec, parent *store.Spec) {
 	at, ok := b.index[spec]
 	if !ok {
 		if b.index == nil {
@@ -56,7 +56,7 @@ func (b *stepBuffer) add(n store.NewStep, spec, parent *store.Spec) {
 
 // addResume buffers a request to resume a child workflow once the steps in needs
 // have succeeded. The child's record counts toward the batch size.
-func (b *stepBuffer) addResume(child *store.Run, needs []store.RunID) {
+func (b *uncommittedStepBuffer) addResume(child *store.Run, needs []store.RunID) {
 	b.resume = append(b.resume, child.ID)
 	b.size += child.Msgsize()
 	if len(needs) > 0 {
@@ -66,15 +66,15 @@ func (b *stepBuffer) addResume(child *store.Run, needs []store.RunID) {
 	}
 }
 
-func (b *stepBuffer) full() bool {
+func (b *uncommittedStepBuffer) full() bool {
 	return len(b.steps)+len(b.resume) >= maxBatchSteps || b.size >= maxBatchBytes
 }
 
-func (b *stepBuffer) has(id store.RunID) bool {
+func (b *uncommittedStepBuffer) has(id store.RunID) bool {
 	return b.find(id) != nil || slices.Contains(b.resume, id)
 }
 
-func (b *stepBuffer) find(id store.RunID) *store.NewStep {
+func (b *uncommittedStepBuffer) find(id store.RunID) *store.NewStep {
 	for i := range slices.Backward(b.steps) { // usually the last one
 		if b.steps[i].Run.ID == id {
 			return &b.steps[i]
@@ -84,16 +84,16 @@ func (b *stepBuffer) find(id store.RunID) *store.NewStep {
 }
 
 // hasDeclared reports whether any buffered step still has to execute.
-func (b *stepBuffer) hasDeclared() bool {
+func (b *uncommittedStepBuffer) hasDeclared() bool {
 	return len(b.resume) > 0 || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
 }
 
-func (b *stepBuffer) hasCleanup() bool {
+func (b *uncommittedStepBuffer) hasCleanup() bool {
 	return slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.When != store.StepNow })
 }
 
 // commit removes the first n steps, which are now in the log.
-func (b *stepBuffer) commit(n int) {
+func (b *uncommittedStepBuffer) commit(n int) {
 	b.written += uint32(n)
 	b.steps, b.sent, b.size = b.steps[n:], 0, 0
 	if len(b.steps) == 0 {
@@ -105,7 +105,7 @@ func (b *stepBuffer) commit(n int) {
 // discard drops buffered steps after a failed attempt, and returns their IDs. It
 // keeps the results of steps run inside the handler, whose work must not be
 // repeated, and cleanup steps that depend on no dropped step.
-func (b *stepBuffer) discard() (dropped lazySet[store.RunID]) {
+func (b *uncommittedStepBuffer) discard() (dropped lazySet[store.RunID]) {
 	for _, id := range b.resume {
 		dropped.add(id)
 	}

@@ -20,22 +20,22 @@ const maxErrorNodes = 64
 // A recordedError is the stored form of an error, which a replayed handler
 // receives in place of the original. Its JSON encoding is persisted.
 type recordedError struct {
-	errorKey
+	errorTypeAndMessage
 	Value   json.RawMessage            `json:"value,omitempty"`  // if it is not a struct
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // exported plain fields
-	Matches []errorKey                 `json:"is,omitempty"`     // targets that an Is method accepted
+	Matches []errorTypeAndMessage      `json:"is,omitempty"`     // targets that an Is method accepted
 	Wrapped []*recordedError           `json:"wraps,omitempty"`
-	Matcher *errorMatcherRecord        `json:"matcher,omitempty"`
+	Matcher *serializedErrorFields     `json:"matcher,omitempty"`
 }
 
-// An errorKey identifies an error value across processes.
-type errorKey struct {
+// An errorTypeAndMessage identifies an error value across processes.
+type errorTypeAndMessage struct {
 	Type string `json:"type,omitempty"` // empty if only the message was recorded
 	Text string `json:"text"`
 }
 
-func keyOf(err error) errorKey {
-	return errorKey{reflect.TypeOf(err).String(), worker.CutError(fmt.Sprint(err))}
+func keyOf(err error) errorTypeAndMessage {
+	return errorTypeAndMessage{reflect.TypeOf(err).String(), worker.CutError(fmt.Sprint(err))}
 }
 
 // standardTargets are the targets of the standard library's Is methods.
@@ -55,7 +55,7 @@ func recordNode(err error, budget *int) *recordedError {
 		return new(*e)
 	}
 
-	r := &recordedError{errorKey: keyOf(err)}
+	r := &recordedError{errorTypeAndMessage: keyOf(err)}
 	v := reflect.Indirect(reflect.ValueOf(err))
 	if !v.IsValid() { // a nil pointer, whose methods may panic
 		return r
@@ -119,7 +119,7 @@ func (r *recordedError) Is(target error) bool {
 	if r.Type == "" {
 		return r.Text == key.Text || strings.HasSuffix(r.Text, ": "+key.Text)
 	}
-	return key == r.errorKey || slices.Contains(r.Matches, key) || r.Matcher != nil && r.Matcher.is(r.Type, target)
+	return key == r.errorTypeAndMessage || slices.Contains(r.Matches, key) || r.Matcher != nil && r.Matcher.is(r.Type, target)
 }
 
 // retryRequests lists the error types that request another attempt. As ignores

@@ -28,13 +28,13 @@ type stepHistory struct {
 	replayProgress
 }
 
-// A stepOrdering specifies whether a step's sequence number reflects its position
+// A stepNumberingMode specifies whether a step's sequence number reflects its position
 // in the handler's code.
-type stepOrdering bool
+type stepNumberingMode bool
 
 const (
-	sequential stepOrdering = true  // reaching it implies passing all lower-numbered steps
-	inserted   stepOrdering = false // may be numbered after steps that follow it in the code
+	sequential stepNumberingMode = true  // reaching it implies passing all lower-numbered steps
+	inserted   stepNumberingMode = false // may be numbered after steps that follow it in the code
 )
 
 type stepLookupResult struct {
@@ -63,7 +63,7 @@ func newHistory(run *store.Run, log StepLog) stepHistory {
 func (h *stepHistory) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
 
 // find looks up a step of an earlier attempt. id must be h.id(name).
-func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, order stepOrdering) (stepLookupResult, error) {
+func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, order stepNumberingMode) (stepLookupResult, error) {
 	found := stepLookupResult{id: id}
 	if h.total == 0 {
 		return found, nil
@@ -92,7 +92,7 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 
 // latest returns the most recent record of a step, or nil, and advances the
 // replay position.
-func (h *stepHistory) latest(ctx context.Context, name string, order stepOrdering) (latest *store.Run, generation uint32, err error) {
+func (h *stepHistory) latest(ctx context.Context, name string, order stepNumberingMode) (latest *store.Run, generation uint32, err error) {
 	if err := h.catchUp(ctx); err != nil {
 		return nil, 0, err
 	}

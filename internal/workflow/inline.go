@@ -141,7 +141,7 @@ func (f *StepTracker) failInline(ctx context.Context, in *inlineStepScope, n sto
 		f.addInlineLocked(in, n)
 		f.batch.failedOn.add(goroutineName())
 		f.batch.failedOnHandler = f.batch.failedOnHandler || f.x.OnOwnGoroutine()
-		f.outcomes.observe(observedFailure{err: failed, steps: steps, original: true, scope: in.parent})
+		f.outcomes.observe(returnedStepError{err: failed, steps: steps, original: true, scope: in.parent})
 		return nil
 	})
 	return InlineStepResult{Err: failed}, err
@@ -175,6 +175,6 @@ func (f *StepTracker) replayInlineLocked(ctx context.Context, in *inlineStepScop
 		// run. Do the same, since the handler may have acted on that error.
 		failed = f.host.FailureWithCause(r, rec.Error)
 	}
-	f.outcomes.observe(observedFailure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
+	f.outcomes.observe(returnedStepError{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
 	return InlineStepResult{Replayed: true, Value: rec.Value, Err: failed}, nil
 }

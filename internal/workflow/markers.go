@@ -54,7 +54,7 @@ type failureRecord struct {
 // sealFailure encodes a step's failure, with less detail if it is too large. It
 // returns nil if even the message does not fit.
 func (f *StepTracker) sealFailure(ctx context.Context, rec failureRecord) ([]byte, error) {
-	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorKey: errorKey{Text: rec.Error.Text}}}} {
+	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: rec.Error.Text}}}} {
 		data, err := json.Marshal(r)
 		if err == nil {
 			data, err = f.x.Seal(ctx, data)
@@ -69,7 +69,7 @@ func (f *StepTracker) sealFailure(ctx context.Context, rec failureRecord) ([]byt
 // openFailure decodes the stored error of a failed step. Earlier releases stored
 // only the message.
 func (f *StepTracker) openFailure(ctx context.Context, r *store.Run) (rec failureRecord, err error) {
-	rec.Error = &recordedError{errorKey: errorKey{Text: r.More.Error}}
+	rec.Error = &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: r.More.Error}}
 	data, err := f.host.Result(ctx, r)
 	if err == nil && len(data) > 0 {
 		err = json.Unmarshal(data, &rec)
@@ -93,7 +93,7 @@ func failedWaitName(subject string, position uint32) string {
 
 // replayFailedWaitLocked returns the error that an earlier attempt recorded at this
 // point while waiting for subject, a step or run. It returns nil if there is none.
-func (f *StepTracker) replayFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string) (*observedFailure, error) {
+func (f *StepTracker) replayFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string) (*returnedStepError, error) {
 	sequence := failedWaits(subject)
 	r, err := f.findMarkerLocked(ctx, failedWaitName(subject, f.scopes.positions[sequence]+1))
 	if r == nil {
@@ -104,18 +104,18 @@ func (f *StepTracker) replayFailedWaitLocked(ctx context.Context, in *inlineStep
 		return nil, err
 	}
 	f.scopes.advance(in, sequence, 1)
-	return &observedFailure{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
+	return &returnedStepError{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
 }
 
 // recordFailedWaitLocked buffers a record that waiting for subject failed, so that
 // a replay returns the same error.
-func (f *StepTracker) recordFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string, cause error) (*observedFailure, error) {
+func (f *StepTracker) recordFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string, cause error) (*returnedStepError, error) {
 	data, err := f.sealFailure(ctx, failureRecord{Error: recordError(cause)})
 	if err != nil {
 		return nil, err
 	}
 	id := f.addMarkerLocked(failedWaitName(subject, f.scopes.advance(in, failedWaits(subject), 1)), data)
-	return &observedFailure{err: cause, steps: []stepRef{{id: id}}}, nil
+	return &returnedStepError{err: cause, steps: []stepRef{{id: id}}}, nil
 }
 
 // Version returns the version that the run recorded for the named code change. On first

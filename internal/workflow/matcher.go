@@ -14,12 +14,12 @@ const maxMatcherDepth = 4
 // An errorMatcher is an error with an Is method.
 type errorMatcher interface{ Is(target error) bool }
 
-// An errorMatcherRecord holds what a replay needs to call the Is method of an error.
+// A serializedErrorFields holds what a replay needs to call the Is method of an error.
 // Its JSON form is a storage format.
 //
 // Recording the method's results instead would take a wrapper around the
 // original, which breaks == and type assertions in the handler.
-type errorMatcherRecord struct {
+type serializedErrorFields struct {
 	Package string                     `json:"package"`
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // plain data, by path
 }
@@ -32,7 +32,7 @@ func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
 	case "syscall", "net", "net/http", reflect.TypeFor[worker.Execution]().PkgPath():
 		// standardTargets covers these, also on another operating system.
 	default:
-		r.Matcher = &errorMatcherRecord{Package: pkg, Fields: make(map[string]json.RawMessage)}
+		r.Matcher = &serializedErrorFields{Package: pkg, Fields: make(map[string]json.RawMessage)}
 		addressable := reflect.New(v.Type()).Elem()
 		addressable.Set(v)
 		visitFields(addressable, "", maxMatcherDepth, func(path string, field reflect.Value) {
@@ -56,7 +56,7 @@ func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
 }
 
 // is rebuilds an error of the named type and calls its Is method.
-func (m *errorMatcherRecord) is(typeName string, target error) bool {
+func (m *serializedErrorFields) is(typeName string, target error) bool {
 	t := findMatcherType(m.Package, typeName)
 	if t == nil { // this release no longer has it
 		return false

@@ -19,8 +19,8 @@ const maxCauses = 50_000
 // a retry does not repeat the step. Failures that cause the handler itself to fail
 // are the exception; see blame.
 type failureTracker struct {
-	failures []observedFailure // in order of observation
-	acted    int               // how many of them preceded the last declaration
+	failures []returnedStepError // in order of observation
+	acted    int                 // how many of them preceded the last declaration
 
 	handled     store.StepSet // as stored
 	savedCauses []store.RunID // as stored
@@ -29,8 +29,8 @@ type failureTracker struct {
 	dirty       bool // must be written before the handler blocks or acts
 }
 
-// An observedFailure is an error that a wait or an inline step returned to the handler.
-type observedFailure struct {
+// A returnedStepError is an error that a wait or an inline step returned to the handler.
+type returnedStepError struct {
 	err   error
 	text  string    // replaces the message of err in the run's error, unless empty
 	steps []stepRef // the failed step, then the others that a retry must repeat with it
@@ -48,7 +48,7 @@ type stepRef struct {
 	number uint32
 }
 
-func (o *failureTracker) observe(f observedFailure) {
+func (o *failureTracker) observe(f returnedStepError) {
 	o.failures = append(o.failures, f)
 	o.keep(f.steps...)
 }

@@ -19,7 +19,7 @@ func newReplayProgress(total uint32) replayProgress {
 	return replayProgress{replayed: make([]bool, total+1), last: total}
 }
 
-func (p *replayProgress) advance(step *store.Step, order stepOrdering) {
+func (p *replayProgress) advance(step *store.Step, order stepNumberingMode) {
 	if int(step.Number) >= len(p.replayed) { // written by this attempt
 		return
 	}

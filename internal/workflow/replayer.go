@@ -34,8 +34,8 @@ type replayedRun struct {
 	expected lazySet[string]      // names declared by suspended attempts
 }
 
-// A forcedReplay tracks one attempt that a [Replayer] may restart.
-type forcedReplay struct {
+// A determinismCheckAttempt tracks one attempt that a [Replayer] may restart.
+type determinismCheckAttempt struct {
 	past     *replayedRun
 	report   func(missing []string)
 	declared []string // names that a replay must declare again
@@ -49,7 +49,7 @@ func (f *StepTracker) UseReplayer(ctx context.Context) {
 		return
 	}
 	past, _ := r.runs.LoadOrStore(f.run.ID, new(replayedRun))
-	f.replay = &forcedReplay{past: past.(*replayedRun), report: func(missing []string) {
+	f.replay = &determinismCheckAttempt{past: past.(*replayedRun), report: func(missing []string) {
 		r.Report(fmt.Errorf("task %q is nondeterministic: a replay of run %v did not declare steps %q", f.run.Spec.Task, f.run.ID, missing))
 	}}
 }
@@ -105,7 +105,7 @@ func (r *replayedRun) missingLocked(declared map[store.RunID]string) []string {
 
 // exit records the steps of a suspended attempt, and reports any that a successful
 // attempt did not declare again. A failed attempt resets the record.
-func (a *forcedReplay) exit(declared map[store.RunID]string, succeeded, suspended bool) {
+func (a *determinismCheckAttempt) exit(declared map[store.RunID]string, succeeded, suspended bool) {
 	a.past.mu.Lock()
 	defer a.past.mu.Unlock()
 	if suspended {

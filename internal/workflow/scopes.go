@@ -24,7 +24,7 @@ type inlineStepScope struct {
 	positions []store.Position
 }
 
-type scopeContextKey struct{}
+type stepScopeContextKey struct{}
 
 func (s *stepScopeTracker) enter(ctx context.Context) *inlineStepScope {
 	in := &inlineStepScope{parent: s.of(ctx)}
@@ -41,7 +41,7 @@ func (s *stepScopeTracker) of(ctx context.Context) *inlineStepScope {
 	if len(s.active) == 0 {
 		return nil
 	}
-	if in, ok := ctx.Value(scopeContextKey{}).(*inlineStepScope); ok {
+	if in, ok := ctx.Value(stepScopeContextKey{}).(*inlineStepScope); ok {
 		return in
 	}
 	if calledInScope() { // the function uses the handler's context instead of its own
@@ -72,7 +72,7 @@ func (s *stepScopeTracker) advance(in *inlineStepScope, sequence string, n uint3
 //
 //go:noinline
 func callInScope(ctx context.Context, in *inlineStepScope, fn InlineStepFunc) ([]byte, error) {
-	return fn(context.WithValue(ctx, scopeContextKey{}, in))
+	return fn(context.WithValue(ctx, stepScopeContextKey{}, in))
 }
 
 func calledInScope() bool {

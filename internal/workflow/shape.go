@@ -19,19 +19,19 @@ const (
 // decode into t. If exact is false, some matching values may fail to decode.
 func ShapeOf(t reflect.Type) (shape string, exact bool) {
 	for depth := maxShapeDepth; ; depth-- {
-		var b jsonPrototypeBuilder
+		var b sampleJSONBuilder
 		if data, _ := json.Marshal(b.prototype(t, depth)); len(data) <= maxShapeBytes { // plain values always encode
 			return string(data), !b.approximate
 		}
 	}
 }
 
-// A jsonPrototypeBuilder builds a sample JSON value that serves as a type's schema.
-type jsonPrototypeBuilder struct {
+// A sampleJSONBuilder builds a sample JSON value that serves as a type's schema.
+type sampleJSONBuilder struct {
 	approximate bool // some values match the prototype but do not decode
 }
 
-func (b *jsonPrototypeBuilder) prototype(t reflect.Type, depth int) any {
+func (b *sampleJSONBuilder) prototype(t reflect.Type, depth int) any {
 	if t == reflect.TypeFor[any]() || t == reflect.TypeFor[json.RawMessage]() {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (b *jsonPrototypeBuilder) prototype(t reflect.Type, depth int) any {
 	return nil
 }
 
-func (b *jsonPrototypeBuilder) structPrototype(t reflect.Type, depth int) map[string]any {
+func (b *sampleJSONBuilder) structPrototype(t reflect.Type, depth int) map[string]any {
 	members := make(map[string]any)
 	for field := range t.Fields() {
 		if field.Anonymous { // promoted names follow intricate rules

@@ -106,7 +106,7 @@ func (f *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *
 
 // backWaitLocked declares the step that receives w's signal and returns its ID. A
 // replay skips steps whose signals were rejected.
-func (f *StepTracker) backWaitLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepOrdering) (store.RunID, error) {
+func (f *StepTracker) backWaitLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepNumberingMode) (store.RunID, error) {
 	found, err := f.declareLocked(ctx, n, w.spec, order)
 	if err != nil {
 		return found.id, err

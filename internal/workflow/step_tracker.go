@@ -20,7 +20,7 @@ import (
 // A StepTracker is safe for concurrent use.
 type StepTracker struct {
 	log  StepLog
-	host APIAdapter
+	host PublicAPIAdapter
 	x    *worker.Execution
 	run  *store.Run // as leased
 
@@ -29,7 +29,7 @@ type StepTracker struct {
 	mu       sync.Mutex             // guards all below
 	declared map[store.RunID]string // step names used by this attempt
 	history  stepHistory
-	batch    stepBuffer
+	batch    uncommittedStepBuffer
 	outcomes failureTracker
 	signals  signalWaiterSet
 	scopes   stepScopeTracker
@@ -41,7 +41,7 @@ type StepTracker struct {
 	idleTimers lazySet[store.RunID] // not seen finished, and not needed by a step
 	canceled   lazySet[store.RunID] // by the handler
 	external   lazySet[store.RunID] // other runs whose results this attempt recorded
-	publisher  statePublisher
+	publisher  handlerStatePublisher
 	versions   map[string]int
 
 	repeatedNeeds map[store.RunID][]store.RunID // see noteRepeatedNeedsLocked
@@ -54,15 +54,15 @@ type StepTracker struct {
 	late           bool  // see salvageLocked
 	executing      int   // inline steps whose outcome is not recorded yet
 	inlineReturned sync.Cond
-	replay         *forcedReplay // nil outside of tests
+	replay         *determinismCheckAttempt // nil outside of tests
 }
 
 // NewStepTracker returns the StepTracker of an attempt.
-func NewStepTracker(x *worker.Execution, log StepLog, host APIAdapter) *StepTracker {
+func NewStepTracker(x *worker.Execution, log StepLog, host PublicAPIAdapter) *StepTracker {
 	return newStepTracker(x, x.Run(), log, host)
 }
 
-func newStepTracker(x *worker.Execution, run *store.Run, log StepLog, host APIAdapter) *StepTracker {
+func newStepTracker(x *worker.Execution, run *store.Run, log StepLog, host PublicAPIAdapter) *StepTracker {
 	f := &StepTracker{log: log, host: host, x: x, run: run, declared: make(map[store.RunID]string), history: newHistory(run, log)}
 	f.inlineReturned.L = &f.mu
 	waits := run.Waits()
@@ -91,7 +91,7 @@ func (f *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.
 	return id, err
 }
 
-func (f *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepOrdering) (stepLookupResult, error) {
+func (f *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepNumberingMode) (stepLookupResult, error) {
 	found, err := f.claimLocked(ctx, n.Step.Name, order)
 	if err != nil {
 		return found, err
@@ -150,7 +150,7 @@ func (f *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 }
 
 // claimLocked reserves a step name for this attempt and finds any stored step.
-func (f *StepTracker) claimLocked(ctx context.Context, name string, order stepOrdering) (stepLookupResult, error) {
+func (f *StepTracker) claimLocked(ctx context.Context, name string, order stepNumberingMode) (stepLookupResult, error) {
 	id := f.history.id(name)
 	if _, twice := f.declared[id]; twice {
 		return stepLookupResult{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)

@@ -177,7 +177,7 @@ func TestFinish_LeavesStepsOfLaterAttempts(t *testing.T) {
 var errRunFailed = errors.New("run failed")
 
 // fakeHost describes steps that have no stored result.
-type fakeHost struct{ APIAdapter }
+type fakeHost struct{ PublicAPIAdapter }
 
 func (fakeHost) Result(context.Context, *store.Run) ([]byte, error) { return nil, nil }
 func (fakeHost) FailureWithCause(_ *store.Run, cause error) error {

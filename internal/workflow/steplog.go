@@ -36,8 +36,8 @@ type StepLog interface {
 	BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error)
 }
 
-// An APIAdapter connects a [StepTracker] to the types and settings of the public API.
-type APIAdapter interface {
+// A PublicAPIAdapter connects a [StepTracker] to the types and settings of the public API.
+type PublicAPIAdapter interface {
 	// Result returns the result of a finished step, decoded by the codec.
 	Result(ctx context.Context, step *store.Run) ([]byte, error)
 	// EncodeResult applies the codec, even if the run was canceled.

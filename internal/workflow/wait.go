@@ -106,7 +106,7 @@ func (f *StepTracker) settleRaceLocked(ctx context.Context, runs []*store.Run, w
 // records and that step's index. If ctx is done first, the error is recorded for
 // replay under the name of step subject.
 func (f *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
-	var missed *observedFailure
+	var missed *returnedStepError
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		if err := f.activateLocked(op, ids); err != nil {
 			return err
@@ -286,7 +286,7 @@ func (f *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout t
 }
 
 // giveUpLocked records a failed wait for the given steps, unless missed is nil.
-func (f *StepTracker) giveUpLocked(missed *observedFailure, runs []*store.Run) {
+func (f *StepTracker) giveUpLocked(missed *returnedStepError, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
 		f.outcomes.observe(*missed)
@@ -337,7 +337,7 @@ func (f *StepTracker) observeLocked(ctx context.Context, r *store.Run) (failed, 
 		return nil, err
 	}
 	failed = f.host.Failure(r)
-	f.outcomes.observe(observedFailure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, errors.Unwrap(failed)), steps: steps})
+	f.outcomes.observe(returnedStepError{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, errors.Unwrap(failed)), steps: steps})
 	return failed, nil
 }
 

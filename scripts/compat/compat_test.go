@@ -198,7 +198,7 @@ func TestFrozen_ReportsOnlyBreaks(t *testing.T) {
 		if err := os.Rename(filepath.Join(origin, ".git"), filepath.Join(repo, ".git")); err != nil {
 			return nil, err
 		}
-		return compareFrozen(t.Context(), repo, []frozenFixture{{commit: strings.TrimSpace(string(tree)), path: "format1"}})
+		return compareFrozen(t.Context(), repo, []releasedFormatFixture{{commit: strings.TrimSpace(string(tree)), path: "format1"}})
 	}
 	testMutations(t, files, compare, []mutation{
 		{"unreleased format", "beef", "feed", ""},

@@ -5,13 +5,13 @@ import (
 	"iter"
 )
 
-// A typeSet holds type names by package path.
-type typeSet map[string]map[string]bool
+// A typeNamesByPackage holds type names by package path.
+type typeNamesByPackage map[string]map[string]bool
 
 // exposedTypes returns the named types reachable from the public API. Users can
 // use the members of such a type even if its package is internal.
-func exposedTypes(library map[string]*types.Package) typeSet {
-	set := typeSet{}
+func exposedTypes(library map[string]*types.Package) typeNamesByPackage {
+	set := typeNamesByPackage{}
 	for obj := range publicObjects(library) {
 		set.addObject(obj)
 	}
@@ -31,13 +31,13 @@ func publicObjects(library map[string]*types.Package) iter.Seq[types.Object] {
 	}
 }
 
-func (s typeSet) addObject(obj types.Object) {
+func (s typeNamesByPackage) addObject(obj types.Object) {
 	if field, ok := obj.(*types.Var); obj.Exported() || ok && field.Embedded() {
 		s.addType(obj.Type())
 	}
 }
 
-func (s typeSet) addType(t types.Type) {
+func (s typeNamesByPackage) addType(t types.Type) {
 	switch t := types.Unalias(t).(type) {
 	case *types.Named:
 		s.addNamed(t)
@@ -64,7 +64,7 @@ func (s typeSet) addType(t types.Type) {
 	}
 }
 
-func (s typeSet) addNamed(t *types.Named) {
+func (s typeNamesByPackage) addNamed(t *types.Named) {
 	for arg := range t.TypeArgs().Types() {
 		s.addType(arg)
 	}

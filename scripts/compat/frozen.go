@@ -11,16 +11,16 @@ import (
 	"strings"
 )
 
-// A frozenFixture is a file or directory of test data in a released format. Every
+// A releasedFormatFixture is a file or directory of test data in a released format. Every
 // file it contained at the given commit must remain identical, byte for byte.
-type frozenFixture struct {
+type releasedFormatFixture struct {
 	commit  string
 	path    string
 	movedTo string // current location, if different
 }
 
 // frozenPaths lists the test data of released formats; see docs/releasing.md.
-var frozenPaths = []frozenFixture{
+var frozenPaths = []releasedFormatFixture{
 	{commit: "d5bda56b", path: "cluster/seglog/testdata/v1"},
 	{commit: "d5bda56b", path: "internal/archive/testdata", movedTo: "internal/backup/archive/testdata"},
 	{commit: "d5bda56b", path: "schedulertest/testdata/night.log"},
@@ -33,7 +33,7 @@ var frozenPaths = []frozenFixture{
 
 // compareFrozen lists the released test fixtures that are missing or modified in
 // the working tree.
-func compareFrozen(ctx context.Context, repo string, paths []frozenFixture) (breaks []string, err error) {
+func compareFrozen(ctx context.Context, repo string, paths []releasedFormatFixture) (breaks []string, err error) {
 	for _, frozen := range paths {
 		tree, err := commitFS(ctx, repo, frozen.commit, frozen.path)
 		if err != nil {

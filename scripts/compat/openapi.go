@@ -18,12 +18,12 @@ const schemaPrefix = "#/components/schemas/"
 
 type jsonObject = map[string]any
 
-// A messageDirection determines which schema changes are safe: the server may
+// A requestOrResponse determines which schema changes are safe: the server may
 // accept more in a request, and may guarantee more in a response.
-type messageDirection int
+type requestOrResponse int
 
 const (
-	request messageDirection = iota
+	request requestOrResponse = iota
 	response
 )
 
@@ -31,13 +31,13 @@ const (
 // the baseline has a dangling reference, which validating loaders reject.
 type openAPIDiff struct {
 	oldSchemas, newSchemas jsonObject
-	visited                map[schemaUsageKey]bool
+	visited                map[visitedSchemaKey]bool
 	breaks                 []string
 }
 
-type schemaUsageKey struct {
+type visitedSchemaKey struct {
 	name string
-	dir  messageDirection
+	dir  requestOrResponse
 }
 
 // compareOpenAPI lists the changes that break an HTTP client, including one
@@ -52,7 +52,7 @@ func compareOpenAPI(released, current fs.FS) ([]string, error) {
 	d := openAPIDiff{
 		oldSchemas: child(was, "components", "schemas"),
 		newSchemas: child(now, "components", "schemas"),
-		visited:    make(map[schemaUsageKey]bool),
+		visited:    make(map[visitedSchemaKey]bool),
 	}
 	d.members("", child(was, "paths"), child(now, "paths"), func(path string, was, now jsonObject) {
 		d.members(path+" ", was, now, d.operation)
@@ -93,13 +93,13 @@ func (d *openAPIDiff) operation(at string, was, now jsonObject) {
 	})
 }
 
-func (d *openAPIDiff) body(at string, was, now jsonObject, dir messageDirection) {
+func (d *openAPIDiff) body(at string, was, now jsonObject, dir requestOrResponse) {
 	d.members(at+" ", child(was, "content"), child(now, "content"), func(at string, was, now jsonObject) {
 		d.schema(at, child(was, "schema"), child(now, "schema"), dir)
 	})
 }
 
-func (d *openAPIDiff) schema(at string, was, now jsonObject, dir messageDirection) {
+func (d *openAPIDiff) schema(at string, was, now jsonObject, dir requestOrResponse) {
 	// A request may gain alternatives after the released schema.
 	if first := child(byIndex(now["anyOf"]), "0"); dir == request && first != nil && was["anyOf"] == nil && len(now) == 1 {
 		now = first
@@ -112,7 +112,7 @@ func (d *openAPIDiff) schema(at string, was, now jsonObject, dir messageDirectio
 			return // A dangling reference promised nothing.
 		}
 		d.unchanged(at, was, now, "$ref")
-		if use := (schemaUsageKey{name, dir}); !d.visited[use] {
+		if use := (visitedSchemaKey{name, dir}); !d.visited[use] {
 			d.visited[use] = true
 			d.members("schema ", jsonObject{name: target}, d.newSchemas, func(at string, was, now jsonObject) {
 				d.schema(at, was, now, dir)

@@ -233,7 +233,7 @@ func readBackup(w io.Writer, backup io.Reader) error {
 	}
 
 	hash := xxhash.New()
-	held := &trailerSplitter{w: io.MultiWriter(w, hash)}
+	held := &trailerStrippingWriter{w: io.MultiWriter(w, hash)}
 	if _, err := io.Copy(held, r); err != nil {
 		return err
 	}
@@ -247,13 +247,13 @@ func readBackup(w io.Writer, backup io.Reader) error {
 	return nil
 }
 
-// A trailerSplitter forwards all but the last trailerSize bytes to w.
-type trailerSplitter struct {
+// A trailerStrippingWriter forwards all but the last trailerSize bytes to w.
+type trailerStrippingWriter struct {
 	w    io.Writer
 	tail []byte
 }
 
-func (h *trailerSplitter) Write(p []byte) (int, error) {
+func (h *trailerStrippingWriter) Write(p []byte) (int, error) {
 	h.tail = append(h.tail, p...)
 	if n := len(h.tail) - trailerSize; n > 0 {
 		if _, err := h.w.Write(h.tail[:n]); err != nil {

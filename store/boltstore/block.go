@@ -13,7 +13,7 @@ import (
 // Runs are packed into blocks. A block is one bbolt row, keyed by the ID of its
 // first run, and covers the IDs up to the next block. Its runs share equal specs.
 //
-//	filter                 see blockFilter
+//	filter                 see blockSkipFilter
 //	number of specs        uvarint
 //	specs                  each a msgp binary
 //	number of runs         uvarint
@@ -110,9 +110,9 @@ type blockWriter struct {
 
 // pack encodes runs as one database value, valid until the next call. old is the
 // Bloom filter of the value being rewritten; it is merged in if any of its runs remain.
-func (w *blockWriter) pack(runs []encodedRun, old *blockFilter) []byte {
+func (w *blockWriter) pack(runs []encodedRun, old *blockSkipFilter) []byte {
 	w.specs, w.runs = w.specs[:0], w.runs[:0]
-	var m blockFilter
+	var m blockSkipFilter
 	kept := false
 	for i := range runs {
 		r := &runs[i]

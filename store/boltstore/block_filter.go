@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A blockFilter summarizes a block of runs so that scans can skip it. It may give
+// A blockSkipFilter summarizes a block of runs so that scans can skip it. It may give
 // false positives but never false negatives. It has its own checksum, because the
 // rest of a skipped block is not read:
 //
@@ -20,7 +20,7 @@ import (
 //	Bloom filter of schedules                     8 bytes
 //	length of the next field, 0 or 96             1 byte
 //	Bloom filter of the runs' Meta
-type blockFilter struct {
+type blockSkipFilter struct {
 	states    store.States
 	longest   uint16
 	names     [namesSize]byte // tasks, queues, tenants, parents and causes
@@ -73,7 +73,7 @@ func bloomHas(filter []byte, hash uint64) bool {
 }
 
 // add adds a run to the Bloom filter, except its task, queue and tenant; see addSpec.
-func (m *blockFilter) add(p *encodedRun) {
+func (m *blockSkipFilter) add(p *encodedRun) {
 	m.states |= p.brief.Phases()
 	if p.brief.State.Final() {
 		m.longest = max(m.longest, store.BinOf(p.brief.When))
@@ -102,13 +102,13 @@ func (m *blockFilter) add(p *encodedRun) {
 	}
 }
 
-func (m *blockFilter) addSpec(s *store.Spec) {
+func (m *blockSkipFilter) addSpec(s *store.Spec) {
 	bloomAdd(m.names[:], nameHash(taskName, s.Task))
 	bloomAdd(m.names[:], nameHash(queueName, s.Queue))
 	bloomAdd(m.names[:], nameHash(tenantName, s.Tenant))
 }
 
-func (m *blockFilter) merge(o *blockFilter) {
+func (m *blockSkipFilter) merge(o *blockSkipFilter) {
 	m.states |= o.states
 	m.longest = max(m.longest, o.longest)
 	for i, b := range o.names {
@@ -130,7 +130,7 @@ func (m *blockFilter) merge(o *blockFilter) {
 }
 
 // append encodes the filter for the block of runs stored under key.
-func (m *blockFilter) append(b, key []byte) []byte {
+func (m *blockSkipFilter) append(b, key []byte) []byte {
 	at := len(b)
 	b = append(b, 0, 0, 0, 0)
 	b = binary.LittleEndian.AppendUint16(b, uint16(m.states))
@@ -149,9 +149,9 @@ func filterSum(key, filter []byte) uint32 {
 
 // cutFilter decodes the Bloom filter at the start of a block of runs and returns
 // the remaining bytes. The result aliases body.
-func cutFilter(body []byte) (m blockFilter, rest []byte, err error) {
+func cutFilter(body []byte) (m blockSkipFilter, rest []byte, err error) {
 	if len(body) < filterSize || len(body) < filterSize+int(body[filterSize-1]) {
-		return blockFilter{}, nil, errBlock
+		return blockSkipFilter{}, nil, errBlock
 	}
 	m.states = store.States(binary.LittleEndian.Uint16(body[4:]))
 	m.longest = binary.LittleEndian.Uint16(body[6:])
@@ -163,8 +163,8 @@ func cutFilter(body []byte) (m blockFilter, rest []byte, err error) {
 	return m, body[filterSize+len(m.meta):], nil
 }
 
-// A filterQuery is a run query compiled for matching against a [blockFilter].
-type filterQuery struct {
+// A compiledRunQuery is a run query compiled for matching against a [blockSkipFilter].
+type compiledRunQuery struct {
 	states   store.States // 0: any
 	longest  uint16
 	names    []uint64   // all must match
@@ -173,8 +173,8 @@ type filterQuery struct {
 	meta     []uint64   // all must match
 }
 
-func newFilterQuery(q *store.Query) *filterQuery {
-	s := &filterQuery{states: q.States}
+func newCompiledRunQuery(q *store.Query) *compiledRunQuery {
+	s := &compiledRunQuery{states: q.States}
 	if q.Retrying {
 		s.states |= ^store.Final
 	}
@@ -210,12 +210,12 @@ func newFilterQuery(q *store.Query) *filterQuery {
 // passes reports whether the runs packed in row may match the query, judging by
 // their Bloom filter. It is true for a corrupt filter, so that reading the block
 // reports the error.
-func (s *filterQuery) passes(key, row []byte) bool {
+func (s *compiledRunQuery) passes(key, row []byte) bool {
 	m := filterOf(row)
 	return m == nil || s.admits(m[filterSumSize:]) || binary.LittleEndian.Uint32(m) != filterSum(key, m)
 }
 
-// filterOf returns the encoded [blockFilter] of a block of runs, or nil if truncated.
+// filterOf returns the encoded [blockSkipFilter] of a block of runs, or nil if truncated.
 func filterOf(row []byte) []byte {
 	if len(row) < rowHeader+filterSize {
 		return nil
@@ -225,8 +225,8 @@ func filterOf(row []byte) []byte {
 }
 
 // admits reports whether a block of runs may match the query, given its encoded
-// [blockFilter] without the checksum.
-func (s *filterQuery) admits(m []byte) bool {
+// [blockSkipFilter] without the checksum.
+func (s *compiledRunQuery) admits(m []byte) bool {
 	const fixed = filterSize - filterSumSize // offset of the Meta filter
 	names, schedules, meta := m[4:4+namesSize], m[4+namesSize:fixed-1], m[fixed:]
 	if s.states != 0 && s.states&store.States(binary.LittleEndian.Uint16(m)) == 0 ||
@@ -243,7 +243,7 @@ func (s *filterQuery) admits(m []byte) bool {
 }
 
 // selective reports whether Bloom filters can rule out any runs for this query.
-func (s *filterQuery) selective() bool {
+func (s *compiledRunQuery) selective() bool {
 	return s.states != 0 || s.longest != 0 || len(s.names)+len(s.anyNames)+len(s.schedule)+len(s.meta) > 0
 }
 

@@ -15,7 +15,7 @@ import (
 
 func filterIndexKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
 
-// buildFilterIndex encodes a list of every [blockFilter] in a bucket; nil if one is
+// buildFilterIndex encodes a list of every [blockSkipFilter] in a bucket; nil if one is
 // corrupt.
 func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
 	body := now.append(nil)
@@ -32,7 +32,7 @@ func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
 
 // readFilterIndex returns the saved list of Bloom filters for a bucket of finished
 // runs, or nil if it is missing or stale.
-func readFilterIndex(tx *bbolt.Tx, p *segmentBucketCursor) []byte {
+func readFilterIndex(tx *bbolt.Tx, p *historyBucketCursor) []byte {
 	_, name := split(p.path)
 	key := filterIndexKey([]byte(name))
 	row := tx.Bucket([]byte(talliesBucket)).Get(key)

@@ -70,20 +70,20 @@ type runChange struct {
 	run *store.Run // nil to delete
 }
 
-// A blockUpdater applies run changes to a bucket. It reads each affected block of
+// A runBlockUpdater applies run changes to a bucket. It reads each affected block of
 // runs once, merges its changes and writes the result as one or more blocks.
-type blockUpdater struct {
+type runBlockUpdater struct {
 	rows    *rowArena
 	specs   map[*store.Spec][]byte
 	old     []encodedRun
-	filter  blockFilter // filter of the block in old
+	filter  blockSkipFilter // filter of the block in old
 	merged  []encodedRun
 	scratch []byte // backs the bodies in merged
 	blocks  blockWriter
 }
 
 // apply writes and deletes runs in a bucket. Their IDs must be strictly ascending.
-func (p *blockUpdater) apply(t *checksummedBucket, path string, changes []runChange) error {
+func (p *runBlockUpdater) apply(t *checksummedBucket, path string, changes []runChange) error {
 	for len(changes) > 0 {
 		n, err := p.group(t, path, changes)
 		if err != nil {
@@ -96,7 +96,7 @@ func (p *blockUpdater) apply(t *checksummedBucket, path string, changes []runCha
 
 // group applies the leading changes that fall in one existing or new block of runs,
 // up to about groupBytes, and returns their number.
-func (p *blockUpdater) group(t *checksummedBucket, path string, changes []runChange) (n int, err error) {
+func (p *runBlockUpdater) group(t *checksummedBucket, path string, changes []runChange) (n int, err error) {
 	first := changes[0].id[:]
 	c := t.b.Cursor()
 	key, row := floor(c, first)
@@ -134,7 +134,7 @@ func (p *blockUpdater) group(t *checksummedBucket, path string, changes []runCha
 
 // merge applies changes to the block of runs being rewritten, into p.merged,
 // stopping at run ID next. It returns how many it consumed and whether any had an effect.
-func (p *blockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
+func (p *runBlockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
 	p.merged, p.scratch = p.merged[:0], p.scratch[:0]
 	old := p.old
 	for n < len(changes) && (len(old) > 0 || len(p.scratch) < groupBytes) {
@@ -162,7 +162,7 @@ func (p *blockUpdater) merge(next []byte, changes []runChange) (n int, changed b
 	return n, changed, nil
 }
 
-func (p *blockUpdater) encode(r *store.Run) error {
+func (p *runBlockUpdater) encode(r *store.Run) error {
 	spec := p.specs[r.Spec]
 	if spec == nil {
 		var err error
@@ -191,7 +191,7 @@ func (p *blockUpdater) encode(r *store.Run) error {
 }
 
 // put writes the runs in p.merged to bucket t, packed into values of about equal size.
-func (p *blockUpdater) put(t *checksummedBucket) error {
+func (p *runBlockUpdater) put(t *checksummedBucket) error {
 	total := 0
 	for i := range p.merged {
 		total += p.merged[i].size()

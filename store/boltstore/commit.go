@@ -61,11 +61,11 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 		next.meta = s.header.meta
 	}
 
-	return s.update(next, func(w *flushWriter) error { return cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))) })
+	return s.update(next, func(w *flushTransaction) error { return cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))) })
 }
 
 // update commits change, with next as the new database metadata. It requires s.writing.
-func (s *Store) update(next databaseHeader, change func(*flushWriter) error) error {
+func (s *Store) update(next databaseHeader, change func(*flushTransaction) error) error {
 	w, stuck, err := s.write(&next, change)
 	if err != nil {
 		s.retry = true
@@ -94,8 +94,8 @@ const releasePagesEvery = 16
 
 // write commits change in one transaction. stuck reports that a memory fault
 // prevented the rollback, which leaves bbolt's locks held.
-func (s *Store) write(next *databaseHeader, change func(*flushWriter) error) (w *flushWriter, stuck bool, err error) {
-	w = &flushWriter{
+func (s *Store) write(next *databaseHeader, change func(*flushTransaction) error) (w *flushTransaction, stuck bool, err error) {
+	w = &flushTransaction{
 		rows: &rowArena{pool: &s.chunks}, known: s.header.sums, next: next,
 		tables: make(map[string]*checksummedBucket), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
 	}
@@ -129,9 +129,9 @@ func (s *Store) write(next *databaseHeader, change func(*flushWriter) error) (w 
 	return w, false, nil
 }
 
-// A flushWriter writes a set of state changes in one transaction. It maintains the
+// A flushTransaction writes a set of state changes in one transaction. It maintains the
 // bucket checksums, with which the next Open detects lost pages.
-type flushWriter struct {
+type flushTransaction struct {
 	tx    *bbolt.Tx
 	rows  *rowArena
 	known map[string]bucketChecksum // before this transaction
@@ -145,7 +145,7 @@ type flushWriter struct {
 	moved []store.ChangedRun     // see retainSteps
 }
 
-func (w *flushWriter) flush(f *store.Flush) error {
+func (w *flushTransaction) flush(f *store.Flush) error {
 	if err := w.drop(f); err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (w *flushWriter) flush(f *store.Flush) error {
 	return w.next.write(w.tx, w.rows)
 }
 
-func (w *flushWriter) table(path string, fill float64) (*checksummedBucket, error) {
+func (w *flushTransaction) table(path string, fill float64) (*checksummedBucket, error) {
 	if t := w.tables[path]; t != nil {
 		return t, nil
 	}
@@ -188,7 +188,7 @@ func (w *flushWriter) table(path string, fill float64) (*checksummedBucket, erro
 	return t, nil
 }
 
-func (w *flushWriter) drop(f *store.Flush) error {
+func (w *flushTransaction) drop(f *store.Flush) error {
 	for _, key := range f.Dropped {
 		if err := w.retainSteps(key, f.Keeps[key]); err != nil {
 			return err
@@ -208,7 +208,7 @@ func (w *flushWriter) drop(f *store.Flush) error {
 	return nil
 }
 
-func (w *flushWriter) dropBucket(path string) error {
+func (w *flushTransaction) dropBucket(path string) error {
 	parent, child := split(path)
 	err := w.tx.Bucket([]byte(parent)).DeleteBucket([]byte(child))
 	if err != nil && !errors.Is(err, berrors.ErrBucketNotFound) {
@@ -223,7 +223,7 @@ func (w *flushWriter) dropBucket(path string) error {
 }
 
 // sums writes the checksums of the buckets that this transaction used.
-func (w *flushWriter) sums() error {
+func (w *flushTransaction) sums() error {
 	t := &checksummedBucket{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
 	for _, path := range slices.Sorted(maps.Keys(w.tables)) {
 		key := []byte(path)

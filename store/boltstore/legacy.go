@@ -63,7 +63,7 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 // unpackLegacyBlock returns the runs packed in a value in the first release's
 // layout. They alias body.
 func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
-	r := legacyReader{rest: body}
+	r := legacyRowReader{rest: body}
 	var specs [][]byte
 	for n := r.uvarint(); n > 0; n-- {
 		rest, err := msgp.Skip(r.rest)
@@ -90,7 +90,7 @@ func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 
 // convertLegacyEvents adds the task name to each run event encoded by the first release.
 func convertLegacyEvents(body []byte, taskOf func(store.RunID) (string, error)) ([]byte, error) {
-	r := legacyReader{rest: body}
+	r := legacyRowReader{rest: body}
 	r.take(1)   // version
 	r.uvarint() // wall time
 
@@ -130,13 +130,13 @@ func convertLegacyEvents(body []byte, taskOf func(store.RunID) (string, error)) 
 	return append(out, body...), nil
 }
 
-// A legacyReader decodes fields stored by the first release. Past the end it returns zeros.
-type legacyReader struct {
+// A legacyRowReader decodes fields stored by the first release. Past the end it returns zeros.
+type legacyRowReader struct {
 	rest      []byte
 	truncated bool
 }
 
-func (r *legacyReader) take(n uint64) (b []byte) {
+func (r *legacyRowReader) take(n uint64) (b []byte) {
 	if n > uint64(len(r.rest)) {
 		r.rest, r.truncated = nil, true
 		return nil
@@ -145,15 +145,15 @@ func (r *legacyReader) take(n uint64) (b []byte) {
 	return b
 }
 
-func (r *legacyReader) uvarint() uint64 {
+func (r *legacyRowReader) uvarint() uint64 {
 	v, rest, err := cutUvarint(r.rest)
 	r.rest, r.truncated = rest, r.truncated || err != nil
 	return v
 }
 
-func (r *legacyReader) bytes() []byte { return r.take(r.uvarint()) }
+func (r *legacyRowReader) bytes() []byte { return r.take(r.uvarint()) }
 
-func (r *legacyReader) runEvent() (id store.RunID) {
+func (r *legacyRowReader) runEvent() (id store.RunID) {
 	r.take(1) // state
 	copy(id[:], r.take(uint64(len(id))))
 	r.uvarint() // attempt

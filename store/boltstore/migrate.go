@@ -158,7 +158,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 			return err
 		}
 	}
-	return m.commit(func(*flushWriter) error { return nil }) // an empty database needs its header too
+	return m.commit(func(*flushTransaction) error { return nil }) // an empty database needs its header too
 }
 
 // copyBucket converts a bucket to the current format, verifying its checksums.
@@ -176,7 +176,7 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 	got := bucketChecksum{runs: want.runs}
 	c := b.Cursor()
 	for key, row := c.First(); key != nil; releasePages(tx) {
-		err := m.commit(func(w *flushWriter) error {
+		err := m.commit(func(w *flushTransaction) error {
 			var runs store.Flush
 			for end := got.bytes + uint64(m.batchBytes); key != nil && got.bytes < end; key, row = c.Next() {
 				got.add(key, row)
@@ -197,8 +197,8 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 }
 
 // commit runs fill in one transaction on the migrated file and updates its checksums.
-func (m *migration) commit(fill func(*flushWriter) error) error {
-	w := &flushWriter{
+func (m *migration) commit(fill func(*flushTransaction) error) error {
+	w := &flushTransaction{
 		rows: &rowArena{pool: &m.chunks}, known: m.next.sums, next: &m.next,
 		tables: make(map[string]*checksummedBucket), added: make(map[string][]runChange),
 	}
@@ -223,7 +223,7 @@ func (m *migration) commit(fill func(*flushWriter) error) error {
 
 // copyRow writes one key and value in the current format. Runs are added to pending
 // instead, to be packed several to a value.
-func (m *migration) copyRow(w *flushWriter, pending *store.Flush, path string, key, row []byte) error {
+func (m *migration) copyRow(w *flushTransaction, pending *store.Flush, path string, key, row []byte) error {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
 		return err
@@ -286,7 +286,7 @@ func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 	// Neighboring events mostly concern neighboring runs, so cache whole blocks.
 	m.tasks[id] = prunedTask
 	parts := partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hourOf(keyTime(id[:])))
-	for _, p := range append(parts, &segmentBucketCursor{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
+	for _, p := range append(parts, &historyBucketCursor{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
 		key, row := floor(p.c, id[:])
 		if key == nil {
 			continue

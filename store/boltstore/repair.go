@@ -32,7 +32,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 		return fmt.Errorf("database is at log index %d, not %d", s.header.meta.Index, index)
 	}
 
-	var repair runRepair
+	var repair corruptBlockRepairPlan
 	err := s.view(func(tx *bbolt.Tx) error {
 		releasePages(tx) // only the cached copy may be corrupt
 		uncache(s.path())
@@ -70,8 +70,8 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	return s.update(next, repair.write)
 }
 
-// A runRepair is a planned rewrite of the corrupt values in the unfinished runs' bucket.
-type runRepair struct {
+// A corruptBlockRepairPlan is a planned rewrite of the corrupt values in the unfinished runs' bucket.
+type corruptBlockRepairPlan struct {
 	intact bucketChecksum // of the other blocks
 	keys   [][]byte       // of the corrupt blocks
 	ranges []*corruptRange
@@ -86,7 +86,7 @@ type corruptRange struct {
 }
 
 // scan finds the corrupt blocks of runs in bucket b.
-func (r *runRepair) scan(b *bbolt.Bucket) error {
+func (r *corruptBlockRepairPlan) scan(b *bbolt.Bucket) error {
 	var block []encodedRun
 	size, next := 0, &corruptRange{before: lastRunKey}
 	inRange := false
@@ -117,7 +117,7 @@ func (r *runRepair) scan(b *bbolt.Bucket) error {
 }
 
 // write replaces the corrupt database values with the rebuilt runs.
-func (r *runRepair) write(w *flushWriter) error {
+func (r *corruptBlockRepairPlan) write(w *flushTransaction) error {
 	t, err := w.table(runsBucket, appendFill)
 	if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 // retainSteps collects in w.moved the workflow steps that must survive the pruning
 // of a history segment. Steps share their parent's ID timestamp, so it reads only
 // the blocks with those timestamps.
-func (w *flushWriter) retainSteps(key store.SegmentKey, keep *store.Keep) error {
+func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 	// Rows moved here by an earlier drop in this flush move again.
 	var left []store.ChangedRun
 	w.moved = slices.DeleteFunc(w.moved, func(c store.ChangedRun) bool {
@@ -77,7 +77,7 @@ const timeBytes = 6
 
 // withMoved prepends the workflow steps that history pruning spared, so that newer
 // changes override them.
-func (w *flushWriter) withMoved(runs []store.ChangedRun) []store.ChangedRun {
+func (w *flushTransaction) withMoved(runs []store.ChangedRun) []store.ChangedRun {
 	if len(w.moved) == 0 {
 		return runs
 	}

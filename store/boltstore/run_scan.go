@@ -42,7 +42,7 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 // run in one bucket only.
 type runScanner struct {
 	q      *store.Query
-	filter *filterQuery
+	filter *compiledRunQuery
 	read   runReader
 
 	spec   *store.Spec // last spec checked
@@ -89,7 +89,7 @@ func newRunScanner(q *store.Query) *runScanner {
 		high = q.Before
 	}
 	return &runScanner{
-		q: q, filter: newFilterQuery(q), low: low[:], before: high[:], limit: initialChunkRuns,
+		q: q, filter: newCompiledRunQuery(q), low: low[:], before: high[:], limit: initialChunkRuns,
 		done: bytes.Compare(low[:], high[:]) >= 0,
 	}
 }
@@ -143,9 +143,9 @@ func (w *runScanner) chunk(tx *bbolt.Tx) error {
 				w.pause(next)
 				return nil
 			}
-			var parts []*segmentBucketCursor
+			var parts []*historyBucketCursor
 			if w.q.Wants(store.Final) {
-				parts = slices.DeleteFunc(partsOf(history, historyBucket, hour), func(p *segmentBucketCursor) bool { return w.finishedBefore(tx, hour, p) })
+				parts = slices.DeleteFunc(partsOf(history, historyBucket, hour), func(p *historyBucketCursor) bool { return w.finishedBefore(tx, hour, p) })
 			}
 			if !w.countHour(tx, hour, parts) {
 				for _, part := range parts {
@@ -200,7 +200,7 @@ func (w *runScanner) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bo
 
 // finishedBefore reports whether all runs in a history bucket finished before the
 // query's FinishedSince, so that the bucket can be skipped.
-func (w *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentBucketCursor) bool {
+func (w *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *historyBucketCursor) bool {
 	const tolerance = int64(time.Hour) // allows for skew between the two clocks
 
 	if w.q.FinishedSince == 0 {
@@ -276,7 +276,7 @@ func (w *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *bloc
 // addHistoryCursor adds a bucket of finished runs to the scan. It skips runs using
 // the bucket's index of Bloom filters, unless matches are so frequent that
 // rereading the index in each transaction would cost more than it saves.
-func (w *runScanner) addHistoryCursor(tx *bbolt.Tx, part *segmentBucketCursor, bound []byte) {
+func (w *runScanner) addHistoryCursor(tx *bbolt.Tx, part *historyBucketCursor, bound []byte) {
 	if w.filter.selective() && !w.dense {
 		if index := readFilterIndex(tx, part); index != nil {
 			p := &blockCursor{path: part.path, c: part.b.Cursor(), bound: bound, index: index}

@@ -36,8 +36,8 @@ func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	return period, true
 }
 
-// A segmentBucketCursor is a bbolt cursor over one [store.Segment] of run or tick history.
-type segmentBucketCursor struct {
+// A historyBucketCursor is a bbolt cursor over one [store.Segment] of run or tick history.
+type historyBucketCursor struct {
 	number uint32
 	path   string
 	b      *bbolt.Bucket
@@ -46,21 +46,21 @@ type segmentBucketCursor struct {
 }
 
 // partsOf returns a cursor per bucket of an hour's runs or a day's ticks, newest first.
-func partsOf(group *bbolt.Bucket, parent string, period uint32) []*segmentBucketCursor {
-	var parts []*segmentBucketCursor
+func partsOf(group *bbolt.Bucket, parent string, period uint32) []*historyBucketCursor {
+	var parts []*historyBucketCursor
 	c := group.Cursor()
 	first := segmentName(period, 0)
 	for k, _ := c.Seek(first[:]); len(k) == 8 && bytes.Equal(k[:4], first[:4]); k, _ = c.Next() {
 		_, number := parseSegmentName(k)
 		b := group.Bucket(k)
-		parts = append(parts, &segmentBucketCursor{number: number, path: parent + "/" + string(k), b: b, c: b.Cursor()})
+		parts = append(parts, &historyBucketCursor{number: number, path: parent + "/" + string(k), b: b, c: b.Cursor()})
 	}
 	slices.Reverse(parts)
 	return parts
 }
 
 // seek moves the cursor to the first key in [low, high) or, with reverse, to the last.
-func (p *segmentBucketCursor) seek(low, high []byte, reverse bool) {
+func (p *historyBucketCursor) seek(low, high []byte, reverse bool) {
 	if !reverse {
 		p.k, p.row = p.c.Seek(low)
 		return
@@ -74,7 +74,7 @@ func (p *segmentBucketCursor) seek(low, high []byte, reverse bool) {
 	p.k, p.row = p.c.Last()
 }
 
-func (p *segmentBucketCursor) move(reverse bool) {
+func (p *historyBucketCursor) move(reverse bool) {
 	if reverse {
 		p.k, p.row = p.c.Prev()
 	} else {
@@ -82,19 +82,19 @@ func (p *segmentBucketCursor) move(reverse bool) {
 	}
 }
 
-func (p *segmentBucketCursor) outside(low, high []byte, reverse bool) bool {
+func (p *historyBucketCursor) outside(low, high []byte, reverse bool) bool {
 	return p.k == nil || reverse && bytes.Compare(p.k, low) < 0 || !reverse && high != nil && bytes.Compare(p.k, high) >= 0
 }
 
 // merge calls fn for each distinct key that the cursors have in [low, high), in
 // order, until fn returns false. A nil high is unbounded.
-func merge(parts []*segmentBucketCursor, low, high []byte, reverse bool, fn func(p *segmentBucketCursor) bool) {
+func merge(parts []*historyBucketCursor, low, high []byte, reverse bool, fn func(p *historyBucketCursor) bool) {
 	for _, p := range parts {
 		p.seek(low, high, reverse)
 	}
 
 	for {
-		var best *segmentBucketCursor
+		var best *historyBucketCursor
 		for _, p := range parts {
 			if p.outside(low, high, reverse) {
 				continue

@@ -21,9 +21,9 @@ import (
 type runCountsCache struct {
 	mu       sync.Mutex // guards the fields below
 	parts    map[string]*bucketRunCounts
-	groups   int                       // total in parts
-	live     map[uint32]*liveRunCounts // by hour
-	changes  map[uint32]int            // by hour: last transaction that may have changed its live runs
+	groups   int                             // total in parts
+	live     map[uint32]*unfinishedRunCounts // by hour
+	changes  map[uint32]int                  // by hour: last transaction that may have changed its live runs
 	lastUsed time.Time
 }
 
@@ -143,7 +143,7 @@ func (p *bucketRunCounts) groups() (n int) {
 	return n
 }
 
-func (t *runCountsCache) applyCommit(w *flushWriter) {
+func (t *runCountsCache) applyCommit(w *flushTransaction) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if time.Since(t.lastUsed) > tallyTTL {
@@ -172,7 +172,7 @@ func (t *runCountsCache) applyCommit(w *flushWriter) {
 // countHour counts an hour's runs from cached totals, and reports whether that was
 // possible. It reads live and finished runs in one transaction, since runs move
 // between the two.
-func (w *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor) (counted bool) {
+func (w *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*historyBucketCursor) (counted bool) {
 	c := w.count
 	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.Records() {
 		return false
@@ -221,7 +221,7 @@ func (w *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentBucket
 // hourTallies returns an hour's stored run counts. It also returns the outdated
 // records of the runs in newer, which the caller must subtract from the counts. ok
 // is false after an error or if the grouping has too many distinct values.
-func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
+func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*historyBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := w.tally(tx, p, by)
 		if err != nil || t == nil {
@@ -235,7 +235,7 @@ func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBuck
 			return nil, nil, false
 		}
 		all = append(all, t.at(baseOf(by), w.q.Wall, w.q.Elapsed))
-		parts = append(parts, &segmentBucketCursor{path: runsBucket, b: tx.Bucket([]byte(runsBucket))})
+		parts = append(parts, &historyBucketCursor{path: runsBucket, b: tx.Bucket([]byte(runsBucket))})
 	}
 
 	for _, p := range parts {
@@ -252,7 +252,7 @@ func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentBuck
 	return all, older, true
 }
 
-func (w *runScanner) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.Run, error) {
+func (w *runScanner) storedRun(p *historyBucketCursor, id *store.RunID) (*store.Run, error) {
 	packed, err := findRun(p.b, p.path, id[:])
 	if err != nil || packed == nil {
 		return nil, err
@@ -261,7 +261,7 @@ func (w *runScanner) storedRun(p *segmentBucketCursor, id *store.RunID) (*store.
 }
 
 // tally returns a bucket's grouped run counts, or nil if they are too large to cache.
-func (w *runScanner) tally(tx *bbolt.Tx, p *segmentBucketCursor, by store.Field) (store.Tally, error) {
+func (w *runScanner) tally(tx *bbolt.Tx, p *historyBucketCursor, by store.Field) (store.Tally, error) {
 	body, err := lookup(tx.Bucket([]byte(sumsBucket)), sumsBucket, []byte(p.path))
 	if err != nil || len(body) != sumSize {
 		return nil, err

@@ -10,29 +10,29 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A liveRunCounts counts the unfinished runs created in one hour. It keeps their
+// An unfinishedRunCounts counts the unfinished runs created in one hour. It keeps their
 // future due times, because a run's state changes when it becomes due.
-type liveRunCounts struct {
-	tx            int                                                     // transaction that built it
-	wall, elapsed int64                                                   // clocks when it was built
-	groups        [len(baseGroupings)]map[liveRunGroupKey]*liveRunCounter // nil if there are too many groups
+type unfinishedRunCounts struct {
+	tx            int                                                                 // transaction that built it
+	wall, elapsed int64                                                               // clocks when it was built
+	groups        [len(baseGroupings)]map[unfinishedRunGroupKey]*unfinishedRunCounter // nil if there are too many groups
 }
 
-type liveRunGroupKey struct {
+type unfinishedRunGroupKey struct {
 	store.Group                // State is Brief.State
 	clock          store.Clock // clock of the due times
 	failedAttempts int64       // per run
 }
 
-type liveRunCounter struct {
+type unfinishedRunCounter struct {
 	due   int64   // runs that were already due
 	later []int64 // sorted due times of the others
 }
 
 // at returns run counts grouped by baseGroupings[base], with states as of the given time.
-func (t *liveRunCounts) at(base int, wall, elapsed int64) store.Tally {
+func (t *unfinishedRunCounts) at(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
-	add := func(g liveRunGroupKey, when int64, n int) {
+	add := func(g unfinishedRunGroupKey, when int64, n int) {
 		if n > 0 {
 			brief := store.Brief{State: g.State, Clock: g.clock, When: when}
 			g.State = brief.Phase(wall, elapsed)
@@ -67,7 +67,7 @@ func (t *runCountsCache) invalidateLive(tx int, hours []uint32) {
 }
 
 // getLive returns an hour's cached counts of unfinished runs, or nil if stale or absent.
-func (t *runCountsCache) getLive(tx int, hour uint32, q *store.Query) *liveRunCounts {
+func (t *runCountsCache) getLive(tx int, hour uint32, q *store.Query) *unfinishedRunCounts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	known := t.live[hour]
@@ -77,29 +77,29 @@ func (t *runCountsCache) getLive(tx int, hour uint32, q *store.Query) *liveRunCo
 	return known
 }
 
-func (t *runCountsCache) putLive(hour uint32, tally *liveRunCounts) {
+func (t *runCountsCache) putLive(hour uint32, tally *unfinishedRunCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.live == nil {
-		t.live = make(map[uint32]*liveRunCounts)
+		t.live = make(map[uint32]*unfinishedRunCounts)
 	}
 	t.live[hour] = tally
 }
 
 // liveTally returns the counts of an hour's unfinished runs, computing them if not cached.
-func (w *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*liveRunCounts, error) {
+func (w *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*unfinishedRunCounts, error) {
 	if t := w.tallies.getLive(tx.ID(), hour, w.q); t != nil {
 		return t, nil
 	}
 
-	t := &liveRunCounts{tx: tx.ID(), wall: w.q.Wall, elapsed: w.q.Elapsed}
+	t := &unfinishedRunCounts{tx: tx.ID(), wall: w.q.Wall, elapsed: w.q.Elapsed}
 	for i := range baseGroupings {
-		t.groups[i] = make(map[liveRunGroupKey]*liveRunCounter)
+		t.groups[i] = make(map[unfinishedRunGroupKey]*unfinishedRunCounter)
 	}
 
 	begin, end := runKeyAt(int64(hour)*msPerHour), runKeyAt(int64(hour+1)*msPerHour)
 	var block []encodedRun
-	specs := make(map[*store.Spec]*liveSpecCounters)
+	specs := make(map[*store.Spec]*unfinishedRunCounterCache)
 	c := tx.Bucket([]byte(runsBucket)).Cursor()
 	k, row := floor(c, begin[:])
 	if k == nil {
@@ -133,13 +133,13 @@ func (w *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*liveRunCounts, error
 	return t, nil
 }
 
-// liveSpecCounters caches the counters of unfinished runs that have the same options.
-type liveSpecCounters struct {
+// unfinishedRunCounterCache caches the counters of unfinished runs that have the same options.
+type unfinishedRunCounterCache struct {
 	minute int64
-	counts [2][briefStates + 1][len(baseGroupings)]*liveRunCounter
+	counts [2][briefStates + 1][len(baseGroupings)]*unfinishedRunCounter
 }
 
-func (t *liveRunCounts) add(w *runScanner, r *encodedRun, specs map[*store.Spec]*liveSpecCounters) error {
+func (t *unfinishedRunCounts) add(w *runScanner, r *encodedRun, specs map[*store.Spec]*unfinishedRunCounterCache) error {
 	if r.shared == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := w.read.read(runsBucket, r)
 		if err != nil {
@@ -153,7 +153,7 @@ func (t *liveRunCounts) add(w *runScanner, r *encodedRun, specs map[*store.Spec]
 
 	of, minute := specs[r.shared], store.ByMinute.Time(keyTime(r.id))
 	if of == nil || of.minute != minute {
-		of = &liveSpecCounters{minute: minute}
+		of = &unfinishedRunCounterCache{minute: minute}
 		specs[r.shared] = of
 	}
 	counts := &of.counts[r.brief.Clock&1][r.brief.State]
@@ -167,20 +167,20 @@ func (t *liveRunCounts) add(w *runScanner, r *encodedRun, specs map[*store.Spec]
 }
 
 // counts returns the counters that include the run, one for each of baseGroupings.
-func (t *liveRunCounts) counts(r *encodedRun, spec *store.Spec, cause store.Cause, failedAttempts int64) (counts [len(baseGroupings)]*liveRunCounter) {
+func (t *unfinishedRunCounts) counts(r *encodedRun, spec *store.Spec, cause store.Cause, failedAttempts int64) (counts [len(baseGroupings)]*unfinishedRunCounter) {
 	for i, by := range baseGroupings {
-		g := liveRunGroupKey{clock: r.brief.Clock, failedAttempts: failedAttempts, Group: by.Of(store.Group{
+		g := unfinishedRunGroupKey{clock: r.brief.Clock, failedAttempts: failedAttempts, Group: by.Of(store.Group{
 			Time: keyTime(r.id), Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: r.brief.State, Cause: cause,
 		})}
 		if t.groups[i][g] == nil {
-			t.groups[i][g] = new(liveRunCounter)
+			t.groups[i][g] = new(unfinishedRunCounter)
 		}
 		counts[i] = t.groups[i][g]
 	}
 	return counts
 }
 
-func (t *liveRunCounts) addTo(n *liveRunCounter, r *encodedRun) {
+func (t *unfinishedRunCounts) addTo(n *unfinishedRunCounter, r *encodedRun) {
 	now := t.elapsed
 	if r.brief.Clock == store.Wall {
 		now = t.wall

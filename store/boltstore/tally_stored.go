@@ -27,7 +27,7 @@ const maxTallyChecks = 16
 //
 // The saved values are only a cache. Each records its bucket's checksum, and
 // readers fall back to scanning if one is stale, missing or corrupt.
-func (s *Store) persistTallies(w *flushWriter, written int) error {
+func (s *Store) persistTallies(w *flushTransaction, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
 	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
 		c := history.Cursor()
@@ -74,7 +74,7 @@ func (s *Store) persistTallies(w *flushWriter, written int) error {
 }
 
 // settled reports whether a history bucket has had no writes for settleTime.
-func (w *flushWriter) settled(name []byte) bool {
+func (w *flushTransaction) settled(name []byte) bool {
 	hour, part := parseSegmentName(name)
 	key := segmentKey(store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: part})
 	row := w.tx.Bucket([]byte(segmentsBucket)).Get(key)

@@ -121,10 +121,10 @@ func (l *tickScanner) chunk(tx *bbolt.Tx) error {
 }
 
 // read reads one day's tick outcomes and reports whether the current batch is full.
-func (l *tickScanner) read(parts []*segmentBucketCursor) (full bool) {
+func (l *tickScanner) read(parts []*historyBucketCursor) (full bool) {
 	low, high := l.rest()
 	bytesRead := 0
-	merge(parts, low, high, l.reverse, func(p *segmentBucketCursor) bool {
+	merge(parts, low, high, l.reverse, func(p *historyBucketCursor) bool {
 		t, err := read[store.Tick](pathText(p.path), p.k, p.row)
 		if err == nil && t.From >= l.to && !t.Backfill && !l.reverse {
 			l.done = true
@@ -142,7 +142,7 @@ func (l *tickScanner) read(parts []*segmentBucketCursor) (full bool) {
 
 // begin starts a day's tick scan by checking the values around its key range for
 // corruption.
-func (l *tickScanner) begin(parts []*segmentBucketCursor) {
+func (l *tickScanner) begin(parts []*historyBucketCursor) {
 	l.begun = true
 	for _, p := range parts {
 		if err := checkNeighbors(p.b, p.path, l.low, l.high); err != nil {
@@ -153,7 +153,7 @@ func (l *tickScanner) begin(parts []*segmentBucketCursor) {
 
 // end verifies the first unread tick outcome of each bucket, in case a corrupt key
 // has moved it out of the scanned range.
-func (l *tickScanner) end(parts []*segmentBucketCursor) {
+func (l *tickScanner) end(parts []*historyBucketCursor) {
 	for _, p := range parts {
 		if p.k == nil {
 			continue

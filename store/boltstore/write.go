@@ -17,7 +17,7 @@ const (
 )
 
 // runs writes the changed runs in ID order. Finished ones go to the history.
-func (w *flushWriter) runs(f *store.Flush) error {
+func (w *flushTransaction) runs(f *store.Flush) error {
 	changes := bucketChanges{byPath: make(map[string]*runChanges)}
 	live := changes.of(runsBucket)
 	for _, c := range sortedRuns(w.withMoved(f.Runs)) {
@@ -43,7 +43,7 @@ func (w *flushWriter) runs(f *store.Flush) error {
 		}
 	}
 
-	p := &blockUpdater{rows: w.rows, specs: make(map[*store.Spec][]byte)}
+	p := &runBlockUpdater{rows: w.rows, specs: make(map[*store.Spec][]byte)}
 	for _, path := range slices.Sorted(maps.Keys(changes.byPath)) {
 		list := changes.byPath[path].list
 		if len(list) == 0 {
@@ -124,7 +124,7 @@ func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
 }
 
 // live writes schedules, queues, sessions and all other current state except runs.
-func (w *flushWriter) live(f *store.Flush) error {
+func (w *flushTransaction) live(f *store.Flush) error {
 	err := cmp.Or(
 		putAll(w, schedulesBucket, randomFill, f.Schedules, textKey),
 		putAll(w, queuesBucket, randomFill, f.Queues, textKey),
@@ -158,7 +158,7 @@ func (w *flushWriter) live(f *store.Flush) error {
 func putAll[K comparable, R any, P interface {
 	*R
 	sizedMarshaler
-}](w *flushWriter, path string, fill float64, recs map[K]P, key func(K) []byte) error {
+}](w *flushTransaction, path string, fill float64, recs map[K]P, key func(K) []byte) error {
 	if len(recs) == 0 {
 		return nil
 	}
@@ -186,7 +186,7 @@ type rowChange struct {
 
 // putSorted applies the changes to t in key order. It is separate from the generic
 // putAll so that it is compiled only once.
-func (w *flushWriter) putSorted(t *checksummedBucket, rows []rowChange) error {
+func (w *flushTransaction) putSorted(t *checksummedBucket, rows []rowChange) error {
 	slices.SortFunc(rows, func(a, b rowChange) int { return bytes.Compare(a.key, b.key) })
 	for _, r := range rows {
 		if r.rec == nil {
@@ -207,7 +207,7 @@ func (w *flushWriter) putSorted(t *checksummedBucket, rows []rowChange) error {
 }
 
 // ticks writes schedule tick outcomes in key order. For equal keys the last one wins.
-func (w *flushWriter) ticks(f *store.Flush) error {
+func (w *flushTransaction) ticks(f *store.Flush) error {
 	order := make([]int, len(f.Ticks))
 	for i := range order {
 		order[i] = i
@@ -254,7 +254,7 @@ func (w *flushWriter) ticks(f *store.Flush) error {
 const journalChunks = 16
 
 // events stores f's events and drops the oldest to stay within the journal's size limit.
-func (w *flushWriter) events(f *store.Flush) error {
+func (w *flushTransaction) events(f *store.Flush) error {
 	if len(f.Events) == 0 {
 		return nil
 	}
@@ -294,7 +294,7 @@ func (w *flushWriter) events(f *store.Flush) error {
 
 // journalChunks returns the paths of the event buckets, oldest first, and their
 // total bytes.
-func (w *flushWriter) journalChunks() (chunks []string, total uint64) {
+func (w *flushTransaction) journalChunks() (chunks []string, total uint64) {
 	for path, sum := range w.known {
 		if parent, _ := split(path); parent == journalBucket {
 			chunks = append(chunks, path)
@@ -306,7 +306,7 @@ func (w *flushWriter) journalChunks() (chunks []string, total uint64) {
 }
 
 // sum returns a bucket's checksum, including this transaction's changes.
-func (w *flushWriter) sum(path string) bucketChecksum {
+func (w *flushTransaction) sum(path string) bucketChecksum {
 	if t, used := w.tables[path]; used {
 		if t == nil {
 			return bucketChecksum{}

@@ -39,10 +39,10 @@ func hourSegment(id store.RunID, part uint32) store.SegmentKey {
 	return store.SegmentKey{Kind: store.RunSegment, Time: uint32(id.Time().UnixMilli() / hour), Part: part}
 }
 
-// flushGenerator creates [store.Flush] values with increasing log indexes.
-type flushGenerator struct{ index uint64 }
+// writeBatchGenerator creates [store.Flush] values with increasing log indexes.
+type writeBatchGenerator struct{ index uint64 }
 
-func (f *flushGenerator) next() *store.Flush {
+func (f *writeBatchGenerator) next() *store.Flush {
 	f.index += 10
 	return &store.Flush{
 		Meta:      store.Meta{Format: store.FormatLevel, Level: store.FormatLevel, Index: f.index, Term: 2, Wall: 3},

@@ -14,7 +14,7 @@ import (
 )
 
 func testBackup(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	f := fl.next()
 	fullFlush(f)
@@ -47,7 +47,7 @@ func testBackup(t *testing.T, p Place) {
 }
 
 func testCorruptBackup(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	f := fl.next()
@@ -80,7 +80,7 @@ func testClosed(t *testing.T, p Place) {
 	b := p.Open(t, Bounds{})
 	closeBackend(t, b)
 	closeBackend(t, b)
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	_, imageErr := b.Image()
 	_, _, copyErr := b.Backup(new(bytes.Buffer))
 	_, _, runErr := b.FinalRun(runID(start, 1))
@@ -109,7 +109,7 @@ func testClosed(t *testing.T, p Place) {
 }
 
 func testConcurrent(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{JournalBytes: 10_000})
 	defer closeBackend(t, b)
 	done := make(chan struct{})

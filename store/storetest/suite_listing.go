@@ -24,7 +24,7 @@ func reversed(list []string) []string {
 }
 
 func testRunsByTime(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	// Three hours, of which the middle one spans several read chunks.
@@ -80,7 +80,7 @@ func testRunsByTime(t *testing.T, p Place) {
 }
 
 func testTicks(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	at := func(hours int) time.Time { return start.Add(time.Duration(hours) * time.Hour) }
@@ -149,7 +149,7 @@ func testTicks(t *testing.T, p Place) {
 func showEvents(e store.PackedEvents) string { return fmt.Sprint(e.Index, " ", len(e.Data)) }
 
 func testEvents(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	var all []string
@@ -182,7 +182,7 @@ func testEvents(t *testing.T, p Place) {
 
 func testJournalBound(t *testing.T, p Place) {
 	const bound = 100_000
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{JournalBytes: bound})
 	defer func() { closeBackend(t, b) }()
 	for range 20 {

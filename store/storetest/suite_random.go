@@ -147,7 +147,7 @@ func (c *runReferenceModel) change(f *store.Flush, id store.RunID) {
 
 func testRandomChanges(t *testing.T, p Place) {
 	c := newRunReferenceModel(1, 1500)
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	for round := range thorough.Rounds(t, 20, 40) {
 		f := fl.next()

@@ -30,7 +30,7 @@ func testEmpty(t *testing.T, p Place) {
 }
 
 func testRoundTrip(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	f := fl.next()
 	fullFlush(f)
@@ -77,7 +77,7 @@ func testRoundTrip(t *testing.T, p Place) {
 }
 
 func testFinalMoves(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	id := runID(start, 1)
 	f := fl.next()
@@ -104,7 +104,7 @@ func testFinalMoves(t *testing.T, p Place) {
 }
 
 func testRevival(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	id := runID(start, 1)
 	f := fl.next()
@@ -141,7 +141,7 @@ func revived(r *store.Run, part uint32) *store.Run {
 }
 
 func testParts(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	f := fl.next()
@@ -166,7 +166,7 @@ func testParts(t *testing.T, p Place) {
 }
 
 func testDrop(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	stays, goes := runID(start, 1), runID(start.Add(time.Hour), 1)
 	f := fl.next()
@@ -191,7 +191,7 @@ func testDrop(t *testing.T, p Place) {
 }
 
 func testDropAndRefill(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	older, newer := runID(start, 1), runID(start, 2)
 	f := fl.next()
@@ -210,7 +210,7 @@ func testDropAndRefill(t *testing.T, p Place) {
 
 // testKeep checks that retained workflow steps survive two history prunes in one flush.
 func testKeep(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	lives, gone, when := runID(start, 1), runID(start, 2), start.Add(time.Minute)
 	step := func(n uint64, parent store.RunID, at time.Time) *store.Run {
@@ -247,7 +247,7 @@ func testKeep(t *testing.T, p Place) {
 }
 
 func testKeys(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	long := strings.Repeat("long ", 20_000)
 	f := fl.next()
@@ -272,7 +272,7 @@ func testKeys(t *testing.T, p Place) {
 }
 
 func testRepeatedCommit(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	f := fl.next()
 	fullFlush(f)
@@ -300,7 +300,7 @@ func testRepeatedCommit(t *testing.T, p Place) {
 }
 
 func testBehind(t *testing.T, p Place) {
-	var fl flushGenerator
+	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	older, newer := fl.next(), fl.next()

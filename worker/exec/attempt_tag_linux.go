@@ -17,16 +17,16 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// An attemptTag identifies an attempt and its scheduler process, in the form
+// An attemptProcessTag identifies an attempt and its scheduler process, in the form
 // machine-namespace.pid.starttime.sequence, such as
 // "5f3a9c02-4026531836.4711.1234567.3". It appears in the environment of the
 // attempt's processes and in the name of its cgroup.
-type attemptTag string
+type attemptProcessTag string
 
 const tagVariable = "ESCAPEMENT_MARK="
 
 // processTag returns the tag prefix that identifies this process.
-var processTag = sync.OnceValue(func() attemptTag {
+var processTag = sync.OnceValue(func() attemptProcessTag {
 	// Machines may share a temporary directory, and the initial PID namespace has
 	// the same number everywhere.
 	host, _ := os.Hostname()
@@ -35,16 +35,16 @@ var processTag = sync.OnceValue(func() attemptTag {
 
 	namespace, _ := os.Readlink("/proc/self/ns/pid") // pid:[4026531836]
 	pid := os.Getpid()
-	return attemptTag(fmt.Sprintf("%08x-%s.%d.%s.", machine, strings.Trim(namespace, "pid:[]"), pid, startTime(strconv.Itoa(pid))))
+	return attemptProcessTag(fmt.Sprintf("%08x-%s.%d.%s.", machine, strings.Trim(namespace, "pid:[]"), pid, startTime(strconv.Itoa(pid))))
 })
 
 var attempts atomic.Uint64
 
-func newAttemptTag() attemptTag {
-	return processTag() + attemptTag(strconv.FormatUint(attempts.Add(1), 10))
+func newAttemptProcessTag() attemptProcessTag {
+	return processTag() + attemptProcessTag(strconv.FormatUint(attempts.Add(1), 10))
 }
 
-func (m attemptTag) variable() string { return tagVariable + string(m) }
+func (m attemptProcessTag) variable() string { return tagVariable + string(m) }
 
 // Indexes of the /proc/pid/stat fields after the command name; see proc(5).
 const (
@@ -90,7 +90,7 @@ func environPending(pid string) bool {
 
 // orphaned reports whether the scheduler process that started the tagged attempt,
 // in this PID namespace, has died.
-func (m attemptTag) orphaned() bool {
+func (m attemptProcessTag) orphaned() bool {
 	owner := strings.Split(string(m), ".")
 	namespace, _, _ := strings.Cut(string(processTag()), ".")
 	if len(owner) != 4 || owner[0] != namespace {
@@ -103,8 +103,8 @@ func (m attemptTag) orphaned() bool {
 	return start != owner[2] && !hidden
 }
 
-// tagOf returns the [attemptTag] in a process's environment, or "" if none is readable.
-func tagOf(pid string) attemptTag {
+// tagOf returns the [attemptProcessTag] in a process's environment, or "" if none is readable.
+func tagOf(pid string) attemptProcessTag {
 	environment, err := os.ReadFile("/proc/" + pid + "/environ")
 	for wait := (pollBackoff{}); err == nil && len(environment) == 0 && environPending(pid); {
 		wait.sleep()
@@ -113,14 +113,14 @@ func tagOf(pid string) attemptTag {
 
 	for entry := range bytes.SplitSeq(environment, []byte{0}) {
 		if m, ok := bytes.CutPrefix(entry, []byte(tagVariable)); ok {
-			return attemptTag(m)
+			return attemptProcessTag(m)
 		}
 	}
 	return ""
 }
 
-// taggedPIDs returns the processes whose environment has a matching [attemptTag].
-func taggedPIDs(match func(attemptTag) bool) (pids []string) {
+// taggedPIDs returns the processes whose environment has a matching [attemptProcessTag].
+func taggedPIDs(match func(attemptProcessTag) bool) (pids []string) {
 	entries, _ := os.ReadDir("/proc")
 	for _, e := range entries {
 		if name := e.Name(); name[0] >= '1' && name[0] <= '9' {
@@ -132,16 +132,16 @@ func taggedPIDs(match func(attemptTag) bool) (pids []string) {
 	return pids
 }
 
-func (m attemptTag) processes() []string {
-	return taggedPIDs(func(other attemptTag) bool { return other == m })
+func (m attemptProcessTag) processes() []string {
+	return taggedPIDs(func(other attemptProcessTag) bool { return other == m })
 }
 
-// killTagged kills the processes whose environment has a matching [attemptTag], and
+// killTagged kills the processes whose environment has a matching [attemptProcessTag], and
 // waits until they exit or ctx is done.
 //
 // It requires two consecutive empty scans, because a process can fork and exit
 // between being listed and being inspected, as daemons do.
-func killTagged(ctx context.Context, match func(attemptTag) bool) {
+func killTagged(ctx context.Context, match func(attemptProcessTag) bool) {
 	for wait, emptyScans := (pollBackoff{}), 0; emptyScans < 2 && ctx.Err() == nil; {
 		emptyScans++
 		if killOnce(match) {
@@ -151,9 +151,9 @@ func killTagged(ctx context.Context, match func(attemptTag) bool) {
 	}
 }
 
-// killOnce kills the processes whose environment has a matching [attemptTag], and
+// killOnce kills the processes whose environment has a matching [attemptProcessTag], and
 // reports whether it found any.
-func killOnce(match func(attemptTag) bool) bool {
+func killOnce(match func(attemptProcessTag) bool) bool {
 	pids := taggedPIDs(match)
 	for _, pid := range pids {
 		id, _ := strconv.Atoi(pid)
@@ -172,7 +172,7 @@ func killOnce(match func(attemptTag) bool) bool {
 // clearOrphanedDirs removes the working directories of crashed schedulers.
 func clearOrphanedDirs() {
 	for _, path := range disk.Glob(os.TempDir(), ownPrefix+"*") {
-		if attemptTag(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
+		if attemptProcessTag(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
 			_ = os.RemoveAll(path) // the next scheduler retries
 		}
 	}
@@ -184,7 +184,7 @@ var processSweeper orphanSweeper
 // schedulers on this machine. It fails if ctx is done first.
 func clearProcesses(ctx context.Context) error {
 	clearOrphanedCgroups(ctx)
-	killTagged(ctx, attemptTag.orphaned)
+	killTagged(ctx, attemptProcessTag.orphaned)
 	if ctx.Err() != nil {
 		return fmt.Errorf("%w: processes of a crashed scheduler are still running", context.Cause(ctx))
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 // Start returns during execve, while the kernel shows an empty environment.
-func TestAttemptTag_VisibleDuringExec(t *testing.T) {
+func TestAttemptProcessTag_VisibleDuringExec(t *testing.T) {
 	for range 300 {
-		own := newAttemptTag()
+		own := newAttemptProcessTag()
 		cmd := osexec.CommandContext(t.Context(), "sleep", "1000")
 		cmd.Env = []string{own.variable()}
 		if err := cmd.Start(); err != nil {
@@ -32,7 +32,7 @@ func TestAttemptTag_VisibleDuringExec(t *testing.T) {
 
 // A process blocked on a failed disk survives even SIGKILL.
 func TestKillTagged_StopsOnCancel(t *testing.T) {
-	own := newAttemptTag()
+	own := newAttemptProcessTag()
 	cmd := osexec.CommandContext(t.Context(), "sleep", "1000")
 	cmd.Env = []string{own.variable()}
 	if err := cmd.Start(); err != nil {
@@ -41,7 +41,7 @@ func TestKillTagged_StopsOnCancel(t *testing.T) {
 
 	ctx, cancel := context.WithCancel(t.Context())
 	calls := 0
-	killTagged(ctx, func(m attemptTag) bool {
+	killTagged(ctx, func(m attemptProcessTag) bool {
 		if m != own {
 			return false
 		}
@@ -59,25 +59,25 @@ func TestKillTagged_StopsOnCancel(t *testing.T) {
 }
 
 // Machines that share a temporary directory must not delete each other's files.
-func TestAttemptTag_OtherMachineIsNotOrphaned(t *testing.T) {
+func TestAttemptProcessTag_OtherMachineIsNotOrphaned(t *testing.T) {
 	const dead = ".999999999.1.1"
 	machine, namespace, _ := strings.Cut(string(processTag()), "-")
 	namespace, _, _ = strings.Cut(namespace, ".")
-	if m := attemptTag(machine + "-" + namespace + dead); !m.orphaned() {
+	if m := attemptProcessTag(machine + "-" + namespace + dead); !m.orphaned() {
 		t.Errorf("local tag %s: orphaned = false, want true", m)
 	}
-	if m := attemptTag("another-" + namespace + dead); m.orphaned() {
+	if m := attemptProcessTag("another-" + namespace + dead); m.orphaned() {
 		t.Errorf("foreign tag %s: orphaned = true, want false", m)
 	}
 }
 
 // With hidepid, another user's scheduler must not be mistaken for dead.
-func TestAttemptTag_HiddenProcessIsNotOrphaned(t *testing.T) {
+func TestAttemptProcessTag_HiddenProcessIsNotOrphaned(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can hide processes")
 	}
 	namespace, _, _ := strings.Cut(string(processTag()), ".")
-	first := attemptTag(namespace) + ".1." + attemptTag(startTime("1")) + ".1"
+	first := attemptProcessTag(namespace) + ".1." + attemptProcessTag(startTime("1")) + ".1"
 
 	orphaned, seen := false, true
 	failed := make(chan error)

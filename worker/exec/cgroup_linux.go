@@ -25,7 +25,7 @@ type cgroup struct {
 }
 
 // newCgroup creates a cgroup under parent. It returns nil if parent is empty.
-func newCgroup(parent string, m attemptTag, l Limits) (*cgroup, error) {
+func newCgroup(parent string, m attemptProcessTag, l Limits) (*cgroup, error) {
 	if parent == "" {
 		return nil, nil
 	}
@@ -215,7 +215,7 @@ func clearOrphanedCgroups(ctx context.Context) {
 	}
 	for _, parent := range []string{own, filepath.Dir(own)} {
 		for _, path := range disk.Glob(parent, ownPrefix+"*") {
-			if attemptTag(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
+			if attemptProcessTag(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
 				g := &cgroup{path: path}
 				g.kill(ctx)
 				g.remove()

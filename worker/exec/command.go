@@ -24,7 +24,7 @@ type commandRunner struct {
 	sandbox sandbox
 }
 
-// ownPrefix prefixes the names of an attempt's directory and cgroup. An attemptTag
+// ownPrefix prefixes the names of an attempt's directory and cgroup. An attemptProcessTag
 // follows, which identifies orphans after a crash.
 const ownPrefix = "escapement-"
 

@@ -67,7 +67,7 @@ type containerRunner struct {
 // Container labels.
 const (
 	labelRun = "escapement.run"
-	labelTag = "escapement.mark" // see attemptTag
+	labelTag = "escapement.mark" // see attemptProcessTag
 )
 
 // run is the task handler. It runs the program in a new container.
@@ -168,7 +168,7 @@ func clearContainers(ctx context.Context, e *dockerClient) error {
 	}
 	for _, container := range containers {
 		own := container.Labels[labelRun] == x.ID().String()
-		if !own && !attemptTag(container.Labels[labelTag]).orphaned() {
+		if !own && !attemptProcessTag(container.Labels[labelTag]).orphaned() {
 			continue
 		}
 		switch err := remove(ctx, e, container.ID); {
@@ -215,7 +215,7 @@ func (c *containerRunner) create(ctx context.Context, e *dockerClient, name stri
 func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secrets map[string]string) map[string]any {
 	spec := map[string]any{
 		"Image": c.container.Image, "Cmd": args, "Env": c.environment(ctx, in, secrets), "User": c.User, "WorkingDir": c.Dir,
-		"Labels":       map[string]string{labelRun: scheduler.Current(ctx).ID().String(), labelTag: string(newAttemptTag())},
+		"Labels":       map[string]string{labelRun: scheduler.Current(ctx).ID().String(), labelTag: string(newAttemptProcessTag())},
 		"AttachStdout": true, "AttachStderr": true, "AttachStdin": c.Stdin, "OpenStdin": c.Stdin, "StdinOnce": c.Stdin,
 		"HostConfig": map[string]any{
 			"Tmpfs":       map[string]string{"/tmp": "exec"}, // Docker defaults to noexec

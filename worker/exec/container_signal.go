@@ -61,8 +61,8 @@ func discardsSignal(ctx context.Context, e *dockerClient, name, signal string, t
 	}
 }
 
-// signalState describes how a process treats signals. Bit n-1 of a mask is signal n.
-type signalState struct {
+// processSignalState describes how a process treats signals. Bit n-1 of a mask is signal n.
+type processSignalState struct {
 	caught, ignored, blocked uint64
 	state                    string // "R" if runnable
 
@@ -72,7 +72,7 @@ type signalState struct {
 }
 
 // readSignalState reads how a container's main process handles signals.
-func readSignalState(ctx context.Context, e *dockerClient, info *containerInfo) (p signalState, ok bool) {
+func readSignalState(ctx context.Context, e *dockerClient, info *containerInfo) (p processSignalState, ok bool) {
 	var fields []string
 	if e.podman { // its top endpoint would need ps in the image
 		fields = signalFieldsFromProc(info)

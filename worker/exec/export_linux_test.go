@@ -20,6 +20,6 @@ func HasCgroups() bool { return ownCgroup() != "" }
 // the same name clean up its orphans. Call it before anything else.
 func OnMachine(name string) {
 	_, rest, _ := strings.Cut(string(processTag()), "-")
-	other := attemptTag(fmt.Sprintf("%08x-%s", crc32.ChecksumIEEE([]byte(name)), rest))
-	processTag = func() attemptTag { return other }
+	other := attemptProcessTag(fmt.Sprintf("%08x-%s", crc32.ChecksumIEEE([]byte(name)), rest))
+	processTag = func() attemptProcessTag { return other }
 }

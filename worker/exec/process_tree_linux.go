@@ -20,10 +20,10 @@ import (
 //
 // A daemon can leave its parent, process group and session, but not its cgroup, so
 // each attempt gets a cgroup where possible. Otherwise descendants are found by the
-// attemptTag they inherit, and one that clears its environment can escape.
+// attemptProcessTag they inherit, and one that clears its environment can escape.
 type processTree struct {
 	leader int // PID of the program, which leads the process group
-	tag    attemptTag
+	tag    attemptProcessTag
 	group  *cgroup // nil if unavailable
 }
 
@@ -32,7 +32,7 @@ func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end termi
 	if err := processSweeper.clear(ctx, clearProcesses); err != nil {
 		return terminationCause{}, err
 	}
-	t := &processTree{tag: newAttemptTag()}
+	t := &processTree{tag: newAttemptProcessTag()}
 	if t.group, err = newCgroup(c.sandbox.cgroupParent, t.tag, c.Limits); err != nil {
 		return terminationCause{}, err
 	}
@@ -187,7 +187,7 @@ func (t *processTree) kill(ctx context.Context) {
 		return
 	}
 	_ = syscall.Kill(-t.leader, syscall.SIGKILL)
-	killTagged(ctx, func(other attemptTag) bool { return other == t.tag })
+	killTagged(ctx, func(other attemptProcessTag) bool { return other == t.tag })
 }
 
 // A pollBackoff is a polling delay that doubles up to 100 ms.

@@ -25,14 +25,14 @@ func newSandbox(p *Program) (s sandbox, err error) {
 
 func (*sandbox) chown(string) error { return nil }
 
-// An attemptTag is empty outside Linux, where orphans are not detected.
-type attemptTag string
+// An attemptProcessTag is empty outside Linux, where orphans are not detected.
+type attemptProcessTag string
 
-func newAttemptTag() attemptTag { return "" }
+func newAttemptProcessTag() attemptProcessTag { return "" }
 
-func processTag() attemptTag { return "" }
+func processTag() attemptProcessTag { return "" }
 
-func (attemptTag) orphaned() bool { return false }
+func (attemptProcessTag) orphaned() bool { return false }
 
 // execute starts the program and waits for it. Descendants are not killed.
 func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (terminationCause, error) {

@@ -31,7 +31,7 @@ func fetchSecrets(ctx context.Context, secrets map[string]Secret) (map[string]st
 
 type redactor struct {
 	replace *strings.Replacer
-	wrapped wrappedBase64Matcher
+	wrapped multilineBase64SecretMatcher
 	longest int // length of the longest encoded secret, allowing for line breaks
 }
 

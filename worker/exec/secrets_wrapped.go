@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// A wrappedBase64Matcher finds the base64 forms of secrets across line breaks,
+// A multilineBase64SecretMatcher finds the base64 forms of secrets across line breaks,
 // which base64(1), PEM and MIME insert. The breaks may be indented, JSON-escaped or
 // replaced with spaces by a shell.
-type wrappedBase64Matcher []string
+type multilineBase64SecretMatcher []string
 
 // minWrapWidth is the shortest run of base64 characters that counts as a wrapped
 // line in streamed output. It keeps ordinary lines from being buffered.
@@ -16,7 +16,7 @@ const minWrapWidth = 16
 
 // redact replaces each fragment of a line-wrapped secret with *** and preserves the
 // separators. It returns s unchanged if no secret in it is wrapped.
-func (m wrappedBase64Matcher) redact(s string) string {
+func (m multilineBase64SecretMatcher) redact(s string) string {
 	if len(m) == 0 {
 		return s
 	}
@@ -48,7 +48,7 @@ func (m wrappedBase64Matcher) redact(s string) string {
 
 // mayContinue reports whether text ends with the beginning of a base64-encoded
 // secret that may continue on the next line. Only the last window bytes are searched.
-func (m wrappedBase64Matcher) mayContinue(text []byte, window int) bool {
+func (m multilineBase64SecretMatcher) mayContinue(text []byte, window int) bool {
 	text = bytes.TrimSuffix(text, []byte("\r"))
 	if len(m) == 0 || len(text) < minWrapWidth || bytes.ContainsFunc(text[len(text)-minWrapWidth:], notBase64) {
 		return false

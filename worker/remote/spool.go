@@ -11,12 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A durableReportQueue persists attempt results until a node acknowledges them.
+// A runResultSpool persists attempt results until a node acknowledges them.
 // Each file holds one encoded Complete command.
 //
 // Resending is harmless, because only the current lease holder's report is applied.
 // So it needs no file locks and tolerates failed deletions.
-type durableReportQueue struct {
+type runResultSpool struct {
 	dir     string // "" disables the spool
 	log     *slog.Logger
 	files   []string
@@ -31,7 +31,7 @@ const spoolPattern = "*.reports"
 //
 // After a session change it rewrites them all: a report is accepted only from the
 // session that holds the lease, and some may have been saved under the old one.
-func (s *durableReportQueue) save(session uint64, reports []store.Report) {
+func (s *runResultSpool) save(session uint64, reports []store.Report) {
 	if session != s.session {
 		s.n, s.session = 0, session
 	}
@@ -66,7 +66,7 @@ func decodeReports(data []byte) (*store.Complete, error) {
 }
 
 // write atomically saves encoded attempt results to a new file.
-func (s *durableReportQueue) write(data []byte) (name string, err error) {
+func (s *runResultSpool) write(data []byte) (name string, err error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return "", err
 	}
@@ -97,7 +97,7 @@ func (s *durableReportQueue) write(data []byte) (name string, err error) {
 
 // clear deletes the saved attempt results once a node has acknowledged them. Newer
 // results are saved again if their delivery is delayed.
-func (s *durableReportQueue) clear() {
+func (s *runResultSpool) clear() {
 	for _, file := range s.files {
 		_ = os.Remove(file)
 	}
@@ -106,7 +106,7 @@ func (s *durableReportQueue) clear() {
 
 // recovered yields the batches of attempt results that earlier processes left on
 // disk. Calling clear deletes the batch last yielded.
-func (s *durableReportQueue) recovered() iter.Seq[*store.Complete] {
+func (s *runResultSpool) recovered() iter.Seq[*store.Complete] {
 	return func(yield func(*store.Complete) bool) {
 		if s.dir == "" {
 			return

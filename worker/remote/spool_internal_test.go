@@ -11,14 +11,14 @@ import (
 // The session can change during delivery. A new session's results spooled only
 // under the old one would be rejected after a crash.
 func TestSpool_RewritesOnSessionChange(t *testing.T) {
-	s := &durableReportQueue{dir: t.TempDir(), log: slog.New(slog.DiscardHandler)}
+	s := &runResultSpool{dir: t.TempDir(), log: slog.New(slog.DiscardHandler)}
 	old := store.Report{Run: store.NewRunID(time.Now(), [10]byte{1}), Fence: 1, Outcome: store.OutcomeSucceeded}
 	recent := store.Report{Run: store.NewRunID(time.Now(), [10]byte{2}), Fence: 2, Outcome: store.OutcomeSucceeded}
 	s.save(1, []store.Report{old, recent})
 	s.save(2, []store.Report{old, recent})
 
 	found := false
-	for left := range (&durableReportQueue{dir: s.dir, log: s.log}).recovered() {
+	for left := range (&runResultSpool{dir: s.dir, log: s.log}).recovered() {
 		for _, r := range left.Reports {
 			found = found || left.Session == 2 && r.Run == recent.Run
 		}

@@ -35,7 +35,7 @@ type Worker struct {
 	name     string
 	patience time.Duration
 	pool     *worker.Pool // set by Run
-	spool    *durableReportQueue
+	spool    *runResultSpool
 	logs     *runlog.Sender
 	opts     node.Config
 	client   *Client
@@ -83,7 +83,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	set.Codec = client.recordCodec
 	w := &Worker{
 		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, client: client,
-		spool: &durableReportQueue{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
+		spool: &runResultSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
 		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
 		streamLoop: nodes.stalls.Loop("receiving runs"), reportLoop: nodes.stalls.Loop("reporting results"), logLoop: nodes.stalls.Loop("uploading logs"),
 	}

@@ -431,15 +431,15 @@ func checkLeaf(data []byte, t reflect.Type) error {
 	return err
 }
 
-// An Extensible is a struct whose UnmarshalJSON accepts JSON fields in addition to
+// An ExtraFieldsUnmarshaler is a struct whose UnmarshalJSON accepts JSON fields in addition to
 // those it declares. Its declared fields are checked like those of any struct.
-type Extensible interface {
+type ExtraFieldsUnmarshaler interface {
 	json.Unmarshaler
 	AcceptsField(name string) bool
 }
 
 func decodesItself(t reflect.Type) bool {
-	return !reflect.PointerTo(t).Implements(reflect.TypeFor[Extensible]()) &&
+	return !reflect.PointerTo(t).Implements(reflect.TypeFor[ExtraFieldsUnmarshaler]()) &&
 		reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
 }
 
@@ -462,7 +462,7 @@ func memberType(t reflect.Type, key string) reflect.Type {
 			return f.Type
 		}
 	}
-	if e, ok := reflect.TypeAssert[Extensible](reflect.New(t)); ok && e.AcceptsField(key) {
+	if e, ok := reflect.TypeAssert[ExtraFieldsUnmarshaler](reflect.New(t)); ok && e.AcceptsField(key) {
 		return rawType
 	}
 	return promoted

@@ -73,7 +73,7 @@ func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 
 // Check verifies the checksums of an archive file's snapshot and log entries.
 func (p *Segment) Check(ctx context.Context) error {
-	if _, err := p.live(ctx, &store.Eviction{Source: emptyRunSource{}}); err != nil {
+	if _, err := p.live(ctx, &store.Eviction{Source: noopRunReader{}}); err != nil {
 		return err
 	}
 	for _, err := range p.entries(p.Index) {
@@ -84,10 +84,10 @@ func (p *Segment) Check(ctx context.Context) error {
 	return nil
 }
 
-// emptyRunSource is the empty [store.RunSource] of a state whose payloads are never read.
-type emptyRunSource struct{}
+// noopRunReader is the empty [store.RunSource] of a state whose payloads are never read.
+type noopRunReader struct{}
 
-func (emptyRunSource) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
+func (noopRunReader) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 	return make([]*store.Run, len(ids)), nil
 }
 

@@ -27,7 +27,7 @@ type UploadPolicy struct{ SyncInterval, SnapshotInterval, Retention time.Duratio
 type Uploader struct {
 	RestoreSource
 	policy UploadPolicy
-	node   backup.UploadSourceNode
+	node   backup.NodeToBackUp
 
 	abort   context.CancelFunc // nil before Start
 	closing chan struct{}
@@ -45,11 +45,11 @@ type uploadStatus struct {
 	otherWriters     []string // health messages
 }
 
-// An operationKind is a backup activity whose failures are tracked separately.
-type operationKind int
+// A backupOperationKind is a backup activity whose failures are tracked separately.
+type backupOperationKind int
 
 const (
-	uploadingLog operationKind = iota
+	uploadingLog backupOperationKind = iota
 	uploadingSnapshot
 	pruning
 	numActivities
@@ -61,7 +61,7 @@ func NewUploader(b Bucket, p UploadPolicy) *Uploader {
 }
 
 // Start implements [backup.OffsiteUploader].
-func (u *Uploader) Start(ctx context.Context, n backup.UploadSourceNode) {
+func (u *Uploader) Start(ctx context.Context, n backup.NodeToBackUp) {
 	u.node, u.closing = n, make(chan struct{})
 	ctx, u.abort = context.WithCancel(context.WithoutCancel(ctx))
 	u.running.Go(func() { u.run(ctx) })
@@ -142,7 +142,7 @@ func (u *Uploader) update(change func(*uploadStatus)) {
 }
 
 // report records a backup activity's result, and logs its failure and recovery.
-func (u *Uploader) report(ctx context.Context, a operationKind, err error) {
+func (u *Uploader) report(ctx context.Context, a backupOperationKind, err error) {
 	if ctx.Err() != nil {
 		return
 	}

@@ -6,16 +6,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A disconnectTracker infers when workers disconnected. The log records only the
+// A workerDisconnectDetector infers when workers disconnected. The log records only the
 // consequences: expired leases and, later, an ended session.
-type disconnectTracker struct {
+type workerDisconnectDetector struct {
 	trace     *Trace
 	lostAfter int64 // ns; default for sessions without their own
 	lost      map[uint64]bool
 }
 
 // before records the worker disconnections that b implies. Call it before applying b.
-func (c *disconnectTracker) before(st *store.State, b *store.Batch, leases map[uint64]*recordedAttempt) {
+func (c *workerDisconnectDetector) before(st *store.State, b *store.Batch, leases map[uint64]*recordedAttempt) {
 	for i := range b.Commands {
 		switch x := &b.Commands[i]; {
 		case x.Kind == store.KindEndLease && x.EndLease.Reason == store.WorkerLost:
@@ -33,20 +33,20 @@ func (c *disconnectTracker) before(st *store.State, b *store.Batch, leases map[u
 
 // disconnect records that a worker was lost at the given time, or when last seen if
 // that is later. It ignores workers that stopped or restarted.
-func (c *disconnectTracker) disconnect(ses *store.Session, at int64) {
+func (c *workerDisconnectDetector) disconnect(ses *store.Session, at int64) {
 	if ses.ID == 0 || ses.Ended || ses.Stops || c.lost[ses.ID] {
 		return
 	}
 	c.lost[ses.ID] = true
-	c.trace.inputs = append(c.trace.inputs, externalEvent{at: max(at, ses.Seen), session: ses.ID})
+	c.trace.inputs = append(c.trace.inputs, recordedInputEvent{at: max(at, ses.Seen), session: ses.ID})
 }
 
 // after records a reconnection when a lost worker gets a new lease.
-func (c *disconnectTracker) after(events []store.Event, now int64) {
+func (c *workerDisconnectDetector) after(events []store.Event, now int64) {
 	for i := range events {
 		if e := &events[i]; e.Kind == store.EventLeased && c.lost[e.Session] {
 			delete(c.lost, e.Session)
-			c.trace.inputs = append(c.trace.inputs, externalEvent{at: now, session: e.Session, reconnected: true})
+			c.trace.inputs = append(c.trace.inputs, recordedInputEvent{at: now, session: e.Session, reconnected: true})
 		}
 	}
 }

@@ -150,9 +150,9 @@ func (p *TracePlayer) set(elapsed int64) {
 
 // enter applies the recorded API calls and the due worker actions as one log entry,
 // and reports whether it had any commands.
-func (p *TracePlayer) enter(calls []externalEvent) (applied bool, err error) {
+func (p *TracePlayer) enter(calls []recordedInputEvent) (applied bool, err error) {
 	var commands []store.Command
-	opened := make(map[int]*externalEvent)
+	opened := make(map[int]*recordedInputEvent)
 	for i := range calls {
 		if calls[i].command.Kind == 0 {
 			p.setConnected(&calls[i])
@@ -239,7 +239,7 @@ func (p *TracePlayer) attach(session uint64, tasks []string, slots uint32) {
 	w.attach()
 }
 
-func (p *TracePlayer) setConnected(c *externalEvent) {
+func (p *TracePlayer) setConnected(c *recordedInputEvent) {
 	w := p.workers[cmp.Or(p.sessions[c.session], c.session)]
 	switch {
 	case w == nil: // the session has no worker
@@ -293,14 +293,14 @@ func (w *simulatedWorker) Preempt(*store.Run, uint64) {}
 
 // script returns the actions of a run's next attempt. An unrecorded attempt
 // succeeds after the task's median duration.
-func (p *TracePlayer) script(r *store.Run) []workerCommand {
+func (p *TracePlayer) script(r *store.Run) []recordedWorkerCommand {
 	n := p.granted[r.ID]
 	p.granted[r.ID]++
 	if tries := p.trace.attempts[r.ID]; n < len(tries) {
 		return tries[n].actions
 	}
 	report := store.Report{Run: r.ID, Outcome: store.OutcomeSucceeded}
-	return []workerCommand{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
+	return []recordedWorkerCommand{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
 }
 
 // act returns a recorded worker command with the replay's fencing token, or false

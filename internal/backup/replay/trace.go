@@ -17,14 +17,14 @@ type Trace struct {
 	start          wallTimeConverter
 	end            int64                              // ns elapsed
 	gaps           []store.Span                       // leaderless periods, ns elapsed
-	inputs         []externalEvent                    // in time order
+	inputs         []recordedInputEvent               // in time order
 	attempts       map[store.RunID][]*recordedAttempt // of each run, in order
 	medianDuration map[string]int64                   // of successful attempts by task, ns
 	tickRuns       map[tickKey]store.RunID
 }
 
-// An externalEvent is a recorded API call, worker disconnection or reconnection.
-type externalEvent struct {
+// A recordedInputEvent is a recorded API call, worker disconnection or reconnection.
+type recordedInputEvent struct {
 	at          int64         // ns elapsed
 	command     store.Command // zero for a worker event
 	session     uint64        // the worker's session, or the one that the command opened
@@ -35,10 +35,10 @@ type externalEvent struct {
 type recordedAttempt struct {
 	start   int64 // ns elapsed
 	session uint64
-	actions []workerCommand
+	actions []recordedWorkerCommand
 }
 
-type workerCommand struct {
+type recordedWorkerCommand struct {
 	after   int64 // ns since the attempt started
 	command store.Command
 }
@@ -62,7 +62,7 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 		}
 	}
 
-	disconnects := &disconnectTracker{trace: s, lostAfter: int64(lostAfter), lost: make(map[uint64]bool)}
+	disconnects := &workerDisconnectDetector{trace: s, lostAfter: int64(lostAfter), lost: make(map[uint64]bool)}
 	done := make(map[[2]uint64]bool) // calls by session and number
 	before := m
 	for e, err := range entries {
@@ -95,7 +95,7 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 			}
 			done[id] = true
 			if isExternal(c) {
-				s.inputs = append(s.inputs, externalEvent{at: now.Elapsed, command: *c, session: results[i].N})
+				s.inputs = append(s.inputs, recordedInputEvent{at: now.Elapsed, command: *c, session: results[i].N})
 			} else {
 				recordAction(leases, c, &now)
 			}
@@ -109,7 +109,7 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 		}
 	}
 
-	slices.SortStableFunc(s.inputs, func(a, b externalEvent) int { return cmp.Compare(a.at, b.at) }) // disconnections are detected late
+	slices.SortStableFunc(s.inputs, func(a, b recordedInputEvent) int { return cmp.Compare(a.at, b.at) }) // disconnections are detected late
 	for task, all := range took {
 		slices.Sort(all)
 		s.medianDuration[task] = all[len(all)/2]
@@ -173,7 +173,7 @@ func isExternal(c *store.Command) bool {
 func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *store.Meta) {
 	add := func(fence uint64, c store.Command) {
 		if t := leases[fence]; t != nil {
-			t.actions = append(t.actions, workerCommand{max(now.Elapsed-t.start, 0), c})
+			t.actions = append(t.actions, recordedWorkerCommand{max(now.Elapsed-t.start, 0), c})
 		}
 	}
 	switch c.Kind {

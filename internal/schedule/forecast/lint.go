@@ -45,7 +45,7 @@ type RuntimeStats struct {
 func Lint(ctx context.Context, all []Schedule, now time.Time, history RuntimeStats) (found []LintFinding, err error) {
 	for i := range all {
 		sc := &all[i]
-		sc.lint(now, history.Durations[sc.ID], findingReporter{sc, &found})
+		sc.lint(now, history.Durations[sc.ID], lintFindingCollector{sc, &found})
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func Lint(ctx context.Context, all []Schedule, now time.Time, history RuntimeSta
 
 	for i := range all {
 		sc := &all[i]
-		out := findingReporter{sc, &found}
+		out := lintFindingCollector{sc, &found}
 
 		// Custom triggers fail lazily, so check them after all evaluations.
 		if sc.Rule != nil && sc.Rule.Err() != nil {
@@ -82,7 +82,7 @@ func missingUpstreams(all []Schedule) (found []LintFinding) {
 	for i := range all {
 		for _, other := range all[i].Trigger.After {
 			if !exists[other] {
-				findingReporter{&all[i], &found}.report(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
+				lintFindingCollector{&all[i], &found}.report(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
 			}
 		}
 	}
@@ -94,20 +94,20 @@ func Sort(found []LintFinding) {
 	slices.SortStableFunc(found, func(a, b LintFinding) int { return cmp.Compare(b.Severity, a.Severity) })
 }
 
-type findingReporter struct {
+type lintFindingCollector struct {
 	sc    *Schedule
 	found *[]LintFinding
 }
 
-func (n findingReporter) add(f cron.Finding) {
+func (n lintFindingCollector) add(f cron.Finding) {
 	*n.found = append(*n.found, LintFinding{n.sc.ID, n.sc.Where, f})
 }
 
-func (n findingReporter) report(severity cron.Severity, rule cron.Rule, text string) {
+func (n lintFindingCollector) report(severity cron.Severity, rule cron.Rule, text string) {
 	n.add(cron.Finding{Severity: severity, Rule: rule, Text: text})
 }
 
-func (sc *Schedule) lint(now time.Time, took time.Duration, out findingReporter) {
+func (sc *Schedule) lint(now time.Time, took time.Duration, out lintFindingCollector) {
 	if sc.Rule == nil {
 		out.report(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintBadTrigger, sc.RuleErr.Error()))
 		return
@@ -161,7 +161,7 @@ func DescribeSkips(sc *store.Schedule, step *store.Run) string {
 }
 
 // lintDay checks the next 24 hours for overlapping runs and excessive catch-up.
-func (sc *Schedule) lintDay(now int64, took time.Duration, out findingReporter) {
+func (sc *Schedule) lintDay(now int64, took time.Duration, out lintFindingCollector) {
 	const limit = 2000
 	n, last, gap := 0, int64(0), int64(math.MaxInt64)
 	for at := range sc.ticks(now, now+int64(24*time.Hour)) {
@@ -185,7 +185,7 @@ func (sc *Schedule) lintDay(now int64, took time.Duration, out findingReporter) 
 }
 
 // lintOverlap warns if a run may outlast gap, the shortest time between ticks.
-func (sc *Schedule) lintOverlap(gap, took time.Duration, out findingReporter) {
+func (sc *Schedule) lintOverlap(gap, took time.Duration, out lintFindingCollector) {
 	jitter := time.Duration(sc.Trigger.Jitter)
 	if sc.Overlap == store.OverlapAllow { // a run that has not started blocks nothing
 		jitter = 0

@@ -19,17 +19,17 @@ const (
 // An encoder writes the stored form of a calendar. Every schedule stores its own
 // copy, so occurrences of the same length share one VEVENT: a holiday takes 9 bytes.
 type encoder struct {
-	starts map[occurrenceEncoding][]string
+	starts map[encodedOccurrenceFields][]string
 	events []string // properties of the events that cannot be merged
 	zones  map[*component]bool
 	size   int // approximate bytes added
 }
 
-// An occurrenceEncoding is an event's iCalendar text apart from its start time.
-type occurrenceEncoding struct{ params, rest string }
+// An encodedOccurrenceFields is an event's iCalendar text apart from its start time.
+type encodedOccurrenceFields struct{ params, rest string }
 
 func newEncoder() *encoder {
-	return &encoder{starts: make(map[occurrenceEncoding][]string), zones: make(map[*component]bool)}
+	return &encoder{starts: make(map[encodedOccurrenceFields][]string), zones: make(map[*component]bool)}
 }
 
 // addPeriod adds the part of an occurrence that lies in the supported years.
@@ -46,7 +46,7 @@ func (w *encoder) addPeriod(p eventOccurrence, workday bool) {
 	}
 
 	end, mergeable := encodeEnd(p)
-	shape, start := occurrenceEncoding{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
+	shape, start := encodedOccurrenceFields{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
 	if mergeable {
 		w.starts[shape] = append(w.starts[shape], start)
 		w.size += len(start)

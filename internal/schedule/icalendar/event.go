@@ -20,7 +20,7 @@ type event struct {
 	appleWorkday  bool // marked as a make-up working day
 	likelyWorkday bool // marked or titled as one
 
-	matched, skipped map[string]bool // see [propertyPatterns.search]
+	matched, skipped map[string]bool // see [propertySubstringFilter.search]
 }
 
 // readEvents returns the events of a file, without superseded revisions.

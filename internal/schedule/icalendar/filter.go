@@ -30,11 +30,11 @@ var (
 // appleWorkday is the value of X-APPLE-SPECIAL-DAY for a make-up working day.
 const appleWorkday = "ALTERNATE-WORKDAY"
 
-// A propertyPatterns maps property names to the lowercase strings to find in them.
-type propertyPatterns map[string][]string
+// A propertySubstringFilter maps property names to the lowercase strings to find in them.
+type propertySubstringFilter map[string][]string
 
-func parsePatterns(patterns []string) (propertyPatterns, *Error) {
-	set := make(propertyPatterns)
+func parsePatterns(patterns []string) (propertySubstringFilter, *Error) {
+	set := make(propertySubstringFilter)
 	for _, text := range patterns {
 		name := "SUMMARY"
 		if m := propertyPrefix.FindStringSubmatch(text); m != nil {
@@ -49,7 +49,7 @@ func parsePatterns(patterns []string) (propertyPatterns, *Error) {
 }
 
 // search returns, for each searched property that the event has, whether it matches.
-func (s propertyPatterns) search(c *component) (map[string]bool, *Error) {
+func (s propertySubstringFilter) search(c *component) (map[string]bool, *Error) {
 	if len(s) == 0 {
 		return nil, nil
 	}
@@ -69,7 +69,7 @@ func (s propertyPatterns) search(c *component) (map[string]bool, *Error) {
 
 // matches reports whether an event matches, given the results of search for the
 // event and for its recurring series, from which it inherits missing properties.
-func (s propertyPatterns) matches(own, series map[string]bool) bool {
+func (s propertySubstringFilter) matches(own, series map[string]bool) bool {
 	for name := range s {
 		if found, present := own[name]; found || !present && series[name] {
 			return true

@@ -41,7 +41,7 @@ func Import(file []byte, filter EventFilter) (ImportResult, error) {
 const maxWork = 4 << 20
 
 type importer struct {
-	match, skip   propertyPatterns
+	match, skip   propertySubstringFilter
 	wantsWorkdays bool // the filter selects make-up working days on purpose
 	zones         *timeZoneResolver
 	out           *encoder

@@ -89,16 +89,16 @@ func TriggerFieldsOf(t *store.Trigger) TriggerFields {
 	return w
 }
 
-// scheduleHeaderFields are the JSON fields that precede a schedule's run options.
-type scheduleHeaderFields struct {
+// scheduleTimingFields are the JSON fields that precede a schedule's run options.
+type scheduleTimingFields struct {
 	ID string `json:"id"`
 	TriggerFields
 	Except      []calendarExclusionFields `json:"except,omitempty"`
 	WorkingDays []calendarExclusionFields `json:"working_days,omitempty"`
 }
 
-// policyFields are the fields of a schedule that follow its run options and steps.
-type policyFields struct {
+// schedulePolicyFields are the fields of a schedule that follow its run options and steps.
+type schedulePolicyFields struct {
 	Overlap      string `json:"overlap,omitempty"`
 	CatchUp      string `json:"catch_up,omitempty"`
 	CatchUpAge   string `json:"catch_up_age,omitempty"`
@@ -121,9 +121,9 @@ type calendarExclusionFields struct {
 // Fields renders a schedule as a JSON schedule file entry. Configurable defaults
 // are explicit, so [Config.Change] recreates the same schedule in any application.
 func Fields(sc *store.Schedule) json.RawMessage {
-	f := scheduleHeaderFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
+	f := scheduleTimingFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
 	run := runspec.RunTemplate{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
-	policy := policyFields{
+	policy := schedulePolicyFields{
 		CatchUpAge: duration(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: duration(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,
 	}
 

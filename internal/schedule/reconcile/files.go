@@ -31,7 +31,7 @@ func (c *Config) InCode() *DeclaredSchedules {
 
 // ReadFiles parses the schedule files at path and those last fetched from each
 // [ScheduleFileSource], ignoring stored schedules. It joins all positioned errors.
-func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclaredSchedules, error) {
+func (c *Config) ReadFiles(path string, sources ...*cachedScheduleFile) (*DeclaredSchedules, error) {
 	r := &declaredSchedulesBuilder{
 		cfg: c, set: &DeclaredSchedules{Owner: c.App, Generation: c.Generation},
 		positions: make(map[string]schedfile.Pos), ics: make(map[string]icsImportResult),
@@ -179,7 +179,7 @@ func scheduleFiles(path string) (names, misnamed []string) {
 
 // fingerprint returns a string that changes when a schedule file, a source or a
 // referenced file does.
-func fingerprint(path string, sources []*cachedSource, named []string) string {
+func fingerprint(path string, sources []*cachedScheduleFile, named []string) string {
 	var b strings.Builder
 	for _, v := range sources {
 		fmt.Fprintln(&b, v.changes)

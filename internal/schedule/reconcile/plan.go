@@ -118,7 +118,7 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 // accept reports whether a candidate replaces the stored schedule in the plan, and
 // records why it would not be applied. Rejected candidates are included so that
 // they are linted; outdated and repeated declarations are not.
-func (p *Plan) accept(next *candidateSchedule) bool {
+func (p *Plan) accept(next *unappliedSchedule) bool {
 	report := func(severity cron.Severity, text string) {
 		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.where()}
 		f.Severity, f.Rule, f.Text = severity, forecast.RuleRefused, text
@@ -170,8 +170,8 @@ func (p *Plan) TriggerErrors() error {
 	return fmt.Errorf("%d schedules were omitted because of errors: %w", n, errors.Join(errs...))
 }
 
-// A candidateSchedule is a schedule definition that is checked but not yet stored.
-type candidateSchedule struct {
+// An unappliedSchedule is a schedule definition that is checked but not yet stored.
+type unappliedSchedule struct {
 	def  *ScheduleDefinition
 	sc   store.Schedule
 	env  trigger.CompileEnv
@@ -180,11 +180,11 @@ type candidateSchedule struct {
 }
 
 // unchanged reports whether the schedule is the same as when last declared.
-func (p *candidateSchedule) unchanged() bool {
+func (p *unappliedSchedule) unchanged() bool {
 	return p.old != nil && p.old.Declared == declarationSum(p.old, &p.sc, p.def.Canary)
 }
 
-func (p *candidateSchedule) where() string {
+func (p *unappliedSchedule) where() string {
 	if p.def.At.File == "" {
 		return ""
 	}
@@ -192,7 +192,7 @@ func (p *candidateSchedule) where() string {
 }
 
 // schedule returns the proposed schedule with the runtime state it would have.
-func (p *candidateSchedule) schedule(wall, elapsed int64) forecast.Schedule {
+func (p *unappliedSchedule) schedule(wall, elapsed int64) forecast.Schedule {
 	now := clockTime(p.sc.Trigger.TickClock(), wall, elapsed)
 	if p.old != nil {
 		p.sc.Fired, p.sc.Paused = p.old.Fired, p.old.Paused
@@ -211,8 +211,8 @@ func (p *candidateSchedule) schedule(wall, elapsed int64) forecast.Schedule {
 
 // candidates pairs each definition with its stored schedule, and records ownership
 // conflicts, duplicates and unknown tasks.
-func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*ScheduleDefinition, started bool) []candidateSchedule {
-	list := make([]candidateSchedule, len(defs))
+func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*ScheduleDefinition, started bool) []unappliedSchedule {
+	list := make([]unappliedSchedule, len(defs))
 	anyTask := !started && r.cfg.NoTasks // nothing to check task names against
 	inCode := make(map[string]bool)
 	for _, d := range slices.Concat(r.cfg.Schedules, defs) {
@@ -220,7 +220,7 @@ func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Schedule
 	}
 
 	q := r.node.Triggers.Query(ctx)
-	read := func(st *store.State, list []candidateSchedule, defs []*ScheduleDefinition) {
+	read := func(st *store.State, list []unappliedSchedule, defs []*ScheduleDefinition) {
 		for i, d := range defs {
 			p := &list[i]
 			p.def, p.old = d, st.Schedule(d.Schedule.ID)

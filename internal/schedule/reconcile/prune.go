@@ -85,7 +85,7 @@ const maxUndeclaredWarnings = 20
 
 // pruneOnce deletes or logs undeclared schedules, and reports whether a deletion
 // was deferred and must be retried.
-func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, sources []*cachedSource, warn bool) (deferred bool, err error) {
+func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, sources []*cachedScheduleFile, warn bool) (deferred bool, err error) {
 	old := false // a node of an older generation is running
 	for ses := range node.Walk(r.node, (*store.State).Sessions) {
 		old = old || !ses.Ended && ses.App == r.cfg.App && ses.Gen < r.cfg.Generation
@@ -127,7 +127,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 
 // confirmUndeclared rereads the files and sources and returns the schedules in list
 // that are still undeclared. Another node may have read a newer version.
-func (r *Reconciler) confirmUndeclared(ctx context.Context, list []orphanedSchedule, sources []*cachedSource) ([]orphanedSchedule, error) {
+func (r *Reconciler) confirmUndeclared(ctx context.Context, list []orphanedSchedule, sources []*cachedScheduleFile) ([]orphanedSchedule, error) {
 	if err := refreshSources(ctx, sources); err != nil {
 		return nil, err
 	}

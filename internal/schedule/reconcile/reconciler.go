@@ -38,12 +38,12 @@ type Reconciler struct {
 	sourcesErr atomic.Pointer[error] // why sources are failing
 
 	// Owned by Start, and then by watchFiles.
-	sources     []*cachedSource
-	polledAt    time.Time                         // when the sources were last polled
-	icsPaths    []string                          // referenced iCalendar files
-	stamps      map[string]declarationFingerprint // last declared from files, by schedule ID
-	deferred    []*ScheduleDefinition             // file declarations to retry
-	cancelPrune context.CancelFunc                // cancels background pruning
+	sources     []*cachedScheduleFile
+	polledAt    time.Time                                // when the sources were last polled
+	icsPaths    []string                                 // referenced iCalendar files
+	stamps      map[string]scheduleDefinitionFingerprint // last declared from files, by schedule ID
+	deferred    []*ScheduleDefinition                    // file declarations to retry
+	cancelPrune context.CancelFunc                       // cancels background pruning
 }
 
 // New returns a Reconciler for the declarations in cfg.

@@ -20,29 +20,29 @@ type ScheduleFileSource struct {
 
 const sourcePollInterval = 10 * time.Second
 
-type cachedSource struct {
+type cachedScheduleFile struct {
 	ScheduleFileSource
 	data     []byte
-	changes  int                   // changes to data; 0 until first loaded
-	inFlight chan sourceReadResult // result of the call in progress, if any
+	changes  int                         // changes to data; 0 until first loaded
+	inFlight chan scheduleFileReadResult // result of the call in progress, if any
 }
 
-type sourceReadResult struct {
+type scheduleFileReadResult struct {
 	data []byte
 	err  error
 }
 
-func newCachedSources(sources []ScheduleFileSource) []*cachedSource {
-	list := make([]*cachedSource, len(sources))
+func newCachedSources(sources []ScheduleFileSource) []*cachedScheduleFile {
+	list := make([]*cachedScheduleFile, len(sources))
 	for i, s := range sources {
-		list[i] = &cachedSource{ScheduleFileSource: s}
+		list[i] = &cachedScheduleFile{ScheduleFileSource: s}
 	}
 	return list
 }
 
 // refreshSources calls each [ScheduleFileSource] concurrently, with a timeout. One
 // that fails keeps its previous data.
-func refreshSources(ctx context.Context, all []*cachedSource) error {
+func refreshSources(ctx context.Context, all []*cachedScheduleFile) error {
 	ctx, cancel := context.WithTimeout(ctx, triggereval.Timeout)
 	defer cancel()
 	for _, v := range all {
@@ -52,14 +52,14 @@ func refreshSources(ctx context.Context, all []*cachedSource) error {
 		default:
 		}
 		if v.inFlight == nil { // never call a hung source again
-			v.inFlight = make(chan sourceReadResult, 1)
-			go func(to chan<- sourceReadResult) { to <- v.call(ctx) }(v.inFlight) // abandoned if it hangs
+			v.inFlight = make(chan scheduleFileReadResult, 1)
+			go func(to chan<- scheduleFileReadResult) { to <- v.call(ctx) }(v.inFlight) // abandoned if it hangs
 		}
 	}
 
 	var errs []error
 	for _, v := range all {
-		var got sourceReadResult
+		var got scheduleFileReadResult
 		select {
 		case got = <-v.inFlight:
 			v.inFlight = nil
@@ -75,7 +75,7 @@ func refreshSources(ctx context.Context, all []*cachedSource) error {
 	return errors.Join(errs...)
 }
 
-func (v *cachedSource) call(ctx context.Context) (a sourceReadResult) {
+func (v *cachedScheduleFile) call(ctx context.Context) (a scheduleFileReadResult) {
 	defer func() {
 		if p := recover(); p != nil {
 			a.err = fmt.Errorf("panic: %v", p)
@@ -90,8 +90,8 @@ func (v *cachedSource) call(ctx context.Context) (a sourceReadResult) {
 }
 
 // anyUnloaded reports whether some [ScheduleFileSource] has never succeeded.
-func anyUnloaded(all []*cachedSource) bool {
-	return slices.ContainsFunc(all, func(v *cachedSource) bool { return v.changes == 0 })
+func anyUnloaded(all []*cachedScheduleFile) bool {
+	return slices.ContainsFunc(all, func(v *cachedScheduleFile) bool { return v.changes == 0 })
 }
 
 // origins lists where schedule files are loaded from, for logging.

@@ -115,8 +115,8 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 	return handled
 }
 
-// A declarationFingerprint is used to detect changes to a declared schedule.
-type declarationFingerprint struct {
+// A scheduleDefinitionFingerprint is used to detect changes to a declared schedule.
+type scheduleDefinitionFingerprint struct {
 	sum    uint64 // see [store.Sum]
 	paused bool   // not covered by sum
 	owner  string
@@ -128,9 +128,9 @@ type declarationFingerprint struct {
 // would write a log entry per schedule and node on every edit.
 func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinition) (err error) {
 	var changed []*ScheduleDefinition
-	stamps := make(map[string]declarationFingerprint, len(defs))
+	stamps := make(map[string]scheduleDefinitionFingerprint, len(defs))
 	for _, d := range defs {
-		id, current := d.Schedule.ID, declarationFingerprint{store.Sum(&d.Schedule, d.Canary), d.Schedule.Paused, d.Schedule.App, d.Schedule.Gen}
+		id, current := d.Schedule.ID, scheduleDefinitionFingerprint{store.Sum(&d.Schedule, d.Canary), d.Schedule.Paused, d.Schedule.App, d.Schedule.Gen}
 		if stamps[id] = current; r.stamps[id] != current {
 			changed = append(changed, d)
 			delete(r.stamps, id) // the outcome is unknown if declaring fails
@@ -196,7 +196,7 @@ func onlyRunsDiffer(current *store.Schedule, desired store.Schedule) bool {
 
 // checkFires fails if a candidate's trigger never fires or cannot be evaluated. It
 // does not call a custom trigger if the schedule keeps its next tick.
-func (r *Reconciler) checkFires(ctx context.Context, p *candidateSchedule, timeout time.Duration) error {
+func (r *Reconciler) checkFires(ctx context.Context, p *unappliedSchedule, timeout time.Duration) error {
 	if p.sc.Trigger.Kind == store.TriggerCustom {
 		if p.def.Canary != nil || p.unchanged() || p.old != nil && store.KeepsTick(p.old, &p.sc) {
 			return nil

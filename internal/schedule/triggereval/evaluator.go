@@ -48,8 +48,8 @@ type Evaluator struct {
 	work  sync.WaitGroup // excludes the trigger calls, which may never return
 
 	mu     sync.Mutex // guards the fields below
-	local  queryQueue
-	remote queryQueue        // separate, so that an unreachable node cannot block local triggers
+	local  evaluationQueue
+	remote evaluationQueue   // separate, so that an unreachable node cannot block local triggers
 	hosts  map[string]string // node that last evaluated each trigger
 }
 
@@ -73,8 +73,8 @@ func (a *Evaluator) Close() {
 	a.work.Wait()
 }
 
-// A queryQueue is a FIFO of pending custom trigger evaluations.
-type queryQueue struct {
+// An evaluationQueue is a FIFO of pending custom trigger evaluations.
+type evaluationQueue struct {
 	queries []*dispatch.TriggerQuery
 	workers int // goroutines serving the queue
 }
@@ -101,7 +101,7 @@ func (a *Evaluator) Begin(q *dispatch.TriggerQuery) {
 	}
 }
 
-func (a *Evaluator) serve(w *queryQueue) {
+func (a *Evaluator) serve(w *evaluationQueue) {
 	for q := a.next(w); q != nil; q = a.next(w) {
 		ctx, cancel := context.WithTimeout(a.ctx, Timeout)
 		result, err := a.evaluate(ctx, q)
@@ -111,7 +111,7 @@ func (a *Evaluator) serve(w *queryQueue) {
 }
 
 // next pops a trigger query, or returns nil if the calling goroutine should exit.
-func (a *Evaluator) next(w *queryQueue) *dispatch.TriggerQuery {
+func (a *Evaluator) next(w *evaluationQueue) *dispatch.TriggerQuery {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(w.queries) == 0 || a.ctx.Err() != nil {

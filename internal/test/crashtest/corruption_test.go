@@ -39,7 +39,7 @@ type openResult struct {
 type openArgs struct{ History string }
 
 // openRole opens each directory it is sent with a new scheduler and reports what it finds.
-func openRole(c *harness.ParentConn) error {
+func openRole(c *harness.ParentProcessConn) error {
 	var a openArgs
 	if err := c.Parse(&a); err != nil {
 		return err

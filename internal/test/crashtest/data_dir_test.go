@@ -92,7 +92,7 @@ func mustEcho(t *testing.T, s *scheduler.Scheduler, text string) scheduler.RunID
 }
 
 // holdRole keeps a directory locked until the parent tells it to exit.
-func holdRole(c *harness.ParentConn) error {
+func holdRole(c *harness.ParentProcessConn) error {
 	var dir string
 	if err := c.Parse(&dir); err != nil {
 		return err

@@ -95,7 +95,7 @@ func die() {
 }
 
 // scenarioRole starts a scheduler and executes the parent's commands.
-func scenarioRole(c *harness.ParentConn) error {
+func scenarioRole(c *harness.ParentProcessConn) error {
 	var a scenarioArgs
 	if err := c.Parse(&a); err != nil {
 		return err
@@ -450,7 +450,7 @@ var poison = scheduler.NewJob[string]("poison")
 
 // poisonRole enqueues a poison run among healthy ones on its first start. It exits
 // when all runs have finished.
-func poisonRole(c *harness.ParentConn) error {
+func poisonRole(c *harness.ParentProcessConn) error {
 	var a poisonArgs
 	if err := c.Parse(&a); err != nil {
 		return err

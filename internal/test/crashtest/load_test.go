@@ -193,7 +193,7 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 // loadRole makes calls until it is killed, or drained by SIGTERM.
-func loadRole(c *harness.ParentConn) error {
+func loadRole(c *harness.ParentProcessConn) error {
 	var a loadArgs
 	if err := c.Parse(&a); err != nil {
 		return err

@@ -27,7 +27,7 @@ func paymentHandler(w *eventLog, generation int) scheduler.Option {
 }
 
 // paymentsRole enqueues payments until it is killed.
-func paymentsRole(c *harness.ParentConn) error {
+func paymentsRole(c *harness.ParentProcessConn) error {
 	var a loadArgs
 	if err := c.Parse(&a); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 const testTimeout = 5 * time.Minute
 
 func TestMain(m *testing.M) {
-	harness.Main(map[string]harness.ChildMainFunc{
+	harness.Main(map[string]harness.SubprocessMainFunc{
 		"load": loadRole, "hold": holdRole, "open": openRole, "scenario": scenarioRole, "poison": poisonRole, "payments": paymentsRole,
 	})
 	testmain.Run(m)

@@ -61,7 +61,7 @@ var job = scheduler.NewTask[crashtest.RunInput, crashtest.RunResult]("job",
 type node struct {
 	harness.NodeArgs
 	extra    nodeOptions
-	child    *harness.ParentConn
+	child    *harness.ParentProcessConn
 	s        *scheduler.Scheduler
 	stopping atomic.Bool
 
@@ -73,7 +73,7 @@ type node struct {
 // survives a kill intact.
 func eventLogPath(dir, id string) string { return filepath.Join(dir, id+".facts") }
 
-func nodeRole(c *harness.ParentConn) (err error) {
+func nodeRole(c *harness.ParentProcessConn) (err error) {
 	n := &node{child: c}
 	if err := errors.Join(c.Parse(&n.NodeArgs), json.Unmarshal(n.Extra, &n.extra)); err != nil {
 		return err

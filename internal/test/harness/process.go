@@ -17,17 +17,17 @@ import (
 // roleVar holds a child process's role.
 const roleVar = "ESCAPEMENT_HARNESS_ROLE"
 
-// A ChildMainFunc is the main function of a child process.
-type ChildMainFunc func(c *ParentConn) error
+// A SubprocessMainFunc is the main function of a child process.
+type SubprocessMainFunc func(c *ParentProcessConn) error
 
 // Main runs the child function selected by [Spawn] and exits. In a process that
 // Spawn did not start, it just returns. Call it first in main or TestMain.
-func Main(roles map[string]ChildMainFunc) {
+func Main(roles map[string]SubprocessMainFunc) {
 	name := os.Getenv(roleVar)
 	if name == "" {
 		return
 	}
-	c := &ParentConn{args: []byte(os.Getenv(roleVar + "_ARGS")), in: bufio.NewScanner(os.Stdin), out: os.NewFile(3, "words")}
+	c := &ParentProcessConn{args: []byte(os.Getenv(roleVar + "_ARGS")), in: bufio.NewScanner(os.Stdin), out: os.NewFile(3, "words")}
 	if err := roles[name](c); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -35,8 +35,8 @@ func Main(roles map[string]ChildMainFunc) {
 	os.Exit(0)
 }
 
-// A ParentConn is a child process's connection to its parent.
-type ParentConn struct {
+// A ParentProcessConn is a child process's connection to its parent.
+type ParentProcessConn struct {
 	args []byte
 	in   *bufio.Scanner
 
@@ -45,11 +45,11 @@ type ParentConn struct {
 }
 
 // Parse decodes the arguments passed to Spawn.
-func (c *ParentConn) Parse(v any) error { return json.Unmarshal(c.args, v) }
+func (c *ParentProcessConn) Parse(v any) error { return json.Unmarshal(c.args, v) }
 
 // Report sends v to the parent in one write, so it arrives even if the process is
 // then killed. It exits if the parent is gone, and is safe for concurrent use.
-func (c *ParentConn) Report(v any) {
+func (c *ParentProcessConn) Report(v any) {
 	line, err := json.Marshal(v)
 	if err != nil {
 		panic(err)
@@ -62,7 +62,7 @@ func (c *ParentConn) Report(v any) {
 }
 
 // Receive waits for the parent's next command. It returns false at end of input.
-func (c *ParentConn) Receive(v any) bool {
+func (c *ParentProcessConn) Receive(v any) bool {
 	return c.in.Scan() && json.Unmarshal(c.in.Bytes(), v) == nil
 }
 

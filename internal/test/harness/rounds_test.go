@@ -39,7 +39,7 @@ func envInt(env string, otherwise int) int {
 }
 
 func TestMain(m *testing.M) {
-	harness.Main(map[string]harness.ChildMainFunc{"node": nodeRole})
+	harness.Main(map[string]harness.SubprocessMainFunc{"node": nodeRole})
 	testmain.Run(m)
 }
 

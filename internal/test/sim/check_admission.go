@@ -9,7 +9,7 @@ import (
 // checkOrder verifies that among unfinished runs with the same ordering key, only
 // the oldest is leased.
 func checkOrder(s *Trace) (b Violations) {
-	followAdmissions(s, func(m *admissionModel, index uint64, r *store.Run) {
+	followAdmissions(s, func(m *runAdmissionModel, index uint64, r *store.Run) {
 		if r.Key == "" || !m.queues[r.Spec.Queue].Ordered {
 			return
 		}
@@ -23,7 +23,7 @@ func checkOrder(s *Trace) (b Violations) {
 // checkMaxActive verifies the limits on started and unfinished runs. checkResults
 // verifies that they cause no deadlock.
 func checkMaxActive(s *Trace) (b Violations) {
-	followAdmissions(s, func(m *admissionModel, index uint64, r *store.Run) {
+	followAdmissions(s, func(m *runAdmissionModel, index uint64, r *store.Run) {
 		var inQueue, inKey uint32
 		for _, other := range m.active {
 			if other.Spec.Queue == r.Spec.Queue {
@@ -44,10 +44,10 @@ func checkMaxActive(s *Trace) (b Violations) {
 	return b
 }
 
-// admissionModel tracks each ordering key's runs, and all started runs, from events
+// runAdmissionModel tracks each ordering key's runs, and all started runs, from events
 // alone. It assumes that a queue is configured before it has runs.
-type admissionModel struct {
-	queues  limitSettingsModel
+type runAdmissionModel struct {
+	queues  queueAndTenantSettings
 	queued  map[store.RunID]*store.Run // unfinished runs that the settings apply to
 	active  map[store.RunID]*store.Run // as of their first lease
 	byKey   map[store.KeyID][]store.RunID
@@ -56,9 +56,9 @@ type admissionModel struct {
 
 // followAdmissions replays the trace and calls leased for each lease that is
 // subject to its queue's ordering or limits on active runs.
-func followAdmissions(s *Trace, leased func(m *admissionModel, index uint64, r *store.Run)) {
-	m := &admissionModel{
-		queues: make(limitSettingsModel), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),
+func followAdmissions(s *Trace, leased func(m *runAdmissionModel, index uint64, r *store.Run)) {
+	m := &runAdmissionModel{
+		queues: make(queueAndTenantSettings), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),
 		byKey: make(map[store.KeyID][]store.RunID), exempts: make(map[store.RunID]bool),
 	}
 	for i := range s.Applied {
@@ -74,7 +74,7 @@ func followAdmissions(s *Trace, leased func(m *admissionModel, index uint64, r *
 	}
 }
 
-func (m *admissionModel) follow(e *store.Event) {
+func (m *runAdmissionModel) follow(e *store.Event) {
 	r, q := e.Run, m.queues[e.Run.Spec.Queue]
 	if old := m.queued[r.ID]; old != nil && (r.State.Final() || old.Spec.Queue != r.Spec.Queue) {
 		delete(m.queued, r.ID)

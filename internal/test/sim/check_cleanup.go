@@ -19,7 +19,7 @@ func checkHandlersStopped(s *Trace) (b Violations) {
 	upgradedAt, stoppedAt := handlerStops(s)
 	revoked := make(map[store.RunID][]leaseRevocation) // by the run and by each ancestor
 	ordered := make(map[store.RunID]bool)
-	followAdmissions(s, func(m *admissionModel, _ uint64, r *store.Run) {
+	followAdmissions(s, func(m *runAdmissionModel, _ uint64, r *store.Run) {
 		ordered[r.ID] = r.Key != "" && m.queues[r.Spec.Queue].Ordered
 	})
 

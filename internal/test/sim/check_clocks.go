@@ -60,7 +60,7 @@ func checkTrueTime(s *Trace) (b Violations) {
 }
 
 // wasSkewed reports whether a clock was wrong at any time between from and to.
-func wasSkewed(set []ClockSetting, from, to time.Time) bool {
+func wasSkewed(set []ClockOffsetAndDrift, from, to time.Time) bool {
 	for i, s := range set {
 		over := i+1 < len(set) && set[i+1].From.Before(from)
 		if !over && !s.From.After(to) && (s.Offset != 0 || s.Drift != 0) {

@@ -147,14 +147,14 @@ func checkCompensation(s *Trace) (b Violations) {
 func checkSignals(s *Trace) (b Violations) {
 	sent, read := make(map[store.RunID][]string), make(map[store.RunID][]string)
 	paused := make(map[store.RunID]bool)
-	type commandKey struct{ session, number uint64 }
-	known := make(map[commandKey]bool)
+	type commandDedupKey struct{ session, number uint64 }
+	known := make(map[commandDedupKey]bool)
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Batch.Commands {
 			c := &a.Batch.Commands[j]
-			again := c.Session != 0 && known[commandKey{c.Session, c.Seq}] // a retried call appears twice
-			if known[commandKey{c.Session, c.Seq}] = true; c.Kind == store.KindSignal && a.Results[j].Code == store.OK && !again {
+			again := c.Session != 0 && known[commandDedupKey{c.Session, c.Seq}] // a retried call appears twice
+			if known[commandDedupKey{c.Session, c.Seq}] = true; c.Kind == store.KindSignal && a.Results[j].Code == store.OK && !again {
 				sent[c.Signal.Run] = append(sent[c.Signal.Run], string(c.Signal.Signal.Value))
 			}
 		}

@@ -18,7 +18,7 @@ type BlockedRunReport struct {
 // checkGates verifies each BlockedRunReport against an independent model, allowing for
 // decisions that the leader had not committed yet.
 func checkGates(s *Trace) (b Violations) {
-	w := &limitUsageModel{set: make(limitSettingsModel), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
+	w := &concurrencyUsageModel{set: make(queueAndTenantSettings), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
 	claims := s.GateReports
 	var open []BlockedRunReport
 	for i := range s.Applied {
@@ -50,9 +50,9 @@ func checkGates(s *Trace) (b Violations) {
 	return b
 }
 
-// limitUsageModel tracks the usage of queue, tenant and concurrency key limits.
-type limitUsageModel struct {
-	set   limitSettingsModel
+// concurrencyUsageModel tracks the usage of queue, tenant and concurrency key limits.
+type concurrencyUsageModel struct {
+	set   queueAndTenantSettings
 	busy  map[string]int // running or resuming runs
 	has   map[store.RunID]bool
 	began map[string]int64 // last start, elapsed ns
@@ -68,7 +68,7 @@ func limitScopes(r *store.Run) []string {
 	return in
 }
 
-func (w *limitUsageModel) follow(e *store.Event, now int64) {
+func (w *concurrencyUsageModel) follow(e *store.Event, now int64) {
 	w.set.follow(e)
 	if e.Run == nil {
 		return
@@ -97,7 +97,7 @@ func (w *limitUsageModel) follow(e *store.Event, now int64) {
 }
 
 // blocks reports whether the model agrees that the limit named in c could block its run.
-func (w *limitUsageModel) blocks(s *Trace, c *BlockedRunReport) bool {
+func (w *concurrencyUsageModel) blocks(s *Trace, c *BlockedRunReport) bool {
 	r := s.last[c.Run]
 	if r == nil || r.Spec.Task == store.Locks {
 		return true

@@ -40,12 +40,12 @@ func statusOf(s store.RunState) runStatus {
 // linearizabilityInput is an operation in the linearizability model: a client call on one
 // run, or the run's completion.
 type linearizabilityInput struct {
-	op  CallKind
+	op  ClientCallKind
 	end runStatus // opEnd
 }
 
 // opEnd is a completion by a worker or the leader.
-const opEnd CallKind = "end"
+const opEnd ClientCallKind = "end"
 
 type linearizabilityOutput struct {
 	outcome CallOutcome

@@ -199,18 +199,18 @@ func checkPauses(s *Trace) (b Violations) {
 // checkCalendars verifies that excluded ticks do not run, unless they were decided
 // before the calendar was set.
 func checkCalendars(s *Trace) (b Violations) {
-	type exclusionPeriod struct {
+	type calendarExclusionVersion struct {
 		spans []store.Exclusion
 		since int64 // ns wall
 	}
 
-	calendars := make(map[string]exclusionPeriod)
+	calendars := make(map[string]calendarExclusionVersion)
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Events {
 			e := &a.Events[j]
 			if e.Kind == store.EventCalendarSet {
-				calendars[e.Calendar.Name] = exclusionPeriod{e.Calendar.Except, a.Batch.Wall}
+				calendars[e.Calendar.Name] = calendarExclusionVersion{e.Calendar.Except, a.Batch.Wall}
 			}
 			if e.Kind != store.EventTick || e.Tick.Outcome != store.TickRan {
 				continue

@@ -11,15 +11,15 @@ import (
 // checkPrefetchLimit verifies that the running handlers of queue "wide" stay within
 // its concurrency limit, even though workers may prefetch more leases than that.
 func checkPrefetchLimit(s *Trace) (b Violations) {
-	type limitChange struct {
+	type concurrencyLimitChange struct {
 		at    time.Time
 		limit uint32
 	}
-	var limits []limitChange
+	var limits []concurrencyLimitChange
 	for i := range s.Applied {
 		for _, e := range s.Applied[i].Events {
 			if e.Kind == store.EventQueueSet && e.Queue.Name == wide {
-				limits = append(limits, limitChange{s.Applied[i].At, e.Queue.Limit})
+				limits = append(limits, concurrencyLimitChange{s.Applied[i].At, e.Queue.Limit})
 			}
 		}
 	}

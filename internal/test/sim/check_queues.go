@@ -12,7 +12,7 @@ import (
 // checkQueues verifies the concurrency limits and pauses of queues, tenants and
 // keys, and that resuming runs go before new ones.
 func checkQueues(s *Trace) (b Violations) {
-	queues := make(limitSettingsModel)
+	queues := make(queueAndTenantSettings)
 	counts := make(map[store.RunID]bool)
 	busy := make(map[string]int) // by queue, and by key
 	wants := make(map[store.RunID]*store.Run)
@@ -69,7 +69,7 @@ func checkQueues(s *Trace) (b Violations) {
 
 // couldResume reports whether a resuming run of the queue is within its key and
 // tenant limits.
-func couldResume(wants map[store.RunID]*store.Run, queues limitSettingsModel, name string, busy map[string]int) bool {
+func couldResume(wants map[store.RunID]*store.Run, queues queueAndTenantSettings, name string, busy map[string]int) bool {
 	for _, r := range wants {
 		own, tenant := queues[name], queues.of(store.TenantQueue(r.Spec.Tenant))
 		if r.Spec.Queue == name && (r.Key == "" || own.KeyLimit == 0 || busy[r.KeyID().Name()] < int(own.KeyLimit)) &&
@@ -83,7 +83,7 @@ func couldResume(wants map[store.RunID]*store.Run, queues limitSettingsModel, na
 // checkRates verifies rate limits over a sliding window, across leader changes.
 // Interrupted and unstarted attempts are refunded.
 func checkRates(s *Trace) (b Violations) {
-	queues := make(limitSettingsModel)
+	queues := make(queueAndTenantSettings)
 	starts, returned := make(map[string][]int64), make(map[string][]int64) // ns elapsed, by queue and by key
 	start := func(a *AppliedEntry, r *store.Run, key string, rate store.Rate, cost uint32) {
 		if rate.N == 0 || key == "" {
@@ -135,18 +135,18 @@ func perUnit(a *AppliedEntry, cost uint32) []int64 {
 // checkPermits verifies that a handler that released its concurrency permit resumes
 // only after reacquiring it.
 func checkPermits(s *Trace) (b Violations) {
-	type permitChange struct {
+	type concurrencyPermitChange struct {
 		at    time.Time
 		place store.RunPlace
 	}
 
-	changes := make(map[uint64][]permitChange) // by fence
+	changes := make(map[uint64][]concurrencyPermitChange) // by fence
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Events {
 			switch e := &a.Events[j]; e.Kind {
 			case store.EventYielded, store.EventResuming, store.EventResumed:
-				changes[e.Fence] = append(changes[e.Fence], permitChange{a.At, e.Run.Place})
+				changes[e.Fence] = append(changes[e.Fence], concurrencyPermitChange{a.At, e.Run.Place})
 			default:
 			}
 		}

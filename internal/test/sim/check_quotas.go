@@ -9,7 +9,7 @@ import (
 
 // checkQuotas verifies MaxWaiting for new runs. Rescheduled runs and steps are exempt.
 func checkQuotas(s *Trace) (b Violations) {
-	set := make(limitSettingsModel)
+	set := make(queueAndTenantSettings)
 	waiting := make(map[string]int)
 	waits := make(map[store.RunID]bool)
 	count := func(r *store.Run, n int) {
@@ -46,7 +46,7 @@ func checkQuotas(s *Trace) (b Violations) {
 // checkCalls verifies each tenant's schedule quota and enqueue rate. Every run in a
 // batch counts.
 func checkCalls(s *Trace) (b Violations) {
-	set, owner, owned := make(limitSettingsModel), make(map[string]string), make(map[string]int)
+	set, owner, owned := make(queueAndTenantSettings), make(map[string]string), make(map[string]int)
 	next := make(map[string]int64) // earliest next call by tenant, elapsed ns
 	for i := range s.Applied {
 		a := &s.Applied[i]

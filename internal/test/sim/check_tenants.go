@@ -9,18 +9,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// limitSettingsModel holds queue and tenant settings by stored name. It resolves inherited
+// queueAndTenantSettings holds queue and tenant settings by stored name. It resolves inherited
 // settings independently of the code under test.
-type limitSettingsModel map[string]store.Queue
+type queueAndTenantSettings map[string]store.Queue
 
-func (b limitSettingsModel) follow(e *store.Event) {
+func (b queueAndTenantSettings) follow(e *store.Event) {
 	if e.Kind == store.EventQueueSet || e.Kind == store.EventTenantSet {
 		b[e.Queue.Name] = *e.Queue
 	}
 }
 
 // of returns the effective settings of a queue or tenant.
-func (b limitSettingsModel) of(name string) store.Queue {
+func (b queueAndTenantSettings) of(name string) store.Queue {
 	q := b[name]
 	if name == "" || name[0] != 0 || name == store.TenantQueue(store.Locks) {
 		return q
@@ -55,8 +55,9 @@ type tenantUsage struct {
 	consumed float64               // slot seconds divided by weight
 }
 
-// A tenantContention is a period within one leader term in which two tenants are both backlogged.
-type tenantContention struct {
+// A tenantContentionPeriod is a period within one leader term in which
+// two tenants are both backlogged.
+type tenantContentionPeriod struct {
 	since   int64   // ns elapsed
 	began   float64 // difference in consumption at the start
 	all     float64 // total slot seconds at the start
@@ -67,7 +68,7 @@ type tenantContention struct {
 // checkShares verifies that backlogged tenants get slot time in proportion to their
 // weights.
 func checkShares(s *Trace) (b Violations) {
-	set, tenants, contending := make(limitSettingsModel), make(map[string]*tenantUsage), make(map[[2]string]*tenantContention)
+	set, tenants, contending := make(queueAndTenantSettings), make(map[string]*tenantUsage), make(map[[2]string]*tenantContentionPeriod)
 	var now int64
 	all := 0.0 // slot seconds
 	for i := range s.Applied {
@@ -83,7 +84,7 @@ func checkShares(s *Trace) (b Violations) {
 			e := &a.Events[j]
 			if set.follow(e); e.Kind == store.EventTenantSet { // the weight may have changed
 				name, _ := e.Queue.OfTenant()
-				maps.DeleteFunc(contending, func(pair [2]string, _ *tenantContention) bool {
+				maps.DeleteFunc(contending, func(pair [2]string, _ *tenantContentionPeriod) bool {
 					return set.concerns(name, pair[0]) || set.concerns(name, pair[1])
 				})
 			}
@@ -115,7 +116,7 @@ func checkShares(s *Trace) (b Violations) {
 				}
 				r := contending[pair]
 				if r == nil || r.term != a.Term {
-					contending[pair] = &tenantContention{since: now, began: mine.consumed - its.consumed, all: all, term: a.Term}
+					contending[pair] = &tenantContentionPeriod{since: now, began: mine.consumed - its.consumed, all: all, term: a.Term}
 					continue
 				}
 				more := mine.consumed - its.consumed - r.began
@@ -136,17 +137,17 @@ func checkShares(s *Trace) (b Violations) {
 }
 
 // concerns reports whether a change to tenant's settings can affect the tenant named other.
-func (b limitSettingsModel) concerns(tenant, other string) bool {
+func (b queueAndTenantSettings) concerns(tenant, other string) bool {
 	return tenant == other || tenant == store.AnyTenant || tenant == b[store.TenantQueue(other)].Like
 }
 
 // mayRun reports whether a tenant's runs are limited only by worker capacity.
-func (b limitSettingsModel) mayRun(tenant string, u *tenantUsage) bool {
+func (b queueAndTenantSettings) mayRun(tenant string, u *tenantUsage) bool {
 	q := b.of(store.TenantQueue(tenant))
 	return len(u.ready) > 0 && q.Limit == 0 && q.Rate.N == 0 && !q.Paused
 }
 
-func (u *tenantUsage) follow(r *store.Run, now int64, set limitSettingsModel) {
+func (u *tenantUsage) follow(r *store.Run, now int64, set queueAndTenantSettings) {
 	delete(u.ready, r.ID)
 	if r.State != store.Running || r.Place != store.PlaceHeld {
 		delete(u.running, r.ID)

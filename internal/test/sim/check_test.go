@@ -29,7 +29,7 @@ func newHistoryBuilder(t *testing.T) *historyBuilder {
 	a := &historyBuilder{
 		t: t, st: store.NewState(), now: epoch,
 		h: &sim.History{
-			Nodes: []string{"n1"}, Clocks: map[string][]sim.ClockSetting{"n1": {{From: epoch}}},
+			Nodes: []string{"n1"}, Clocks: map[string][]sim.ClockOffsetAndDrift{"n1": {{From: epoch}}},
 			Stores: make(map[string]sim.StoredHistory), Plans: map[string]sim.ExpectedTicks{
 				"s": {Every: time.Second, Wall: true, Steady: true, Window: 100 * time.Millisecond},
 			},

@@ -8,18 +8,18 @@ import (
 // A Clock is a node's wall clock, which can step and drift. It is safe for concurrent use.
 type Clock struct {
 	mu  sync.Mutex
-	set []ClockSetting // chronological; the last is current
+	set []ClockOffsetAndDrift // chronological; the last is current
 }
 
-// A ClockSetting is a clock's offset from true time, and its drift, starting at From.
-type ClockSetting struct {
+// A ClockOffsetAndDrift is a clock's offset from true time, and its drift, starting at From.
+type ClockOffsetAndDrift struct {
 	From   time.Time // true time
 	Offset time.Duration
 	Drift  time.Duration // per second
 }
 
 // NewClock returns an accurate clock.
-func NewClock() *Clock { return &Clock{set: []ClockSetting{{From: time.Now()}}} }
+func NewClock() *Clock { return &Clock{set: []ClockOffsetAndDrift{{From: time.Now()}}} }
 
 // Now returns the clock's time, without a monotonic reading.
 func (c *Clock) Now() time.Time {
@@ -35,44 +35,44 @@ func (c *Clock) Synchronised() bool {
 	return c.Now().Sub(time.Now().Round(0)).Abs() < off
 }
 
-func (s ClockSetting) at(now time.Time) time.Duration {
+func (s ClockOffsetAndDrift) at(now time.Time) time.Duration {
 	return s.Offset + time.Duration(now.Sub(s.From).Seconds()*float64(s.Drift))
 }
 
 // Step moves the clock by d, which may be negative.
 func (c *Clock) Step(d time.Duration) {
-	c.change(func(s *ClockSetting) { s.Offset += d })
+	c.change(func(s *ClockOffsetAndDrift) { s.Offset += d })
 }
 
 // SetDrift sets how much the clock gains per second.
 func (c *Clock) SetDrift(perSecond time.Duration) {
-	c.change(func(s *ClockSetting) { s.Drift = perSecond })
+	c.change(func(s *ClockOffsetAndDrift) { s.Drift = perSecond })
 }
 
 // Correct removes the offset and drift.
 func (c *Clock) Correct() {
-	c.change(func(s *ClockSetting) { s.Offset, s.Drift = 0, 0 })
+	c.change(func(s *ClockOffsetAndDrift) { s.Offset, s.Drift = 0, 0 })
 }
 
-func (c *Clock) change(change func(*ClockSetting)) {
+func (c *Clock) change(change func(*ClockOffsetAndDrift)) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.set[len(c.set)-1]
-	next := ClockSetting{now, last.at(now), last.Drift}
+	next := ClockOffsetAndDrift{now, last.at(now), last.Drift}
 	change(&next)
 	c.set = append(c.set, next)
 }
 
 // Settings returns every offset and drift that the clock has had.
-func (c *Clock) Settings() []ClockSetting {
+func (c *Clock) Settings() []ClockOffsetAndDrift {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return append([]ClockSetting(nil), c.set...)
+	return append([]ClockOffsetAndDrift(nil), c.set...)
 }
 
 // Ahead returns a clock's maximum offset between from and to.
-func Ahead(set []ClockSetting, from, to time.Time) time.Duration {
+func Ahead(set []ClockOffsetAndDrift, from, to time.Time) time.Duration {
 	var maximum time.Duration
 	first := true
 	for i, s := range set {

@@ -12,7 +12,7 @@ import (
 )
 
 // OpDebounce is an enqueue with a debounce key. Runs holds the run that it returned.
-const OpDebounce CallKind = "debounce"
+const OpDebounce ClientCallKind = "debounce"
 
 // debounceLoad enqueues bursts of debounced runs until ctx is done. All processes
 // share the debounce keys.

@@ -122,12 +122,12 @@ func (o Options) faultSchedule() (all []faultEvent) {
 // injectFaults runs the fault phase. Faults may overlap, but those that would break
 // a multi-node quorum are skipped.
 func (w *simulation) injectFaults(ctx context.Context) {
-	type faultRepair struct {
+	type scheduledFaultRecovery struct {
 		at time.Time
 		do func()
 	}
 
-	var recoveries []faultRepair
+	var recoveries []scheduledFaultRecovery
 	began := time.Now()
 	healUntil := func(end time.Time) {
 		for len(recoveries) > 0 && !recoveries[0].at.After(end) {
@@ -157,7 +157,7 @@ func (w *simulation) injectFaults(ctx context.Context) {
 		if impaired {
 			n.impairments++
 		}
-		recoveries = append(recoveries, faultRepair{time.Now().Add(b.lasts), func() {
+		recoveries = append(recoveries, scheduledFaultRecovery{time.Now().Add(b.lasts), func() {
 			w.rec.logf(n.id, "--- %s ends", b.fault)
 			do()
 			if impaired { // its other faults may continue

@@ -157,7 +157,7 @@ func (w *simulation) awaitConvergence(ctx context.Context) (index uint64) {
 func (w *simulation) collect(index uint64, stable, end time.Time) *History {
 	h := &History{
 		Calls: w.rec.calls, HandlerEvents: w.rec.handlerEvents, Samples: w.rec.samples, Health: w.rec.health, GateReports: w.rec.gateReports, Plans: plans(), Stable: stable, End: end,
-		Clocks: make(map[string][]ClockSetting), Stores: make(map[string]StoredHistory), Keep: w.o.Keep,
+		Clocks: make(map[string][]ClockOffsetAndDrift), Stores: make(map[string]StoredHistory), Keep: w.o.Keep,
 	}
 
 	archives := make(map[string]map[uint64]raft.Log)

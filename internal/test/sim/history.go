@@ -16,10 +16,10 @@ type History struct {
 	Samples       []StateDigestSample
 	Health        []HealthSample
 	GateReports   []BlockedRunReport
-	Clocks        map[string][]ClockSetting // by node
-	Keep          int64                     // Options.Keep
-	Stores        map[string]StoredHistory  // final disk contents by node
-	Plans         map[string]ExpectedTicks  // schedules whose triggers never change, by ID
+	Clocks        map[string][]ClockOffsetAndDrift // by node
+	Keep          int64                            // Options.Keep
+	Stores        map[string]StoredHistory         // final disk contents by node
+	Plans         map[string]ExpectedTicks         // schedules whose triggers never change, by ID
 
 	// Stable is when recovery from the last fault ended, and End is when the
 	// workload stopped.
@@ -38,7 +38,7 @@ type CommittedEntry struct {
 // A ClientCall is an API call made by a client inside a node's process.
 type ClientCall struct {
 	Node         string
-	Op           CallKind
+	Op           ClientCallKind
 	Runs         []store.RunID // chosen by the client or taken from the response
 	Work         RunInput      // OpEnqueue
 	Delay        time.Duration // OpEnqueue
@@ -54,31 +54,31 @@ type ClientCall struct {
 	Linearizable bool           // its reads must not be stale
 }
 
-// CallKind identifies the API operation of a ClientCall.
-type CallKind string
+// ClientCallKind identifies the API operation of a ClientCall.
+type ClientCallKind string
 
 // Operations.
 const (
-	OpEnqueue  CallKind = "enqueue"
-	OpRepeat   CallKind = "repeat" // retries an OpEnqueue with the same run IDs
-	OpCancel   CallKind = "cancel"
-	OpRetry    CallKind = "retry"
-	OpGet      CallKind = "get"
-	OpSchedule CallKind = "schedule"
-	OpPause    CallKind = "pause"
-	OpResume   CallKind = "resume"
-	OpDelete   CallKind = "delete"
-	OpQueue    CallKind = "queue"
-	OpTrigger  CallKind = "trigger"
-	OpRollback CallKind = "rollback"
-	OpBackfill CallKind = "backfill"
-	OpCalendar CallKind = "calendar"
+	OpEnqueue  ClientCallKind = "enqueue"
+	OpRepeat   ClientCallKind = "repeat" // retries an OpEnqueue with the same run IDs
+	OpCancel   ClientCallKind = "cancel"
+	OpRetry    ClientCallKind = "retry"
+	OpGet      ClientCallKind = "get"
+	OpSchedule ClientCallKind = "schedule"
+	OpPause    ClientCallKind = "pause"
+	OpResume   ClientCallKind = "resume"
+	OpDelete   ClientCallKind = "delete"
+	OpQueue    ClientCallKind = "queue"
+	OpTrigger  ClientCallKind = "trigger"
+	OpRollback ClientCallKind = "rollback"
+	OpBackfill ClientCallKind = "backfill"
+	OpCalendar ClientCallKind = "calendar"
 
-	OpCancelFlow CallKind = "cancel workflow" // takes effect asynchronously
-	OpRetryFlow  CallKind = "retry workflow"
-	OpPauseRun   CallKind = "pause run"
-	OpResumeRun  CallKind = "resume run"
-	OpSignal     CallKind = "signal"
+	OpCancelFlow ClientCallKind = "cancel workflow" // takes effect asynchronously
+	OpRetryFlow  ClientCallKind = "retry workflow"
+	OpPauseRun   ClientCallKind = "pause run"
+	OpResumeRun  ClientCallKind = "resume run"
+	OpSignal     ClientCallKind = "signal"
 )
 
 // CallOutcome classifies the result of a ClientCall.

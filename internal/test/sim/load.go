@@ -399,7 +399,7 @@ func (c *workloadClient) get(ctx context.Context) {
 	}
 }
 
-func (c *workloadClient) onRun(ctx context.Context, op CallKind, do func(context.Context, scheduler.RunID) error) {
+func (c *workloadClient) onRun(ctx context.Context, op ClientCallKind, do func(context.Context, scheduler.RunID) error) {
 	if id, ok := c.proc.sim.pick(&c.proc.sim.runs, c.rng); ok {
 		ctx, atomic := c.maybeLinearizable(ctx)
 		c.do(ClientCall{Op: op, Runs: stored(id), Linearizable: atomic}, func() error { return do(ctx, id) })
@@ -450,7 +450,7 @@ func (c *workloadClient) do(call ClientCall, do func() error) callResult {
 }
 
 // classify maps an error to an outcome and reports whether op may return it.
-func classify(op CallKind, err error) (a CallOutcome, expected bool) {
+func classify(op ClientCallKind, err error) (a CallOutcome, expected bool) {
 	var unique *scheduler.UniqueError
 	switch {
 	case err == nil:
@@ -462,7 +462,7 @@ func classify(op CallKind, err error) (a CallOutcome, expected bool) {
 	case errors.Is(err, scheduler.ErrNotFound):
 		return Missing, op != OpEnqueue && op != OpRepeat
 	case errors.Is(err, scheduler.ErrConflict):
-		return Conflict, slices.Contains([]CallKind{
+		return Conflict, slices.Contains([]ClientCallKind{
 			OpRepeat, OpCancel, OpRetry, OpTrigger, OpRollback, OpBackfill, OpCancelFlow, OpRetryFlow, OpPauseRun, OpResumeRun, OpSignal,
 		}, op)
 	case errors.Is(err, scheduler.ErrOverloaded), errors.Is(err, scheduler.ErrStorage), errors.Is(err, scheduler.ErrNoLeader),
