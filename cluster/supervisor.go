@@ -55,7 +55,7 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 		fault := inst.guard.failed()
 		renew := errors.Is(fault, errStaleTail)
 		if fault != nil && !renew {
-			n.log.Error("Raft log failed; will reopen once the disk is writable", keyError, fault)
+			n.log.Error("raft log failed; will reopen once the disk is writable", keyError, fault)
 			n.health.failed(&StorageError{fault})
 		}
 		n.stepDown(s.rejection(inst))
@@ -94,7 +94,7 @@ func (s *raftSupervisor) next(fault error, renew bool) *raftInstance {
 
 	inst := s.reopen()
 	if inst != nil {
-		n.log.Info("Raft log recovered")
+		n.log.Info("raft log recovered")
 		n.health.recovered()
 		n.batcher.reject(ErrNotLeader) // replaces the storage error
 	}
@@ -130,7 +130,7 @@ func (s *raftSupervisor) reopen() *raftInstance {
 			n.stepDown(n.parking.park(err))
 			return nil
 		}
-		n.log.Debug("Raft log is still failing", keyError, err)
+		n.log.Debug("raft log is still failing", keyError, err)
 	}
 }
 

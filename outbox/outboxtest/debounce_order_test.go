@@ -24,7 +24,8 @@ func (p *fixture) exec(t *testing.T, statement string, args ...any) {
 // rejectOnce makes the delivery of all due rows fail.
 func (p *fixture) rejectOnce(t *testing.T) {
 	t.Helper()
-	defer p.relay(t, rejectingClient{})()
+	stop := p.relay(t, rejectingClient{})
+	defer stop()
 	eventually(t, "a rejection", func() bool {
 		var n int
 		return p.db.QueryRowContext(t.Context(), "SELECT count(*) FROM "+p.table+" WHERE tries > 0").Scan(&n) == nil && n > 0

@@ -106,7 +106,6 @@ func Single(name string, values []string) (string, error) {
 	return values[0], nil
 }
 
-// A binder tracks which parts of a request have been consumed.
 type binder struct {
 	request    *http.Request
 	query      url.Values // parameters not yet consumed

@@ -31,7 +31,7 @@ func handleLinger(ctx context.Context, in string) error {
 		return errOf(linger.Step(ctx, "step", "", scheduler.TotalTimeout(time.Second)).Wait(ctx))
 	case "checkpoint":
 		time.Sleep(time.Minute)
-		return scheduler.Current(ctx).Checkpoint(1) //nolint:contextcheck // it takes no context
+		return scheduler.Current(ctx).Checkpoint(1)
 	case "stuck":
 		time.Sleep(store.StopTimeout + time.Minute)
 	default:
