@@ -150,9 +150,12 @@ func (v *timingWheelLevels) setSafe() {
 	}
 }
 
-// advance moves timers to finer wheel levels if their slot is fewer than ahead
-// slots past tick. It moves at most steps timers (unlimited if negative) and
-// reports whether it finished. Lower levels go first, to free their slots.
+// advance cascades timers to finer wheel levels as their due time approaches. On
+// each level, it empties the slots before slotNumber(level, tick)+ahead. It starts
+// with the finest level, to make room for timers from the coarser ones.
+//
+// steps limits the number of timers moved; negative means no limit. advance reports
+// whether it finished within that limit.
 func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	defer w.setSafe()
 	for l := range levelCount {
@@ -180,8 +183,9 @@ func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	return true
 }
 
-// drain moves up to steps timers from a wheel slot to lower levels, and returns
-// steps minus the number moved. If that is 0, the list may not be empty yet.
+// drain moves the timers of the wheel slot at head to finer levels. steps limits
+// how many it moves; negative means no limit. It returns the unused part of that
+// limit, so 0 means that timers may remain in the slot.
 func (w *Wheel[P]) drain(head uint32, steps int) int {
 	var batch [64]uint32
 	for steps != 0 {

@@ -68,8 +68,9 @@ func (s *timerSlab[P]) link(i uint32) *timerListNode { return &s.links[i>>chunkB
 
 func (s *timerSlab[P]) entry(i uint32) *timerEntry[P] { return &s.entries[i>>chunkBits][i&chunkMask] }
 
-// take removes up to len(into) timers from a list, stores their indexes in into and
-// returns the count. It walks from both ends so that the CPU can load both in parallel.
+// take unlinks up to len(into) timers from the list at head, writes their indexes
+// to the slice and returns the count. It walks the list from both ends, so that the
+// CPU can overlap the cache misses.
 func (s *timerSlab[P]) take(head uint32, into []uint32) (n int) {
 	h := s.link(head)
 	a, b := h.next, h.prev

@@ -29,8 +29,8 @@ const (
 	nearestToLast
 )
 
-// inMonth returns the matching days (bit d: day d) of a month that has size days
-// and starts on weekday first.
+// inMonth returns the matching days of a month as a bit mask, with bit d set for
+// day d. first is the weekday of the 1st, and size is the number of days in the month.
 func (s *dayMatcher) inMonth(first, size int) uint32 {
 	month := uint32(1)<<(size+1) - 2
 	switch {
@@ -61,8 +61,10 @@ func (s *dayMatcher) monthDays(first, size int) uint32 {
 	return set
 }
 
-// nearestWeekday returns the bit of the working day nearest to day, or 0 if the
-// month has no such day.
+// nearestWeekday implements the W modifier, as in "15W". It finds the Monday to
+// Friday nearest to day within the month, and returns a mask with that day's bit
+// set. first is the weekday of the 1st, and size is the month's length. It returns
+// 0 if day is outside the month.
 func nearestWeekday(day, first, size int) uint32 {
 	if day < 1 || day > size {
 		return 0

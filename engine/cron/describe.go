@@ -49,8 +49,10 @@ func values(mask uint64) []int {
 	return vs
 }
 
-// evenlySpaced reports whether mask holds two or more values at a constant step,
-// including where a field of size values wraps around.
+// evenlySpaced reports whether the set bits of mask repeat at a constant step, like
+// the minutes 5, 25 and 45. size is the number of values in the cron field. At
+// least two bits must be set, and the step must also hold from the last value
+// around to the first.
 func evenlySpaced(mask uint64, size int) (start, step int, ok bool) {
 	n := bits.OnesCount64(mask)
 	if n < 2 || size%n != 0 {

@@ -45,8 +45,9 @@ func (e *Expr) prevUnix(t int64) (int64, bool) {
 	}
 }
 
-// nextFixed returns the first firing at or after t, firing once at a local time
-// that DST repeats. Times that it skips fire at the end of the gap if fireSkipped is set.
+// nextFixed returns the first firing at or after Unix time t. A local time that DST
+// repeats fires only once. If fireSkipped is set, a local time that DST skips fires
+// right after the clocks move forward.
 func (e *Expr) nextFixed(t int64, fireSkipped bool) (int64, bool) {
 	s := &e.zone.periods[e.zone.at(t)]
 	l := max(t+s.offset, s.frontier)
@@ -97,9 +98,10 @@ func (e *Expr) prevFixed(t int64, fireSkipped bool) (int64, bool) {
 	}
 }
 
-// nextShift returns the first firing at or after t under [Shift]. Times that DST
-// skips are delayed by the gap's length and interleave with regular ones, so both
-// are searched.
+// nextShift returns the first firing at or after Unix time t under the [Shift]
+// policy. That policy delays a time skipped by DST by the length of the gap, so
+// 02:30 becomes 03:30. A regular firing at 03:15 would then come first, so both
+// kinds are searched.
 func (e *Expr) nextShift(t int64) (int64, bool) {
 	s := &e.zone.periods[e.zone.at(t)]
 	best, found := e.nextShifted(s, t)
@@ -125,8 +127,8 @@ func (e *Expr) nextShift(t int64) (int64, bool) {
 	return next, true
 }
 
-// nextShifted returns the first firing at or after t among the local times that DST
-// skipped just before the UTC offset period s, each delayed by the length of the gap.
+// nextShifted is like nextShift, but considers only the local times that were
+// skipped when the clocks moved forward at the start of s.
 func (e *Expr) nextShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if t-s.start >= s.startLocal()-s.frontier {
 		return 0, false
@@ -171,8 +173,9 @@ func (e *Expr) prevShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	return r - s.frontier + s.start, ok && r >= s.frontier
 }
 
-// nextElapsed implements nextUnix for expressions that fire twice when DST repeats
-// a local time. Skipped times fire at the end of the gap if fireSkipped is set.
+// nextElapsed returns the first firing at or after Unix time t. A local time that
+// DST repeats fires twice. If fireSkipped is set, a local time that DST skips fires
+// right after the clocks move forward.
 func (e *Expr) nextElapsed(t int64, fireSkipped bool) (int64, bool) {
 	z := e.zone
 	k := z.at(t)

@@ -126,8 +126,9 @@ func (p *exprPrinter) value(n int) {
 	p.text(strconv.Itoa(n))
 }
 
-// span writes a cron range. 0-7 stays numeric, because SUN-SUN would mean one day.
-// Quartz, where 7 is Saturday, never produces that range.
+// span writes a range such as "MON-FRI". The weekday range "0-7" covers the whole
+// week and stays numeric, because "SUN-SUN" would mean one day. That range never
+// occurs in the Quartz dialect, where 7 is Saturday.
 func (p *exprPrinter) span(r Range) {
 	if p.field == FieldDayOfWeek && r.From == 0 && r.To == 7 {
 		p.text("0-7")

@@ -50,8 +50,9 @@ func (l *linter) starMinute() {
 	}
 }
 
-// weekdays flags numeric weekdays in Quartz and AWS, where 1 is Sunday, and in
-// expressions whose ? suggests that they were written for one of those.
+// weekdays adds a lint finding for weekday numbers that are easy to misread: 1 is
+// Monday in standard cron, but Sunday in Quartz and AWS. It checks expressions in
+// those two dialects, and expressions whose "?" suggests that they were copied from there.
 func (l *linter) weekdays() {
 	severity, text := Note, message.CronWeekdayNumbers
 	if !l.e.opts.Dialect.Has(quartzDays) {
@@ -228,8 +229,9 @@ func (l *linter) months() {
 	}
 }
 
-// yearKindsForMonth returns a bit mask of the 14 possible year layouts (starting
-// weekday, leap or not) in which month m has a matching day.
+// yearKindsForMonth returns, as a bit mask, the kinds of year in which month m has
+// a matching day. There are 14 kinds: a year starts on one of seven weekdays, and
+// is a leap year or not.
 func (c *timeMatcher) yearKindsForMonth(m int) (kinds uint16) {
 	one := *c
 	one.month = 1 << m

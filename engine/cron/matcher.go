@@ -68,14 +68,15 @@ func (c *timeMatcher) hasYear(y int) bool {
 	return c.years[n>>6]>>(n&63)&1 != 0
 }
 
-// daysOf returns a month's matching days. first is its 1st, in days since the epoch.
+// daysOf returns the matching days of month m in year y, as a bit mask. first is
+// the first day of that month, in days since the epoch.
 func (c *timeMatcher) daysOf(y, m, first int) uint32 {
 	lp := leap(y)
 	return c.days.inMonth(weekday(first), int(monthStart[lp][m+1]-monthStart[lp][m]))
 }
 
-// yearDays returns January 1 of y in days since the epoch, 1 if y is a leap year,
-// and whether any day of y matches.
+// yearDays describes year y. start is January 1 in days since the epoch, lp is 1
+// for a leap year and 0 otherwise, and ok reports whether any day of the year matches.
 func (c *timeMatcher) yearDays(y int) (start, lp int, ok bool) {
 	start, lp = yearStart(y), leap(y)
 	return start, lp, c.hasYear(y) && c.kinds>>(lp*7+weekday(start))&1 != 0

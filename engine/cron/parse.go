@@ -78,8 +78,9 @@ func (p *parser) expression(ast *AST) bool {
 	return true
 }
 
-// prefix parses an optional TZ= or CRON_TZ= prefix and returns its end. It resolves
-// the zone immediately, so that the error reveals a missing space after the name.
+// prefix parses an optional TZ= or CRON_TZ= prefix and returns the offset after it.
+// It loads the zone before the fields are parsed. A missing space, as in "TZ=UTC0 9
+// * * *", is then reported as a bad zone name rather than a missing field.
 func (p *parser) prefix(ast *AST, pos int) (end int, ok bool) {
 	rest := p.expr[pos:]
 	if !strings.HasPrefix(rest, "TZ=") && !strings.HasPrefix(rest, "CRON_TZ=") {

@@ -19,8 +19,9 @@ type zoneOffsetTable struct {
 	periods []zoneOffsetPeriod
 }
 
-// A zoneOffsetPeriod has a constant UTC offset and ends where the next one starts. It
-// follows either a gap or an overlap:
+// A zoneOffsetPeriod is a span of time in which a zone's UTC offset is constant. It
+// ends where the next period starts. At its start, the clocks moved forward (a gap)
+// or back (an overlap) from the local time in the frontier field:
 //
 //	gap:      local times [frontier, start+offset) are skipped
 //	overlap:  local times [start+offset, frontier) are repeated
@@ -53,8 +54,9 @@ func (z *zoneOffsetTable) at(t int64) int {
 	return lo
 }
 
-// atLocal returns the index of the first UTC offset period that contains local time
-// l or, if l is skipped, the period after the gap.
+// atLocal returns the index of the UTC offset period that contains local time l. If
+// DST repeats l, it returns the earlier period. If DST skips l, it returns the
+// period after the gap.
 func (z *zoneOffsetTable) atLocal(l int64) int {
 	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {

@@ -159,8 +159,9 @@ func (f *nodeSupervisor) do(text string) error {
 	return fmt.Errorf("unknown command %q", do)
 }
 
-// await waits for an output line that starts with word and returns the node that
-// printed it. A non-empty by restricts the wait to that node.
+// await waits up to a minute for a node to print a line that starts with word, and
+// returns that node's ID. If the "by" argument is not empty, only the node with
+// that ID counts.
 func (f *nodeSupervisor) await(ctx context.Context, word, by string) (id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

@@ -45,7 +45,8 @@ func (e *envReader) duration(name string, fallback time.Duration) time.Duration 
 	})
 }
 
-// requiredBy records an error for each of the dependents that is set without name.
+// requiredBy checks that the variable called name is set whenever a variable in
+// dependents is set. It records an error for each violation.
 func (e *envReader) requiredBy(name string, dependents ...string) {
 	for _, dependent := range dependents {
 		if e.get(dependent) != "" && e.get(name) == "" {

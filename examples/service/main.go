@@ -93,8 +93,8 @@ type serverEndpoint struct {
 	serve func(net.Listener) error
 }
 
-// serveDuring starts the endpoints and calls run, whose context is canceled if
-// one of them fails. The caller stops the servers.
+// serveDuring starts a server on each endpoint and then calls run. If a server
+// fails, the context passed to run is canceled. The caller must stop the servers.
 func serveDuring(ctx context.Context, run func(context.Context) error, endpoints ...serverEndpoint) error {
 	runCtx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

@@ -71,8 +71,9 @@ func nodeOptions(cfg *config) []scheduler.Option {
 	return opts
 }
 
-// stopAfterDrain shuts the server down after the task handlers have finished,
-// while the scheduler still accepts calls from in-flight requests.
+// stopAfterDrain returns an option that stops the HTTP server during the
+// scheduler's shutdown, once the task handlers have finished. The scheduler still
+// accepts calls at that point, so in-flight requests can complete.
 func stopAfterDrain(server *http.Server) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, _ *scheduler.Scheduler) error {
 		<-ctx.Done()

@@ -225,10 +225,12 @@ func (a *logArchiver) checkContinuity(w *archive.Writer, dir string) (ready bool
 	return len(entries) > 0, err // empty if not applied yet
 }
 
-// beginSegment starts a new segment with a snapshot of the state. Taking it
-// blocks the node's storage, so it is staged in the data directory rather than on
-// the archive's disk. If contiguous is true, the previous segment is first
-// extended to the snapshot's index, leaving no gap.
+// beginSegment starts a new archive file with a snapshot of the state. If
+// contiguous is true, it first extends the previous file up to the snapshot's log
+// index, leaving no gap.
+//
+// Taking a snapshot blocks the node's storage. It is therefore written to the data
+// directory first, in case the archive's disk is slow.
 func (a *logArchiver) beginSegment(ctx context.Context, contiguous bool) (err error) {
 	if a.rotateErr != nil && time.Since(a.rotatedAt) < failureBackoff { // back off; the disk is probably still full
 		return a.rotateErr

@@ -32,8 +32,8 @@ type Status struct {
 }
 
 // runBackups writes periodic backups until ctx is done. A slow backup delays the
-// next. It waits for the archiver first, because the archive must reach back to
-// every backup.
+// next. It first waits for log archiving to start, because rolling a backup forward
+// needs every log entry after it.
 func (s *Service) runBackups(ctx context.Context) {
 	select {
 	case <-s.archiver.started:
@@ -105,8 +105,9 @@ func (s *Service) untilNext(last *Status) time.Duration {
 	return max(s.policy.Every-age, 0)
 }
 
-// after returns b, the result of a backup attempt, with err recorded. If no file was
-// written, the file and time come from last, which is shared and not modified.
+// after returns the status to publish after a backup attempt that returned b and
+// err. If the attempt wrote no file, the file name and time are copied from last,
+// the previous status. last is shared, so it is not modified.
 func (b Status) after(last *Status, err error) *Status {
 	if b.File == "" {
 		b.File, b.Time = last.File, last.Time
@@ -163,7 +164,9 @@ func (s *Service) write(ctx context.Context) (done Status, err error) {
 	return done, err
 }
 
-// prune deletes excess backups and the archived log older than all that remain.
+// prune deletes the backups in excess of Policy.Keep, and then the archived log
+// that precedes the oldest remaining backup. It also deletes the expired files of
+// removed nodes.
 func (s *Service) prune(dir string) error {
 	backups, err := s.list()
 	if len(backups) == 0 {
@@ -203,9 +206,10 @@ func (b *Policy) window() time.Duration {
 	return b.Every * time.Duration(b.Keep)
 }
 
-// nextToDelete returns the index of the backup to delete first: one whose
-// neighbors are at most b.Every apart, or else the oldest. This keeps a burst of
-// extra backups, triggered by archive gaps, from evicting all the old ones.
+// nextToDelete chooses a backup to delete and returns its index in times, which is
+// ordered oldest first. It prefers a backup whose removal leaves a gap of at most
+// b.Every, and otherwise chooses the oldest. This keeps a burst of extra backups,
+// as after archiving failures, from pushing out all the old ones.
 func (b *Policy) nextToDelete(times []time.Time) int {
 	for i := 1; i < len(times)-1; i++ {
 		if apart := times[i+1].Sub(times[i-1]); apart >= 0 && apart <= b.Every { // negative if the clock was set back

@@ -119,9 +119,10 @@ func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Pr
 	return 0, err
 }
 
-// applyFrom restores and closes a snapshot, and replays the log. loaded reports
-// whether the snapshot was usable: one with a valid checksum may still be a copy
-// of a corrupt database.
+// applyFrom loads snapshot into db, closes the snapshot and replays the plan's log
+// entries. replayed is the number of entries applied. After an error, loaded
+// reports whether the replay had begun. If not, the snapshot may be corrupt despite
+// a valid checksum, and the caller can try an older one.
 func (p *RestorePlan) applyFrom(ctx context.Context, snapshot io.ReadCloser, db cluster.Storage, progress ProgressFunc) (replayed uint64, loaded bool, err error) {
 	err = errors.Join(db.Restore(progress.Reader(ctx, "reading the snapshot", snapshot, 0)), snapshot.Close())
 	if err != nil || p.Entries == nil {

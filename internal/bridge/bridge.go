@@ -74,8 +74,9 @@ type TestOverrides struct {
 
 var registered any
 
-// Register stores the converters, once, during the root package's initialization.
-// The result allows calling it from a variable declaration.
+// Register stores the converters. The root package calls it once, during
+// initialization. It returns an empty struct only so that it can be called as "var
+// _ = Register(...)".
 func Register[S, O, C, F, R any](c TypeConverters[S, O, C, F, R]) struct{} {
 	registered = c
 	return struct{}{}

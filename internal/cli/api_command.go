@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// An apiCommand describes a command that calls one HTTP route. Its arguments fill
-// the route's wildcards and then argFields. All other query parameters and body
-// fields become flags.
+// An apiCommand describes a CLI command that calls one HTTP route. Positional
+// arguments fill the route's path wildcards first, and then the fields named in
+// argFields. The other query parameters and body fields become flags.
 type apiCommand struct {
 	use, route string
 	short      string // default: the route's summary

@@ -228,7 +228,9 @@ func (c *apiClient) responseError(r *apiRequest, res *http.Response, media strin
 	return &exitError{err, cmp.Or(code, exitCode(err))}
 }
 
-// lostResponse classifies a failure that occurred after r may have been received.
+// lostResponse wraps err for a request that may have reached the server but got no
+// usable response. A GET is reported as "server unavailable". Any other method is
+// reported as "outcome unknown", because the change may have been applied.
 func (r *apiRequest) lostResponse(err error) error {
 	if r.method == http.MethodGet {
 		return &exitError{err, exitUnavailable}

@@ -172,7 +172,8 @@ func cell(value json.RawMessage) string {
 	return cmp.Or(text, "-")
 }
 
-// lookup returns the value at a dotted path, doc for "", or nil if there is none.
+// lookup returns the value in doc at a dotted path such as "a.b", or nil if there
+// is none. An empty path returns doc itself.
 func lookup(doc json.RawMessage, path string) json.RawMessage {
 	for name := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '.' }) {
 		doc = member(doc, name)
@@ -187,8 +188,8 @@ func member(object json.RawMessage, name string) json.RawMessage {
 	return fields[name]
 }
 
-// elements returns the elements of a JSON array. Any other non-null value is its
-// own single element.
+// elements returns the elements of a JSON array. Any other value except null is
+// returned as a slice of one element.
 func elements(value json.RawMessage) (items []json.RawMessage) {
 	if value != nil && json.Unmarshal(value, &items) != nil {
 		return []json.RawMessage{value}

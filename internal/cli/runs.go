@@ -62,7 +62,8 @@ func (a *app) runsCommand() *cobra.Command {
 	)
 }
 
-// resolveRunID expands the suffix of a run ID, as the console displays it.
+// resolveRunID returns the full run ID for text. The console shows only the last
+// characters of an ID, so text may be such a suffix, which is looked up on the server.
 func (a *app) resolveRunID(ctx context.Context, text string) (string, error) {
 	if id, err := scheduler.ParseRunID(text); err == nil {
 		return id.String(), nil

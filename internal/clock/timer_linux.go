@@ -85,9 +85,10 @@ func (e *fdTimer) run() {
 	}
 }
 
-// fire sends a kernel expiration to the channel. The timerfd is armed early, so
-// fire spins or rearms until the requested time. An expiration that raced with
-// reset only rearms the timer.
+// fire handles an expiration of the timerfd. The timerfd is set slightly early to
+// offset wake-up latency, so fire busy-waits until the requested time and then
+// sends on the channel. It rearms the timerfd instead if that wait would exceed
+// maxSpin, or if the expiration predates the last reset.
 func (e *fdTimer) fire() {
 	e.mu.Lock()
 	defer e.mu.Unlock()

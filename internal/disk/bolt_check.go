@@ -149,8 +149,8 @@ func readMeta(f *os.File, at int64) (boltMetaPage, bool) {
 		m.pageSize >= 1024 && m.pageSize <= 1024<<14 && m.pageSize&(m.pageSize-1) == 0
 }
 
-// tree checks the pages below id, which belong to the bucket at path. Their keys
-// are at least low and below high.
+// tree validates the B+tree rooted at page id, which belongs to the bucket at path.
+// All its keys must be in the range [low, high).
 func (c *pageChecker) tree(path string, id uint64, low, high []byte) error {
 	p, err := c.page(id)
 	if err != nil {

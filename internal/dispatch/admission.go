@@ -18,12 +18,13 @@ func (a activeRunCount) total() int { return int(a.applied + a.proposed) }
 // free returns how many more runs may start under limit; 0 is unlimited.
 func (a activeRunCount) free(limit uint32) int { return freePermits(limit, a.total()) }
 
-// activates reports whether r is subject to, and not yet counted toward, the
-// queue's limits on started, unfinished runs.
+// activates reports whether starting r would add to the count of started,
+// unfinished runs that the queue's MaxActive and KeyMaxActive settings limit.
 func (q *queueState) activates(r *store.Run) bool { return q.LimitsActive() && r.NeedsAdmission() }
 
-// countProposed adds n (+1 or -1) to the started runs of the lease's queue and
-// concurrency key, if it is a run's first lease and is not applied yet.
+// countProposed makes a proposed lease count toward the MaxActive and KeyMaxActive
+// limits before it is applied. n is +1 to add the lease and -1 to remove it. It
+// does nothing if the lease is already applied or does not make a new run active.
 func (l *leaseState) countProposed(n int32) {
 	if !l.activates || l.fence != 0 {
 		return
@@ -34,8 +35,9 @@ func (l *leaseState) countProposed(n int32) {
 	}
 }
 
-// followAdmissions recounts started, unfinished runs after a log entry, and queues
-// the runs that are now first for their ordering key.
+// followAdmissions updates the MaxActive and KeyMaxActive counts after a log entry
+// is applied. In ordered queues, runs with the same key execute one after another,
+// so it also schedules each run whose turn has come.
 func (d *Dispatcher) followAdmissions(st *store.State, now clockReading) {
 	var q *queueState
 	for _, c := range st.AdmissionChanges() {
@@ -70,9 +72,10 @@ func (lim *rateAndConcurrencyLimiter) syncKeyActive(st *store.State, q *queueSta
 	}
 }
 
-// claimTurn reports whether a new run in an ordered queue is the first for its
-// ordering key. It cannot see uncommitted log entries; if one has an earlier run,
-// Apply rejects the lease.
+// claimTurn reports whether a new run in an ordered queue may start because no
+// earlier run has the same key. If so, it claims the key for the rest of this pass.
+// An earlier run in an uncommitted log entry goes unnoticed here, but State.Apply
+// then rejects the lease.
 func (g *schedulingPass) claimTurn(key store.KeyID) bool {
 	if g.claimed[key] || g.st.OrderedRuns(key) > 0 {
 		return false

@@ -35,8 +35,9 @@ func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Re
 	d.wakeIfDueLocked() // even without events: a reverted lease may unblock runs
 }
 
-// handleResult reverts the optimistic bookkeeping of a rejected command, and
-// handles the results that produce no event.
+// handleResult updates the dispatcher with the result of command c. The dispatcher
+// assumes that a proposed command will succeed, so a rejection must undo that
+// bookkeeping. It also handles the successful commands that emit no event.
 func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.Result) {
 	switch {
 	case c.Lease != nil && (res.Code != store.OK || res.Each != nil):
@@ -160,8 +161,9 @@ func (d *Dispatcher) Dropped(st *store.State) {
 	}
 }
 
-// clockLeapChanged updates the timers when the cluster's downtime is estimated or
-// confirmed after a restart. untrue is the overestimate in ns.
+// clockLeapChanged updates the timers after a change to the cluster's estimate of
+// how long it was down before a restart (see [store.Leap]). The "untrue" argument
+// is how much too long the previous estimate was, in ns.
 func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now clockReading) {
 	before := d.timers.leap
 	d.timers.leap = st.Meta().Leap

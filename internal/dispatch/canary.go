@@ -91,8 +91,9 @@ func (c *CanaryRollout) of(ses *store.Session) bool {
 	return ses.Labeled([]store.Pair{{Key: store.VersionLabel, Value: c.Version}})
 }
 
-// recordCanaryFailure counts a failed attempt if session belongs to a canary
-// worker. An empty why means that the attempt did not fail.
+// recordCanaryFailure counts a failed attempt against the task's canary rollout, if
+// the session's worker runs the canary version. The "why" argument is the failure
+// message; if it is empty, nothing is counted.
 func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why string) {
 	c := r.canaries.byTask[run.Spec.Task]
 	if ses := r.sessions[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {

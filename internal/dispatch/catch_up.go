@@ -11,9 +11,13 @@ import (
 // or a restart.
 const missedAfter = int64(10 * time.Second)
 
-// decision returns the command that records a schedule's due ticks, or nil if none
-// is due, and the time of the next tick. It skips a tick that a calendar excludes
-// or that already has an outcome, as after the clock was set back.
+// decision decides what to do with a schedule's due ticks. t is the command that
+// runs or skips them, or nil if none is due. next is the time of the following
+// tick, or 0 if there is none.
+//
+// The tick at sc.Next is ignored if excluded is true, which means that a calendar
+// excludes it. It is also ignored if it was already handled, which can happen after
+// the clock is set back.
 func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
 	if _, done := sc.DecidedAt(sc.Next); done || excluded {
 		next = nextUndecided(rule, sc, sc.Next)
@@ -30,8 +34,9 @@ func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool
 	return t, t.Next
 }
 
-// verdict applies the catch-up policy to the ticks from sc.Next up to now. The
-// caller sets the run ID, and State.Apply enforces the overlap policy.
+// verdict builds the command that runs or skips each tick from sc.Next up to now,
+// according to the schedule's catch-up policy. The caller sets the run ID. The
+// overlap policy is enforced later, by State.Apply.
 func verdict(rule CompiledTrigger, sc *store.Schedule, now int64) *store.TickCommand {
 	t := &store.TickCommand{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next}
 	last := sc.Next
@@ -73,9 +78,9 @@ const (
 	tooMany    = "more ticks were missed than the schedule makes up"
 )
 
-// firstToRun applies the catch-up limits to the overdue ticks up to last. It
-// returns the first tick that should run, or 0, and the outcome to record for
-// earlier ticks.
+// firstToRun applies the schedule's catch-up policy to its due ticks, from sc.Next
+// through last. first is the time of the earliest tick to run, or 0 if none should
+// run. skipped holds the outcome and reason to record for the ticks that do not run.
 func firstToRun(rule CompiledTrigger, sc *store.Schedule, last, now int64) (first int64, skipped store.DecidedSpan) {
 	oldest, old := int64(math.MinInt64), store.TooOld
 	if sc.MaxAge > 0 {
@@ -111,8 +116,9 @@ func firstToRun(rule CompiledTrigger, sc *store.Schedule, last, now int64) (firs
 	return last, skipped
 }
 
-// nthBefore returns the earliest of the last n ticks, but no tick before first. n = 0
-// means no limit.
+// nthBefore finds where to start so that only the n newest ticks in [first, last]
+// run, and returns that tick's time. It returns first if the range has fewer ticks,
+// or if n is 0 (no limit).
 func nthBefore(rule CompiledTrigger, sc *store.Schedule, last, first int64, n uint32) int64 {
 	if n == 0 {
 		return first
@@ -170,8 +176,10 @@ func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like sto
 	return spans
 }
 
-// lastUndecided returns the schedule's latest tick up to now not yet run or
-// skipped. Ticks after sc.Next may have been if the clock stepped back and then forward.
+// lastUndecided returns the time of the schedule's latest due tick that has been
+// neither run nor skipped. This is usually just the latest due tick. After the
+// clock has stepped back and forward again, however, that tick may already have
+// been handled.
 func lastUndecided(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	last := rule.Last(sc.Next, now)
 	for {
@@ -204,8 +212,9 @@ func undecided(rule CompiledTrigger, sc *store.Schedule, first, last int64) []st
 	return spans
 }
 
-// tickAfter returns the first tick after an arbitrary time t. Intervals count from
-// sc.Next, which must not be after t.
+// tickAfter returns the schedule's first tick after t, which need not be a tick
+// time. It counts from sc.Next so that interval triggers stay aligned. sc.Next must
+// not be after t.
 func tickAfter(rule CompiledTrigger, sc *store.Schedule, t int64) int64 {
 	return rule.Next(rule.Last(sc.Next, t))
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// followRevoked sets a deadline for each disconnected worker that was running a
-// canceled handler, so that workflow cleanup does not wait for it forever.
+// followRevoked limits how long workflow cleanup waits for canceled handlers to
+// return. A disconnected worker cannot report that they have, so each session with
+// such a handler gets a deadline, which endRevoked enforces.
 func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
 	for session := range r.revoked {
 		if !st.HasRevoked(session) {
@@ -28,8 +29,9 @@ func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
 	}
 }
 
-// endRevoked proposes to end the revoked leases that no worker will report,
-// because the worker was lost or never received the run.
+// endRevoked adds commands to e that end the leases of canceled or timed-out
+// attempts. Normally the worker's report ends such a lease. endRevoked covers the
+// cases in which no report will come: the worker was lost, or never received the run.
 func (r *leaseTracker) endRevoked(e *logEntryBuilder) {
 	lost := r.deliveries.takeUnstarted(e.st)
 	for session, due := range r.revoked {

@@ -9,9 +9,10 @@ import (
 // maxClockHold limits a clockSyncGracePeriod (ns), since the time server may be unreachable.
 const maxClockHold = int64(2 * time.Minute)
 
-// A clockSyncGracePeriod delays the runs that appear to have become due while a single
-// node was down, because its clock may be about to be corrected. It applies if
-// NTP had synchronized the clock before the restart but has not done so since.
+// A clockSyncGracePeriod gives NTP time to correct the clock after a single node
+// restarts. A clock that is ahead would start runs too early, so runs that seem to
+// have become due during the downtime are delayed. It applies only if the clock was
+// synchronized before the restart and is not synchronized yet.
 type clockSyncGracePeriod struct {
 	leap  *store.Leap
 	until int64 // elapsed ns

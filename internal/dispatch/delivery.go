@@ -83,7 +83,9 @@ func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) 
 	}
 }
 
-// countLoaded charges w, once per lease, for a run payload read from disk.
+// countLoaded adds the size of the run's payload to w.loadedBytes if the payload
+// must be read from disk. That total limits prefetching, to bound memory use. Each
+// lease is counted only once.
 func (r *leaseTracker) countLoaded(w *workerState, run *store.Run) {
 	if !run.Evicted() {
 		return
@@ -213,8 +215,9 @@ func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
 	}
 }
 
-// takeUnstarted returns the undelivered leases that block workflow cleanup or the
-// next run of a key.
+// takeUnstarted removes and returns up to maxOrphans leases that were revoked
+// before the run reached its worker. No worker will report on them, so the caller
+// must end them. Until then, they block workflow cleanup or the next run with the same key.
 func (q *deliveryQueue) takeUnstarted(st *store.State) []store.RevokedLease {
 	n := min(len(q.unstarted), maxOrphans)
 	leases := q.unstarted[:n:n]

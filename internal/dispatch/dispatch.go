@@ -271,7 +271,8 @@ const watchClock = time.Second
 const idle = time.Hour
 
 // Next returns the time until dispatch work is next due; zero or less means now. On
-// the leader it is capped at watchClock unless the clock is steady.
+// the leader, the result is at most watchClock, so that jumps of the wall clock are
+// noticed. That limit does not apply to a clock that cannot jump.
 func (d *Dispatcher) Next() time.Duration {
 	now := d.cfg.now()
 	d.mu.Lock()

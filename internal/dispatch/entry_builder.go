@@ -50,8 +50,9 @@ type logEntryBuilder struct {
 	fresh     []uncommittedRun
 }
 
-// An uncommittedRun is a run that the log entry being built creates or unblocks,
-// and may also lease.
+// An uncommittedRun is a run that will be created or unblocked by the log entry
+// under construction. The dispatcher can lease it in that same entry, which saves a
+// second commit.
 type uncommittedRun struct {
 	id    store.RunID
 	spec  *store.Spec

@@ -21,14 +21,15 @@ func (f *fairShareScheduler) reset() {
 	f.tenants, f.level, f.floor = make(map[string]*tenantState), 0, 0
 }
 
-// A tenantState holds a tenant's limits and usage.
+// A tenantState holds a tenant's limits and fair-share usage.
 //
-// Usage is slot time divided by weight, accrued as it passes because run times are
-// unknown in advance. Each held slot adds one second, so slots that free up
-// together are spread across tenants.
+// Usage is the time that the tenant's runs have occupied worker slots, divided by
+// the tenant's weight. It accrues while they execute, because durations are not
+// known in advance. When tenants are ranked, each occupied slot counts as one extra
+// second. Otherwise, slots that free up together would all go to one tenant.
 //
-// Deficit round robin was rejected: it needs a run's cost up front, and would
-// otherwise favor tenants with long runs.
+// Deficit round robin was rejected: it favors tenants with long runs unless each
+// run's cost is known up front.
 type tenantState struct {
 	queueState    // effective limits; see [store.TenantQueue]
 	shares        []*tenantReadyRuns
@@ -69,8 +70,9 @@ func (t *tenantState) accrue(elapsed int64) {
 	t.since = elapsed
 }
 
-// reorder recomputes the tenant's fair-share sort key and restores the heap order.
-// Between lease changes the key only grows, so only the first tenant needs refreshing.
+// reorder recomputes the tenant's fair-share sort key and repositions the tenant in
+// the heaps. As time passes, an outdated key can only be too low. To find the
+// lowest usage, it is therefore enough to refresh whichever tenant is at the top.
 func (t *tenantState) reorder(elapsed int64) {
 	t.asOf = elapsed
 	order := t.orderAt(elapsed)
@@ -120,8 +122,10 @@ const usageWindow = 60
 // maxLead returns the cap on the usage gap between tenants, in seconds of worker slot time.
 func (f *fairShareScheduler) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
-// served updates a tenant's usage after one of its runs was leased. The lower bound
-// on usage, f.floor, rises in large steps so that light users do not all tie at it.
+// served updates a tenant's usage when one of its runs is leased. It may also raise
+// f.floor, the minimum usage of all tenants, so that none falls too far behind. The
+// floor rises in large steps; if it rose continuously, all light users would stay
+// tied at that value.
 func (f *fairShareScheduler) served(t *tenantState) {
 	f.accrue(t)
 	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
@@ -141,9 +145,12 @@ func (f *fairShareScheduler) reorder(t *tenantState) {
 	t.reorder(f.elapsed)
 }
 
-// minUsage returns the lowest usage among tenants with pending runs, including in blocked
-// queues, or +Inf. It omits the second added for each held slot (see [tenantState]), which
-// fluctuates with short runs and would penalize a newly active tenant.
+// minUsage returns the lowest usage among tenants with pending runs, or +Inf if
+// there are none. Runs in blocked queues count too.
+//
+// The result excludes the one-second surcharge per occupied slot (see
+// [tenantState]). That surcharge fluctuates with short runs, and would penalize a
+// newly active tenant whose usage starts from this value.
 func (f *fairShareScheduler) minUsage() float64 {
 	least := math.Inf(1)
 	for tier := range f.index.tiers() {
@@ -160,9 +167,10 @@ func (f *fairShareScheduler) minUsage() float64 {
 	return least
 }
 
-// firstServed searches the heap from index at for a tenant with lower usage than
-// best, and otherwise returns best. It skips tenants whose runs cannot start at
-// all, since their usage does not change.
+// firstServed returns the tenant with the lowest usage in the subtree rooted at
+// groups[at]. best is the best candidate so far, or nil, and is returned if no
+// tenant beats it. Tenants whose runs cannot start at all, as in a paused queue,
+// are skipped because their usage never advances.
 func (f *fairShareScheduler) firstServed(groups fairShareHeap[*queueReadyRuns], at int, best *tenantState) *tenantState {
 	if at >= len(groups) {
 		return best
@@ -185,9 +193,10 @@ func (f *fairShareScheduler) firstServed(groups fairShareHeap[*queueReadyRuns], 
 // stopped reports whether a queue is paused or its breaker has tripped.
 func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 
-// join clamps the usage of a tenant that becomes active to [m, m+maxLead], where
-// m is the lowest usage of the waiting tenants, so that idling earns no credit.
-// The lower bound does not apply to a tenant whose runs were all running.
+// join adjusts the usage of a tenant that starts competing for workers. It raises
+// the usage to the lowest among the waiting tenants, so that idling earns no
+// credit. A tenant whose runs were all executing was not idle, and is exempt from
+// this. join also caps the usage at maxLead above that lowest value.
 func (f *fairShareScheduler) join(t *tenantState) {
 	least := f.minUsage()
 	if math.IsInf(least, 1) {

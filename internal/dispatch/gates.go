@@ -48,8 +48,11 @@ const (
 	numPrefetchPolicies
 )
 
-// prefetchPolicyOf returns how early a run may be sent to a worker. It ignores cost:
-// if only cheap runs were prefetched, an expensive one would never find a free slot.
+// prefetchPolicyOf returns how early a run may be sent to a worker. lastChance
+// means that losing the worker would fail the run permanently.
+//
+// The run's rate limit cost is deliberately ignored. If only cheap runs were
+// prefetched, an expensive run would never find a free slot.
 func prefetchPolicyOf(q *queueState, t *tenantState, lastChance bool) prefetchPolicy {
 	switch {
 	case q.Rate.Slow() || q.KeyRate.Slow() || t.Rate.Slow():
@@ -350,8 +353,9 @@ func (l *runStartCheckInput) busy() string {
 	return fmt.Sprintf(message.AllSlotsBusy, slots, l.at.task)
 }
 
-// soleTenant returns the tenant that occupies every worker slot the run could use.
-// It returns nil if there is none, or if it is unnamed or the run's own.
+// soleTenant returns the other tenant that is monopolizing this run's eligible
+// workers. It returns nil unless all their occupied slots belong to a single named
+// tenant, different from the run's own.
 func (l *runStartCheckInput) soleTenant() (t *tenantState) {
 	for _, has := range l.leases {
 		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {

@@ -119,9 +119,10 @@ func (g *schedulingPass) grantSteps(c *store.AddSteps) {
 	}
 }
 
-// grantNew tries to lease a run in the log entry that enqueues it. specs caches the
-// decoded form of encoded, and parent is zero except for a workflow step. Invalid
-// runs are skipped, since Apply rejects them.
+// grantNew tries to lease r in the same log entry that enqueues it. r.Spec is an
+// index into encoded, the command's serialized run options; specs caches them once
+// decoded. parent is the workflow's run ID if r is a step, and zero otherwise.
+// Invalid runs are skipped, since State.Apply rejects them.
 func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, parent store.RunID) {
 	if g.left == 0 || int(r.Spec) >= len(specs) {
 		return
@@ -144,9 +145,11 @@ func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*st
 	g.grantFresh(uncommittedRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
 }
 
-// grantFresh leases a run that the log entry creates or unblocks, unless a limit
-// blocks it or a queued run takes precedence. The caller must not pass a step or
-// resuming workflow that is subject to its queue's ordering or MaxActive.
+// grantFresh tries to lease r in the same log entry that creates or unblocks it.
+// More urgent queued runs are leased first, and r is skipped if a limit blocks it.
+//
+// It does not check a queue's Ordered and MaxActive settings for workflow steps or
+// resuming workflows. The caller must leave out any that are subject to these settings.
 func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	if r.spec == g.held {
 		return
@@ -180,8 +183,9 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	}
 }
 
-// lease assigns the run to l.worker. The caller must have checked the run's limits
-// since the previous call.
+// lease adds the run to the lease command for l.worker, and counts it toward the
+// limits. Each call uses up capacity, so the caller must check the limits again
+// before every call.
 func (g *schedulingPass) lease(l *runStartCheckInput, run store.RunID) {
 	w := l.worker
 	if g.leases == nil {
@@ -204,8 +208,9 @@ func (g *schedulingPass) lease(l *runStartCheckInput, run store.RunID) {
 	g.left--
 }
 
-// A leaseCandidate is a queued run that is eligible for a lease, or would be if it
-// could be prefetched.
+// A leaseCandidate is a queued run that is considered for the next lease. Either it
+// can be leased now, or it is only waiting for a worker slot because its prefetch
+// policy forbids sending it earlier.
 type leaseCandidate struct {
 	heap  *runHeap
 	input runStartCheckInput
@@ -245,9 +250,9 @@ func (g *schedulingPass) pick() leaseCandidate {
 	return best
 }
 
-// front returns the heap with the next run to lease in t; see [readyQueue.front].
-// Runs that are no longer due because the clock was set back return to the timer
-// queue, so that they block no others.
+// front is like [readyQueue.front], but handles a clock that was set back. It moves
+// runs that are no longer due back to the timer queue, so that they do not block
+// the runs behind them.
 func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCheckInput, *runStartCheck) {
 	for {
 		w, lk, closed := g.ready.front(t, g.clockReading)
@@ -259,9 +264,12 @@ func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCheckInput, *
 	}
 }
 
-// take pops the chosen run and leases it unless it was canceled, rescheduled,
-// paused or may have expired. A paused run is requeued when it resumes. A run that
-// must wait for a worker slot stays queued, and limits its workers' prefetching.
+// take removes the candidate from the ready queue and leases it. It skips the lease
+// if the run was canceled, rescheduled or paused, or may have expired. A paused run
+// is requeued when it resumes.
+//
+// A candidate that must wait for a worker slot stays queued. take then restricts
+// prefetching on its workers, so that other runs do not keep filling their slots.
 func (g *schedulingPass) take(c *leaseCandidate) {
 	if len(c.prefetching) > 0 {
 		for _, w := range c.prefetching {

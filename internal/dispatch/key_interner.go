@@ -1,8 +1,8 @@
 package dispatch
 
-// An internedKeyID refers to the concurrency key of a run in a
-// [pendingRunPartition] shared by many keys; 0 means none. A pointer would make
-// the garbage collector scan every queued run.
+// An internedKeyID is a small integer that stands for a queued run's concurrency
+// key; 0 means none. It is used when runs with different keys share a
+// [pendingRunPartition]. A pointer would make the garbage collector scan every queued run.
 type internedKeyID uint32
 
 // keyInterner assigns an [internedKeyID] to each concurrency key while queued runs

@@ -207,9 +207,10 @@ func (r *leaseTracker) sessionsChanged(st *store.State) (gone bool) {
 	return gone
 }
 
-// revokeDelay returns how long (ns) an exclusive run may keep executing after its
-// session ended. A restarted node's old process is certainly dead, but a removed
-// node or a replaced remote worker may only be partitioned.
+// revokeDelay returns how long (ns) to wait before revoking a run's lease after its
+// worker's session ended. Only exclusive runs need a delay: a removed node or
+// replaced remote worker may just be partitioned, and still be executing the run. A
+// restarted node needs none, because its old process is certainly dead.
 func (r *leaseTracker) revokeDelay(st *store.State, ses *store.Session, run *store.Run) int64 {
 	if run == nil || !run.Spec.Exclusive || !ses.Worker && restarted(st, ses) {
 		return 0
@@ -307,8 +308,9 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 	r.grants[w] = append(r.grants[w], LeaseGrant{Run: e.Run, In: r.at.until(e.Run)})
 }
 
-// reservedFor reports whether the lease was counted with the queue, cost, urgency
-// and resources in the given run options.
+// reservedFor reports whether the capacity reserved for the lease still matches the
+// run's options. It compares the queue, the rate limit cost, the worker resources
+// and whether the priority is Critical.
 func (l *leaseState) reservedFor(spec *store.Spec) bool {
 	return l.queue.Name == spec.Queue && l.cost == spec.Cost && l.urgent == (spec.Priority == store.Critical) && slices.Equal(l.uses, spec.Uses)
 }
@@ -381,8 +383,9 @@ func (r *leaseTracker) rejected(st *store.State, l *store.Lease, res *store.Resu
 	return runs
 }
 
-// keep tracks a lease again after its worker's completion report was rejected;
-// settle had already released it.
+// keep resumes tracking the lease of a run that turns out to be still running.
+// [leaseTracker.settle] releases a lease as soon as its completion is proposed, and
+// keep undoes that if the completion is rejected.
 func (r *leaseTracker) keep(st *store.State, id store.RunID) {
 	run := st.LiveRun(id)
 	if _, known := r.leases[id]; !known && run != nil && run.State == store.Running {
@@ -506,7 +509,8 @@ func (r *leaseTracker) forgetSessions(e *logEntryBuilder) {
 	}
 }
 
-// next returns the ns until the next lease revocation, capped at sleep.
+// next returns the time until a lease must next be revoked, or the sleep argument
+// if that is shorter. Both are in ns.
 func (r *leaseTracker) next(now clockReading, sleep int64) int64 {
 	if len(r.deliveries.unstarted)+len(r.deliveries.lost) > 0 {
 		return 0

@@ -59,8 +59,9 @@ func (lim *rateAndConcurrencyLimiter) forgetKey(k *concurrencyKeyUsage) {
 	}
 }
 
-// forgetKeys sweeps the idle concurrency keys that were not dropped with their last
-// lease. It runs only after the number of keys has doubled, which amortizes the scan.
+// forgetKeys frees the usage counters of idle concurrency keys. Most are freed when
+// their last lease ends, and this scan finds the rest. To amortize its cost, it
+// runs only once the number of keys has doubled.
 func (lim *rateAndConcurrencyLimiter) forgetKeys() {
 	if lim.keys.Len() <= max(2*lim.keysLeft, fewKeys) {
 		return
@@ -126,8 +127,9 @@ func (lim *rateAndConcurrencyLimiter) keyOf(r *store.Run) *concurrencyKeyUsage {
 	return lim.key(r.KeyID())
 }
 
-// block suspends dispatch of w's runs, or of their whole queue or tenant, until the
-// condition g is met.
+// block suspends dispatch after the first run in w failed the check g. Depending on
+// the check, this affects only w or its whole queue or tenant. If the check will
+// pass at a known time, block sets a timer to resume dispatch.
 func (lim *rateAndConcurrencyLimiter) block(w *runHeap, l *runStartCheckInput, g *runStartCheck) {
 	by := g.blocker(w)
 	by.block(w)
@@ -233,9 +235,9 @@ func (l *leaseState) refundRate() {
 	}
 }
 
-// startReturned refunds a run's unused rate limit token. It is called when the run
-// is requeued, rather than when the worker reports, so that another run cannot take
-// the token first.
+// startReturned refunds the rate limit tokens of a run that a worker gave back
+// without starting it. It is called only once the run is requeued. An earlier
+// refund would let another run take the tokens first.
 func (lim *rateAndConcurrencyLimiter) startReturned(st *store.State, r *store.Run) {
 	l := leaseState{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r), cost: r.Spec.Cost}
 	l.refundRate()

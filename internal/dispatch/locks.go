@@ -7,7 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// strayLocks reports whether a distributed lock's requester may have exited.
+// strayLocks reports whether [readyQueue.dropLocks] needs to look for pending
+// distributed lock requests from processes that have exited.
 func (b *readyQueue) strayLocks() bool {
 	q := b.limits.queues[store.Locks]
 	return b.strays && q != nil && q.partitions > 0

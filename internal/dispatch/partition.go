@@ -65,7 +65,8 @@ type queuedRun struct {
 	cost         uint32 // [store.Spec].Cost
 }
 
-// isCurrent reports whether r is still pending as it was when queued as e.
+// isCurrent reports whether the heap entry e is still valid for r. The run must
+// still be pending, with the same due time, priority, queue and cost.
 func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 	return r != nil && r.State == store.Scheduled && r.Due == e.due && r.Clock == e.clock &&
 		r.Spec.Priority == w.class && r.Spec.Queue == w.partition.at.queue && r.Spec.Cost == e.cost
@@ -131,10 +132,10 @@ func (a *queuedRun) rank(class store.Priority, within, elapsed int64) int64 {
 // ofWorkflow reports whether r is a workflow step or a resuming workflow.
 func ofWorkflow(r *store.Run) bool { return r.Step != nil || r.Steps() != nil }
 
-// queuedSince returns the sort key (elapsed ns) of a workflow run, backdated to the
-// start of the workflow so that started workflows finish before new ones begin. To
-// avoid starving other runs, it backdates by at most half an aging interval, and at
-// most 15 seconds.
+// queuedSince returns the time (elapsed ns) by which a workflow's run is ordered in
+// the ready queue. It moves the due time back toward the start of the workflow, so
+// that started workflows finish before new ones begin. To avoid starving other
+// runs, the shift is at most 15 seconds and at most half of [agingInterval].
 func queuedSince(id store.RunID, spec *store.Spec, due int64, now clockReading) int64 {
 	if due > now.elapsed {
 		return due // a head that is not due blocks its heap, so it must sort last
@@ -151,8 +152,9 @@ func (a *queuedRun) before(b *queuedRun) bool {
 	return a.id.Compare(b.id) < 0
 }
 
-// count returns how many runs in the subtree rooted at index at satisfy first, up
-// to limit. The matching runs must precede all others in heap order.
+// count returns how many runs in the subtree rooted at w.entries[at] satisfy the
+// predicate, up to limit. It does not search below a run that fails the predicate,
+// so matching runs must sort before all others.
 func (w *runHeap) count(at, limit int, first func(*queuedRun) bool) int {
 	if limit <= 0 || at >= len(w.entries) || !first(&w.entries[at]) {
 		return 0

@@ -40,8 +40,9 @@ func (b *readyQueue) critical(now clockReading, yield func(w *runHeap, l *runSta
 	}
 }
 
-// nextPreempt returns the ns until preemption should be tried, capped at sleep. It
-// is retried every second, since victims become eligible over time.
+// nextPreempt returns the time until preemption should next be tried, or the sleep
+// argument if that is shorter. Both are in ns. Preemption is retried every second,
+// because a run can be preempted only after it has executed for a while.
 func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
 	if len(d.tracker.victims) == 0 {
 		return sleep
@@ -69,8 +70,9 @@ func (d *Dispatcher) preempt(e *logEntryBuilder) {
 	})
 }
 
-// preemptFor preempts up to wanted runs, but at most an eighth of the eligible
-// workers' slots at once.
+// preemptFor interrupts executing runs to free worker slots for the Critical run
+// described by l. wanted is the number of slots needed. Preemptions in progress are
+// limited to an eighth of the eligible workers' slots, but one is always allowed.
 func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCheckInput, wanted int) {
 	slots, queried := 0, 0
 	for _, w := range l.group.workers {

@@ -74,8 +74,9 @@ func (d *Dispatcher) stamp(e *logEntryBuilder, c *store.Command) {
 	}
 }
 
-// addUnblocked adds to e the runs unblocked by the attempt results in calls.
-// Leasing them in the same log entry lets a workflow advance one step per entry.
+// addUnblocked finds the workflow runs and steps that can start once the attempts
+// reported in calls are complete, and adds them to e.fresh. They can then be leased
+// in the same log entry, so a workflow needs only one entry per step.
 func (e *logEntryBuilder) addUnblocked(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {

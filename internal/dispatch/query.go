@@ -41,9 +41,9 @@ type TriggerQueryResult struct {
 // maxListed limits the number of ticks that QueryStarts returns.
 const maxListed = 256
 
-// Evaluate computes the query's result with the schedule's trigger. It normally
-// calls it a few times; after an outage about a hundred times, plus once per
-// catch-up tick if their number is limited.
+// Evaluate computes the query's result using rule, the schedule's trigger. It
+// normally calls rule a few times. After an outage it makes about a hundred calls,
+// plus one per catch-up tick if the schedule limits their number.
 func (q *TriggerQuery) Evaluate(rule CompiledTrigger) TriggerQueryResult {
 	sc := q.Schedule
 	w := &memoizedTrigger{CompiledTrigger: rule, known: make(map[int64]int64)}
@@ -136,7 +136,8 @@ func (w *memoizedTrigger) Next(after int64) int64 {
 	return next
 }
 
-// Last implements [CompiledTrigger]. It scans first, as few ticks are usually due.
+// Last implements [CompiledTrigger]. Usually few ticks are due, so it steps through
+// them with Next. After 16 ticks it falls back to the wrapped trigger's Last.
 func (w *memoizedTrigger) Last(armed, at int64) int64 {
 	for range 16 {
 		next := w.Next(armed)

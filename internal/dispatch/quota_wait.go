@@ -25,8 +25,9 @@ func (d *Dispatcher) BlockedTicks() []BlockedTick {
 	return slices.Collect(maps.Values(d.timers.overQuota))
 }
 
-// deferOverQuota reports whether a quota blocks the first queued tick of sc, and if
-// so sets a timer to check again. Proposing the start would cost a log entry per check.
+// deferOverQuota reports whether the schedule's oldest waiting tick cannot start
+// because its queue or tenant is full. If so, it sets a timer to check again.
+// Checking here avoids writing a log entry for each start that would be rejected.
 func (a *timerQueue) deferOverQuota(e *logEntryBuilder, sc *store.Schedule) bool {
 	queue, blocked := e.st.BlockingQuota(sc, store.Moment{Wall: e.wall, Elapsed: e.elapsed})
 	if blocked {

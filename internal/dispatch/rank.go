@@ -11,8 +11,9 @@ type priorityTier struct {
 	free   *queueReadyRuns                // shared by all queues that cannot block
 }
 
-// A queueReadyRuns holds one queue's runs within a [priorityTier]. Queues without
-// settings that can block runs share a single group.
+// A queueReadyRuns holds one queue's ready runs within a [priorityTier], so that
+// they can be blocked together when the queue reaches a limit. Queues whose
+// settings never block runs share a single queueReadyRuns.
 type queueReadyRuns struct {
 	heapPosition
 	tier   *priorityTier
@@ -123,7 +124,8 @@ func (s *tenantReadyRuns) reposition() {
 
 func (g *queueReadyRuns) reposition() { g.parent().put(g, len(g.shares) > 0) }
 
-// parent returns the heap that holds g: that of blocked or of unblocked queues.
+// parent returns the heap that g belongs in. Each priority tier has one heap for
+// blocked queues and another for unblocked queues.
 func (g *queueReadyRuns) parent() *fairShareHeap[*queueReadyRuns] {
 	if g.held {
 		return &g.tier.held

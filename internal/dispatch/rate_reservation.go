@@ -2,12 +2,14 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// A rateLimitReservation keeps cheap runs from taking a rate limit's tokens while
-// they accumulate for an expensive run ([store.Spec].Cost). For each priority, it
-// holds the time (elapsed ns) before which no run starts. After that time all
-// runs compete as usual, and the expensive run reserves again if it loses.
+// A rateLimitReservation keeps a run that needs many rate limit tokens
+// ([store.Spec].Cost) from being starved by cheaper runs. For each priority, it
+// holds a time (elapsed ns) before which no run may start, so that tokens
+// accumulate. After that time all runs compete as usual. If the expensive run
+// loses, it reserves again.
 //
-// A run waits for at most Burst tokens, so a reservation wastes none.
+// No tokens are wasted, because a run never waits for more than the bucket can hold
+// (Burst).
 type rateLimitReservation [store.NumPriorities]int64
 
 // rateOpens returns when a rate limit allows the run to start, in elapsed ns.
@@ -19,8 +21,9 @@ func (u *rateAndConcurrencyUsage) rateOpens(rate store.Rate, l *runStartCheckInp
 	return at
 }
 
-// reserveRate reserves rate limit tokens for the first run in w. Only runs with a
-// higher priority than that run has after aging may still take them.
+// reserveRate lets rate limit tokens accumulate for the first run in w, by holding
+// back runs of the same or lower priority. The run's priority includes any increase
+// that it has earned by waiting.
 func (lim *rateAndConcurrencyLimiter) reserveRate(w *runHeap, u *rateAndConcurrencyUsage, rate store.Rate) {
 	if u.reserved == nil {
 		u.reserved = new(rateLimitReservation)

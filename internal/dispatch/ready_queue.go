@@ -175,8 +175,9 @@ func entryOf(r *store.Run, now clockReading) queuedRun {
 	}
 }
 
-// pop removes and returns the first run in w, and frees its [pendingRunPartition] if that
-// is now empty. key is set only if the partition is shared by many concurrency keys.
+// pop removes and returns the first run in w, and frees w's [pendingRunPartition]
+// if it is now empty. If the partition mixes runs with different concurrency keys,
+// key is the run's key. Otherwise key is nil.
 func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
 	e = w.pop()
 	if e.loose != 0 {
@@ -208,9 +209,13 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	}
 }
 
-// front returns the heap with the next run to lease in t, or nil, skipping runs
-// blocked by a queue, tenant or key limit. If that run cannot start either, it also
-// returns the unmet precondition.
+// front finds the next run to lease in t, skipping runs blocked by a queue, tenant
+// or key limit. It returns:
+//
+//   - the heap with that run at its top, or nil if there is no such run
+//   - the input for the run's start checks
+//   - the first check that the run fails, such as having no free worker, or nil if
+//     it can start
 func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, runStartCheckInput, *runStartCheck) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
@@ -250,8 +255,9 @@ func (b *readyQueue) next(now clockReading) int64 {
 	return wait
 }
 
-// pruneRequirements drops unused worker label and resource requirements after their
-// number has doubled, since every run may have different ones.
+// pruneRequirements removes the cached worker requirements (labels and resources)
+// that no queued run uses. Every run may have different requirements, so the cache
+// would otherwise grow without limit. It is scanned only once it has doubled in size.
 func (b *readyQueue) pruneRequirements() {
 	if len(b.index.interned) <= max(2*b.index.internedLeft, maxInterned) {
 		return

@@ -116,8 +116,8 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 	a.BadSegments = append(a.BadSegments, UnreadableSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
 }
 
-// endBefore sets the segment's last index and time from the next segment's header,
-// or by scanning the segment if the two are not adjacent.
+// endBefore sets the index and time of the last log entry in p. If next directly
+// follows p, they are copied from h, the header of next. Otherwise p is scanned.
 func (p *Segment) endBefore(next *Segment, h segmentHeader) error {
 	if next.prev == p.Index {
 		p.Last, p.To = h.After, time.Unix(0, h.Until).UTC()
@@ -212,8 +212,9 @@ func (p *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// read passes the file's Raft log entries after an index to yield until it returns
-// false, and returns the last index read.
+// read calls yield for each Raft log entry in the file with an index above the
+// given one. It stops when yield returns false, and returns the last index read.
+// Reaching the end of the file is reported as [frames.ErrTorn].
 func (p *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64, err error) {
 	last = p.Index
 	f, err := os.Open(p.Path)
@@ -340,10 +341,13 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 	}
 }
 
-// State rebuilds the scheduler's state as of time t by replaying the archived log
-// on a snapshot whose log index is at most common. The result from is that index;
-// history before it is omitted. check is called after each entry and can abort
-// the replay. A non-nil eviction must have a Spill function.
+// State rebuilds the scheduler's state as of time t by loading an archived snapshot
+// and replaying the log that follows. It also returns the snapshot's log index. The
+// state has no history from before that index.
+//
+// common is the highest log index that the snapshot may have; see
+// [Archive.Covering]. If eviction is not nil, it must have a Spill function. check
+// is called after each entry and can abort the replay.
 //
 // Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
 func (a *Archive) State(ctx context.Context, t time.Time, common uint64, eviction *store.Eviction, check func(*store.State) error) (state *store.State, from uint64, err error) {
@@ -381,8 +385,9 @@ func checkContext(ctx context.Context) error {
 }
 
 // Highest returns upper bounds on the fencing tokens and session IDs that the
-// cluster issued. Each takes at least a byte of log, so the bounds follow from the
-// file sizes.
+// cluster issued, so that a restored cluster does not reuse any. It avoids reading
+// the log: issuing a token or ID takes at least one byte, so each file's size is
+// added to the counters at its start.
 func (a *Archive) Highest() (fence, session uint64) {
 	for _, p := range a.Segments {
 		size := uint64(0)
@@ -407,8 +412,10 @@ func (a *Archive) Predecessor() *Archive {
 	return before
 }
 
-// Covering returns the archive that contains time t: this one, or that of a cluster
-// it was restored from. The two logs are identical up to the returned index.
+// Covering returns the archive that contains time t. That is the receiver, unless t
+// predates a restore and lies in an earlier cluster's archive. common is the last
+// log index that the result shares with the receiver, or math.MaxUint64 if they are
+// the same archive.
 func (a *Archive) Covering(t time.Time) (at *Archive, common uint64) {
 	common = math.MaxUint64
 	for at = a; at != nil && len(at.Segments) > 0; at = at.Predecessor() {

@@ -14,7 +14,8 @@ import (
 )
 
 // Find opens the archives in dir, which is a cluster's directory or its parent.
-// Each restore creates a new cluster and archive; last is the end of that chain.
+// There may be several, because each restore creates a new cluster with its own
+// archive. last is the archive of the final cluster in that chain of restores.
 //
 // Errors: [store.ErrNotFound]; [store.ErrInvalid] if last is ambiguous.
 func Find(dir string) (last *Archive, all []*Archive, err error) {
@@ -90,7 +91,8 @@ func OpenAll(dir string) (all []*Archive, err error) {
 	return slices.DeleteFunc(all, func(a *Archive) bool { return len(a.Backups)+len(a.Segments)+len(a.BadSegments) == 0 }), nil
 }
 
-// SupersededBy reports whether one of others belongs to a cluster restored from a's.
+// SupersededBy reports whether this archive was used to restore a new cluster whose
+// archive is in others.
 func (a *Archive) SupersededBy(others []*Archive) bool {
 	return slices.ContainsFunc(others, func(o *Archive) bool {
 		return len(o.Segments) > 0 && o.Segments[0].Meta.Origin != nil && DirName(o.Segments[0].Meta.Origin.Cluster) == filepath.Base(a.Dir)

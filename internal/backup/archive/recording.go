@@ -80,8 +80,8 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 	return errors.Join(frame(frames.Digest, digest), out.Flush(), compressed.Close())
 }
 
-// begin writes a recording's header and redacted state, and returns that state as a
-// reader will load it.
+// begin starts a recording by writing the header h and a redacted copy of p's state
+// snapshot to w. It returns the redacted state, decoded from the bytes that it wrote.
 func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segmentHeader) (*store.State, error) {
 	f, file, err := p.open()
 	if err != nil {

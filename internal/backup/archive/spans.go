@@ -35,9 +35,10 @@ func (a *Archive) Spans() (list []TimeRange) {
 	return list
 }
 
-// ResolveEnds reads the other nodes' newest segments to find their last entries,
-// if node's own log has a gap. These segments otherwise count as open-ended, so
-// that of a dead node would appear to cover the gap.
+// ResolveEnds keeps a dead node's files from hiding a gap in the archive. Each
+// node's newest segment is normally assumed to be still growing, so it appears to
+// cover all later entries. If the given node's log has a gap, ResolveEnds scans the
+// other nodes' newest segments to find where they really end.
 func (a *Archive) ResolveEnds(node string) {
 	if !slices.ContainsFunc(a.Segments, func(p Segment) bool { return p.Node == node && p.Last != math.MaxUint64 && a.next(&p) == nil }) {
 		return
@@ -75,8 +76,9 @@ func (a *Archive) Restorable() (list []TimeRange) {
 // has reports whether the range includes the Raft log entry at index.
 func (s *TimeRange) has(index uint64) bool { return s.first <= index && index <= s.last }
 
-// lineageSpans returns, in order, the time ranges of all archives linked to a by
-// restores. Where they overlap the later cluster wins, as in [Archive.Covering].
+// lineageSpans calls spans for this archive and for every archive linked to it by
+// restores, and returns all the time ranges, oldest first. A cluster's ranges are
+// cut off where the next cluster's archive begins, as in [Archive.Covering].
 func (a *Archive) lineageSpans(spans func(*Archive) []TimeRange) (list []TimeRange) {
 	for a.successor != nil {
 		a = a.successor
@@ -133,11 +135,12 @@ func describeTime(t time.Time) string {
 	return t.UTC().Format(time.RFC3339)
 }
 
-// BackupFor returns the newest backup that can be rolled forward to t, and the log
-// index at t. If archiving failed, that backup may be ahead of the archived log.
+// BackupFor plans a restore to time t. It returns the newest backup to start from,
+// and the log index up to which to replay. If archiving had failed, the backup may
+// be newer than the last archived entry.
 //
 // Errors: [store.ErrNotFound], listing the restorable ranges; [store.ErrCorrupt],
-// including when a bad segment may hold the last entries.
+// including when an unreadable segment may hold the last entries.
 func (a *Archive) BackupFor(t time.Time) (from File, index uint64, err error) {
 	index, err = a.indexAt(t)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
@@ -228,9 +231,10 @@ func (a *Archive) indexAt(t time.Time) (uint64, error) {
 	return a.indexBeyondLog(index, last, t)
 }
 
-// indexBeyondLog returns the log index for a time t after the last archived entry,
-// whose index and time are given. A newer backup from before t takes precedence. It
-// fails if an unreadable segment may hold later changes from before t.
+// indexBeyondLog returns the log index to restore to when t is past the end of the
+// archived log. The arguments index and last are the final entry's index and time.
+// The result is that index, or the higher index of a backup started by t. It fails
+// if an unreadable segment may hold further changes made before t.
 func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
 	for _, c := range a.Backups {
 		if c.Index > index && !c.Started.After(t) {
@@ -245,7 +249,8 @@ func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error
 	return index, nil
 }
 
-// dataLossError names the last time that can be restored in full.
+// dataLossError wraps cause in an error that warns of lost changes after the given
+// time, and suggests restoring to that time.
 func dataLossError(last time.Time, cause error) error {
 	return fmt.Errorf("changes after %s may be lost; restore to that time instead: %w", last.UTC().Format(time.RFC3339Nano), cause)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// Verifiable returns a node's segments of at most maxBytes that have a direct
-// successor, as [Archive.Verify] requires.
+// Verifiable returns the node's segments that [Archive.Verify] can check: those
+// followed by another segment without a gap. Files larger than maxBytes are left out.
 func (a *Archive) Verifiable(node string, maxBytes int64) (list []Segment) {
 	for _, p := range a.Segments {
 		info, err := os.Stat(p.Path)

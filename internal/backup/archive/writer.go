@@ -153,8 +153,10 @@ func (w *Writer) Last() uint64 { return w.last }
 // Until returns the timestamp of the newest archived log entry.
 func (w *Writer) Until() time.Time { return time.Unix(0, w.wall).UTC() }
 
-// Full reports whether the segment's entries exceed both SegmentBytes and its snapshot.
-// Rotating then keeps replays short and the archive within twice the log's size.
+// Full reports whether it is time to start a new segment file. The file's log
+// entries must have reached SegmentBytes, and also the size of the snapshot that
+// begins it. This keeps replays short without letting snapshots take more space
+// than the log.
 func (w *Writer) Full() bool { return w.end-w.live >= max(SegmentBytes, w.live) }
 
 // Begin starts a new archive file with the state snapshot live, as encoded by
@@ -284,7 +286,9 @@ func Prune(dir, node string, before uint64) error {
 	return err
 }
 
-// PruneRemovedNodes deletes a removed node's files once all of them predate before.
+// PruneRemovedNodes deletes the backups and archived logs of nodes that have left
+// the cluster, as reported by the gone function. It deletes a node's files only if
+// all of them are older than the given time.
 func PruneRemovedNodes(dir string, gone func(node string) bool, before time.Time) error {
 	backups, err := List(dir, BackupSuffix)
 	segments, otherErr := List(dir, segmentSuffix)

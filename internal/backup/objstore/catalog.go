@@ -94,8 +94,9 @@ func (s *backupStream) chunks(ctx context.Context, b Bucket, last uint64, pageSi
 	}
 }
 
-// ancestry yields s and the earlier backup streams that it continues, each with the
-// last log index that s takes from it.
+// ancestry yields s, then the backup stream that s continues, and so on. With each
+// stream it yields the log index at which its successor took over, or
+// math.MaxUint64 for s itself.
 func (s *backupStream) ancestry() iter.Seq2[*backupStream, uint64] {
 	return func(yield func(*backupStream, uint64) bool) {
 		for a, last := s, uint64(math.MaxUint64); a != nil && yield(a, last); {
@@ -124,9 +125,12 @@ func (s *backupStream) lastWrite() int64 {
 	return max(s.started, s.head.Wall)
 }
 
-// takeover returns a cutoff in Unix ns: s supersedes the streams last written
-// before it. Even an idle scheduler takes snapshots, so one that wrote nothing
-// between two snapshots of s must have stopped.
+// takeover returns the time, in Unix ns, that decides which backup streams s
+// supersedes. A stream last written before that time is considered abandoned.
+//
+// It is normally the time of the second-newest snapshot in s, or the start of s if
+// there is none. Even an idle scheduler takes snapshots, so a scheduler that wrote
+// nothing for a whole snapshot interval must have stopped.
 func (s *backupStream) takeover() int64 {
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back

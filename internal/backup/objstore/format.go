@@ -120,8 +120,9 @@ func (r *errorTrackingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A logChunk holds consecutive log entries, each as a MessagePack index, term and
-// data, in a checksummed S2 stream. Every run passes through it, and S2 takes far
+// A logChunk identifies an uploaded object of consecutive Raft log entries. Each
+// entry is encoded in MessagePack as index, term and data, in a checksummed S2
+// stream. S2 is used because the entire log must be compressed, and it takes far
 // less CPU than Zstandard.
 type logChunk struct {
 	stream string
@@ -138,8 +139,9 @@ func (c logChunk) key() string {
 	return fmt.Sprintf("%s-%d-%d-%d.s2", chunkKeyPrefix(c.stream, c.last.Index), c.first, c.last.Index, c.last.Wall)
 }
 
-// chunkKeyPrefix returns a string that sorts just before the object keys of all log
-// chunks that end at or before index last.
+// chunkKeyPrefix returns the object key prefix of a log chunk that ends at index
+// last. The index is bitwise inverted, so that keys sort newest first. A listing
+// that starts at this prefix therefore skips all newer chunks.
 func chunkKeyPrefix(stream string, last uint64) string {
 	return fmt.Sprintf("%s%016x", stream+chunksDir, ^last)
 }

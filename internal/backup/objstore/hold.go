@@ -13,12 +13,14 @@ import (
 // holdText is the contents of every hold marker.
 const holdText = "Delete this object to let the backup history of the same name expire.\n"
 
-// holdKey returns the key of the object that protects s from pruning. It is outside
-// s's directory, so that listing the backup streams also finds it.
+// holdKey returns the key of the marker object that protects s from pruning. The
+// marker is stored next to the stream's directory, so that one listing finds both
+// streams and markers.
 func (s *backupStream) holdKey() string { return s.id + ".hold" }
 
-// holdDivergedStreams protects from pruning the current backups in lineage that
-// have changes this node lacks, as after a start from an outdated data directory.
+// holdDivergedStreams prevents data loss when a node starts from an outdated data
+// directory. It checks the current backup streams in lineage for changes that this
+// node lacks, and marks such streams so that they are not pruned.
 func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
 	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
 		first := slices.IndexFunc(lineage, func(s *backupStream) bool { return s.Cluster == meta.Cluster })

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// prune deletes the objects not needed to restore any time since cutoff (Unix ns)
-// or the latest state of a backup stream that is current or protected.
+// prune deletes expired backup objects. It keeps enough to restore to any time
+// since cutoff (Unix ns). It also keeps the latest state of every backup stream
+// that is current or protected from pruning.
 func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
 	if err := c.checkVersion(); err != nil {
 		return err

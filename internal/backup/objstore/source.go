@@ -130,8 +130,10 @@ func (c backupCatalog) choose(id string) (*backupStream, error) {
 	return current[0], nil
 }
 
-// unrestorableChanges warns of uploaded log entries that lack a snapshot to apply
-// them to. It fails if the cause may be a corrupt manifest.
+// unrestorableChanges returns a warning for each backup stream whose log cannot be
+// restored because it has no snapshot. If such a stream has an unreadable manifest,
+// it returns that error instead. It ignores streams that are superseded or started
+// after the given time (Unix ns).
 func (c backupCatalog) unrestorableChanges(until int64) (warnings []string, err error) {
 	for _, s := range c {
 		if s.restorable || s.superseded || s.started > until {
@@ -156,8 +158,8 @@ func (c backupCatalog) issuedIDs() (ids backup.IDHighWaterMarks) {
 	return ids
 }
 
-// entries yields the log of s after a position, up to the first entry stamped
-// later than until.
+// entries downloads and yields the Raft log entries of s that follow the given
+// position. It stops before the first entry with a timestamp later than "until" (Unix ns).
 func (src RestoreSource) entries(ctx context.Context, s *backupStream, at logPosition, until int64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		fail := func(err error) {

@@ -31,8 +31,9 @@ func (c *workerDisconnectDetector) before(st *store.State, b *store.Batch, lease
 	}
 }
 
-// disconnect records that a worker was lost at the given time, or when last seen if
-// that is later. It ignores workers that stopped or restarted.
+// disconnect adds a worker's disconnection to the trace. It uses the given time or
+// the time the worker was last seen, whichever is later. It ignores workers that
+// stopped or restarted.
 func (c *workerDisconnectDetector) disconnect(ses *store.Session, at int64) {
 	if ses.ID == 0 || ses.Ended || ses.Stops || c.lost[ses.ID] {
 		return

@@ -148,8 +148,9 @@ func (p *TracePlayer) set(elapsed int64) {
 	p.target.Set(p.trace.start.of(p.now).UnixNano())
 }
 
-// enter applies the recorded API calls and the due worker actions as one log entry,
-// and reports whether it had any commands.
+// enter applies one log entry to the target scheduler. The entry contains the given
+// recorded calls and the worker actions that are now due. enter reports whether any
+// command was applied.
 func (p *TracePlayer) enter(calls []recordedInputEvent) (applied bool, err error) {
 	var commands []store.Command
 	opened := make(map[int]*recordedInputEvent)
@@ -185,8 +186,9 @@ func (p *TracePlayer) enter(calls []recordedInputEvent) (applied bool, err error
 	return len(results) > 0, nil
 }
 
-// resize reports the workers' changed slot counts to the dispatcher, which cannot
-// be called from its own callbacks.
+// resize passes the workers' changed slot counts to the dispatcher. This is a
+// separate step because the counts can change inside dispatcher callbacks, which
+// must not call the dispatcher.
 func (p *TracePlayer) resize() {
 	for w := range p.resized {
 		p.target.Dispatcher.SetSlots(w.session, w.slots)
@@ -195,9 +197,9 @@ func (p *TracePlayer) resize() {
 	clear(p.resized)
 }
 
-// rewrite adjusts a recorded command's session and log index for the replay. It
-// returns false if the command declares something that the replaying program
-// declares itself.
+// rewrite adapts a recorded command to the session IDs and log indexes of the
+// replay. It returns false if the command must be skipped, because
+// [TracePlayer.Override] replaced the schedule or queue that it declares.
 func (p *TracePlayer) rewrite(c store.Command) (_ store.Command, ok bool) {
 	if p.overridden[declared(&c)] {
 		return c, false

@@ -43,9 +43,10 @@ type recordedWorkerCommand struct {
 	command store.Command
 }
 
-// NewTrace applies entries to state and returns their trace, which ends at to.
-// lostAfter is the default time for which a disconnected worker kept its leases.
-// check is called after each entry and can abort.
+// NewTrace builds a trace by applying the log entries to state. The "to" argument
+// is the trace's end time. lostAfter is how long a disconnected worker kept its
+// leases by default. check is called after each entry, and aborts the trace by
+// returning an error.
 func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time.Time, lostAfter time.Duration, check func(*store.State) error) (*Trace, error) {
 	m := state.Meta()
 	s := &Trace{
