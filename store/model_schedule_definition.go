@@ -17,8 +17,9 @@ func sameEncoding(a, b msgp.Marshaler) bool {
 // SameDefinition reports whether two schedules are equal apart from their runtime state.
 func SameDefinition(a, b *Schedule) bool { return sameEncoding(a.definition(), b.definition()) }
 
-// Sum returns a nonzero hash of a schedule's definition and canary. It may differ
-// between builds, so Apply never computes it.
+// Sum returns a nonzero hash of a schedule's definition and its canary, which may
+// be nil. Callers use it to detect changed definitions. The hash may differ between
+// builds, so [State.Apply], which must be deterministic, never computes it.
 func Sum(sc *Schedule, canary *Canary) uint64 {
 	b, _ := sc.definition().MarshalMsg(nil) // encoding cannot fail
 	if canary != nil {
@@ -50,26 +51,28 @@ func (sc *Schedule) Stands(def *Schedule) bool {
 	return SameDefinition(sc, def) || sc.Canary != nil && SameDefinition(sc.canaryDefinition(), def)
 }
 
-// Again reports whether p declares the same definition that was last declared for
-// the stored schedule, old, which may be nil.
+// Again reports whether the command repeats the definition that an application last
+// declared for this schedule. old is the stored schedule, or nil if there is none.
 func (p *PutSchedule) Again(old *Schedule) bool {
 	return old != nil && p.Declared != 0 && p.Declared == old.Declared
 }
 
-// Idle reports whether p is a no-op: the same application generation has already
-// declared this definition for the stored schedule, old, which may be nil.
+// Idle reports whether the command can be skipped, because the same generation of
+// the same application has already declared this definition. old is the stored
+// schedule, or nil if there is none.
 func (p *PutSchedule) Idle(old *Schedule) bool {
 	return p.Again(old) && p.Schedule.App == old.App && p.Schedule.Gen == old.Gen
 }
 
-// KeepsTick reports whether replacing the schedule old with the new definition
-// leaves its next tick unchanged.
+// KeepsTick reports whether updating a schedule leaves its next tick unchanged. The
+// arguments are the stored schedule and its new definition.
 func KeepsTick(old, be *Schedule) bool {
 	return SameDefinition(old, be) || old.Next != 0 && SameTrigger(&old.Trigger, &be.Trigger)
 }
 
-// keepTrigger saves the current trigger in sc.Earlier if queued ticks need it. Call
-// it before replacing the trigger.
+// keepTrigger saves the current trigger in sc.Earlier if some of its ticks are
+// still queued, so that they can be processed after the trigger changes. Call it
+// before replacing the trigger.
 func (sc *Schedule) keepTrigger() {
 	waiting, kept := slices.Clone(sc.Waiting), false
 	for i := range waiting {
@@ -96,9 +99,9 @@ func (sc *Schedule) dropUnusedTriggers() {
 	sc.Earlier = kept
 }
 
-// declaredBy records the application and generation that declared the schedule, and
-// the definition's hash, so older generations cannot overwrite it. Zero app or sum
-// is ignored.
+// declaredBy records which application and generation declared the schedule, so
+// that older generations cannot overwrite it. sum is the hash of the declared
+// definition. An empty app or a zero sum leaves the corresponding fields unchanged.
 func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 	if app != "" {
 		sc.App, sc.Gen = app, gen

@@ -40,8 +40,9 @@ type Step struct {
 	node *stepGraphNode // nil unless the step is live
 }
 
-// An Adoption records that a compensation step ([StepUndo]) moved to an ancestor
-// workflow when its parent succeeded, so that it runs if the ancestor fails.
+// An Adoption records that a compensation step ([StepUndo]) now belongs to an
+// ancestor workflow. When a child workflow succeeds, it passes its compensation
+// steps up, so that its work can still be undone if the ancestor fails.
 type Adoption struct {
 	Owner RunID    `msg:"o"` // the ancestor
 	Path  []uint32 `msg:"p"` // step numbers from the ancestor down to the step
@@ -151,9 +152,11 @@ const (
 	maxCancelBatch = 4096     // steps that one entry cancels after their run failed or was canceled
 )
 
-// AddSteps atomically adds workflow steps to a run. It is rejected if Fence is
-// stale. [CodeOutdated] means that a dependency has finished in the meantime: the
-// caller reads its outcome and retries.
+// AddSteps is the command that atomically adds workflow steps to a run. It is
+// rejected if Fence, the attempt's fencing token, is stale.
+//
+// The result [CodeOutdated] means that a dependency of a new step has finished in
+// the meantime. The caller should read that dependency's outcome and retry.
 type AddSteps struct {
 	Run    RunID  `msg:"i"`
 	Fence  uint64 `msg:"g"`
@@ -228,11 +231,13 @@ func (r *Run) Becomes() RunState {
 	return r.State
 }
 
-// returned reports whether the handler returned a value, after which the outcomes
-// of its steps no longer affect the run.
+// returned reports whether the workflow's handler has returned a result of its own,
+// rather than deferring to a step. From then on, the outcomes of the steps no
+// longer affect the run.
 func (st *Steps) returned() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
 
-// suspended reports whether the run waits for steps while its handler is suspended or done.
+// suspended reports whether a workflow run is waiting for its steps with no handler
+// executing. The handler has either exited until certain steps finish, or is done.
 func (r *Run) suspended() bool {
 	st := r.Steps()
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
@@ -249,8 +254,8 @@ func (r *Run) begun() bool {
 // still be waiting for its own child steps.
 func (r *Run) released() bool { return r.State != Scheduled || r.Due != Never || r.suspended() }
 
-// steps replaces the run's workflow state with a mutable copy and returns it.
-// r.More must not be shared with a stored record.
+// steps replaces the run's workflow state with a copy, and returns the copy for
+// modification. It writes to r.More, so the caller must have copied r.More first.
 func (r *Run) steps() *Steps {
 	st := new(Steps)
 	if r.More.Steps != nil {
@@ -260,8 +265,9 @@ func (r *Run) steps() *Steps {
 	return st
 }
 
-// Fault returns the reason for skipping the dependents of an unsuccessful step. It
-// is one short line, because one entry may store it thousands of times.
+// Fault describes why the workflow step r did not succeed. The text is stored on
+// each dependent step that is skipped as a result. There may be thousands of them,
+// so it is truncated to one short line.
 func (r *Run) Fault() string {
 	text, _, _ := strings.Cut(r.fault(), "\n")
 	return strings.ToValidUTF8(text[:min(len(text), maxFault)], "")

@@ -7,8 +7,9 @@ import "slices"
 // Waits records which step outcomes and signals a workflow's handler has consumed.
 // It is immutable and survives a retry of the run.
 //
-// From [Level2] on, a handler creates it with its first steps, even if it is empty,
-// so a workflow without Waits started at an earlier format level.
+// From format [Level2] on, every workflow gets a Waits, possibly empty, with its
+// first steps. A workflow that has steps but no Waits therefore started at an
+// earlier level.
 type Waits struct {
 	// Handled holds the steps whose outcome the handler has moved past:
 	// failures that a retry must not repeat, and signals that were decoded.
@@ -60,9 +61,10 @@ type WaitUpdate struct {
 	Inline  bool           `msg:"i,omitempty"` // sets [Waits].Inline
 }
 
-// A SignalGuard specifies how a signal is validated before it unblocks the steps
-// that depend on it. If that check cannot prove that the signal decodes, the signal
-// is held until the workflow's handler sends a [SignalVerdict].
+// A SignalGuard specifies how an incoming signal is validated, so that an
+// undecodable value does not start the workflow steps that depend on it. If the
+// check is inconclusive, the signal is held until the workflow's handler tries to
+// decode it and sends a [SignalVerdict].
 type SignalGuard uint8
 
 // The guards of a signal wait.
@@ -94,9 +96,11 @@ type SignalVerdict struct {
 	Rejected bool   `msg:"x,omitempty"`
 }
 
-// A Withdrawal abandons a step that waits for a signal. If Signal is nil, the step
-// must be live and is canceled. Otherwise Signal, which the handler never read,
-// returns to the run's inbox or is set aside as undecodable.
+// A Withdrawal abandons a workflow step that waits for a signal.
+//
+// If the Signal field is nil, the step must still be waiting, and is canceled.
+// Otherwise the step has received a signal that the handler never read. That signal
+// returns to the run's inbox or, if Rejected is true, is set aside as undecodable.
 type Withdrawal struct {
 	Step     RunID   `msg:"i"`
 	Number   uint32  `msg:"#"`
@@ -145,8 +149,9 @@ func (m *StepMore) Clone() *StepMore {
 	return new(*m)
 }
 
-// A Position counts a handler's unnamed wait calls of one kind, such as those for
-// one signal. A replay matches these calls to their recorded results by call order.
+// A Position counts the unnamed calls that a workflow handler has made to wait for
+// the same thing, such as one signal. Because the calls have no names, a replay
+// matches them to their recorded results by call order.
 type Position struct {
 	Sequence string `msg:"s"`
 	Count    uint32 `msg:"n"`
@@ -181,8 +186,9 @@ func (s StepSet) without(number uint32) StepSet {
 	return s
 }
 
-// OriginalWait returns the ID of the abandoned wait for a signal that this workflow
-// step replaces, or r.ID if there is none.
+// OriginalWait returns a stable ID for a workflow's wait for a signal. The waiting
+// step may be abandoned and replaced several times; the result is the ID of the
+// first step. It is r.ID if r is not a replacement.
 func (r *Run) OriginalWait() RunID {
 	if m := r.Step.More; m != nil && !m.Replaces.IsZero() {
 		return m.Replaces

@@ -114,9 +114,12 @@ func (e *Eviction) Load(runs []*Run) error {
 	return nil
 }
 
-// LoadFlush returns f with all evicted payloads read back, for a backend to commit.
-// If the commit fails, retry with the same result, because the stored payloads may
-// have been overwritten. e may be nil if no run is evicted.
+// LoadFlush prepares f for a backend to commit. It returns a version of f in which
+// the run payloads that were dropped from memory have been read back. e may be nil
+// if none were dropped.
+//
+// If the commit fails, retry it with the returned Flush rather than calling
+// LoadFlush again: the failed commit may have overwritten the stored payloads.
 func (e *Eviction) LoadFlush(f *Flush) (*Flush, error) {
 	if !f.Evicted() {
 		return f, nil

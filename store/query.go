@@ -44,7 +44,8 @@ type Query struct {
 	FinishedSince int64 // ns wall; does not exclude runs matched by Retrying
 }
 
-// Wants reports whether a run in one of the states may match the query.
+// Wants reports whether the query can match runs in any of the given states. If
+// not, a scan can skip those runs.
 func (q *Query) Wants(one States) bool {
 	return q.States == 0 && !q.Retrying || q.States&one != 0 || q.Retrying && one&^Final != 0
 }
@@ -67,8 +68,9 @@ func (q *Query) OfSpec(s *Spec) bool {
 		(len(q.Tenants) == 0 || slices.Contains(q.Tenants, s.Tenant))
 }
 
-// OfGroup reports whether a group of runs matches the query's state, cause, task,
-// queue and tenant. The runs must be grouped by at least [Query.Chosen].
+// OfGroup reports whether the runs counted under g pass the query's state, cause,
+// task, queue and tenant filters. They must have been grouped by every attribute
+// that [Query.Chosen] returns.
 func (q *Query) OfGroup(g *Group) bool {
 	return (q.States == 0 || q.States&(1<<g.State) != 0) && (q.Cause == 0 || q.Cause == g.Cause) && q.OfSpec(&Spec{Task: g.Task, Queue: g.Queue, Tenant: g.Tenant})
 }
@@ -93,9 +95,9 @@ func (q *Query) Chosen() (by Field) {
 	return by
 }
 
-// Records reports whether the query needs each run's full record, rather than only
-// its ID, options and [Brief]. It ignores Cause, which needs only the records of
-// failed runs.
+// Records reports whether evaluating the query requires every run's full record,
+// rather than only its ID, options and [Brief]. A filter on q.Cause does not count,
+// because it requires only the records of failed runs.
 func (q *Query) Records() bool {
 	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
 }
@@ -128,7 +130,8 @@ func (q *Query) matchesRecord(r *Run) bool {
 	return q.Text == "" || strings.Contains(more.Error, q.Text) || q.containsText(r.Input) || q.containsText(more.Result)
 }
 
-// matchesWorker applies the Workers filter to a run's last worker and attempts.
+// matchesWorker reports whether q.Workers contains last, the run's latest worker,
+// or the worker of any of its attempts.
 func (q *Query) matchesWorker(last string, attempts []Attempt) bool {
 	return slices.Contains(q.Workers, last) ||
 		slices.ContainsFunc(attempts, func(a Attempt) bool { return slices.Contains(q.Workers, a.Worker) })

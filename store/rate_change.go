@@ -20,10 +20,12 @@ func (s *rateAndConcurrencyTable) changeRate(id KeyID, from, to Rate) {
 	}
 }
 
-// carryOver keeps the tokens left in m's token bucket when its rate limit changes.
-// Lowering Burst caps them. Raising it adds tokens, minus any that were spent under
-// an earlier high Burst and have not refilled, so alternating between two settings
-// gains nothing.
+// carryOver converts m's token bucket to a new rate limit, preserving the number of
+// available tokens. A lower Burst caps that number, and a higher Burst adds to it.
+//
+// Tokens that were spent under an earlier, higher Burst are not granted again until
+// they have refilled. Otherwise, repeatedly lowering and raising Burst would bypass
+// the limit.
 func (s *rateAndConcurrencyTable) carryOver(m *rateAndConcurrencyUsage, from, to Rate) {
 	now := s.meta.Elapsed
 	if m.paidOffAt() <= now {

@@ -12,18 +12,22 @@ import (
 // their evicted payloads, and it has the checksums of those. Its owner can
 // therefore rebuild corrupt rows.
 
-// keepStored saves the last persisted version of a run before it changes, so that a
-// corrupt copy on disk can be rebuilt. It does nothing if r is a newer version.
+// keepStored retains in memory the version of a run that was last written to disk,
+// so that the disk copy can be rebuilt if it is corrupt. Call it before changing r.
+// It does nothing if r has already changed since that write.
 func (s *runTable) keepStored(r *Run) {
 	if e := s.eviction; r.listed != s.window && e != nil && e.Source != nil && e.Spill == nil {
 		s.dirty.replaced = append(s.dirty.replaced, cmp.Or(s.decoded[r.ID], r)) // r may be a modified copy
 	}
 }
 
-// FlushedRuns yields the live runs with IDs strictly between after and before, in no
-// order, as they were at the last durable flush. They may be evicted. The state must
-// have an [Eviction] with a Source. Entries may be applied during the iteration, but
-// no flush may begin or end.
+// FlushedRuns yields unfinished runs as they were last written to disk, so that
+// corrupt storage can be rebuilt from memory. It covers the IDs in the open
+// interval (after, before), in no order. The runs may lack their payloads; see
+// [Run.Evicted].
+//
+// The state must have an [Eviction] with a Source. Log entries may be applied
+// during the iteration, but no flush may begin or end.
 func (s *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		seen := make(map[RunID]bool)
@@ -56,9 +60,11 @@ func (s *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
 	}
 }
 
-// SalvagePayloads returns r with its evicted payloads restored, as far as intact
-// copies are found in data, which holds encoded runs and may be corrupt. It neither
-// modifies r, which may be nil, nor retains data.
+// SalvagePayloads tries to recover the run's input and checkpoint after they were
+// dropped from memory. It searches data, which holds encoded runs and may be
+// corrupt, and returns the run with any intact payloads restored.
+//
+// r may be nil and is not modified. data is not retained.
 func (r *Run) SalvagePayloads(data []byte) *Run {
 	return r.replaceEvicted(func(ref payloadRef) []byte {
 		header := msgp.AppendBytesHeader(nil, ref.size)
@@ -103,8 +109,8 @@ func (r *Run) isLost(payload []byte) bool {
 	return len(payload) > len(r.ID) && payload[0] == lostMarker && RunID(payload[1:]) == r.ID
 }
 
-// replaceEvicted returns r, or a copy whose evicted input and checkpoint come from
-// payloadOf.
+// replaceEvicted returns a copy of r in which each payload that was dropped from
+// memory is replaced with the result of payloadOf. It returns r itself if none was dropped.
 func (r *Run) replaceEvicted(payloadOf func(payloadRef) []byte) *Run {
 	if !r.Evicted() {
 		return r

@@ -7,8 +7,9 @@ import "slices"
 // steps of live workflows to a new part. Each node derives those rows from its
 // state, so the log does not carry them.
 
-// A Keep lists the workflows whose steps must survive the pruning of a history
-// segment, and the segment to move them to.
+// A Keep protects workflow steps that are still needed when their history segment
+// is pruned. The steps of the workflows in Keep.Parents move to the segment Keep.To
+// instead of being deleted.
 type Keep struct {
 	To      SegmentKey
 	Parents map[RunID]struct{}
@@ -35,8 +36,9 @@ func (s *State) Pinned(key SegmentKey) bool {
 	return steps > 0 && 2*steps >= seg.Rows
 }
 
-// dropSegment removes a pruned history segment's runs and ticks from f, which would
-// otherwise recreate it. The workflow steps that keep selects move to keep.To.
+// dropSegment removes a pruned history segment's runs and ticks from the pending
+// writes in f, because writing them would recreate the segment. Workflow steps for
+// which keep.Has is true are written to the segment keep.To instead.
 func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 	for i := range f.Runs {
 		c := &f.Runs[i]

@@ -28,9 +28,12 @@ func newStateMachineContext() *stateMachineContext {
 // Meta returns the state's log position and clocks.
 func (s *stateMachineContext) Meta() Meta { return s.meta }
 
-// advanceClocks sets the state's clocks to b's timestamps. If b reports that the
-// cluster's downtime was overestimated (see [Leap]), it returns the correction to
-// apply to stored times, and otherwise nil.
+// advanceClocks sets the state's clocks to the timestamps of batch b, and usually
+// returns nil.
+//
+// After an outage, the monotonic clock jumps ahead by the estimated downtime (see
+// [Leap]). If b reports that the estimate was too high, advanceClocks returns the
+// correction to apply to stored times.
 func (s *stateMachineContext) advanceClocks(b *Batch) *LeapCorrection {
 	before := s.meta
 	s.meta.Wall = b.Wall
@@ -83,16 +86,20 @@ func (s *stateMachineContext) until(r *Run) int64 {
 // elapsedAt converts a time on clock c to the monotonic clock.
 func (s *stateMachineContext) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
 
-// passed reports whether the monotonic time t has certainly been reached, as
-// irreversible decisions require. It does not trust a downtime estimate ([Leap])
-// that is unverified or still being corrected.
+// passed reports whether the monotonic time t has certainly been reached. Use it
+// for irreversible decisions, such as expiry.
+//
+// After an outage, the clock jumps ahead by the estimated downtime (see [Leap]). A
+// time within that jump does not count as reached until the estimate has been
+// verified and any correction is complete.
 func (s *stateMachineContext) passed(t int64) bool {
 	c := s.meta.Correction
 	return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) && (c == nil || !c.Leap.Passed(t))
 }
 
 // expired reports whether a run's start deadline has certainly passed. Unlike
-// [RunMore.expiredBy], it is false for a deadline within unverified downtime ([Leap]).
+// [RunMore.expiredBy], it returns false if the deadline was reached only according
+// to an unverified estimate of cluster downtime; see [Leap].
 func (s *stateMachineContext) expired(m *RunMore) bool {
 	return m.ExpireAt != 0 && s.passed(m.ExpireAt)
 }

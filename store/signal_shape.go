@@ -18,9 +18,10 @@ func (s *Step) accepts(value []byte) bool {
 	return matchesShape(parseJSON(value), parseJSON([]byte(s.More.Shape)))
 }
 
-// shapeDecides reports whether checking value against [StepMore].Shape can prove
-// that it decodes. It cannot if a codec has encoded the value, or if the JSON has
-// numbers beyond 64 bits or duplicate keys, of which parseJSON retains only the last.
+// shapeDecides reports whether checking a signal's value against its expected type
+// ([StepMore].Shape) is enough to prove that the value decodes. The check is not
+// enough for codec-encoded values or numbers beyond 64 bits. Nor is it for
+// duplicate JSON keys, because it sees only the last occurrence.
 func shapeDecides(value []byte) bool {
 	if bytes.HasPrefix(value, []byte(encodedPrefix)) {
 		return false

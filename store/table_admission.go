@@ -65,8 +65,8 @@ func (r *Run) active() bool {
 }
 
 // queued reports whether r is no longer blocked by dependencies or an overlap
-// policy. Only then does it get a queue position, so it is never ahead of a run it
-// waits for.
+// policy. A run gets its position in an ordered queue only at that point. Otherwise
+// it could be placed ahead of a run that it waits for, and deadlock.
 func (r *Run) queued() bool { return r.released() || r.Asked }
 
 func (s *activeRunLimiter) entryOf(r *Run) runAdmissionState {
@@ -184,8 +184,9 @@ func (s *activeRunLimiter) remove(e *runAdmissionState) {
 	s.changes = append(s.changes, change)
 }
 
-// rebuildIfStale recomputes queue order and active run counts, without modifying
-// runs, after a load or after ordering or an active limit was toggled on a nonempty queue.
+// rebuildIfStale recomputes the queues' run order and active run counts if they are
+// out of date. That happens after loading from disk, and when Ordered, MaxActive or
+// KeyMaxActive is turned on or off for a nonempty queue. It does not modify the runs.
 func (s *activeRunLimiter) rebuildIfStale(runs iter.Seq[*Run]) {
 	if !s.queues.admissionStale {
 		return
@@ -226,9 +227,11 @@ func (s *activeRunLimiter) admits(r *Run) bool {
 	}
 }
 
-// StepNeedsAdmission reports whether Ordered, MaxActive or KeyMaxActive applies to
-// a workflow step with the given parent and options. The step is exempt if any of
-// them is set on an ancestor's queue, because blocking a step of an admitted run
+// StepNeedsAdmission reports whether a workflow step with the given parent and
+// options is subject to its queue's Ordered, MaxActive or KeyMaxActive setting.
+//
+// The step is exempt if an ancestor's queue has any of these settings. The ancestor
+// has already been admitted and needs the step to finish, so blocking the step
 // could deadlock.
 func (s *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
 	if s.queues.admissionQueues == 0 || !s.queues.peek(spec.Queue).ControlsAdmission() {
@@ -281,15 +284,18 @@ func (s *runTable) OrderedRuns(key KeyID) int { return int(s.admission.keys.get(
 // KeyActive returns how many runs with a concurrency key count against KeyMaxActive.
 func (s *runTable) KeyActive(key KeyID) int { return int(s.admission.keys.get(key).active) }
 
-// AdmissionChanges returns the queues and keys whose ordered or active run counts
-// the last log entry changed, except by reconfiguration. It is valid until the next entry.
+// AdmissionChanges returns the queues and concurrency keys whose counts of ordered
+// or active runs changed in the last log entry. It omits changes caused by
+// reconfiguring a queue. The slice is valid until the next entry is applied.
 func (s *runTable) AdmissionChanges() []AdmissionChange { return s.admission.changes }
 
 // Admission counts the runs subject to a queue's Ordered, MaxActive or KeyMaxActive.
 func (s *queueTable) Admission(queue string) AdmissionCounts { return s.peek(queue).admission }
 
-// configureAdmission tracks whether the new settings, rec, enable or disable a
-// queue's Ordered, MaxActive or KeyMaxActive. Call it before storing them.
+// configureAdmission must be called before a queue's settings are replaced with
+// rec. It updates the number of queues that use Ordered, MaxActive or KeyMaxActive.
+// If one of these is turned on or off for a nonempty queue, it also marks the run
+// counts for rebuilding.
 func (s *queueTable) configureAdmission(have *queueState, rec *Queue) {
 	if have.ControlsAdmission() {
 		s.admissionQueues--

@@ -43,8 +43,9 @@ func (e runSortKey) compare(o runSortKey) int {
 	return cmp.Or(cmp.Compare(e.position, o.position), e.id.Compare(o.id))
 }
 
-// orderOf returns a run's position in an ordered queue: its creation time and ID,
-// plus a stored offset in the rare case that these disagree with the log order.
+// orderOf returns a run's sort key in an ordered queue. Runs sort by creation time,
+// then by ID. In rare cases that differs from the order in which they entered the
+// queue, and an offset stored on the run corrects the time.
 func orderOf(r *Run) runSortKey {
 	if r.More != nil {
 		return runSortKey{r.Created + r.More.OrderOffset, r.ID}
@@ -83,7 +84,8 @@ func (x *concurrencyKeyIndex) isNext(key KeyID, run RunID) bool {
 	return k.active == 0 && k.first.id == run
 }
 
-// push queues run e for concurrency key k and returns it, adjusted if needed to sort last.
+// push appends the run with sort key e to the queue of concurrency key k. It
+// returns e, increased if necessary to sort after the runs already queued.
 func (x *concurrencyKeyIndex) push(k *concurrencyKeyEntry, e runSortKey) runSortKey {
 	if k.length++; k.length == 1 {
 		k.first = e

@@ -94,8 +94,9 @@ func (s *State) applyAudited(c *Command) Result {
 	return res
 }
 
-// isRoutine reports whether c looks like an application's call on individual runs
-// rather than an operator's: it has no note, client address or bulk operation ID.
+// isRoutine reports whether the audit log should treat c as ordinary application
+// traffic rather than an operator's change. That is the case if c acts on
+// individual runs and has no note, client address or bulk operation ID.
 func (c *Command) isRoutine() bool {
 	onRuns := c.Run != nil || c.Enqueue != nil || c.Signal != nil || c.RunNow != nil || c.Reschedule != nil
 	return onRuns && *c.By == Author{Name: c.By.Name}

@@ -62,8 +62,9 @@ func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	return behind
 }
 
-// remove removes r from its debounce key and returns the run that was queued behind
-// it, if any. A nonzero heir takes r's place as the key's current run.
+// remove removes run r from the index. It returns the run that was queued behind r
+// for the same debounce key, if any. That run becomes the key's current run, unless
+// heir is nonzero, in which case heir does.
 func (x *debounceIndex) remove(r *Run, heir RunID) (followUp RunID) {
 	h := x.hash(r.Spec, r.More.Debounce.Key)
 	runs := x.byKey[h]
@@ -91,16 +92,22 @@ const (
 	maxCallSkew = int64(time.Minute)
 )
 
-// relayRank returns a sort key that orders outbox requests by a time in Unix
-// microseconds, then by ID. Its UUID version bits are zero, so it matches no run,
-// and a unique key that holds it expires on time.
+// relayRank returns the sort key of a debounced enqueue request from an outbox,
+// which may deliver requests out of order. Requests sort by micros, a Unix time in
+// microseconds, and then by id.
+//
+// The result is a RunID so that it can be stored as the holder of a unique key. Its
+// UUID version bits are zero, so it never matches a live run, which would prevent
+// the key from expiring.
 func relayRank(micros int64, id RunID) (rank RunID) {
 	binary.BigEndian.PutUint64(rank[:8], uint64(micros)>>12<<16|uint64(micros)&0xfff)
 	copy(rank[8:], id[:8])
 	return rank
 }
 
-// watermark returns the sort key of a debounce key's latest outbox request, or zero.
+// watermark returns the [relayRank] of the newest outbox request applied to a
+// debounce key, or zero. It is used to keep a delayed, older request from
+// overwriting newer input.
 func (s *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	if u := s.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
 		return u.Holder
@@ -108,7 +115,9 @@ func (s *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	return RunID{}
 }
 
-// raiseWatermark records that the outbox request n was applied to its debounce key.
+// raiseWatermark records n as the newest outbox request for its debounce key, so
+// that older requests can be recognized if they arrive later. It does nothing if a
+// newer request is already recorded, or if n is dated too far in the future.
 func (s *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
 	d := n.Debounce
 	rank := relayRank(d.Written, n.ID)

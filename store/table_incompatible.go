@@ -40,8 +40,8 @@ func (r *Run) incompatibility() Outcome {
 	return 0
 }
 
-// countIncompatible adds (by = 1) or removes (by = -1) r in the indexes of runs
-// that wait for compatible code.
+// countIncompatible tracks the pending runs whose input or workflow steps are
+// incompatible with a worker's code. It adds r if by = 1, and removes r if by = -1.
 func (s *runTable) countIncompatible(r *Run, reason Outcome, by int) {
 	if reason == OutcomeMisfit {
 		if s.misfits[r.ID] = struct{}{}; by < 0 {

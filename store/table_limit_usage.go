@@ -7,8 +7,10 @@ import (
 
 // rateAndConcurrencyTable tracks usage against per-key concurrency limits and rate limits.
 //
-// Idle counters can be deleted without effect. A key's are deleted when its last
-// run ends, if they are idle by then; the rest are swept whenever the table has doubled.
+// An entry is idle if it holds no permits and its token bucket is full. Deleting an
+// idle entry does not change behavior. A key's entry is deleted when its last run
+// ends, if it is idle by then. Other idle entries are deleted each time the table
+// doubles in size.
 type rateAndConcurrencyTable struct {
 	*stateMachineContext
 	byKey   KeyMap[rateAndConcurrencyUsage, *rateAndConcurrencyUsage] // queues, tenants and call quotas set only KeyID.Queue
@@ -31,7 +33,8 @@ type rateAndConcurrencyUsage struct {
 	stored     bool   // may have a stored row
 }
 
-// paidOffAt returns the monotonic time at which m's token bucket is full for any Burst.
+// paidOffAt returns the monotonic time by which all tokens spent from m will have
+// refilled, including those spent under an earlier, higher Burst.
 func (m *rateAndConcurrencyUsage) paidOffAt() int64 { return saturatingAdd(m.next, m.excess) }
 
 func (m *rateAndConcurrencyUsage) row() *Rated { return &Rated{m.Name(), m.next, m.excess} }
@@ -103,8 +106,9 @@ func (s *rateAndConcurrencyTable) charge(r Rate, m *rateAndConcurrencyUsage) {
 	s.set(m, r.After(m.next, s.meta.Elapsed))
 }
 
-// refund returns one start's tokens to the rate limiter m. It does nothing if the
-// bucket has already refilled, because other nodes may have deleted m by then.
+// refund returns the tokens of one run start to the rate limiter m. It does nothing
+// if the bucket has already refilled: other nodes may have deleted m as idle, and
+// all replicas must reach the same state.
 func (s *rateAndConcurrencyTable) refund(r Rate, m *rateAndConcurrencyUsage) {
 	if !s.passed(m.next) {
 		s.set(m, r.Undo(m.next))
@@ -173,8 +177,9 @@ func (s *rateAndConcurrencyTable) correctLeap(c *clockJumpAdjuster) {
 	}
 }
 
-// NextStart returns the rate limit state of a concurrency key or, if only Queue is
-// set, of a queue. Pass the result to [Rate.Opens].
+// NextStart returns a rate limiter's state, which [Rate.Opens] converts to the time
+// of the next allowed start. The argument identifies a concurrency key or, if only
+// its Queue field is set, a whole queue.
 func (s *queueTable) NextStart(of KeyID) int64 {
 	if m := s.meters.byKey.Get(of); m != nil {
 		return m.next

@@ -93,11 +93,12 @@ func (s *queueTable) limits(q *queueState) *Queue {
 	return &all
 }
 
-// hasCapacity reports whether q's concurrency limit allows another run to be leased.
+// hasCapacity reports whether q's concurrency limit allows leasing another run of
+// the given priority.
 //
-// Workers prefetch short runs, so leases overstate concurrency. The limit is
-// therefore ignored if the workers have too few slots to exceed it. It always
-// applies to Critical runs, which have extra slots.
+// Workers lease short runs in advance, so more runs may be leased than are
+// executing. To permit this, the limit is ignored if all workers together have too
+// few slots to exceed it. It is never ignored for Critical runs, which can use extra slots.
 func (s *queueTable) hasCapacity(q *queueState, class Priority) bool {
 	limit := s.limits(q).Limit
 	return limit == 0 || q.leased-q.yielded < int(limit) || class < Critical && s.slots+uint64(q.critical) <= uint64(limit)
@@ -158,7 +159,9 @@ func (s *queueTable) refundStart(r *Run) { s.eachRate(r, s.meters.refund) }
 // its tenant. A tenant is always charged one, because its queues may use different units.
 func costsOf(r *Run) [2]uint32 { return [2]uint32{r.Spec.Cost, 1} }
 
-// eachRate calls f for each rate limit that applies to r, scaled by its cost.
+// eachRate calls f with each queue, tenant and key rate limit that applies to run
+// r, and with that limiter's state. Each rate is scaled to the number of tokens
+// that r consumes.
 func (s *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
 	in := s.of(r.Spec)
 	for i, q := range in {
@@ -171,7 +174,8 @@ func (s *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
 	}
 }
 
-// put applies the settings of q that part selects to the stored queue or tenant.
+// put updates a stored queue or tenant from q. The part argument selects what to
+// update, such as the configuration or the paused flag.
 func (s *queueTable) put(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
@@ -280,9 +284,11 @@ func (s *queueTable) set(have *queueState, rec Queue) {
 	s.emit(Event{Kind: kind, Queue: &rec})
 }
 
-// affectedMeters yields the rate limiters that reconfiguring q may affect. That is
-// all of them, unless q is a tenant that no other inherits from (shared is false).
-// That case must be fast, since thousands of tenants may be configured in a row.
+// affectedMeters yields the IDs of the rate limiters that reconfiguring q may
+// affect. shared must be true if other tenants inherit q's limits.
+//
+// For a tenant that is not shared, it yields only that tenant's limiters, so that
+// configuring thousands of tenants is fast. Otherwise it yields every limiter.
 func (s *queueTable) affectedMeters(q *queueState, shared bool) iter.Seq[KeyID] {
 	if _, is := q.OfTenant(); is && !shared {
 		return slices.Values([]KeyID{{Queue: q.Name}, callsOf(q)})
@@ -361,8 +367,8 @@ func (s *queueTable) count(r *Run, n int) {
 	}
 }
 
-// countPermit adds (n = 1) or removes (n = -1) r in q's record of released and
-// requested concurrency permits.
+// countPermit tracks the runs in q that released their concurrency permit while
+// waiting, and those queued to reacquire it. It adds r if n = 1, and removes r if n = -1.
 func (s *queueTable) countPermit(q *queueState, r *Run, n int) {
 	if r.Place != PlaceHeld {
 		q.yielded += n
@@ -385,7 +391,8 @@ func (s *queueTable) countPermit(q *queueState, r *Run, n int) {
 // evicted. It bounds memory if callers create a queue per user.
 const maxIdleQueues = 1024
 
-// evictIdle forgets empty, unconfigured queues if there are many. Only listings change.
+// evictIdle frees memory by removing empty, unconfigured queues once there are more
+// than maxIdleQueues queues. They disappear from listings, but scheduling is unaffected.
 func (s *queueTable) evictIdle() {
 	if len(s.byName) <= maxIdleQueues {
 		return

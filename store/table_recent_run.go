@@ -6,15 +6,17 @@ import (
 	"slices"
 )
 
-// recentRunIDs records the IDs of recently enqueued or retried runs, to detect stale reads.
+// recentRunIDs records the IDs of recently enqueued or retried runs, to detect
+// commands that are based on a stale read.
 //
-// Apply never reads the history. A command that relies on it, for example to show
-// that an ID is unused, carries the log index of its read, and is valid unless the
-// run was recorded here since. Generated IDs are recorded too, because a caller may
-// retry an enqueue with the ID that it returned.
+// [State.Apply] never reads finished runs from disk. The sender of a command does
+// so instead, for example to check that an ID is unused, and includes the log index
+// of that read. The read is stale if the run was recorded here at a later index.
+// Generated IDs are recorded too, because a caller may reuse one when it retries an
+// enqueue.
 //
-// IDs are stored in pages, oldest first, so a flush writes only the newest. A
-// lookup visits the pages newer than the command's index, usually one.
+// IDs are stored in pages, oldest first, so a flush writes only the newest pages. A
+// lookup visits only the pages newer than the command's index, usually one.
 type recentRunIDs struct {
 	*stateMachineContext
 	pages []*recentRunIDPage

@@ -61,8 +61,9 @@ func (u resourceUsage) count(r *Run, n int) {
 
 // fits reports whether a worker has the labels and free resources for a run.
 //
-// The leader's own check is not enough: a restarted dispatcher misses in-flight
-// leases, and a repeated enqueue may carry other options than the stored run.
+// The dispatcher checks this before it proposes a lease, but may be wrong. After a
+// restart, it does not see the leases still being committed. And if an enqueue was
+// repeated, it may have checked options that differ from the stored run's.
 func (u resourceUsage) fits(ses *Session, r *Run) bool {
 	return ses.Labeled(r.Spec.Labels) && !slices.ContainsFunc(r.Spec.Uses, func(use Use) bool {
 		return u[workerResourceKey{ses.ID, use.Name}]+int(use.N) > ses.Has(use.Name)

@@ -111,7 +111,8 @@ func (s *runTable) publish(r, n *Run, kind EventKind) {
 	s.emit(Event{Kind: kind, Run: n})
 }
 
-// requeue replaces run r with its pending copy n. outcome is 0 unless an attempt ended.
+// requeue makes run r pending again by replacing it with n, its updated copy, and
+// emits an event. outcome is the result of the attempt that just ended, or 0 if none did.
 func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 	n.State, n.Place = Scheduled, PlaceHeld
 	if s.queues.peek(r.Spec.Queue).RefundsStart(outcome) {
@@ -168,9 +169,11 @@ func (s *runTable) filterLive(ids []RunID) (live []RunID) {
 	return live
 }
 
-// singleUnstarted reports whether the list holds exactly one run, which has not
-// started. [OverlapReplace] keeps such a run: a replacement would go to the back of
-// the queue, and never start if the queueing delay exceeds the schedule's interval.
+// singleUnstarted reports whether live holds exactly one run, and that run has not started.
+//
+// [OverlapReplace] does not replace such a run. Each replacement would go to the
+// back of the queue, so no run would ever start if the queueing delay exceeded the
+// schedule's interval.
 func (s *runTable) singleUnstarted(live []RunID) bool {
 	return len(live) == 1 && !s.LiveRun(live[0]).begun()
 }
@@ -232,8 +235,9 @@ func (s *runTable) LiveRun(id RunID) *Run {
 	return r
 }
 
-// Newest reports whether r, taken from an event of the last log entry, is still the
-// current record of an unfinished run. It usually avoids a map lookup.
+// Newest reports whether r is still the current version of an unfinished run. r
+// must come from an event of the last log entry, which may have changed the run
+// again afterward. Newest usually avoids a map lookup.
 func (s *runTable) Newest(r *Run) bool {
 	if r.listed != s.window || int(r.slot) >= len(s.dirty.Runs) {
 		return s.decoded[r.ID] == r

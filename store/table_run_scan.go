@@ -28,10 +28,11 @@ func (s *runTable) runsAfter(id RunID) iter.Seq[*Run] {
 	return s.sortedRuns(id, RunID.Compare, s.packed.appendAfter)
 }
 
-// sortedRuns yields the runs after start in ID order, merging s.decoded and s.packed.
+// sortedRuns yields the unfinished runs whose IDs follow start in the order defined
+// by compare. It merges s.decoded with s.packed, whose IDs it reads through nextPage.
 //
-// A run that moves between the two meanwhile is not missed: the decoded IDs are
-// collected up front, and an ID stays in s.packed until its run finishes.
+// A run is not missed if it moves between the two during the iteration. The decoded
+// IDs are collected up front, and an ID stays in s.packed until its run finishes.
 func (s *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		visit := func(id RunID) bool {

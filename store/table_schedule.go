@@ -165,9 +165,9 @@ func (s *scheduleTable) Armed() iter.Seq[Armed] {
 	}
 }
 
-// SchedulesWithout yields, in no order, the schedules that skip the times in the
-// named calendar, in their current trigger or in an earlier one that still has
-// queued ticks.
+// SchedulesWithout yields, in no order, the schedules that use the named calendar
+// to exclude times. A schedule also counts if an earlier trigger used the calendar
+// and still has queued ticks.
 func (s *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.uses(calendar) })
 }
@@ -177,8 +177,9 @@ func (s *scheduleTable) Limited() iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.Trigger.limited() })
 }
 
-// rearmable yields the schedules that pass the filter and whose next tick can move
-// when a calendar or the wall clock changes. Other schedules are not decoded.
+// rearmable yields the schedules whose next tick may need recomputing after a
+// calendar or the wall clock changes, filtered by the given function. It skips all
+// other schedules without decoding them.
 func (s *scheduleTable) rearmable(which func(*Schedule) bool) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id, c := range s.byID {
@@ -208,8 +209,8 @@ func (s *scheduleTable) Silenced() iter.Seq[*Schedule] {
 	}
 }
 
-// installPacked replaces idle schedules with the compact encodings that
-// [Flush.Rest] prepared, unless they have changed since.
+// installPacked saves memory by replacing idle schedules with their compact
+// encodings, which [Flush.Rest] prepared. It skips schedules that have changed since.
 func (s *scheduleTable) installPacked(f *Flush) {
 	for id, c := range f.packed {
 		if now := s.byID[id]; now != nil && now.sc == f.Schedules[id] {

@@ -154,8 +154,9 @@ func (s *scheduleCommandHandler) notifyDependents(id string) {
 	}
 }
 
-// inheritSuccesses carries over, from the schedule's previous version, which of n's
-// dependencies have already succeeded. If all have, it sets n's next tick.
+// inheritSuccesses preserves the progress of a [TriggerAfterAll] schedule that is
+// updated from old to n. Dependencies that had already succeeded still count if n
+// also lists them. If that covers all of n's dependencies, it sets n's next tick.
 func (s *scheduleCommandHandler) inheritSuccesses(n, old *Schedule) {
 	for _, id := range old.Succeeded {
 		if slices.Contains(n.Trigger.After, id) {
@@ -167,8 +168,9 @@ func (s *scheduleCommandHandler) inheritSuccesses(n, old *Schedule) {
 	}
 }
 
-// nextAfterAll returns the tick of a schedule whose dependencies have succeeded:
-// the later of now and Trigger.From, or 0 past Trigger.Until.
+// nextAfterAll returns the monotonic time at which a schedule should tick, now that
+// all its dependencies have succeeded. That is the current time or Trigger.From,
+// whichever is later. It returns 0 if the tick would not be before Trigger.Until.
 func (s *scheduleCommandHandler) nextAfterAll(sc *Schedule) int64 {
 	next, ahead := s.meta.Elapsed, s.meta.Wall-s.meta.Elapsed // From and Until are wall times
 	if from := sc.Trigger.From; from != 0 {

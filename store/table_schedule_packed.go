@@ -49,8 +49,8 @@ func (c *scheduleEntry) tenant() string {
 	return c.spec.Tenant
 }
 
-// mayRearm reports whether changing a calendar or, for an interval trigger, the
-// wall clock can move the schedule's next tick.
+// mayRearm reports whether the schedule's next tick may need recomputing after a
+// calendar is edited or the wall clock jumps. It does not decode the schedule.
 func (c *scheduleEntry) mayRearm() bool {
 	if c.sc != nil {
 		return c.sc.mayRearm()
@@ -187,9 +187,10 @@ func (o *scheduleSummary) dormant(m *Meta) bool {
 	return o.paused || o.next == 0 || o.next-now > packHorizon
 }
 
-// idle reports whether the schedule is inactive enough to be kept encoded in
-// memory. That excludes custom triggers, which may be evaluated at any time, and
-// iCalendar exclusions, whose parsed form is cached by pointer.
+// idle reports whether the schedule is inactive enough to be kept encoded, which
+// saves memory. A schedule with a custom trigger is never idle, because the trigger
+// may be evaluated at any time. Nor is one with iCalendar exclusions: their parsed
+// form is cached by pointer, so every decoded copy would miss the cache.
 func (sc *Schedule) idle(m *Meta) bool {
 	o := scheduleSummary{next: sc.Next, clock: sc.Trigger.TickClock(), paused: sc.Paused}
 	return o.dormant(m) && len(sc.Live) == 0 && len(sc.Waiting) == 0 && sc.Canary == nil && sc.Trigger.Kind != TriggerCustom &&

@@ -66,7 +66,9 @@ func (s *historySegmentTable) addToFlush(f *Flush) {
 	clear(s.dirtySegments)
 }
 
-// addRow counts a new finished run or tick, and returns the history segment for it.
+// addRow adds a finished run or tick of the given size to the history's totals, and
+// returns the segment to store it in. time identifies the run's hour or the tick's
+// day. If the current segment for that time is full, addRow starts another.
 func (s *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
 	at := historyTimeBucketKey{kind, time}
 	part := s.parts[at]
@@ -123,8 +125,9 @@ func (s *historySegmentTable) dropStep(key SegmentKey, bytes int64) {
 	}
 }
 
-// drop deletes a history segment, but moves the steps of the given workflows to a
-// new one. steps is how many finished steps they have in all segments of that hour.
+// drop deletes the history segment seg. The workflows listed in parents still need
+// their finished steps, so those steps move to a new segment. The steps argument is
+// their total number across all segments of seg's hour.
 func (s *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {
@@ -151,8 +154,9 @@ func (s *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, ste
 	s.resetPart(key)
 }
 
-// markTorn marks an hour's remaining history segments as incomplete when one that
-// held steps is pruned. Retrying a workflow without its steps would repeat completed work.
+// markTorn is called when a history segment is pruned. If the segment held workflow
+// steps, it marks the other segments of the same hour as incomplete. Workflows
+// stored there may have lost steps, so retrying them could repeat completed work.
 func (s *historySegmentTable) markTorn(gone *Segment) {
 	if gone.Steps == 0 {
 		return
@@ -165,9 +169,12 @@ func (s *historySegmentTable) markTorn(gone *Segment) {
 	}
 }
 
-// retainSteps creates a history segment for the workflow steps that must outlive
-// the pruned segment seg. If the hour has several segments, its run count may be
-// too high, though never above seg's, until it is pruned too.
+// retainSteps creates a history segment for the workflow steps that must survive
+// the pruning of seg, and returns its key.
+//
+// steps becomes the new segment's run count. It may be an overestimate if the hour
+// has several segments, but never exceeds seg's count. The error disappears when
+// the new segment is pruned.
 func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	at := historyTimeBucketKey{seg.Kind, seg.Time}
 	s.parts[at]++
@@ -182,8 +189,9 @@ func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey 
 	return left.Key()
 }
 
-// resetPart directs new runs or ticks to the last history segment that pruning left
-// for their hour or day, as a state loaded from disk would.
+// resetPart chooses which history segment receives new rows after the segment with
+// the given key is pruned. It picks the last remaining segment for the same hour or
+// day. Loading from disk makes the same choice, so restarted nodes agree with the others.
 func (s *historySegmentTable) resetPart(key SegmentKey) {
 	at := historyTimeBucketKey{key.Kind, key.Time}
 	delete(s.parts, at)

@@ -123,7 +123,8 @@ func (s *stepIndex) liveStep(id RunID) *Run {
 	return nil
 }
 
-// waitFor makes t depend on the unfinished workflow steps in steps, and counts them.
+// waitFor makes t depend on each of the given workflow steps that is still
+// unfinished, and returns how many there are.
 func (s *stepIndex) waitFor(t *stepGraphNode, steps []RunID) (n int) {
 	for _, id := range steps {
 		if step := s.liveStep(id); step != nil {
@@ -196,9 +197,10 @@ func (s *stepIndex) needed(step *Run) bool {
 	})
 }
 
-// hasBlanketUndo reports whether a failed or canceled workflow, or an ancestor in
-// that state, has an Undo step with no dependencies. Such a step may compensate for
-// any work, so all work must stop before it starts.
+// hasBlanketUndo reports whether a failed or canceled workflow has a compensation
+// step ([StepUndo]) with no dependencies. It also checks the workflow's ancestors,
+// as long as they too have failed or been canceled. Such a step may undo any of the
+// work, so all work must stop before it starts.
 func (s *stepIndex) hasBlanketUndo(f *workflowStepSet) bool {
 	for ; f != nil; f = f.parent.group {
 		if r := s.runs.LiveRun(f.parent.run); r == nil || r.Steps().Ending <= Succeeded {
@@ -214,8 +216,9 @@ func (s *stepIndex) hasBlanketUndo(f *workflowStepSet) bool {
 	return false
 }
 
-// workflows returns the workflows with IDs in the given hour that still need their
-// finished steps, and the number of those steps. Cost: O(unfinished workflows and
+// workflows finds the finished steps that must survive when an hour of history is
+// pruned. parents holds the workflows from that hour whose finished steps are still
+// needed, and steps is the number of those steps. Cost: O(unfinished workflows and
 // their cleanup steps).
 func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps int64) {
 	retain := func(parent RunID, n int) {

@@ -57,7 +57,8 @@ func (s *uniqueKeyTable) hold(r *Run) {
 	s.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: r.More.UniqueUntil}
 }
 
-// release frees a finishing run's unique key, unless UniqueFor retains it.
+// release frees the unique key of a run that is finishing. If the run's UniqueFor
+// period has not ended, it schedules the key to expire later instead.
 func (s *uniqueKeyTable) release(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
@@ -106,8 +107,8 @@ func (s *uniqueKeyTable) free() {
 	}
 }
 
-// A uniqueKeyExpiry is the expiry of a finished run's unique key. It is stale if the key
-// was acquired again.
+// A uniqueKeyExpiry records when to release a unique key that a finished run still
+// holds. The record is stale if the key has been acquired again since.
 type uniqueKeyExpiry struct {
 	until int64 // ns elapsed
 	key   string

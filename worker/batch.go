@@ -128,7 +128,8 @@ func (b *Batch[In, Out]) join(m *batchedExecution[In, Out]) *attemptBatch[In, Ou
 }
 
 // lastTry reports whether a run that has failed or crashed before is on its last
-// attempt. It then executes alone, so that another run's input cannot fail it permanently.
+// attempt. Such an attempt is not batched with others, so that another run's bad
+// input cannot make it fail permanently.
 func (x *Execution) lastTry() bool {
 	r := x.run
 	return r.Failures > 0 && r.Failures+1 >= r.Spec.Retry.Attempts || r.Crashes > 0 && r.Spec.LastChance(r.Crashes)
@@ -148,8 +149,9 @@ func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
 	}
 }
 
-// leave removes a canceled attempt from batch g unless the batch function has
-// started. last reports that no uncanceled member remains.
+// leave handles the cancellation of attempt m in batch g. left reports whether m
+// was removed, which is possible only until the batch function starts. last reports
+// whether all attempts in the batch have now been canceled.
 func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchedExecution[In, Out]) (left, last bool) {
 	p := m.x.pool
 	p.mu.Lock()

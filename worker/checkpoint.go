@@ -52,9 +52,10 @@ func (x *Execution) Checkpoint(v any) error {
 	return fmt.Errorf("checkpoint: %w", err)
 }
 
-// writeContext returns the context for a write on behalf of the handler. It is
-// canceled immediately if the attempt loses the run or the pool closes, and
-// otherwise Config.Grace after the handler's context.
+// writeContext returns the context for a write on behalf of the handler, such as a
+// checkpoint. It outlives the handler's context by Config.Grace, so that a stopping
+// handler can save its work. It is canceled immediately if the attempt no longer
+// owns the run or the pool closes.
 func (x *Execution) writeContext() (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(x.pool.writes)
 	handler := (*handlerContext)(x)

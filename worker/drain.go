@@ -151,8 +151,9 @@ func (p *Pool) awaitSlots() {
 	p.waitFor(func() bool { return p.executors.goroutines <= p.running.n }, nil, never)
 }
 
-// waitFor blocks until ok, called with mu held, is true. It returns false if stop
-// is closed or limit (ns) elapses first. Code that affects ok must call notifyLocked.
+// waitFor blocks until ok returns true. It gives up and returns false if stop is
+// closed or limit nanoseconds elapse. ok is called with p.mu held, and any code
+// that can change its result must call notifyLocked.
 func (p *Pool) waitFor(ok func() bool, stop <-chan struct{}, limit int64) bool {
 	var expired <-chan time.Time
 	if limit != never {

@@ -104,8 +104,8 @@ func classify(err, verdict error) (outcome store.Outcome, delay int64) {
 	return store.OutcomeFailed, 0
 }
 
-// wrapsCause reports whether err wraps verdict, the cause of the handler's
-// cancellation. All errors that wrap ErrTimeout count as the same cause.
+// wrapsCause reports whether the handler's error, err, wraps the cause with which
+// its context was canceled, verdict. Any two errors that wrap ErrTimeout also match.
 func wrapsCause(err, verdict error) bool {
 	return errors.Is(err, verdict) || errors.Is(verdict, ErrTimeout) && errors.Is(err, ErrTimeout)
 }

@@ -261,9 +261,12 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 	x.end(cause) // outside the lock: may run the handler's callbacks
 }
 
-// StartUntil sets a deadline after which the pool returns attempts to the scheduler
-// instead of starting them. The zero time removes it, and time in system sleep
-// counts. Extend it on each heartbeat, since a disconnected worker's runs are reassigned.
+// StartUntil sets a deadline for starting attempts. After t, the pool returns
+// attempts to the scheduler instead. Extend the deadline on each heartbeat, so that
+// a disconnected worker does not start runs that have been reassigned.
+//
+// Time that the machine spends asleep counts toward the deadline. A zero t removes
+// the deadline.
 func (p *Pool) StartUntil(t time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

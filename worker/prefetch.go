@@ -42,10 +42,13 @@ func (f *prefetchEstimator) want() int {
 	return int(min(int64(f.slots)*work/f.typical, maxPrefetch))
 }
 
-// Capacity returns how many due attempts the pool accepts, including finished ones
-// whose reports are not yet committed. It is [Pool.Slots] plus enough prefetched
-// runs to keep each slot busy for 5 ms plus twice the commit latency, up to 50 ms
-// and 8,192 runs. It is zero while draining.
+// Capacity returns how many due attempts the pool can hold at once. A finished
+// attempt counts until its result is committed. Capacity is zero while the pool is
+// draining.
+//
+// It is [Pool.Slots] plus an allowance for prefetched runs. The allowance keeps
+// each slot busy for 5 ms plus twice the commit latency, and is capped at 50 ms of
+// work and 8,192 runs.
 func (p *Pool) Capacity() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -86,8 +89,9 @@ func (p *Pool) capacityLocked() int {
 // batches, after the scheduler used that capacity for runs of other tasks.
 const batchFillPause = int64(10 * time.Second)
 
-// openSeatsLocked lets up to n attempts of a task join an open batch without a
-// worker slot of their own, beginning with those already queued.
+// openSeatsLocked lets up to n more attempts of a task join a batch that is being
+// filled. They share the batch's worker slot, so they need not wait for a free one.
+// Attempts that are already queued join first.
 func (p *Pool) openSeatsLocked(task string, n int) {
 	for _, x := range p.ready.pull(task, n) {
 		p.joining.push(x)
@@ -104,9 +108,10 @@ func (p *Pool) measureLocked(took int64) {
 	p.offerLocked()
 }
 
-// offerLocked schedules a call to Config.OnCapacity if the capacity changed by more
-// than an eighth. A yield always triggers the call, because the yielding handler
-// may be waiting for a run that needs its slot.
+// offerLocked schedules a call to Config.OnCapacity if the pool's capacity has
+// changed by more than an eighth. A handler that releases its slot through
+// [Execution.Yield] always triggers the call, because it may be waiting for a run
+// that needs that slot.
 func (p *Pool) offerLocked() {
 	c, f := p.capacityLocked(), &p.prefetch
 	away := p.slots.yielded - p.slots.lost

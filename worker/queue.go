@@ -126,8 +126,9 @@ func (r *readyQueue) pop(now int64, critical bool) *Execution {
 	return r.queues[best].pop()
 }
 
-// overdue removes and returns the attempts that became ready at or before limit.
-// The first keep attempts in the queue always stay.
+// overdue removes and returns the attempts that have waited too long: those with
+// readyAt <= limit. The keep argument is the number of attempts at the front of the
+// queue to leave in place regardless.
 func (r *readyQueue) overdue(limit int64, keep int) (out []*Execution) {
 	for c := len(r.queues) - 1; c >= 0; c-- {
 		out = append(out, r.queues[c].sift(r.queues[c].n, func(x *Execution) bool {

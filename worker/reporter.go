@@ -145,8 +145,9 @@ func (r *resultReporter) deliver(ctx context.Context, batch []store.Report) (too
 	}
 }
 
-// acked removes the attempts in done, whose reports were committed, and records
-// took, the commit latency in ns. The reports in rest are still in flight.
+// acked removes attempts from the pool once their reports are committed. done holds
+// the committed reports, and rest holds those still being delivered. took is the
+// commit latency in ns.
 func (r *resultReporter) acked(done, rest []store.Report, took int64) {
 	for part := range slices.Chunk(done, lockChunk) {
 		r.mu.Lock()

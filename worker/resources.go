@@ -7,11 +7,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A resourceAllocator assigns the worker's resources to attempts. Small resources
-// such as GPUs are numbered, so that each handler gets distinct units.
+// A resourceAllocator assigns the worker's resources to attempts. If a resource has
+// few units, as GPUs do, they are numbered so that each handler gets distinct ones.
 //
-// The scheduler never overcommits, but only the pool can account for handlers that
-// keep running after their lease is revoked.
+// The scheduler never leases more resources than the worker has. The pool must
+// still track them, because a handler may keep using its resources after its lease
+// is revoked.
 type resourceAllocator struct {
 	of   map[string]*resourceUsage
 	held map[uint64][]uint64 // by fence: a bitmap of units for each of the run's uses

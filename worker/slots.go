@@ -64,10 +64,10 @@ func (s *slotManager) vacate(x *Execution) {
 	}
 }
 
-// atStuckLimit reports whether x must wait because canceled handlers of its
-// schedule still occupy an eighth of the slots (at least two, if the pool has
-// more). Without this limit, a schedule that keeps replacing stuck runs would fill
-// the pool.
+// atStuckLimit reports whether attempt x must wait because too many canceled
+// handlers of the same schedule are still running. This keeps a schedule that
+// repeatedly replaces stuck runs from filling the pool. The limit is an eighth of
+// the slots, but at least two. In a pool of one or two slots, it is one.
 func (s *slotManager) atStuckLimit(x *Execution) bool {
 	schedule := x.Schedule()
 	return schedule != "" && s.lostBy[schedule] >= max(1, min(2, s.limit-1), s.limit/8)

@@ -23,8 +23,9 @@ func (d *startDeadline) passed(now clockReading) bool {
 	return d.at != never && now.at+int64(d.suspended(now)-d.base) > d.at
 }
 
-// suspended returns the machine's total time in system sleep. Reading it costs as
-// much as starting an attempt, so it is cached for a millisecond; no sleep is that short.
+// suspended returns the total time that the machine has spent in system sleep.
+// Reading this value costs as much as starting an attempt, so it is cached for a
+// millisecond. That is safe because suspending and resuming takes longer.
 func (d *startDeadline) suspended(now clockReading) time.Duration {
 	if now.at-d.sampledAt > int64(time.Millisecond) {
 		d.asleep, d.sampledAt = d.sample(), now.at

@@ -38,11 +38,12 @@ func (x *Execution) OnOwnGoroutine() bool {
 	return x.g != nil && x.g.id != 0 && x.g.id == goroutineID()
 }
 
-// Leave exits the handler's goroutine with runtime.Goexit. If awaits is not empty,
-// the run is suspended until all of those runs have finished. Otherwise the attempt
-// ends as if the handler had returned why, or its context's cause if why is nil.
+// Leave stops a workflow's handler by calling runtime.Goexit. It must be called on
+// the handler's goroutine, after [Execution.Flow].
 //
-// It must be called on the handler's goroutine, after [Execution.Flow].
+// If run IDs are given, the workflow is suspended until all of those runs have
+// finished. Otherwise the attempt ends as if the handler had returned the given
+// error. If that error is nil, the cancellation cause of the handler's context is used.
 func (x *Execution) Leave(why error, awaits ...store.RunID) {
 	x.steps.left, x.steps.why, x.steps.awaits = true, why, awaits
 	runtime.Goexit()
@@ -65,9 +66,10 @@ func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
 
-// reportAnyway makes an attempt send a report even though its lease was rejected, if
-// anything may be waiting for it. After a cancel or timeout, that is a workflow's
-// cleanup, or the next run of an ordered or debounce key.
+// reportAnyway makes an attempt that lost its lease still report when its handler
+// returns, if other work may be waiting for that. After a cancellation or timeout,
+// a workflow's cleanup steps wait for the handler to stop. So does the next run
+// with the same ordering or debounce key.
 func (x *Execution) reportAnyway() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -9,7 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// poolTimerDeadlines holds the timer loop's deadlines, in ns on the pool's clock or never.
+// poolTimerDeadlines records when the pool's timer goroutine must next wake up.
+// Times are in ns on the pool's clock. The constant "never" marks an unset deadline.
 type poolTimerDeadlines struct {
 	alarmAt   int64  // an attempt becomes due
 	overdueAt int64  // check for attempts that waited too long for a slot

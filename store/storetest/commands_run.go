@@ -216,7 +216,9 @@ func (g *Generator) yield(s *store.State) store.Command {
 	return store.Command{Kind: store.KindYield, Yield: y}
 }
 
-// runCommand picks a run to act on. A finished run's record is sometimes left out.
+// runCommand generates a command of the given kind for a random run. A command for
+// a finished run normally carries the run's stored record, but the generator
+// sometimes omits it.
 func (g *Generator) runCommand(kind store.Kind) store.Command {
 	c := &store.RunCommand{ID: g.run()}
 	if row, ok := g.rows[c.ID]; ok && !g.oneIn(8) {

@@ -79,7 +79,9 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	return n
 }
 
-// deferToSteps randomly makes a successful attempt suspend on, or return, a workflow step.
+// deferToSteps randomly changes rep, the report of a successful attempt, to depend
+// on the workflow's unfinished steps. The run then either takes its result from one
+// step or is suspended to wait for them.
 func (g *Generator) deferToSteps(s *store.State, r *store.Run, rep *store.Report) {
 	steps := stepsOf(s, r.ID)
 	if len(steps) == 0 || rep.Outcome != store.OutcomeSucceeded || g.oneIn(3) {

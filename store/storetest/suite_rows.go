@@ -131,7 +131,8 @@ func testRevival(t *testing.T, p Place) {
 	}
 }
 
-// revived marks r as a retried run whose earlier record is in that part of the history.
+// revived marks r as retried after it had finished, and returns r. part is the
+// number of the history segment that holds its earlier record.
 func revived(r *store.Run, part uint32) *store.Run {
 	if r.More == nil {
 		r.More = new(store.RunMore)

@@ -88,8 +88,9 @@ func environPending(pid string) bool {
 	return err == nil && flags&(exiting|kernel) == 0
 }
 
-// orphaned reports whether the scheduler process that started the tagged attempt,
-// in this PID namespace, has died.
+// orphaned reports whether the scheduler process that started the tagged attempt
+// has died. It returns false for a tag from another machine or PID namespace, whose
+// processes cannot be checked.
 func (m attemptProcessTag) orphaned() bool {
 	owner := strings.Split(string(m), ".")
 	namespace, _, _ := strings.Cut(string(processTag()), ".")

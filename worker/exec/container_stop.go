@@ -46,8 +46,9 @@ func watchStops(ctx context.Context, e *dockerClient, name, image string) *conta
 	return w
 }
 
-// follow reads the container's past and future events until it exits or is sent
-// stopSignal. It returns true if the connection failed first.
+// follow reads the container's past and future events until the container exits or
+// is sent stopSignal. In the latter case it sets w.signaled. retry is true if the
+// connection to the engine failed first.
 func (w *containerStopWatcher) follow(ctx context.Context, stopSignal int) (retry bool) {
 	filter := url.QueryEscape(`{"container":["` + w.name + `"],"event":["kill","die"]}`)
 	resp, err := w.engine.send(ctx, http.MethodGet, w.engine.version+"/events?since=1&filters="+filter, nil)

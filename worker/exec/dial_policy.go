@@ -68,8 +68,10 @@ func dialControl(allow []netip.Prefix) func(network, address string, _ syscall.R
 	}
 }
 
-// targetsMetadata reports whether allowing network also allows the cloud metadata
-// addresses in it. A broad range such as 100.64.0.0/10 contains one only by accident.
+// targetsMetadata reports whether an allowlist entry is specific enough to permit
+// the cloud metadata addresses that it contains. It must be a single IP or a
+// link-local range. A broad range such as 100.64.0.0/10 includes a metadata address
+// only by accident.
 func targetsMetadata(network netip.Prefix) bool {
 	return network.IsSingleIP() || network.Bits() >= 16 && network.Addr().IsLinkLocalUnicast()
 }

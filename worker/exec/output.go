@@ -46,8 +46,8 @@ func (s *outputWriter) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// split emits the start of an overlong line and buffers the rest, which may hold
-// the start of a secret.
+// split logs the first part of a line that is too long to buffer. It holds back the
+// end of the line, so that a secret that has only partly arrived can still be redacted.
 func (s *outputWriter) split() {
 	clean := s.secrets.redact(string(s.line))
 	end := max(len(clean)-max(s.secrets.longest, 1), 0)

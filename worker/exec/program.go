@@ -181,8 +181,10 @@ var (
 	shellWrapper = regexp.MustCompile(`^(?:ssh|watch)$`)       // all arguments are passed to a shell
 )
 
-// codeWithParams returns an argument that contains a placeholder and is executed as
-// code, as after "sh -c", or "" if there is none. Arguments after the code are data.
+// codeWithParams detects a risk of code injection. It returns the first argument
+// that contains a {name} placeholder and would be executed as code, such as the
+// script after "sh -c". It returns "" if there is none. Arguments passed to a
+// script count as data.
 func codeWithParams(path string, args []string) string {
 	program := filepath.Base(path)
 	code := false // code comes next, possibly after more flags, as in "sh -c -x"

@@ -15,8 +15,9 @@ import (
 // maxRetryAfter keeps a misconfigured service from postponing a run indefinitely.
 const maxRetryAfter = time.Hour
 
-// honorRetryAfter delays the retry of err by the longer of the Retry-After header
-// and the run's backoff. It does not override a delay that err already specifies.
+// honorRetryAfter wraps err so that the next attempt respects the response's
+// Retry-After header. The delay is the header's value or the run's usual backoff,
+// whichever is longer. A delay that err already specifies takes precedence.
 func honorRetryAfter(ctx context.Context, err error, header http.Header) error {
 	wait := parseRetryAfter(header, time.Now())
 	if err == nil || wait == 0 || worker.IsPermanent(err) {
@@ -40,8 +41,10 @@ func (e *defaultRetryDelayError) Unwrap() []error {
 	return []error{e.err, scheduler.RetryAfter(e.err, e.delay)}
 }
 
-// parseRetryAfter returns the requested delay, up to maxRetryAfter, or 0 if there
-// is none. A date is relative to the Date header, which cancels out clock skew.
+// parseRetryAfter returns the delay in the Retry-After header, capped at
+// maxRetryAfter, or 0 if there is none. If the header holds a date, the delay is
+// measured from the response's Date header when present, so that clock skew does
+// not matter.
 func parseRetryAfter(header http.Header, now time.Time) time.Duration {
 	text := header.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil || errors.Is(err, strconv.ErrRange) {

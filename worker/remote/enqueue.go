@@ -101,8 +101,10 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 	return results, err
 }
 
-// mergedEarlier reports whether an earlier request debounced call into another run,
-// given that the node skipped its retry as a duplicate of existing.
+// mergedEarlier interprets the response to a retried enqueue. The node has skipped
+// the call as a duplicate of the run with the given ID. mergedEarlier reports
+// whether an earlier try merged the call into another run by debouncing, rather
+// than creating a run for it.
 func (c *Client) mergedEarlier(ctx context.Context, call *store.NewRun, existing scheduler.RunID) bool {
 	if call.Debounce == nil {
 		return false
@@ -114,8 +116,9 @@ func (c *Client) mergedEarlier(ctx context.Context, call *store.NewRun, existing
 	return errors.Is(err, scheduler.ErrNotFound)
 }
 
-// commit sends an enqueue command. If a retry fails with an ID conflict, it checks
-// whether an earlier try succeeded. Set generated if this client generated all of
+// commit sends an enqueue command, retrying as needed. If a retry fails because a
+// run ID already exists, commit checks whether an earlier try succeeded. The
+// generated argument must be true only if the client, not the user, chose all of
 // e's run IDs.
 func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) ([]*pb.ExistingRun, error) {
 	existing, uncertain, err := c.send(ctx, e)

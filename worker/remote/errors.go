@@ -93,8 +93,9 @@ type nodeError struct {
 func (f *nodeError) Error() string { return f.text }
 func (f *nodeError) Unwrap() error { return f.cause }
 
-// errorOf reverses statusOf and translates a proxy's size limit. Other errors are
-// returned unchanged.
+// errorOf converts a gRPC status from a node back to the scheduler error that
+// statusOf encoded. It converts a proxy's HTTP 413 response to errProxyLimit. Other
+// errors are returned unchanged.
 func errorOf(err error) error {
 	if transportError(err, codes.Unknown, "HTTP status code received from server: 413") {
 		return errProxyLimit

@@ -216,8 +216,9 @@ func (n *failoverConn) invoke(ctx context.Context, limit time.Duration, method s
 // invokeWithRetry tries each node in turn until one responds or ctx is done.
 // uncertain reports whether an unanswered try may have taken effect.
 //
-// The timeout, limit, doubles whenever a request that was sent times out. A dead
-// node is thus detected quickly, and a large request or response still crosses a slow link.
+// limit is the timeout of the first try. It doubles whenever a request is sent but
+// times out. Starting short detects a dead node quickly, and doubling gives a large
+// message time to cross a slow link.
 func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
 	loop := n.stalls.Loop(path.Base(method))
 	defer loop.Record(nil)

@@ -84,8 +84,9 @@ func (c *leaderConn) Receive() (session.Frame, error) {
 
 // report sends a batch of attempt results. The pool retries the same batch on error.
 //
-// The batch is first saved to disk if one of its attempts took a second or more,
-// and otherwise only if sending fails or takes a second.
+// Results are also saved to disk, so that they survive a worker crash. If any
+// attempt ran for a second or more, they are saved before sending. Otherwise they
+// are saved only if sending fails or takes a second.
 func (w *Worker) report(ctx context.Context, reports []store.Report) error {
 	session := w.session.Load()
 	if slices.ContainsFunc(reports, func(r store.Report) bool { return r.Started != 0 && r.Finished-r.Started >= int64(time.Second) }) {
@@ -189,8 +190,9 @@ func (w *Worker) checkpoint(ctx context.Context, c store.Checkpoint) error {
 	return err
 }
 
-// yield releases a waiting run's concurrency permit over RPC and reacquires it once
-// back is closed; see [worker.Config].Yield.
+// yield implements [worker.Config].Yield over RPC. It releases the concurrency
+// permit of a run whose handler is waiting. Once the channel is closed, it blocks
+// until the run has reacquired the permit.
 func (w *Worker) yield(ctx context.Context, r *store.Run, back <-chan struct{}) error {
 	yieldCtx, end := context.WithCancel(ctx)
 	var waiting sync.WaitGroup

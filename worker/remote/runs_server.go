@@ -92,8 +92,9 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 	return e, tasks, nil
 }
 
-// checkKeys validates a run's keys, such as its unique key. A control character
-// could escape a key's scope.
+// checkKeys validates a run's concurrency, unique and debounce keys. Control
+// characters are rejected, because they could make a key collide with one from
+// another scope, such as another tenant.
 func checkKeys(run *store.NewRun) error {
 	err := checkOptionalName("key", run.Key)
 	if run.Unique != "" {

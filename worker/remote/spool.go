@@ -29,8 +29,9 @@ const spoolPattern = "*.reports"
 // save writes the attempt reports that are not yet on disk. Each call must pass the
 // previous reports followed by any new ones. Disk errors are only logged.
 //
-// After a session change it rewrites them all: a report is accepted only from the
-// session that holds the lease, and some may have been saved under the old one.
+// If the worker's session has changed, save writes all reports again under the new
+// session. Nodes accept a report only from the session that holds the lease, so the
+// earlier copies might be rejected.
 func (s *runResultSpool) save(session uint64, reports []store.Report) {
 	if session != s.session {
 		s.n, s.session = 0, session

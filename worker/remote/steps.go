@@ -266,9 +266,10 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	return add, w.checkWaits(add.Waits)
 }
 
-// withoutShardPins returns the encoded step options of add for validation. If the
-// parent is a broadcast, it removes the reserved label that pins a step to a
-// worker, which validation rejects for all other runs.
+// withoutShardPins returns add.Specs, the encoded step options, prepared for
+// validation. A broadcast run pins each of its steps to a worker with a reserved
+// label, which validation would reject. The label is therefore removed if the
+// parent run is a broadcast.
 func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 	var specs store.Specs
 	encoded := slices.Clone(add.Specs)
