@@ -37,8 +37,9 @@ const (
 // never is the due time of a rejected row that is no longer retried.
 const never = math.MaxInt64
 
-// claimRows claims due outbox rows, oldest first. It durably marks them as tried,
-// so that later relays can tell that their runs may exist.
+// claimRows reserves a batch of due outbox rows for this relay, oldest first. It
+// also stores the time of each row's first delivery attempt. If this relay crashes,
+// the next one can thus tell that the row may already have been enqueued.
 func (r *relay) claimRows(ctx context.Context) ([]claimedRow, error) {
 	// The table is usually empty, so check before starting a transaction.
 	now := r.now()

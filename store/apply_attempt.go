@@ -318,9 +318,11 @@ func (s *attemptCommandHandler) setPermit(r *Run, p RunPlace, kind EventKind) {
 	s.emit(Event{Kind: kind, Run: &n, Session: r.Session, Fence: r.Fence})
 }
 
-// resume gives freed concurrency permits to handlers that released theirs to wait
-// and now want to continue, oldest lease first. It runs after each command, so they
-// take precedence over new leases. A paused queue does not block them.
+// resume lets waiting handlers continue when their queue has capacity again. A
+// handler gives up its concurrency permit while it waits, and must get it back first.
+//
+// Permits go to the oldest lease first, even in a paused queue. resume is called
+// after each command, so these handlers take precedence over new runs.
 func (s *attemptCommandHandler) resume() {
 	for _, q := range s.queues.freed {
 		for i := 0; i < len(q.resuming) && s.queues.hasCapacity(q, Low); {

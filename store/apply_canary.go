@@ -21,8 +21,8 @@ func (sc *Schedule) usesCanary(nominal int64) bool {
 	return sc.Canary != nil && uint32((h^h>>32)%1000) < sc.Canary.Share
 }
 
-// startCanary adds a canary version to the schedule old, using the options, input
-// and metadata of the new definition n.
+// startCanary starts trying the schedule definition n on a share of the ticks of
+// the existing schedule, old. The two may differ only in run options, input and metadata.
 func (s *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	c := *p.Canary
 	same := n.definition()

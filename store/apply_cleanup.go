@@ -9,8 +9,9 @@ import "slices"
 // maxFailedCleanup limits [Steps].FailedCleanup.
 const maxFailedCleanup = 1000
 
-// Owner returns the workflow run that waits for the step. That is its parent, unless
-// it is an Undo step that moved to an ancestor when its parent succeeded.
+// Owner returns the workflow run that is responsible for the step, normally its
+// parent. The exception is a compensation (Undo) step of a child workflow. When the
+// child succeeds, the enclosing workflow takes the step over, in case it fails later.
 func (s *Step) Owner() RunID {
 	if s.Adoption != nil {
 		return s.Adoption.Owner
@@ -18,7 +19,8 @@ func (s *Step) Owner() RunID {
 	return s.Parent
 }
 
-// path returns a sort key: the step numbers from the owning workflow down to s.
+// path returns a key that sorts a workflow's steps in declaration order. It is the
+// step's number, preceded by the numbers of any child workflows it was inherited from.
 func (s *Step) path() []uint32 {
 	if s.Adoption != nil {
 		return s.Adoption.Path
@@ -54,8 +56,8 @@ func (s *stepIndex) mayDeclareCleanup(r *Run) bool {
 	return r.Waits().Inline && (r.State == Running || s.Revoked(RevokedLease{r.ID, r.Fence, r.Session}))
 }
 
-// Unresolved reports whether the cleanup failure still stands: step, the current
-// record of c.Run, has failed and no retry of it has succeeded.
+// Unresolved reports whether the cleanup step still counts as failed, meaning that
+// no retry of it has succeeded. step must be the current record of the run c.Run.
 func (c *FailedCleanup) Unresolved(step *Run) bool {
 	retried := step.More != nil && step.More.Revived > 0
 	return step.State != Succeeded && (!c.Late || retried || step.cleanupFailed())
@@ -82,8 +84,8 @@ func (s *runFinalizer) updateSteps(r *Run, change func(*Steps)) {
 	s.runs.publish(r, &n, EventSteps)
 }
 
-// neededByCleanup reports whether a step that has started is allowed to finish
-// after its run has failed or was canceled, because cleanup needs its result.
+// neededByCleanup reports whether a cleanup step depends on the result of step. If
+// so, and step has started, it may finish even after its workflow fails or is canceled.
 func (s *runFinalizer) neededByCleanup(step *Run) bool {
 	return s.stepIndex.neededBy(step, StepUndo) || s.AtLevel(Level2) && s.stepIndex.neededBy(step, StepFinally)
 }
@@ -107,8 +109,9 @@ func (s *runFinalizer) handOverUndo(child *Run, f *workflowStepSet) {
 	})
 }
 
-// inherit passes a finished step's cleanup failures, and its canceled handlers that
-// are still executing, up to its workflow. Finishing a non-cleanup step also counts
+// inherit updates a workflow after one of its steps has finished. The workflow
+// takes over the step's list of failed cleanups, and waits for any of the step's
+// canceled handlers that are still executing. A finished regular step also counts
 // as progress, which resets the workflow's failure count.
 func (s *runFinalizer) inherit(step *Run) {
 	leases := s.stepIndex.stillRevoked(s.stepIndex.leasesForOwner[step.ID])
@@ -214,8 +217,10 @@ func (s *runFinalizer) continueRetries(owner RunID) {
 // concurrency limit while it cleans up, so that the next run with its key must wait.
 func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Steps().HoldsKey }
 
-// mayHoldKey reports whether a run may keep its concurrency key during cleanup.
-// That could deadlock if one of its steps has a key too, or waits for an unrelated run.
+// mayHoldKey reports whether workflow r should keep counting against its per-key
+// concurrency limit while its cleanup steps execute. It is false if that could
+// deadlock: when a step has a concurrency key of its own, or waits for a run
+// outside the workflow.
 func (s *runFinalizer) mayHoldKey(r *Run) bool {
 	if r.Key == "" || s.runs.queues.peek(r.Spec.Queue).KeyLimit == 0 || !s.stepIndex.hasCleanup(r.ID) {
 		return false

@@ -40,7 +40,8 @@ func (r *Run) setDebounce(d DebounceState) {
 }
 
 // debounceDue returns a debounced run's new due time: c.Delay from now, but at most
-// c.MaxDelay after the first enqueue. That time (since) and the result are monotonic.
+// c.MaxDelay after the run was first enqueued. The parameter since is the time of
+// that first enqueue. Both times are on the monotonic clock.
 func (s *stateMachineContext) debounceDue(c *Debounce, since int64) int64 {
 	due := s.after(c.Delay)
 	if c.MaxDelay > 0 && c.MaxDelay < due-since {
@@ -96,9 +97,10 @@ func (s *runFinalizer) cancelIfSuperseded(id RunID) {
 
 func (r *Run) hasSteps() bool { return r.Steps() != nil && r.Steps().Added > 0 }
 
-// releaseDebounceKey passes the finished run r's debounce key to its
-// continue-as-new run, which is not stored yet. If that is nil, it unblocks the run
-// queued behind r.
+// releaseDebounceKey is called when the debounced run r finishes, to unblock the
+// next run with the same key. If r used continue-as-new, continuation is its
+// successor, not yet stored. The successor then takes over the key, and the next
+// run keeps waiting.
 func (s *runFinalizer) releaseDebounceKey(r, continuation *Run) {
 	var heir RunID
 	if continuation != nil {

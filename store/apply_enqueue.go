@@ -235,7 +235,8 @@ type duplicateChecker struct {
 	debounced map[debounceKeyHash]debounceBatchState
 }
 
-// id reports whether an enqueue's ith run repeats an earlier ID. Call it in order of i.
+// id reports whether run i of the enqueue command has the same ID as an earlier run
+// in that command. Calls must be in ascending order of i.
 func (v *duplicateChecker) id(i int) bool {
 	if v.known == nil {
 		if i == 0 || v.ids[i-1].ID.Compare(v.ids[i].ID) < 0 {
@@ -251,8 +252,8 @@ func (v *duplicateChecker) id(i int) bool {
 	return twice
 }
 
-// holder returns the earlier run in the command that has this unique key. If there
-// is none, it records id as that run and returns false.
+// holder returns the ID of the first run in the enqueue command that uses the given
+// unique key. If the key is still unused, it assigns the key to id and returns false.
 func (v *duplicateChecker) holder(key string, id RunID) (RunID, bool) {
 	if first, held := v.holders[key]; held {
 		return first, true

@@ -16,10 +16,11 @@ func (e *Enqueue) debounces() bool {
 }
 
 // plan validates all of e.Runs before any is added, so no rollback is needed. On
-// success, [Result].Runs lists those that map to an existing run.
+// success, [Result].Runs identifies the items that reuse an existing run.
 //
-// IDs are checked against recently enqueued runs only if e, or a command since
-// e.AsOf, has caller-chosen IDs. Generated IDs do not collide with each other.
+// Generated IDs never collide with each other. The search for a recently used ID is
+// therefore skipped unless a caller chose IDs, in e or in any command after log
+// index e.AsOf.
 func (s *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 	named := e.Named || e.AsOf < s.meta.Named
 	if named && e.AsOf < s.meta.Forgotten {
@@ -80,10 +81,12 @@ type debounceBatchState struct {
 	relayed RunID // the highest [relayRank] among those from an outbox
 }
 
-// debounceTarget returns the run that the debounced request n updates, or the zero
-// ID if it needs a new run. [CodeStale] means that n is outdated and must be
-// ignored. [CodeConflict] means that n was applied before and its key has no
-// unfinished run.
+// debounceTarget returns the existing run that the debounced enqueue request n
+// should update, or the zero ID if a new run is needed. The code is OK unless n
+// must be dropped:
+//
+//   - [CodeStale]: applying n could overwrite newer input.
+//   - [CodeConflict]: n was already applied, and all runs with its key have finished.
 func (s *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
 	h := s.uniques.debounced.hash(spec, n.Debounce.Key)
 	earlier := seen.debounced[h]

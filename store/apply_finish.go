@@ -173,8 +173,8 @@ func (s *runFinalizer) pause(r *Run, pause bool) *Run {
 	return &n
 }
 
-// finish ends the run r with the outcome in its updated copy n. A workflow first
-// waits for its remaining steps.
+// finish ends a run. r is its current record, and n is a copy with the final state
+// set. A workflow with unfinished steps ends only after those steps do.
 func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
 	if s.deferFinish(r, n, outcome) {
 		return
@@ -218,8 +218,9 @@ func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	}
 }
 
-// deferFinish reports whether r must wait for its steps or its canceled handler
-// before it finishes. If so, it saves the outcome in n, r's updated copy, for later.
+// deferFinish postpones the end of run r if its steps or its canceled handler are
+// still active, and reports whether it did. n is a copy of r with the final state
+// set. That state is saved and takes effect when the wait is over.
 func (s *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
 	awaitsHandler := s.keyAwaitsHandlers(r, outcome)
 	if awaitsHandler {
@@ -279,10 +280,12 @@ func (s *runFinalizer) cancelUnusedWaits(steps []RunID) {
 	}
 }
 
-// cancelSteps cancels up to limit steps of a failed or canceled workflow and
-// returns the unused part of limit. It spares started steps whose results cleanup
-// needs, even if they are suspended or retrying. If a compensation step lists no
-// dependencies, it spares all executing steps, at any depth.
+// cancelSteps cancels up to limit steps of a failed or canceled workflow, and
+// returns limit minus the number canceled.
+//
+// A step that has started may finish if a cleanup step needs its result, even if it
+// is suspended or retrying. A compensation step that lists no dependencies could
+// need any result, so in that case no executing step is canceled, at any depth.
 func (s *runFinalizer) cancelSteps(f *workflowStepSet, limit int) (left int) {
 	blanketUndo := s.stepIndex.hasBlanketUndo(f)
 	for _, id := range f.steps {

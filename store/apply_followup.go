@@ -209,8 +209,8 @@ func (s *runFinalizer) conclude(id RunID) {
 	s.finalize(r, &n, 0)
 }
 
-// recordCleanup notes on workflow r which steps a cleanup step undoes, in case r is
-// retried.
+// recordCleanup notes on workflow r that the given cleanup step is about to undo
+// some of its work. A later retry of r must not assume that this work is still in place.
 func (s *runFinalizer) recordCleanup(r *Run, step *Step) {
 	undoes := step.When == StepUndo
 	if undoes && r.Steps().Undone || !undoes && len(step.Needs) == 0 {

@@ -38,8 +38,9 @@ func (s *runFinalizer) canGetVerdict(wait *Run) bool {
 	return wait.Step.Guard() == GuardReplay || s.runs.LiveRun(wait.Step.Parent).Steps().Ending != Succeeded
 }
 
-// acceptHeld accepts the signals that were awaiting validation by the run's handler
-// when it returned, and that it can therefore no longer validate.
+// acceptHeld is called when a workflow's handler has returned. Some signals may
+// still be waiting for that handler to validate them. If it cannot be invoked again
+// to do so, they are accepted without validation.
 func (s *runFinalizer) acceptHeld(run *Run) {
 	for _, held := range run.Waits().Held {
 		if wait := s.stepIndex.liveStep(held.Step); wait == nil || !s.canGetVerdict(wait) {
@@ -48,8 +49,9 @@ func (s *runFinalizer) acceptHeld(run *Run) {
 	}
 }
 
-// receive completes the waiting step with a signal or, if the workflow's handler
-// must validate the signal first, stores it until then.
+// receive delivers a signal to wait, the workflow step that is waiting for it. This
+// normally completes the step. If the workflow's handler must validate the signal
+// first, receive stores the signal and wakes the handler instead.
 func (s *runFinalizer) receive(wait *Run, message Signal) {
 	if !wait.needsVerdict(&message) || !s.canGetVerdict(wait) {
 		s.completeWait(wait, message)

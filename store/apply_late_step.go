@@ -10,8 +10,9 @@ import "slices"
 // Keeping every canceled run live until its handler returns would delay the
 // outcome, unique key and schedule of all the runs that never declare cleanup.
 
-// SurvivesCancel reports whether a canceled handler may still record these steps:
-// each must be a cleanup step or the result of a step that it executed inline.
+// SurvivesCancel reports whether a workflow's handler may still add these steps
+// after it was canceled. Only two kinds are allowed: cleanup steps, and records of
+// work that the handler has already completed itself.
 func SurvivesCancel(steps []NewStep) bool {
 	return len(steps) > 0 && !slices.ContainsFunc(steps, func(n NewStep) bool {
 		return n.Step.When == StepNow && (n.Step.Kind != StepValue || n.Error != "" || n.Step.Marker)
@@ -24,7 +25,8 @@ func (r *Run) AcceptsLateSteps(fence uint64) bool {
 	return fence != 0 && r.Fence == fence && (r.Becomes() == Canceled || r.Becomes() == Failed && r.More != nil && r.More.TimedOut)
 }
 
-// recipient returns the workflow run that a adds steps to, or a rejection code.
+// recipient returns the workflow run to which the command adds steps. If the
+// sending attempt may no longer add them, it returns nil and the rejection code.
 func (s *stepCommandHandler) recipient(a *AddSteps) (*Run, Code) {
 	r, late := s.runs.LiveRun(a.Run), a.Late
 	if r != nil && r.Fence == a.Fence && (r.State == Running || s.acceptsRevoked(r, a)) {

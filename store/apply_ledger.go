@@ -8,8 +8,9 @@ type tickOutcomeRecorder struct {
 	history *historySegmentTable
 }
 
-// record stores the outcome of one or more ticks. It marks them as final in the
-// schedule, unless they may still fire after the clock is set back.
+// record adds the outcome t to the tick history of schedule n, and marks its ticks
+// as processed so that they cannot fire again. Missed ticks are marked only
+// provisionally, since they may still fire if the clock is set back; see [Tick.LetGo].
 func (s *tickOutcomeRecorder) record(n *Schedule, t Tick) {
 	s.announce(n, &t)
 
@@ -55,9 +56,12 @@ func (s *tickOutcomeRecorder) writeTick(t Tick) {
 	s.dirty.Ticks = append(s.dirty.Ticks, TickRow{seg, t})
 }
 
-// splitLoose returns the tick history entries for t, whose ticks it removes from
-// the schedule's provisional outcomes (n.Loose). Entries are keyed by their last
-// tick, so t is split wherever a provisional entry ends, in order to overwrite it.
+// splitLoose prepares the tick outcome t to replace earlier, provisional outcomes
+// of the same ticks, such as "missed". It removes t's time range from n.Loose,
+// which lists those outcomes, and returns the history rows to write for t.
+//
+// A row's key is the end of its time range. To overwrite the old rows, t is
+// therefore split wherever one of them ends.
 func (s *tickOutcomeRecorder) splitLoose(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {

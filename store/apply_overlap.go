@@ -15,8 +15,10 @@ const (
 	startsInstead                 // replaces the live runs
 )
 
-// mayStart applies the overlap policy to a new tick, manual start or retry, and
-// also returns the run that blocks it. Starts that are already queued use [Schedule.Room].
+// mayStart applies the schedule's overlap policy to a new tick, manual start or
+// retry. The verdict is whether it starts now, waits, replaces the active runs or
+// is skipped. The ID is that of an active run that it overlaps, if any. For starts
+// that are already queued, use [Schedule.Room].
 func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict overlapDecision) {
 	if !sc.Contended() {
 		return RunID{}, startsNow

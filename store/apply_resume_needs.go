@@ -2,8 +2,10 @@ package store
 
 import "slices"
 
-// mayBlockResumed validates the new dependencies of retried child workflows,
-// u.ResumeAfter. added holds the steps that the same command adds or retries.
+// mayBlockResumed validates u.ResumeAfter, which lists the steps that each retried
+// child workflow must wait for. Each dependency must be a non-cleanup step of the
+// parent run. It may be an unfinished step or one that the same command adds or
+// retries; the latter are passed in added.
 func (s *stepCommandHandler) mayBlockResumed(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {

@@ -95,9 +95,10 @@ func (s *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	return []RevokedLease{{r.ID, r.Fence, r.Session}}
 }
 
-// BlocksKey reports whether the live run r has an ordered key or a debounce key, whose
-// later runs wait for it. Such a run finishes only after its canceled handlers,
-// including those of its steps, have stopped.
+// BlocksKey reports whether later runs with the same key must wait for the
+// unfinished run r. That is the case if r is debounced or has a key in an ordered
+// queue. To prevent overlap, such a run does not finish on cancellation until its
+// handler and those of its steps have stopped.
 func (s *runTable) BlocksKey(r *Run) bool {
 	if r.DebounceState() != nil {
 		return true
@@ -105,9 +106,10 @@ func (s *runTable) BlocksKey(r *Run) bool {
 	return s.queues.admissionQueues > 0 && r.Key != "" && !r.exemptStep() && s.queues.peek(r.Spec.Queue).Ordered
 }
 
-// keyAwaitsHandlers reports whether r, which ends with outcome, must keep blocking
-// later runs with its ordering or debounce key because a canceled handler may still
-// be executing.
+// keyAwaitsHandlers reports whether finishing r must be delayed so that the next
+// run with the same ordering or debounce key does not overlap it. This happens when
+// a canceled handler of r or of its steps may still be executing. outcome is how
+// r's attempt ended.
 func (s *runFinalizer) keyAwaitsHandlers(r *Run, outcome Outcome) bool {
 	stopping := len(s.revokedBy(r, outcome)) > 0
 	if st := r.Steps(); st != nil {
@@ -132,8 +134,10 @@ func (s *runFinalizer) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	s.stepIndex.indexRevoked(id, leases...)
 }
 
-// passOnRevoked clears the list of canceled but still executing handlers from n,
-// the final record of r. If r is a step, its parent will wait for those handlers instead.
+// passOnRevoked handles canceled handlers that are still executing when run r
+// finishes. If r is a workflow step, its parent takes over waiting for them.
+// Otherwise they are no longer tracked. In both cases they are removed from n, the
+// final record of r.
 func (s *runFinalizer) passOnRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
@@ -185,11 +189,12 @@ func (r *Run) stopDeadline() int64 {
 	return 0
 }
 
-// stopWaiting lets cleanup proceed after [StopTimeout]: it stops waiting for
-// canceled handlers and cancels the steps that were allowed to finish.
+// stopWaiting unblocks the cleanup of workflow r after [StopTimeout]. It stops
+// waiting for canceled handlers to return. Unless r succeeded, it also cancels
+// steps that are still in progress, except those that a compensation step depends on.
 //
-// If neither was blocking, it releases the run's concurrency key, to break any
-// deadlock that [runFinalizer.mayHoldKey] could not detect.
+// If r was waiting for no handler or step, its cleanup may be deadlocked on r's own
+// concurrency key, so the key is released; see [runFinalizer.mayHoldKey].
 func (s *runFinalizer) stopWaiting(r *Run) {
 	s.stepIndex.forgetRevoked(r.Steps().Revoked...)
 	s.updateSteps(r, func(st *Steps) {

@@ -199,9 +199,10 @@ func (s *scheduleCommandHandler) change(n, old *Schedule, next int64) {
 	}
 }
 
-// catchesUpAll reports whether sc's catch-up policy is certain to run every overdue
-// tick of the previous version, old. It is false if only evaluating the trigger
-// could tell, which the state machine cannot do.
+// catchesUpAll is used when the schedule definition sc replaces old. It reports
+// whether all of old's overdue ticks are certain to be within sc's catch-up limits.
+// The state machine cannot compute tick times, so the result is false whenever they
+// would be needed.
 func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 	left := old.undecided(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&
@@ -273,8 +274,10 @@ func (s *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 	n.decideFrom(s.now(is))
 }
 
-// redeclare records which application version declared the schedule, without
-// changing its definition. A new declaration of the current definition reverts any canary.
+// redeclare handles an application declaring a schedule that needs no update. It
+// copies only the declarer's name, generation and declaration from the second
+// argument to sc. If the application has gone back to the active definition, any
+// canary is reverted.
 func (s *scheduleCommandHandler) redeclare(sc, as *Schedule) {
 	n := *sc
 	n.declaredBy(as.App, as.Gen, as.Declared)
@@ -315,8 +318,9 @@ func (s *scheduleCommandHandler) pause(p *PauseSchedule) Result {
 	return Result{N: s.startingSoon(old)}
 }
 
-// startingSoon returns the time, in ns, until all runs that the schedule created
-// slightly ahead of their ticks are due. It is 0 if there are none.
+// startingSoon returns for how many ns a run of sc may still start after the
+// schedule is paused or deleted. That can happen because runs are created slightly
+// before they are due. It returns 0 if there is no such run.
 func (s *scheduleCommandHandler) startingSoon(sc *Schedule) (ns uint64) {
 	for _, id := range sc.Live {
 		r := s.runs.LiveRun(id)

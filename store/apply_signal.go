@@ -87,16 +87,18 @@ func (s *stepCommandHandler) deliver(r *Run, message Signal) Result {
 	return s.buffer(r, message)
 }
 
-// bypassesHandler reports whether a signal for the given step would take effect
-// before the workflow's handler reads it, and so must be validated on arrival.
-// Otherwise the handler validates it, since a deploy may have changed the signal's type.
+// bypassesHandler reports whether a signal must be validated on arrival, because it
+// could take effect before the workflow's handler reads it. wait is the step that
+// would receive the signal. In other cases validation is left to the handler, since
+// a deploy may have changed the expected type.
 func (s *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || s.stepIndex.needed(wait)
 }
 
-// CheckSignal validates a signal's decoded value against the step that waits for
-// it, without changing the state. It is needed with a payload codec, whose output
-// [State.Apply] cannot read. On success, copy the result's Run to [Signal].CheckedFor.
+// CheckSignal checks that a signal's value has the type that run id is waiting for,
+// without changing the state. [State.Apply] normally does this, but cannot read a
+// value that a payload codec has encoded. In that case, call CheckSignal with the
+// plain value first, and on success copy [Result].Run to [Signal].CheckedFor.
 func (s *State) CheckSignal(id RunID, name string, value []byte) Result {
 	wait := s.runTable.LiveRun(id)
 	if run := wait; run != nil && !run.IsSignalWait() {

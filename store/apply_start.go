@@ -184,9 +184,10 @@ func (sc *Schedule) lapsed(w *Wait, late int64) bool {
 	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
 }
 
-// BlockingQuota returns the queue or [TenantQueue] that is too full (MaxWaiting) to
-// accept a run for the schedule's next queued tick. blocked is false if neither is
-// full, or if the tick is so late that it will be recorded as missed instead.
+// BlockingQuota reports whether the schedule's next queued tick cannot start
+// because its queue or tenant has reached MaxWaiting. If so, it returns the name of
+// the queue, or the tenant's [TenantQueue]. A tick that is too late to run does not
+// count as blocked.
 func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked bool) {
 	if !s.queueTable.quotas || len(sc.Waiting) == 0 || sc.Waiting[0].Kind.OfRun() {
 		return "", false
@@ -207,8 +208,9 @@ func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked b
 	return "", false
 }
 
-// tooOld reports whether a catch-up tick that is overdue by late ns exceeds MaxAge.
-// It is false under CatchUpAll, which checks the age only when it queues the tick.
+// tooOld reports whether w is a catch-up tick that is older than the schedule's
+// MaxAge. late is the tick's age in ns. The result is always false under
+// CatchUpAll, which checks the age only when it queues the tick.
 func (sc *Schedule) tooOld(w *Wait, late int64) bool {
 	return w.Kind == WaitMissed && sc.CatchUp != CatchUpAll && sc.MaxAge > 0 && late > sc.MaxAge
 }
@@ -324,9 +326,10 @@ func (s *scheduledRunCreator) newRun(sc *Schedule, of RunNow) *Run {
 	return r
 }
 
-// clampPeriod empties the time range that the new run r is to process if a later
-// manual run has already covered it. Successes dated in the future by a wrong clock
-// do not count.
+// clampPeriod prevents a time range from being processed twice. A scheduled run
+// covers the period from the schedule's last success to its own tick. If a manual
+// run has already succeeded after r's tick, r's period is made empty. Successes
+// dated in the future by a wrong clock are ignored.
 func (s *scheduledRunCreator) clampPeriod(n *Schedule, r *Run) {
 	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxAhead {
 		m.Since = m.Nominal

@@ -145,9 +145,10 @@ func (s *stepCommandHandler) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 	return Result{}
 }
 
-// tooManyBlocked reports whether the new steps would leave r with more than
-// maxBlocked steps waiting for dependencies, all of which one log entry might have
-// to update. It recounts them only if the cached upper bound exceeds the limit.
+// tooManyBlocked reports whether adding a.Steps would leave workflow r with more
+// than maxBlocked steps waiting for dependencies. The limit exists because a single
+// log entry may have to update all of them. The steps are counted only if a cached
+// upper bound exceeds the limit.
 func (s *stepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
 	waiting := 0
 	for i := range a.Steps {
@@ -216,8 +217,9 @@ func (s *stepCommandHandler) addOne(n *NewStep, spec *Spec, f *workflowStepSet, 
 	}
 }
 
-// suspend ends the lease of a handler that is waiting for steps. It ignores all but
-// the run's own unfinished, non-cleanup steps, since no other would ever wake it.
+// suspend ends the lease of workflow r and blocks it on the steps in rep.Awaits. n
+// is the copy of r to update and store. Only r's own unfinished, non-cleanup steps
+// can wake it, so other IDs are ignored. If none remain, the run is due immediately.
 func (s *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 	n.More = r.more()
 	st := n.steps()
@@ -237,8 +239,9 @@ func (s *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 	s.finisher.wakeForVerdict(n.ID)
 }
 
-// followStep records the step whose result becomes its workflow's. It returns false
-// if the step finished before the handler saw its outcome.
+// followStep records that workflow n takes its result from the step rep.Follow. It
+// returns false if that step has already finished but the report lacks its result.
+// The handler must then be replayed to read the result.
 func (s *stepCommandHandler) followStep(n *Run, rep *Report) bool {
 	if !rep.Followed && s.runs.LiveRun(rep.Follow) == nil {
 		return false

@@ -159,12 +159,13 @@ func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, verdict overla
 	return nil
 }
 
-// expedite handles a tick that is blocked by a pending run: it moves that run up to
-// the tick's start time, so that a long backoff cannot stall the schedule. It
-// returns the run and a description of its status, which is "" if it is executing.
+// expedite keeps a long retry backoff from stalling a schedule. When the unfinished
+// runs in live block a tick and none is executing, it makes the first one due
+// within delay ns. It returns the blocking run and a description of what that run
+// is waiting for, or "" if it is executing.
 //
-// A run keeps its due time if its handler chose it, or if its input is undecodable,
-// which takes a deploy to fix.
+// A run keeps its due time if its handler chose that time, or if its input is
+// undecodable, which takes a deploy to fix.
 func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (by RunID, status string) {
 	var r *Run
 	for _, id := range live {

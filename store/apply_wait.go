@@ -32,9 +32,11 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 	return (a.Waits != nil || len(a.Steps) > 0) && !slices.ContainsFunc(a.Steps, func(n NewStep) bool { return !n.Step.Marker })
 }
 
-// mayUpdateWaits validates the [WaitUpdate] in a. It adds the child workflows being
-// retried to needable, the steps that new steps may depend on. If the attempt has
-// lost its lease, only a.Waits.Handled applies.
+// mayUpdateWaits validates a.Waits, the changes to what workflow r is waiting for.
+// If the attempt has lost its lease, only a.Waits.Handled will be applied.
+//
+// needable is the set of steps that the command's new steps may depend on. Child
+// workflows that a.Waits retries are added to it.
 func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
@@ -238,7 +240,8 @@ func (s *runFinalizer) cancelSuccessor(r *Run, reason string) {
 	})
 }
 
-// countSuccessor adds (by > 0) or removes r in the index of continue-as-new runs.
+// countSuccessor maintains the map from the first run of each continue-as-new chain
+// to its current run. It adds r if by is positive, and otherwise removes it.
 func (s *runTable) countSuccessor(r *Run, by int) {
 	switch origin := r.Waits().Origin; {
 	case origin.IsZero():

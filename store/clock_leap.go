@@ -45,9 +45,11 @@ type Moment struct {
 // Ahead returns Wall minus Elapsed, which is constant while both clocks are correct.
 func (m Moment) Ahead() int64 { return m.Wall - m.Elapsed }
 
-// FalseLeap returns by how many ns m.Leap overestimated the cluster's downtime,
-// given a verified reading of the clocks. It compares with the last verified
-// reading if there is one, since the last log entry's timestamp may have been wrong too.
+// FalseLeap returns by how many ns m.Leap overestimated the cluster's downtime. now
+// must come from a wall clock that is known to be correct.
+//
+// The error is the drop in [Moment.Ahead] since before the outage. The baseline is
+// m.Known if set, because the last log entry's timestamp may have been wrong too.
 func (m *Meta) FalseLeap(now Moment) int64 {
 	before := Moment{m.Leap.Wall, m.Leap.Over[0].From}
 	if m.Known != nil {
@@ -63,9 +65,10 @@ type clockJumpAdjuster struct {
 	by []int64 // shift in ns for each span of the leap
 }
 
-// correction returns the adjuster for downtime that was overestimated by excess ns.
-// With several outages, the excess is attributed to the latest first, and times in
-// one outage also shift by the excess of all later ones.
+// correction returns an adjuster that corrects stored times after the cluster's
+// downtime was overestimated by excess ns. If l covers several outages, the error
+// is assigned to the latest first, up to each outage's length. A time within an
+// outage moves by that outage's share plus the shares of all later outages.
 func (l *Leap) correction(excess int64) *clockJumpAdjuster {
 	c := &clockJumpAdjuster{l, make([]int64, len(l.Over))}
 	sum := int64(0)
@@ -78,8 +81,9 @@ func (l *Leap) correction(excess int64) *clockJumpAdjuster {
 	return c
 }
 
-// shift corrects the monotonic deadline t for the clock jump. A deadline beyond the
-// jump moves only if it was set before the jump, which the caller indicates with old.
+// shift returns the deadline t, postponed to make up for an erroneous forward jump
+// of the monotonic clock. A deadline that the clock jumped over always moves. A
+// later deadline moves only if old is true, meaning that it was set before the jump.
 func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	by := int64(0)
 	if i := c.span(t); i >= 0 {
@@ -272,9 +276,10 @@ func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 }
 
 // predatesLeap reports whether r's deadline t was certainly set before the clock
-// jump. Deadlines are set when a run is created, except that steps and manually
-// started runs get theirs when they are unblocked, which is offset ns before t.
-// Rescheduling resets only some of a run's deadlines, so offset decides there too.
+// jump. offset is the length of the timeout in ns, so the deadline was set at t-offset.
+//
+// For most runs, the creation time decides. t-offset is used for runs that may get
+// their deadlines later: steps, manually started runs and rescheduled runs.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
 	case r.Step != nil && r.Step.More != nil && r.Step.More.ExpireAt == t: // inherited from an older step

@@ -23,7 +23,8 @@ type Batch struct {
 	Known bool     `msg:"k,omitempty"` // Wall is verified; see [Meta.Known]
 }
 
-// LeapNews marks a log entry that adds or verifies a cluster downtime estimate ([Leap]).
+// LeapNews specifies how a log entry affects the estimate of how long the cluster
+// was down ([Leap]). An entry can add to the estimate, verify it or continue correcting it.
 type LeapNews uint8
 
 // The values of LeapNews.
@@ -321,25 +322,30 @@ type PutCalendar struct {
 	Delete   bool     `msg:"d,omitempty"`
 }
 
-// PauseSchedule pauses or resumes a schedule. Ticks that fall within the pause get
-// their outcomes on resume. For a pause, Result.N is the time in ns during which a
-// run that was already sent to a worker may still start.
+// PauseSchedule pauses or resumes a schedule. The outcomes of ticks that fall
+// within the pause are recorded on resume.
+//
+// Runs are sent to workers slightly early, so one may still start just after a
+// pause. Result.N is how long that remains possible, in ns.
 type PauseSchedule struct {
 	ID     string `msg:"i"`
 	Paused bool   `msg:"p,omitempty"`
 }
 
-// DeleteSchedule removes a schedule; its runs continue. Result.N is as for
-// [PauseSchedule]. If App is set, it also cancels unstarted catch-up runs, and is
-// rejected if another application or a generation after Gen declared the schedule last.
+// DeleteSchedule removes a schedule; its runs continue. Result.N is as for [PauseSchedule].
+//
+// App and Gen optionally identify the application that requests the deletion, and
+// its generation. The command then also cancels unstarted catch-up runs. It is
+// rejected if the schedule was last declared by another application or a newer generation.
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`
 	Gen uint64 `msg:"g,omitempty"`
 }
 
-// TickCommand records the outcomes of a schedule's due ticks. It is rejected unless
-// Armed is still the schedule's next tick and Version is current.
+// TickCommand records the outcomes of a schedule's due ticks. Version and Armed are
+// the schedule's version and next tick time as the leader read them. The command is
+// rejected if the schedule no longer has those values.
 type TickCommand struct {
 	Schedule string        `msg:"s"`
 	Version  uint64        `msg:"v"`
@@ -358,8 +364,11 @@ type TickCommand struct {
 	Calendars uint64 `msg:"c,omitempty"`
 }
 
-// StartCommand starts the run or ticks at the head of a schedule's queue,
-// [Schedule].Waiting, as far as the overlap policy allows.
+// StartCommand starts work that a schedule had postponed, for example because its
+// previous run was still active. It applies to the first item in
+// [Schedule].Waiting. If the item is an existing run, that run is unblocked. If it
+// is a range of ticks, a run is created for each element of Ticks, as far as the
+// overlap policy allows.
 type StartCommand struct {
 	Schedule string   `msg:"s"`
 	Wait     Wait     `msg:"w"` // must equal Schedule.Waiting[0]
@@ -376,8 +385,9 @@ type RunNow struct {
 	Before   int64  `msg:"b,omitempty"` // start of the run's period, if not [Schedule].Done
 }
 
-// Backfill queues past ticks that did not run. It is rejected if the schedule has
-// been changed (Version) or backfilled (Before) since the caller read its tick history.
+// Backfill queues a schedule's past ticks that did not run. The fields Version and
+// Before hold the schedule's version and backfill count as the caller read them. If
+// those have changed, the list of ticks may be outdated, so the command is rejected.
 type Backfill struct {
 	Schedule string `msg:"s"`
 	Version  uint64 `msg:"v"`

@@ -89,7 +89,9 @@ func (e *Eviction) flushBytes(r *Run) int {
 	return r.PayloadBytes()
 }
 
-// spill saves r through e.Spill, if set, when r has a payload that is about to be evicted.
+// spill passes r to the e.Spill callback, so that its input and checkpoint can be
+// read back after they are dropped from memory. It does nothing if there is no
+// callback or nothing large enough to drop.
 func (e *Eviction) spill(r *Run) error {
 	if e.Spill == nil || e.evictableBytes(r.Input)+e.evictableBytes(r.checkpoint()) == 0 {
 		return nil

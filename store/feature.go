@@ -82,8 +82,9 @@ func specCommandFeatures() (all []versionGatedFeature) {
 	return all
 }
 
-// usesSpec returns a predicate for commands that contain a matching [Spec]. To save
-// work, it decodes only specs whose encoding contains tag, a field tag or label name.
+// usesSpec returns a function that reports whether a command contains run options
+// ([Spec]) for which matches is true. tag is a string, such as a field tag or label
+// name, that appears in the encoding of every match. Options without it are not decoded.
 func usesSpec(tag string, matches func(*Spec) bool) func(*Command) bool {
 	encodedTag := msgp.AppendString(nil, tag)
 	matchesEncoded := func(raw []byte) bool {

@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// finishMigration converts a [Legacy] state to format level 1.
+// finishMigration converts a state from the first release ([Legacy]) to format level 1.
 //
-// Records replayed from the log have fields that those loaded from disk lack. These
-// fields are all overwritten, so that members agree however much each had flushed.
+// Some fields are set in records replayed from the log, but missing in records
+// loaded from disk. Which records came from disk varies between nodes, so these
+// fields are all overwritten to keep the replicas identical.
 func (s legacyCommandHandler) finishMigration() {
 	s.meta.Legacy = nil
 	s.meta.Dropped = 0

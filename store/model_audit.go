@@ -98,8 +98,9 @@ const (
 	auditMergeWindow = int64(time.Minute)
 )
 
-// continues reports whether n repeats an earlier audit record's author and action
-// soon enough to be merged with it. Targets are not compared.
+// continues reports whether the audit record n can be merged into the given earlier
+// record. They must have the same author and action and be close in time. Their
+// targets may differ.
 func (n *Change) continues(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&

@@ -71,8 +71,10 @@ func TenantQueue(tenant string) string { return "\x00" + tenant }
 // OfTenant returns the tenant that q represents, if any.
 func (q *Queue) OfTenant() (tenant string, is bool) { return strings.CutPrefix(q.Name, "\x00") }
 
-// As returns a tenant's effective configuration. Each zero limit is inherited from
-// the first of others that sets it, and [Unlimited] becomes zero. Nil elements are skipped.
+// As returns the tenant configuration q with defaults applied. others holds the
+// defaults in order of precedence; nil elements are skipped. Each limit that is
+// zero in q takes the first nonzero default. [Unlimited] overrides the defaults and
+// is returned as zero.
 func (q Queue) As(others ...*Queue) Queue {
 	for _, o := range others {
 		if o == nil || q.Name == TenantQueue(Locks) {
@@ -178,7 +180,8 @@ func ceil(a, b int64) int64 {
 // worker would noticeably distort a rate limit.
 const slowGap = int64(10e6)
 
-// Slow reports whether the rate is so low that a worker's prefetching would distort it.
+// Slow reports whether the rate spaces starts more than 10 ms apart. Runs under
+// such a limit are not sent to workers in advance, since they could then start in a burst.
 func (r Rate) Slow() bool { return r.N > 0 && r.gap() > slowGap }
 
 // Opens returns the earliest monotonic time, in ns, at which the rate limit allows
@@ -226,11 +229,12 @@ func (r Rate) Undo(next int64) int64 {
 	return max(next-r.gap(), 0)
 }
 
-// A Breaker configures a queue's circuit breaker. It trips when at least Min
-// attempts finish in the window Within and a fraction Share of them fail, so that
-// pending runs do not waste attempts on an outage. Min = 0 disables it.
+// A Breaker configures a queue's circuit breaker, which keeps pending runs from
+// wasting their attempts during an outage. It trips when enough attempts (Min)
+// finish in a time window (Within) and a large enough fraction of them (Share)
+// fail. Min = 0 disables it.
 //
-// The leader counts attempts and replicates only the resulting [Shut].
+// The leader counts attempts in memory. Only the tripped state, [Shut], is replicated.
 type Breaker struct {
 	Share  float64 `msg:"s,omitempty"`
 	Min    uint32  `msg:"m,omitempty"`

@@ -57,8 +57,9 @@ const (
 	Wall                 // the time of day: cron, absolute times
 )
 
-// RunPlace is the state of a leased run's concurrency permit. A handler releases
-// its permit while it waits for another run, so that parents cannot starve their children.
+// RunPlace specifies whether a running run currently counts against concurrency
+// limits. A handler gives up its concurrency permit while it waits for another run,
+// so that parents cannot starve their children.
 type RunPlace uint8
 
 // The permit states. In a queue without limits, a handler continues in any of them.
@@ -251,9 +252,9 @@ func (r *Run) more() *RunMore {
 	return &m
 }
 
-// UnreadableTo returns the worker session whose attempt last failed, if it could
-// not decode the input or step results, or else 0. During a rolling deploy, another
-// worker may succeed.
+// UnreadableTo returns the session ID of the worker that could not decode the run's
+// input or step results. It returns 0 unless that is why the last unsuccessful
+// attempt failed. During a rolling deploy, another worker may be able to decode them.
 func (r *Run) UnreadableTo() (session uint64) {
 	if last := r.lastAttempt(); last != nil && (last.Outcome == OutcomeUnreadable || last.Outcome == OutcomeMisfit) {
 		return last.Session
@@ -320,7 +321,8 @@ func (r *Run) setDeadline(due int64) {
 }
 
 // Deadline returns an unfinished run's earliest deadline in monotonic ns, or 0 if
-// it has none: to start, to finish, or to stop waiting for canceled handlers.
+// it has none. It considers the deadline to start, the deadline to finish, and the
+// time limit for canceled handlers to stop.
 func (r *Run) Deadline() int64 {
 	if r.More == nil {
 		return 0

@@ -30,8 +30,8 @@ func NewRunID(t time.Time, entropy [10]byte) RunID {
 	return id
 }
 
-// Entropy builds the entropy for [NewRunID]. The low 12 bits of first order the IDs
-// within a millisecond.
+// Entropy packs two integers into the 80 bits that [NewRunID] takes. IDs with the
+// same millisecond sort by the low 12 bits of the first argument.
 func Entropy(first uint16, rest uint64) (e [10]byte) {
 	binary.BigEndian.PutUint16(e[:], first)
 	binary.BigEndian.PutUint64(e[2:], rest)

@@ -223,16 +223,20 @@ func (sc *Schedule) Jitter(tick int64) int64 {
 	return int64((h ^ uint64(tick)*0x9e3779b97f4a7c15) * 0xd6e8feb86659fd93 >> 1 % uint64(sc.Trigger.Jitter))
 }
 
-// Decided saves which ticks a schedule had processed when its trigger changed from
-// wall-clock times to an interval or the reverse, in case it changes back.
+// Decided records which ticks a schedule processed under its previous kind of
+// trigger. Wall-clock and interval triggers use different clocks, so their ticks
+// are tracked separately. The record is restored if the schedule switches back, so
+// that no tick runs twice.
 type Decided struct {
 	Ledger uint64 `msg:"l"`
 	Spans  []Span `msg:"s,omitempty"`
 	Loose  []Tick `msg:"q,omitempty"`
 }
 
-// Ledgers returns the IDs of the schedule's tick histories. Wall-clock and interval
-// triggers each have one: own is the current trigger's, and other is 0 if never used.
+// Ledgers returns the IDs of the schedule's tick histories. A schedule keeps one
+// history for wall-clock triggers and one for interval triggers. The first result
+// is for its current kind of trigger. The second is for the other kind, or 0 if it
+// never had one.
 func (sc *Schedule) Ledgers() (own, other uint64) {
 	if own = sc.Ledger; own == 0 {
 		own = sc.Number
@@ -377,8 +381,9 @@ func (sc *Schedule) queued() (n int) {
 	return n
 }
 
-// WaitsFor returns the run that the given run is queued behind, or the given run
-// itself if nothing blocks it. ok is false if the schedule has not queued it.
+// WaitsFor returns the active run that must finish before the given queued run can
+// start. If the schedule has no active run, it returns its argument. ok is false if
+// the given run is not in the schedule's queue.
 func (sc *Schedule) WaitsFor(run RunID) (before RunID, ok bool) {
 	if !slices.ContainsFunc(sc.Waiting, func(w Wait) bool { return w.Run == run }) {
 		return RunID{}, false

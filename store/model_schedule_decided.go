@@ -59,9 +59,12 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 // maxDecided limits the lengths of [Schedule].Decided and [Schedule].Loose.
 const maxDecided = 16
 
-// decideFrom starts a new range of processed ticks in sc.Decided at time now. If
-// there are too many ranges it merges the two closest, preferring past ones. A tick
-// between the two then never gets an outcome, but no tick gets two.
+// decideFrom appends a new range, starting at now, to sc.Decided, the time ranges
+// whose ticks have been processed.
+//
+// If the list is full, it first merges the two closest ranges, preferably in the
+// past. Ticks in the gap then count as processed without an outcome. That is safer
+// than dropping a range, which could let ticks run twice.
 func (sc *Schedule) decideFrom(now int64) {
 	spans := slices.Clone(sc.Decided)
 	if len(spans) >= maxDecided {
@@ -92,9 +95,12 @@ func joinNearest(spans []Span, n int) []Span {
 	return slices.Delete(spans, nearest+1, nearest+2)
 }
 
-// addLoose records provisional outcomes for ticks that may still fire if the clock
-// is set back. If there are too many, the shortest range becomes final. Finalizing
-// a long one could stall the schedule: after a clock error, it may extend years ahead.
+// addLoose adds rows to sc.Loose, the ranges of missed ticks that may still fire if
+// the clock is set back.
+//
+// If the list overflows, the shortest range is marked as permanently processed.
+// Choosing a long range could stall the schedule, because after a clock error it
+// may extend years into the future.
 func (sc *Schedule) addLoose(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
@@ -160,8 +166,9 @@ func (sc *Schedule) cover(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// growFrom selects the range of processed ticks that contains now, or a new one, as
-// the one that later ticks extend. Extending another could mark unprocessed ticks as done.
+// growFrom makes the last range in sc.Decided one that contains now, by moving or
+// creating it. Each processed tick extends the last range. If that range were far
+// from now, extending it would mark the unprocessed ticks in between as done.
 func (sc *Schedule) growFrom(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

@@ -9,7 +9,9 @@ import (
 
 // SuspendUntilFinished returns the records of the given steps if all have finished,
 // successfully or not. Otherwise it suspends the run immediately and does not
-// return. Unlike [StepTracker.Wait], it marks no failure as observed.
+// return. On a goroutine other than the handler's own, it blocks instead.
+//
+// Unlike [StepTracker.Wait], it does not mark failed steps as seen by the handler.
 func (f *StepTracker) SuspendUntilFinished(ctx context.Context, ids []store.RunID) (runs []*store.Run, err error) {
 	var unfinished []store.RunID
 	err = f.locked(ctx, func(op context.Context) (err error) {

@@ -102,9 +102,11 @@ func (f *StepTracker) settleRaceLocked(ctx context.Context, runs []*store.Run, w
 	return err
 }
 
-// waitFirst blocks until one of the steps has finished, and returns all their
-// records and that step's index. If ctx is done first, the error is recorded for
-// replay under the name of step subject.
+// waitFirst blocks until one of the steps in ids has finished. It returns the
+// records of all those steps and the index of the first to finish.
+//
+// If ctx is done sooner, the error is saved so that a replay of the handler gets
+// the same result. subject is the step under whose name it is saved.
 func (f *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
 	var missed *returnedStepError
 	err = f.locked(ctx, func(op context.Context) (err error) {
@@ -212,8 +214,9 @@ func earliest(runs []*store.Run) int {
 	return first
 }
 
-// block waits until a step finishes and updates its record, or until the
-// caller's own context is done. It does not return if the handler is suspended.
+// block waits until one of the steps in runs finishes, updates that element and
+// returns true. It returns false if ctx is done first. For a long wait it may
+// suspend the workflow instead, and then does not return.
 func (f *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
 	// Only the handler's goroutine can suspend the attempt, and nothing would
 	// resume it at the deadline of ctx.
@@ -285,7 +288,8 @@ func (f *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout t
 	return context.Cause(racing)
 }
 
-// giveUpLocked records a failed wait for the given steps, unless missed is nil.
+// giveUpLocked records that the handler stopped waiting for the steps in runs.
+// missed is the error that ended the wait. If it is nil, nothing is recorded.
 func (f *StepTracker) giveUpLocked(missed *returnedStepError, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
@@ -293,9 +297,9 @@ func (f *StepTracker) giveUpLocked(missed *returnedStepError, runs []*store.Run)
 	}
 }
 
-// abandonLocked records that the handler has stopped waiting for the given steps.
-// It returns the task steps among them, whose later failures must neither fail the
-// run nor be repeated by a retry.
+// abandonLocked cancels the handler's interest in the given steps. It marks signal
+// waits as abandoned, and returns the steps that execute tasks. If such a step
+// fails later, it must not fail the workflow or be repeated when the workflow is retried.
 func (f *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	for _, r := range runs {
 		if w := f.signals.byStep[r.ID]; w != nil {
@@ -341,8 +345,9 @@ func (f *StepTracker) observeLocked(ctx context.Context, r *store.Run) (failed, 
 	return failed, nil
 }
 
-// failedWithLocked returns an unsuccessful step and, if it was skipped, the steps
-// that caused that. A retry keeps or repeats them together.
+// failedWithLocked returns the unsuccessful step r and, if r was skipped, the
+// dependencies that caused the skip. A retry of the workflow must repeat either all
+// of these steps or none.
 func (f *StepTracker) failedWithLocked(ctx context.Context, r *store.Run) (steps []stepRef, err error) {
 	var seen lazySet[store.RunID]
 	for queue := []*store.Run{r}; len(queue) > 0; queue = queue[1:] {

@@ -192,7 +192,8 @@ func (d *openAPIDiff) guaranteesNoLess(at string, was, now jsonObject) {
 	}
 }
 
-// members reports the object members removed since the baseline, and compares the rest.
+// members compares the released version of a JSON object (was) with the current one
+// (now). It reports each removed key, and calls compare for each key that is in both.
 func (d *openAPIDiff) members(prefix string, was, now jsonObject, compare func(at string, was, now jsonObject)) {
 	for name := range was {
 		if _, ok := now[name]; ok {

@@ -35,7 +35,8 @@ func compareReplay(ctx context.Context, released, current string) (breaks []stri
 	return strings.FieldsFunc(out, func(r rune) bool { return r == '\n' }), err
 }
 
-// runReplay runs the program in dir, with its imports resolved in module.
+// runReplay runs dir/main.go with the argument mode and returns its output. module
+// is the source tree, released or current, to compile the program against.
 func runReplay(ctx context.Context, module, dir, mode string) (string, error) {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, "go", "run", filepath.Join(dir, "main.go"), mode, filepath.Join(dir, "logs"))

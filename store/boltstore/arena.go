@@ -25,7 +25,8 @@ func (a *rowArena) release() {
 	a.chunks, a.buf = nil, nil
 }
 
-// begin allocates a database value: a checksum header with capacity for n more bytes.
+// begin returns a buffer in which to build a database value. The buffer starts with
+// space for the checksum header, and has capacity to append n bytes.
 func (a *rowArena) begin(n int) []byte {
 	n += rowHeader
 	if n > cap(a.buf) {

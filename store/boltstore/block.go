@@ -108,8 +108,9 @@ type blockWriter struct {
 	block []byte
 }
 
-// pack encodes runs as one database value, valid until the next call. old is the
-// Bloom filter of the value being rewritten; it is merged in if any of its runs remain.
+// pack encodes runs as one block (a database value), valid until the next call.
+// When a block is rewritten, old is its previous Bloom filter. Unchanged runs are
+// copied without being decoded, so old is merged into the new filter to cover them.
 func (w *blockWriter) pack(runs []encodedRun, old *blockSkipFilter) []byte {
 	w.specs, w.runs = w.specs[:0], w.runs[:0]
 	var m blockSkipFilter

@@ -15,8 +15,10 @@ import (
 
 func filterIndexKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
 
-// buildFilterIndex encodes a list of every [blockSkipFilter] in a bucket; nil if one is
-// corrupt.
+// buildFilterIndex collects the key and Bloom filter of every block of runs in b
+// into one value, so that scans can skip blocks without loading them. now is the
+// bucket's current checksum, stored to detect a stale index. It returns nil if a
+// filter is corrupt.
 func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
 	body := now.append(nil)
 	c := b.Cursor()

@@ -94,8 +94,9 @@ func (p *runBlockUpdater) apply(t *checksummedBucket, path string, changes []run
 	return nil
 }
 
-// group applies the leading changes that fall in one existing or new block of runs,
-// up to about groupBytes, and returns their number.
+// group rewrites or creates the block of runs that changes[0] belongs in. It also
+// applies the following changes that belong in the same block, up to about
+// groupBytes. It returns the number of changes consumed.
 func (p *runBlockUpdater) group(t *checksummedBucket, path string, changes []runChange) (n int, err error) {
 	first := changes[0].id[:]
 	c := t.b.Cursor()
@@ -132,8 +133,9 @@ func (p *runBlockUpdater) group(t *checksummedBucket, path string, changes []run
 	return n, p.put(t)
 }
 
-// merge applies changes to the block of runs being rewritten, into p.merged,
-// stopping at run ID next. It returns how many it consumed and whether any had an effect.
+// merge combines a block's existing runs (p.old) with changes, and leaves the
+// result in p.merged. It stops before next, the first run ID of the following
+// block. It returns the number of changes consumed and whether they altered the block.
 func (p *runBlockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
 	p.merged, p.scratch = p.merged[:0], p.scratch[:0]
 	old := p.old

@@ -64,7 +64,8 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 	return s.update(next, func(w *flushTransaction) error { return cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))) })
 }
 
-// update commits change, with next as the new database metadata. It requires s.writing.
+// update calls change in a write transaction and commits it. On success, next
+// becomes the database's header. The caller holds s.writing.
 func (s *Store) update(next databaseHeader, change func(*flushTransaction) error) error {
 	w, stuck, err := s.write(&next, change)
 	if err != nil {

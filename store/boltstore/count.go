@@ -44,7 +44,8 @@ type runCounter struct {
 	groups map[runCountGroupKey]*store.Counted // caches lookups in tally, whose string keys are slow
 }
 
-// runCountGroupKey is the options, state and time by which error-free runs are counted.
+// runCountGroupKey is the map key for counting runs that have no error. Runs with
+// the same options, state and time share a counter.
 type runCountGroupKey struct {
 	spec  *store.Spec
 	state store.RunState

@@ -41,8 +41,8 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	}
 }
 
-// trimmed reports whether retention may have deleted events between the expected
-// log index, next, and the first event in chunk.
+// trimmed reports whether retention may have deleted events before a reader reached
+// them. next is the log index that the reader expected, and chunk is what it read.
 func trimmed(tx *bbolt.Tx, chunk []eventScanResult, next uint64) bool {
 	if len(chunk) == 0 || chunk[0].err != nil || chunk[0].Index == next {
 		return false
@@ -56,8 +56,9 @@ type eventScanResult struct {
 	err error
 }
 
-// readEvents reads a batch of stored events, starting at log index from. If first
-// is set, it also checks the preceding value for corruption; see checkNeighbors.
+// readEvents reads a batch of stored events, starting at log index from. Set first
+// for the first batch of a listing, to detect an event that a corrupt key has moved
+// to just before the range; see checkNeighbors.
 func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventScanResult) {
 	seek := numberKey(from)
 	buckets := journal.Cursor()

@@ -12,9 +12,10 @@ func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 	return nil, checkNeighbors(b, path, key, key)
 }
 
-// checkNeighbors verifies the bucket entries just outside the key range [low,
-// high), to detect one that key corruption has moved out of it. A nil high is
-// unbounded. Open verifies key order, so such an entry can only be next to the range.
+// checkNeighbors detects an entry that is missing from the key range [low, high)
+// because its key is corrupt. Open has verified that keys are in order, so such an
+// entry can only be directly before or after the range. Both of those entries have
+// their checksums verified. A nil high is unbounded.
 func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 	c := b.Cursor()
 	var row []byte

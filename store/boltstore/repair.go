@@ -13,12 +13,13 @@ import (
 // maxRepairBytes limits the corrupt data that one repair holds in memory.
 const maxRepairBytes = 32 << 20
 
-// RepairRuns rewrites the corrupt blocks of live runs in one transaction. It reads
-// the whole file, unless cause, the error that prompted it, is about other data.
-// index must be the log index of the last commit.
+// RepairRuns replaces corrupt blocks of unfinished runs, in one transaction. cause
+// is the error that prompted the repair. If it concerns other data, RepairRuns does
+// nothing; otherwise it reads the whole file. index must be the log index of the
+// last commit.
 //
-// For each range of corrupt blocks, rebuild receives their bytes and returns the
-// complete runs with IDs strictly between after and before, as of index.
+// rebuild is called with the raw bytes of each range of corrupt blocks. It must
+// return the complete runs with after < ID < before, as they were at index.
 //
 // Errors: [ErrCorrupt] if the corruption cannot be repaired this way, [ErrClosed],
 // I/O errors and those of rebuild.

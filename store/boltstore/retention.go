@@ -7,9 +7,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// retainSteps collects in w.moved the workflow steps that must survive the pruning
-// of a history segment. Steps share their parent's ID timestamp, so it reads only
-// the blocks with those timestamps.
+// retainSteps saves workflow steps that are still needed from a history segment
+// that is about to be deleted. It adds the steps selected by keep to w.moved, to be
+// written to another segment. A step's ID has the same timestamp as its parent's,
+// so only blocks with those timestamps are read.
 func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 	// Rows moved here by an earlier drop in this flush move again.
 	var left []store.ChangedRun
@@ -75,8 +76,9 @@ func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) e
 // timeBytes is the length of the timestamp in a run ID.
 const timeBytes = 6
 
-// withMoved prepends the workflow steps that history pruning spared, so that newer
-// changes override them.
+// withMoved returns runs plus the workflow steps that were saved from deleted
+// history segments. The saved steps come first, so that a newer record in runs
+// overrides them.
 func (w *flushTransaction) withMoved(runs []store.ChangedRun) []store.ChangedRun {
 	if len(w.moved) == 0 {
 		return runs

@@ -167,8 +167,10 @@ func (w *runScanner) chunk(tx *bbolt.Tx) error {
 	}
 }
 
-// hourBefore returns the latest hour, no later than upTo, that has finished runs. A
-// scan that only counts runs also considers unfinished ones.
+// hourBefore returns the next hour for the scan to visit, going back in time: the
+// latest hour at or before upTo that has finished runs. When the scan only counts
+// runs, an hour with unfinished runs also qualifies. left is false if there is no
+// such hour.
 func (w *runScanner) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool) {
 	if w.q.Wants(store.Final) {
 		hour, left = nextPeriod(tx.Bucket([]byte(historyBucket)), upTo, true)
@@ -215,8 +217,9 @@ func (w *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *historyBucketC
 	return err == nil && w.q.Elapsed-seg.Last > w.q.Wall-w.q.FinishedSince+tolerance
 }
 
-// full reports whether the read transaction has reached its limits and the scan
-// should resume at p in a new one. Every transaction makes some progress first.
+// full reports whether the scan has read enough for one transaction and should
+// continue in a new one. To guarantee progress, it is false until cursor p has
+// moved past the point where this transaction started.
 func (w *runScanner) full(p *blockCursor) bool {
 	enough := len(w.found) >= w.limit || w.bytes >= chunkBytes || w.blocks >= scanBlocks
 	return enough && bytes.Compare(p.position(), w.from) < 0
@@ -255,8 +258,9 @@ func (p *blockCursor) position() []byte {
 	return id
 }
 
-// addCursor adds a bucket of runs to the scan. At first it also verifies the value
-// just above the scanned ID range, in case a corrupt key has moved it there.
+// addCursor adds bucket b to the scan and returns its cursor. In the scan's first
+// transaction, it also verifies the block just above the requested ID range. That
+// block could belong in the range but have a corrupt key.
 func (w *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
 	p := &blockCursor{path: path, c: b.Cursor(), bound: bound}
 	if p.key, p.row = p.c.Seek(w.before); p.key == nil {

@@ -11,8 +11,9 @@ import (
 // A period is an hour of finished runs or a day of ticks, stored as one bucket per
 // part. If several parts have the same ledger key, the newest wins.
 
-// nextPeriod returns the first hour of run history or day of tick history, starting
-// at from, that has data in the bucket group. With reverse, it searches backward.
+// nextPeriod returns the first period >= from that has history in the parent
+// bucket, group. If reverse is set, it returns the last period <= from. A period is
+// an hour number for runs and a day number for schedule ticks.
 func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	c := group.Cursor()
 	seek := segmentName(from, 0)
@@ -45,7 +46,9 @@ type historyBucketCursor struct {
 	k, row []byte // k is nil at the end
 }
 
-// partsOf returns a cursor per bucket of an hour's runs or a day's ticks, newest first.
+// partsOf returns a cursor for each bucket that holds history for the given period,
+// newest bucket first. A period is an hour number for runs and a day number for
+// schedule ticks. group is the enclosing bucket, and parent is its path.
 func partsOf(group *bbolt.Bucket, parent string, period uint32) []*historyBucketCursor {
 	var parts []*historyBucketCursor
 	c := group.Cursor()

@@ -42,7 +42,8 @@ func (p *bucketRunCounts) builder() *runCountsBuilder {
 	return all
 }
 
-// part returns the accumulated run counts, tagged with the counted bucket's checksum.
+// part returns the accumulated run counts as a cache entry. now is the current
+// checksum of the counted bucket; the entry is stale once that changes.
 func (all *runCountsBuilder) part(now bucketChecksum) *bucketRunCounts {
 	all.dropOversized()
 	return &bucketRunCounts{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}

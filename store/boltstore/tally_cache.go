@@ -34,7 +34,9 @@ var baseGroupings = [...]store.Field{
 	store.ByMinute | store.ByState | store.ByQueue,
 }
 
-// baseOf returns the index of the first cached run grouping with all fields in by, or -1.
+// baseOf selects the cached run counts that can answer a query grouped by the given
+// fields. It returns the index of the first element of baseGroupings that includes
+// all those fields, or -1.
 func baseOf(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
@@ -60,9 +62,10 @@ const (
 // maxAllGroups limits the whole cache to roughly 50 MB.
 var maxAllGroups = 100_000 // lowered by tests
 
-// get returns a bucket's run counts, grouped by the given fields, if they were
-// cached under the given checksum. It returns nil, true if the fields have too many
-// distinct values to cache.
+// get returns the cached run counts of the bucket at path, grouped by the given
+// fields. now is the bucket's current checksum. known is false if the entry is
+// missing or stale. A nil tally with known set means that there were too many
+// groups to cache.
 func (t *runCountsCache) get(path string, now bucketChecksum, by store.Field) (tally store.Tally, known bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -119,8 +122,9 @@ func (t *runCountsCache) putStored(path string, now bucketChecksum, by store.Fie
 	t.putRollupLocked(path, p, by, tally)
 }
 
-// trimLocked evicts the oldest buckets' run counts until the cache is within its
-// size limit. It spares the bucket that was just added, whose path is newest.
+// trimLocked evicts cached run counts, oldest bucket first, until the cache is
+// within its size limit. The argument is the path of the bucket just added, which
+// is never evicted.
 func (t *runCountsCache) trimLocked(newest string) {
 	for t.groups > maxAllGroups && len(t.parts) > 1 {
 		oldest := ""
@@ -218,9 +222,11 @@ func (w *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*historyBucket
 	return true
 }
 
-// hourTallies returns an hour's stored run counts. It also returns the outdated
-// records of the runs in newer, which the caller must subtract from the counts. ok
-// is false after an error or if the grouping has too many distinct values.
+// hourTallies returns the counts of the stored runs created in the given hour, one
+// tally per bucket. ok is false after an error or if there are too many groups.
+//
+// newer lists runs that have changed in memory since they were stored. Their stored
+// records are returned in older, for the caller to subtract from the counts.
 func (w *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*historyBucketCursor, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := w.tally(tx, p, by)

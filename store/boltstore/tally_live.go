@@ -29,7 +29,9 @@ type unfinishedRunCounter struct {
 	later []int64 // sorted due times of the others
 }
 
-// at returns run counts grouped by baseGroupings[base], with states as of the given time.
+// at returns the run counts, grouped by the fields in baseGroupings[base]. A run's
+// state depends on whether it is due, so the caller passes the current time on both
+// the wall and the monotonic (elapsed) clock.
 func (t *unfinishedRunCounts) at(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
 	add := func(g unfinishedRunGroupKey, when int64, n int) {

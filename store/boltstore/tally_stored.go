@@ -177,7 +177,8 @@ func appendTally(b []byte, t store.Tally) []byte {
 	return append(b, failures...)
 }
 
-// storedSum returns the checksum that a bucket had when the cache value row was saved.
+// storedSum returns the bucket checksum recorded in row, an on-disk cache entry.
+// The entry is valid only while the bucket that it summarizes still has that checksum.
 func storedSum(row []byte) (s bucketChecksum) {
 	if len(row) < rowHeader+sumSize {
 		return s
@@ -185,8 +186,10 @@ func storedSum(row []byte) (s bucketChecksum) {
 	return parseSum(row[rowHeader:])
 }
 
-// storedTally reads a bucket's saved run counts if they match its current checksum.
-// It returns nil, true if the counts were too large to save.
+// storedTally reads the run counts saved on disk for the bucket at path, grouped by
+// the given fields. now is the bucket's current checksum. known is false if the
+// counts are missing, stale or corrupt. A nil t with known set means that they were
+// too large to save.
 func storedTally(tx *bbolt.Tx, path string, now bucketChecksum, by store.Field) (t store.Tally, known bool) {
 	_, name := split(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))

@@ -78,9 +78,11 @@ func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, erro
 // ErrTorn reports a frame that is truncated or fails its checksum.
 var ErrTorn = errors.New("truncated or corrupt frame")
 
-// GoesOn reports whether rest has unreadable bytes followed by a valid checksummed
-// record of the given kind. This distinguishes corruption within a file from a torn
-// tail, and from a record that was still being written when it was first read.
+// GoesOn reports whether a file continues with valid data after an unreadable
+// record, which indicates corruption rather than an interrupted final write. rest
+// is the file's content from that record on, and kind is the record type to search
+// for. A valid record at the very start gives false: it was merely still being
+// written when first read.
 func GoesOn(rest []byte, kind byte) bool {
 	for i := 0; i+headerBytes < len(rest); i++ {
 		header, n := rest[i:i+headerBytes], binary.LittleEndian.Uint32(rest[i:])

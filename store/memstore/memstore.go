@@ -177,7 +177,9 @@ func (k *database) putHistory(f *store.Flush) {
 	}
 }
 
-// retainSteps moves the workflow steps that keep selects out of history about to be pruned.
+// retainSteps saves workflow steps that are still needed from a history segment
+// that is about to be deleted. It copies each step for which keep.Has is true to
+// the segment keep.To.
 func (k *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
 	seg := k.history.segments[key]
 	if seg == nil || keep == nil {

@@ -128,8 +128,9 @@ func (g *historySegmentSet[K, V]) periods() []uint32 {
 	return all
 }
 
-// newest returns the latest run or tick stored under key in an hour or day, and its
-// location.
+// newest looks up key in the history of one period, which is an hour number for
+// runs and a day number for ticks. Several segments may hold the key. It returns
+// the row from the newest segment, and that segment's key.
 func (g *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
 	for k, seg := range g.segments { // order does not matter: the highest part wins
 		if k.Kind != kind || k.Time != period || ok && k.Part < at.Part {
@@ -142,8 +143,9 @@ func (g *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, 
 	return row, at, ok
 }
 
-// between returns an hour's runs or a day's ticks with keys in [low, high), in
-// order. It requires the write lock.
+// between returns the rows of one period with keys in [low, high), in key order. A
+// period is an hour number for runs and a day number for ticks. The caller holds
+// the write lock.
 func (g *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 	newest := make(map[K]V)
 	var keys []K
