@@ -15,9 +15,10 @@ const stepBack = int64(time.Second)
 
 func stepped(offset, seen int64) bool { return offset < seen-stepBack || offset > seen+stepBack }
 
-// followClock detects a wall clock step and reports whether it was backward. In that
-// case it recomputes the schedules' next ticks, and the caller must reset the runs'
-// wall-clock timers. After a forward step, the skipped timers are simply due.
+// followClock updates the schedules if the wall clock has jumped since the last
+// call. It reports whether the jump was backward, in which case the caller must set
+// the runs' wall-clock timers again. A forward jump needs no reset, because the
+// timers that it passed are now due.
 func (a *timerQueue) followClock(e *logEntryBuilder) (back bool) {
 	offset, before := e.wall-e.elapsed, a.offset
 	a.offset = offset
@@ -37,8 +38,9 @@ func (a *timerQueue) followClock(e *logEntryBuilder) (back bool) {
 	return back
 }
 
-// turnBack rebuilds the wall-clock schedule timers after the clock stepped back,
-// and queues their ticks for recomputation.
+// turnBack handles a backward jump of the wall clock. It clears all wall-clock
+// timers and sets the schedules' timers again. It also queues those schedules to
+// have their next tick recomputed, since an earlier tick may now lie ahead.
 func (a *timerQueue) turnBack(e *logEntryBuilder) {
 	a.held = slices.DeleteFunc(a.held, func(h deferredTick) bool { return h.clock == store.Wall })
 	a.wheels[store.Wall].Reset(e.wall)
@@ -78,8 +80,9 @@ func (a *timerQueue) mayRecompute() bool {
 	return slices.ContainsFunc(a.toRecompute, func(number uint64) bool { return a.schedules.armed(number) != deciding })
 }
 
-// recomputeAll proposes a new next tick for each schedule in toRecompute. It leaves
-// due ticks alone, and defers schedules with a command in flight.
+// recomputeAll recomputes the next tick of each schedule in a.toRecompute and adds
+// the changes to the log entry. A tick that is already due is not changed. A
+// schedule with an uncommitted command stays in the list for a later call.
 func (a *timerQueue) recomputeAll(e *logEntryBuilder) {
 	if len(a.toRecompute) == 0 {
 		return
@@ -162,8 +165,8 @@ func nextIntervalTick(rule CompiledTrigger, sc *store.Schedule, now int64) int64
 // previous leader may not have processed.
 const recentCalendarChange = int64(10 * time.Minute)
 
-// followCalendars recomputes the next tick of schedules whose calendars changed
-// recently, in case the previous leader did not.
+// followCalendars recomputes the next tick of schedules that use a recently changed
+// calendar. The previous leader may have stopped before doing so.
 func (a *timerQueue) followCalendars(st *store.State) {
 	for _, c := range st.Calendars() {
 		if c.Changed > st.Meta().Wall-recentCalendarChange {

@@ -9,10 +9,11 @@ import (
 
 // A resourceReservation keeps small runs from starving a run that needs many resources.
 //
-// One worker at a time is reserved for the most urgent such run, and gets no other
-// runs that use those resources. Since run times are unknown, the reservation
-// alternates between on and off, doubling the period each cycle. It eventually
-// outlasts the worker's runs, and idles at most half of its capacity.
+// One worker is reserved for the most urgent large run. It gets no other runs that
+// use the same resources, so they free up as its current runs finish. How long that
+// takes is unknown, so the reservation alternates between on and off, doubling the
+// period each cycle. An on phase eventually lasts long enough, and the off phases
+// limit the idle capacity to half.
 type resourceReservation struct {
 	run       store.RunID
 	partition *pendingRunPartition // the run's partition; unlike its group, it survives worker changes

@@ -41,8 +41,9 @@ func (h *historyPruner) due(elapsed int64) bool {
 	return true
 }
 
-// prune drops history beyond the limits, oldest first. MaxAge is ignored while a
-// clock jump is unconfirmed.
+// prune adds a command to e that deletes history beyond the retention limits,
+// oldest first. doubt means that the clock has jumped and may be wrong, so MaxAge
+// is ignored.
 func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 	drop := &store.Prune{Segments: h.segmentsOver(e, doubt)}
 	if !doubt {
@@ -53,8 +54,10 @@ func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 	}
 }
 
-// segmentsOver returns the chunks of run and tick history that exceed retention. A
-// size limit never drops one while keeping an older one of the same kind.
+// segmentsOver returns the segments (chunks of run or tick history) to delete to
+// meet the retention limits. The row and byte limits delete oldest first, and stop
+// before the history would fall below the limit. If doubt is set, the clock may be
+// wrong and MaxAge is ignored.
 func (h *historyPruner) segmentsOver(e *logEntryBuilder, doubt bool) (over []store.SegmentKey) {
 	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}
 	bytes := e.st.HistoryBytes()

@@ -26,10 +26,12 @@ func (l *runStartCheckInput) choose() *workerState {
 	return best
 }
 
-// prefetchingWorkers returns the workers that reject a blocked run only because of its
-// prefetch policy. They must apply that policy to less urgent runs too. Otherwise a
-// backlog would keep their buffers full, and the run would never find a free slot.
-// closed is the result of l.blocked.
+// prefetchingWorkers returns the workers that would accept a blocked run if it
+// allowed prefetching (waiting in a worker's buffer for a slot). The caller must
+// restrict prefetching of less urgent runs on these workers too. Otherwise those
+// runs would take every slot that frees up.
+//
+// closed is the check that blocks the run, as returned by l.blocked.
 func (l *runStartCheckInput) prefetchingWorkers(closed *runStartCheck) (workers []*workerState) {
 	if l.prefetch == prefetchFull || closed == nil || closed.name != "worker" {
 		return nil
@@ -89,9 +91,9 @@ func affinity(key store.KeyID, w *workerState) uint64 {
 	return h.Sum64()
 }
 
-// loadLimit returns 125% of the average worker load, plus one. Above it, key
-// routing spills to the next worker, so that a hot key does not block other keys
-// while workers are idle.
+// loadLimit returns the load above which routing by key passes over a worker and
+// tries the next: 125% of the group's average load, plus one. It keeps a hot key
+// from blocking other keys while workers are idle.
 func (c *workerGroup) loadLimit() int {
 	all, n := 0, max(len(c.workers), 1)
 	for _, w := range c.workers {
@@ -100,8 +102,9 @@ func (c *workerGroup) loadLimit() int {
 	return (5*all + 4*n) / (4 * n)
 }
 
-// turn returns a worker's virtual time for round-robin routing; the lowest goes
-// next. A busy worker accumulates no credit.
+// turn returns w's position in the queue's round-robin order; the worker with the
+// lowest gets the next run. It is at least the queue's current position, so a
+// worker that missed turns while busy does not get a burst of runs.
 func (q *queueState) turn(w *workerState) float64 { return max(q.turns[w.session], q.last) }
 
 // advanceTurn advances w's round-robin position by the inverse of its weight.

@@ -74,9 +74,9 @@ func (d *Dispatcher) SetScores(scores map[string]TaskRoutingScores) {
 	}
 }
 
-// score returns the custom router's score of w for a task. ok is false if there is
-// none or all of w's slots are taken, so that runs never queue up behind a
-// preferred worker.
+// score returns the score that the application's router gave w for a task. ok is
+// false if there is no score. It is also false if w has no free slot, so that runs
+// never queue up behind a preferred worker.
 func (w *workerState) score(task string) (score float64, ok bool) {
 	if w.scores == nil || w.held >= w.effectiveSlots {
 		return 0, false
@@ -85,8 +85,9 @@ func (w *workerState) score(task string) (score float64, ok bool) {
 	return score, ok
 }
 
-// explainRouter appends an informational result that names the custom router's
-// error or preferred worker, if any. The run's preconditions must have been evaluated.
+// explainRouter adds a note about the application's router to a run's check
+// results: its error, or else the worker that it prefers. The start checks must
+// already have run on l, because they choose the worker.
 func (d *Dispatcher) explainRouter(all []RunStartCheckResult, l *runStartCheckInput) []RunStartCheckResult {
 	if l.queue.Routing != store.RouteLeastLoaded {
 		return all

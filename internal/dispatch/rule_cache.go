@@ -73,9 +73,9 @@ func (t *triggerCache) stamp(e *logEntryBuilder, put *store.PutSchedule) {
 	}
 }
 
-// lacksPeriodStart reports whether sc.Done, the time of the last success, is
-// unusable as the start of the next run's period: unknown after a migration, or
-// in the future after a clock error.
+// lacksPeriodStart reports whether the start of the period that sc's next run
+// covers is unknown. That start is normally sc.Done, the time of the last success.
+// But sc.Done is zero after a migration, and may be in the future after a clock error.
 func (*triggerCache) lacksPeriodStart(e *logEntryBuilder, sc *store.Schedule) bool {
 	return sc.Done == 0 || sc.Done > e.on(sc.Trigger.TickClock())+releaseAhead
 }
@@ -106,12 +106,13 @@ const (
 	fallbackTimeout   = int64(24 * time.Hour)
 )
 
-// limit returns the default attempt timeout for a run of sc: the time until the
-// third tick from now, or 0 (none) if fewer remain. This keeps a hung handler from
-// blocking its schedule forever. tick is 0 for a manual run.
+// limit returns the default attempt timeout, in ns, for a run of sc. It keeps a
+// hung handler from blocking the schedule forever. The timeout is the time until
+// the third tick from now, or 0 (no timeout) if fewer remain. tick is the run's
+// scheduled time, or 0 for a manual run.
 //
-// An explicit timeout overrides the result. A manual run needs the default anyway,
-// because the schedule may change in the same log entry.
+// If sc has its own timeout, the result is 0 except for a manual run. That run may
+// still need the default, because the same log entry may change the schedule.
 func (t *triggerCache) limit(e *logEntryBuilder, sc *store.Schedule, tick int64) int64 {
 	if tick != 0 && sc.Spec.Timeout != 0 && (sc.Canary == nil || sc.Canary.Spec.Timeout != 0) {
 		return 0
@@ -134,8 +135,9 @@ func (t *triggerCache) limit(e *logEntryBuilder, sc *store.Schedule, tick int64)
 	return max(at-from, minDefaultTimeout)
 }
 
-// excluded reports whether a calendar now excludes the tick sc.Next. Calendars
-// changed after the tick was due are ignored.
+// excluded reports whether a calendar rules out sc's next tick, which may have been
+// computed before the calendar changed. It ignores calendars that changed after the
+// tick was due.
 func (t *triggerCache) excluded(st *store.State, sc *store.Schedule) bool {
 	if st.CalendarsOf(sc) == 0 {
 		return false

@@ -88,8 +88,10 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 	e.add(store.Command{Kind: store.KindStart, Start: a.startCommand(e, rule, sc)})
 }
 
-// startRule returns a trigger that enumerates the queued ticks in sc.Waiting[0]. A nil
-// rule means that a custom trigger's result is pending (queried) or compiling failed.
+// startRule returns a trigger for listing the ticks in sc.Waiting[0], the
+// schedule's oldest range of queued ticks. If a custom trigger is still being
+// evaluated, it returns nil and true. If the trigger does not compile, it returns
+// nil and false.
 func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick

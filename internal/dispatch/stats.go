@@ -158,8 +158,8 @@ func (l *pendingRunPartition) queues() [2]*queueState {
 	return [2]*queueState{l.queue, &l.tenant.queueState}
 }
 
-// demand returns how many of the pending runs their concurrency key's limits let
-// start within demandAhead.
+// demand returns how many of l's runs could start in the next demandAhead ns,
+// considering only the limits on their concurrency key.
 func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
@@ -176,7 +176,8 @@ func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	return n
 }
 
-// cost estimates the rate limit tokens per run from each priority's first run.
+// cost estimates how many rate limit tokens one of l's runs uses. It samples the
+// first run of each priority and returns the highest cost.
 func (l *pendingRunPartition) cost(rate store.Rate) int {
 	units := 1
 	for c := range l.heaps {
@@ -192,7 +193,9 @@ func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 	return max(units/l.cost(rate), min(units, 1))
 }
 
-// addDemand adds the pending runs to their queue's and tenant's demand in open.
+// addDemand records in open how many rate limit tokens l's runs need from their
+// queue and from their tenant. It adds no demand if the queue or the tenant is at
+// its concurrency limit.
 func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*queueState]*spareCapacity) {
 	none := false
 	for _, q := range l.queues() {
@@ -209,9 +212,13 @@ func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*q
 	open[&l.tenant.queueState].demand += n
 }
 
-// startable returns how many of l's runs could start immediately given enough workers, and
-// how many within demandAhead. Rate limit tokens are split proportionally, and a tenant's
-// permits count in each of its queues, so the totals do not depend on call order.
+// startable estimates how many of l's runs could start given enough workers. The
+// first result counts immediate starts, and the second counts starts in the next
+// demandAhead ns.
+//
+// A queue's totals must not depend on the order of calls. So partitions share rate
+// limit tokens in proportion to their demand, and each queue may count all of a
+// tenant's free concurrency.
 func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spareCapacity) (at int, follow float64) {
 	own, tenant := open[l.queue], open[&l.tenant.queueState]
 	if own.permits == 0 || tenant.permits == 0 {
@@ -232,8 +239,9 @@ func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spa
 // MaxAhead caps the count of [Dispatcher.Ahead], which holds the lock while counting.
 const MaxAhead = 1000
 
-// Ahead returns how many runs of the same queue and tenant precede a due run, or 0
-// on a follower. Canceled runs count until they are popped.
+// Ahead returns how many runs of the same queue and tenant are in line before r. It
+// returns 0 on a follower, or if r is not due. The count includes canceled runs
+// that are still in the ready queue.
 func (d *Dispatcher) Ahead(r *store.Run) int {
 	now := d.cfg.now()
 	d.mu.Lock()

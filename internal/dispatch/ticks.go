@@ -130,8 +130,8 @@ func (a *timerQueue) decideCustom(e *logEntryBuilder, sc *store.Schedule) {
 	}
 }
 
-// blameTrigger changes the recorded reason for late ticks from downtime to an
-// unresponsive trigger.
+// blameTrigger corrects the reason that t records for late ticks: the custom
+// trigger did not respond. By default, the reason is that the scheduler was down.
 func blameTrigger(t *store.TickCommand) {
 	if t.Reason == notRunning {
 		t.Reason = noAnswer

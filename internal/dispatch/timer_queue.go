@@ -37,8 +37,8 @@ type timerQueue struct {
 	offset int64                 // wall - elapsed, as last seen
 }
 
-// A timerEntry refers to a run, or to a schedule whose number is stored in the first
-// eight bytes of id.
+// A timerEntry identifies the run or schedule that a timer is set for. For a
+// schedule, the first eight bytes of id hold the schedule's number.
 type timerEntry struct {
 	id   store.RunID
 	kind timerKind
@@ -89,8 +89,8 @@ func (a *timerQueue) lead(st *store.State, now clockReading) {
 	a.wheels[store.Wall] = engine.New[timerEntry](now.wall)
 }
 
-// next returns the ns until the next timer, deferred schedule tick or custom
-// trigger retry, capped at sleep.
+// next returns how long the dispatcher may sleep, in ns, before a timer, a deferred
+// tick or a custom trigger's retry is due. The result is at most sleep.
 func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	for clock, wheel := range a.wheels {
 		if t, ok := wheel.Next(); ok {
@@ -106,9 +106,10 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	return min(sleep, a.queries.retryAt-now.elapsed)
 }
 
-// inDoubt reports whether r only appears expired (or, during a [clockSyncGracePeriod],
-// due) because of an unconfirmed clock jump. Such a run is not leased until the
-// jump is resolved or the delay ends, which resets its timers.
+// inDoubt reports whether r must not be leased yet because the clock has jumped and
+// may be wrong. This applies if the jump passed r's expiry time, or made r due
+// during a [clockSyncGracePeriod]. The run's timers are set again once the jump is
+// resolved or the grace period ends.
 func (a *timerQueue) inDoubt(r *store.Run) bool {
 	return r.More != nil && a.leap.Passed(r.More.ExpireAt) || a.hold.covers(r)
 }
@@ -161,9 +162,10 @@ func (a *timerQueue) unwatch(r *store.Run) {
 	}
 }
 
-// needsCompaction reports whether enough timers are stale to justify a scan of all
-// unfinished runs. The live/4 term is needed because stale overcounts: workflow
-// steps, for example, have no timers.
+// needsCompaction reports whether enough timers are stale to justify rebuilding the
+// timing wheels. A rebuild scans all unfinished runs, and live is their number.
+// Comparing a.stale with the number of timers is not enough, because it also counts
+// runs that had no timer, such as workflow steps.
 func (a *timerQueue) needsCompaction(live int) bool {
 	timers := a.wheels[store.Elapsed].Len() + a.wheels[store.Wall].Len()
 	return a.stale >= max(1024, timers/2, live/4)

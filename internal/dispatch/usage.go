@@ -35,7 +35,8 @@ func (u *rateAndConcurrencyUsage) busy() int {
 	return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])
 }
 
-// freePermits returns the unused part of a concurrency limit; 0 is unlimited.
+// freePermits returns how many more runs a concurrency limit allows when busy
+// permits are in use. A limit of 0 means unlimited.
 func freePermits(limit uint32, busy int) int {
 	if limit == 0 {
 		return math.MaxInt
@@ -44,8 +45,9 @@ func freePermits(limit uint32, busy int) int {
 }
 
 // limitExceedsSlots reports whether the queue's concurrency limit is at least the
-// total number of worker slots, so that workers may prefetch its runs. It is false
-// while a Critical run is pending, which prefetching would starve.
+// total number of worker slots. The slots then enforce the limit, so workers may
+// prefetch runs beyond it. It returns false while a Critical run is pending,
+// because prefetched runs would starve that run.
 func (q *queueState) limitExceedsSlots(l *runStartCheckInput) bool {
 	return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
 }
@@ -136,9 +138,10 @@ func (k *concurrencyKeyUsage) unblock() {
 	}
 }
 
-// partitionKeyFor returns k if that key's limits may block its runs, which then need a
-// [pendingRunPartition] of their own. Otherwise it returns nil and the runs share one, so that
-// many keys with a run or two each cost almost nothing.
+// partitionKeyFor chooses the [pendingRunPartition] for a run with concurrency key
+// k. If the key's limits may block its runs, they need their own partition, and it
+// returns k. Otherwise it returns nil, which selects a shared partition. Sharing
+// makes it cheap to have many keys with a run or two each.
 func (q *queueState) partitionKeyFor(k *concurrencyKeyUsage, elapsed int64) *concurrencyKeyUsage {
 	if k == nil || !partitionPerKey(&q.Queue) && k.partitions == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
 		return nil

@@ -37,7 +37,8 @@ type workerState struct {
 	scores map[string]float64 // from the application's router, by task
 }
 
-// expireEarly makes prefetched runs count toward the worker's capacity once they are due.
+// expireEarly updates w.early, the due times of runs leased ahead of time, by
+// removing those that have passed. These runs now count toward w's capacity.
 func (w *workerState) expireEarly(elapsed int64) {
 	n := 0
 	for _, due := range w.early {

@@ -88,9 +88,11 @@ func (x *workerIndex) tiers() iter.Seq[*priorityTier] {
 	}
 }
 
-// eligible returns the workers that can execute a task with requirements n. If
-// byRelease is set during a canary, they must also run the version that n selects
-// and not be draining, which may take hours.
+// eligible returns the workers that have a handler for task and meet the requirements n.
+//
+// If byRelease is set during a canary rollout, it returns only workers with the
+// handler version that n selects. It then also omits draining workers, since a
+// drain may take hours.
 func (x *workerIndex) eligible(task string, n *workerRequirements, byRelease bool) (workers []*workerState) {
 	c := x.canaries.byTask[task]
 	byRelease = byRelease && c != nil && n != nil && n.release != anyRelease
@@ -166,9 +168,9 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *workerRe
 // maxInterned is the size below which unused requirements and groups are not pruned.
 const maxInterned = 256
 
-// sizeClass truncates resource amounts to two significant digits, which keeps the
-// number of worker groups small. Runs of one class do not overtake each other, but
-// each is charged its exact amounts.
+// sizeClass truncates resource amounts to two significant digits, so that runs with
+// similar needs share a [workerGroup] and there are few groups. Within a class, a
+// smaller run does not overtake a larger one. Each run is still charged its exact amounts.
 func sizeClass(uses []store.Use) []store.Use {
 	class := slices.Clone(uses)
 	for i, u := range class {
@@ -207,8 +209,9 @@ func (w *workerState) count(l *leaseState, n int) {
 	}
 }
 
-// lacking returns the name and description of the requirement that no worker meets,
-// or empty strings if a worker is eligible.
+// lacking explains why no worker can execute the run. It returns the unmet
+// requirement ("handler", "labels" or "resources") and a message for the user. Both
+// are empty if some worker is eligible.
 func (l *runStartCheckInput) lacking() (gate, what string) {
 	if len(l.group.workers) > 0 {
 		return "", ""

@@ -50,8 +50,9 @@ func Unmarshal[T any](data []byte, v *T) error {
 	return json.Unmarshal(data, v)
 }
 
-// marshalList encodes a slice of Marshalers that each produce {"key":"value"}, such
-// as the futures of a large join.
+// marshalList is a fast path for a slice of [json.Marshaler] values, such as a long
+// list of workflow futures. ok is false unless every element encodes as
+// {"key":"value"} without escapes.
 func marshalList(v reflect.Value) (data []byte, ok bool) {
 	if v.Len() == 0 || !v.Type().Elem().Implements(marshaler) {
 		return nil, false

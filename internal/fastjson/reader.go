@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// A decodeFunc decodes the first value in data into the zero value v and returns
-// the rest. It returns false, leaving v undefined, unless data is exactly as
-// [json.Marshal] writes it.
+// A decodeFunc decodes the first JSON value in data into v, which must be zero, and
+// returns the remaining bytes. It accepts only the exact format that [json.Marshal]
+// writes. For other input, ok is false and v may be partly set.
 type decodeFunc func(data []byte, v reflect.Value) (rest []byte, ok bool)
 
 var (
@@ -56,8 +56,8 @@ func readerOf(t reflect.Type, within []reflect.Type) decodeFunc {
 	}
 }
 
-// readerByMethod returns a decoder for an Unmarshaler encoded as a string or as
-// {"key":"value"}.
+// readerByMethod returns a decoder that calls t's UnmarshalJSON or UnmarshalText
+// method. The decoder accepts only a string or {"key":"value"}.
 func readerByMethod(t reflect.Type) decodeFunc {
 	if t.Name() == "" {
 		return nil // encoding/json ignores the methods of unnamed types

@@ -32,8 +32,9 @@ func cgroupLimit(root fs.FS) uint64 {
 // mountEscapes decodes the paths in mountinfo; see proc(5).
 var mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`)
 
-// hierarchyLimit returns the lowest number in file for group and its ancestors, in
-// all mounts of the given file system type.
+// hierarchyLimit returns the lowest memory limit of a cgroup and its ancestors.
+// file names the control file that holds each limit, such as "memory.max". It
+// searches every mount of type fsType.
 func hierarchyLimit(root fs.FS, fsType, group, file string) uint64 {
 	limit := uint64(unlimited)
 	for line := range strings.Lines(readText(root, "/proc/self/mountinfo")) {

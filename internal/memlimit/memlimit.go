@@ -52,9 +52,10 @@ func readFootprint() memoryUsage {
 	return f
 }
 
-// usage returns f as a fraction of the lower limit. Only the live heap counts against
-// the soft limit, since the garbage collector enforces that one. The peak counts
-// against the hard limit, since by default the heap grows to twice its live size.
+// usage returns memory use as a fraction of the soft limit (GOMEMLIMIT) or the hard
+// limit (the cgroup's), whichever is lower. For the soft limit it ignores garbage,
+// which the runtime collects to stay below that limit. For the hard limit it uses
+// the peak, since by default the heap grows to twice its live size.
 func (f memoryUsage) usage(soft, hard uint64) float64 {
 	if soft <= hard {
 		return float64(f.live) / float64(max(soft, 1))

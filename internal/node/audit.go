@@ -51,8 +51,9 @@ func describeFilter(filter map[string][]string) string {
 	return text
 }
 
-// author returns the audit log author stored in ctx, or nil. Below format level 2
-// it omits the bulk operation, so that bulk calls keep working during a rolling upgrade.
+// author returns the audit log author stored in ctx, or nil. Data formats before
+// level 2 cannot record that a change is part of a bulk operation. That detail is
+// then omitted, so that bulk calls keep working during a rolling upgrade.
 func (r *Replica) author(ctx context.Context) *store.Author {
 	by := cluster.AuthorOf(ctx)
 	if by == nil || by.Operation == 0 || r.AtLevel(store.Level2) {

@@ -53,9 +53,11 @@ func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error 
 	return nil
 }
 
-// awaitQuietBackups returns the backup location with the latest changes, or nil if
-// all are empty. It waits while they keep changing, as in a rolling deployment:
-// restoring then would execute runs twice and lose the old instance's last writes.
+// awaitQuietBackups waits until the backups stop changing. It returns the location
+// that changed last, or nil if all are empty.
+//
+// Changing backups mean that the old instance is still running, as in a rolling
+// deployment. Restoring then would execute runs twice and lose its last writes.
 func (n *Node) awaitQuietBackups(ctx context.Context) (backup.RestoreSource, error) {
 	for previous := (time.Time{}); ; {
 		var newest backup.RestoreSource

@@ -86,10 +86,11 @@ const (
 	recoveryRatio  = 0.9 // fraction of a threshold
 )
 
-// metrics returns Raft log latency, memory usage and the latest disk measurement.
+// metrics returns the measurements that determine overload: Raft log latency,
+// memory usage and disk space.
 //
-// A single slow call and storage lag deliberately do not count, since bulk loaders
-// would rather wait than be rejected.
+// A single slow call, or storage falling behind the log, does not count as
+// overload. A bulk load should be slowed down rather than rejected.
 func (p *backpressureController) metrics() []overloadMetric {
 	waits := p.replica.raft.Strain()
 	all := []overloadMetric{{
@@ -145,10 +146,11 @@ func (p *backpressureController) sample() *overloadSample {
 	return r
 }
 
-// overShare returns the tenant queues with over twice their share of pending runs.
+// overShare returns the tenants that have more than twice their fair share of all
+// pending runs, keyed by the tenant's internal queue name.
 //
-// Shares and counts come from one pass. Comparing a share with a later count would
-// reject a sole tenant.
+// Each tenant's count is read only once. If it were read again after computing the
+// total, a sole tenant with a growing backlog could exceed its own share.
 func (p *backpressureController) overShare() map[string]bool {
 	type tenantLoad struct{ waiting, weight float64 }
 	parts := make(map[string]tenantLoad)
@@ -197,7 +199,8 @@ func (p *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedErro
 	return rejected
 }
 
-// check returns an error if overload rules out any run of e. r may be nil.
+// check returns an error if any run in e must be rejected at r's overload level. A
+// nil r means that the node is not overloaded.
 func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
 	if r == nil {
 		return nil

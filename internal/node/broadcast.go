@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// WorkerLabels returns the labels that the process's worker registers with: the
-// application's, and the one that lets it coordinate broadcasts.
+// WorkerLabels returns the application's worker labels, plus an internal label that
+// marks the worker as able to coordinate broadcast runs.
 func (c *Config) WorkerLabels() []store.Pair {
 	return runspec.ReplaceLabel(c.Labels, runspec.BroadcastLabel, "1")
 }

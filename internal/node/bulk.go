@@ -55,9 +55,12 @@ func changeBatch[ID any](ctx context.Context, batch []ID, change func(context.Co
 	return done, err
 }
 
-// EndsWithAncestor reports whether a step's parent, or a run above it, is already
-// failing or selected for cancellation. Canceling the ancestor lets a compensable
-// step finish and be undone; canceling the step itself skips its compensation.
+// EndsWithAncestor reports whether a bulk cancel can skip a workflow step because
+// an enclosing workflow will end it. That is so if parent, or one of its ancestors,
+// is already failing or is selected for cancellation.
+//
+// Canceling the workflow lets the step finish and then be compensated. Canceling
+// the step directly would skip its compensation.
 func (r *RunService) EndsWithAncestor(parent store.RunID, selected func(*store.Run) bool) bool {
 	for !parent.IsZero() {
 		run, err := r.Find(parent)

@@ -9,10 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// retryCleanup retries the failed cleanup steps of a run. If handled is true, the
-// caller must not also retry the run, which resumes only once its failed
-// compensations have succeeded. Failed Finally steps do not block a retry, since a
-// resumed run executes them again.
+// retryCleanup retries a workflow's failed cleanup steps (compensations and Finally
+// steps). If handled is true, the caller must not also retry the workflow, which
+// may resume only after its compensations have succeeded.
+//
+// If only Finally steps failed and the workflow can resume, it does nothing and
+// returns false, because resuming executes those steps again.
 func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
 	st := run.Steps()
 	if st == nil || !run.Becomes().Final() {
@@ -56,8 +58,9 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 	return true, errors.Join(errs...)
 }
 
-// skipBackoff skips the backoff of an unfinished workflow's steps. Unlike a retry,
-// it does nothing if the run has finished in the meantime.
+// skipBackoff ends the retry delay of a workflow's steps, making them due now.
+// Unlike [RunService.Retry], it does not restart a workflow that has finished in
+// the meantime.
 func (r *RunService) skipBackoff(ctx context.Context, id store.RunID) error {
 	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
 	if errors.Is(err, store.ErrNotFound) {

@@ -16,8 +16,9 @@ func WithWaiter(ctx context.Context, run store.RunID) context.Context {
 	return context.WithValue(ctx, waitingRunContextKey{}, run)
 }
 
-// checkDeadlock returns [store.ErrInvalid] if ctx belongs to a handler, and awaited
-// cannot start until that handler's run or one of its ancestors has finished.
+// checkDeadlock returns [store.ErrInvalid] if the handler that ctx belongs to would
+// wait forever for the awaited run. That happens when a shared ordering or debounce
+// key queues that run behind the handler's own run or an ancestor of it.
 func (r *RunService) checkDeadlock(ctx context.Context, awaited *store.Run) (err error) {
 	waiter, _ := ctx.Value(waitingRunContextKey{}).(store.RunID)
 	if x := worker.Current(ctx); x != nil {

@@ -33,7 +33,8 @@ func (d *diskMonitor) measure(r *Replica) {
 	d.latest.Store(&space)
 }
 
-// accept counts e's inputs as pending disk usage. recheck is true once per MiB.
+// accept adds the size of e's inputs to the bytes that have yet to reach the disk.
+// It returns true after each MiB, when the caller should recheck the disk space.
 func (d *diskMonitor) accept(e *store.Enqueue) (recheck bool) {
 	var size int64
 	for i := range e.Runs {
@@ -43,10 +44,12 @@ func (d *diskMonitor) accept(e *store.Enqueue) (recheck bool) {
 	return total>>20 != (total-size)>>20
 }
 
-// metric returns the share of available disk space that pending runs need to
-// finish, or nil if that is unknown. A file system that reports no free space at
-// all may still be writable (FUSE, or blocks reserved for root); if it is not,
-// calls fail with ErrStorage.
+// metric returns the disk space that pending runs need to finish, as a fraction of
+// the available space. It returns nil if that is unknown.
+//
+// Zero free space counts as unknown, because such a file system may still be
+// writable (FUSE, or blocks reserved for root). If it is really full, calls fail
+// with ErrStorage.
 func (d *diskMonitor) metric() *overloadMetric {
 	latest := d.latest.Load()
 	if latest == nil || latest.Free <= 0 {

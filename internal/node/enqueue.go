@@ -69,9 +69,10 @@ func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) 
 
 // enqueueOnce enqueues e's runs unless one of their IDs is in use.
 //
-// Apply sees only live and recent runs, never the history. So the history is
-// checked here, and the command carries the log index of that check. If the index
-// is too old when the command is applied, it has no effect and is retried.
+// The state machine detects duplicates only among unfinished and recent runs. Older
+// runs are on disk, so they are checked here, and the command carries the log index
+// of that check. If the state machine rejects the index as too old, enqueueOnce
+// checks again and retries.
 func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res store.Result, err error) {
 	for read := e.Named; ; read = true {
 		if read {
@@ -106,11 +107,13 @@ func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res sto
 	}
 }
 
-// checkUnused verifies that e's run IDs are unused and returns a copy of e with AsOf
-// set to the log index of the check. The Raft log may still reference the original.
+// checkUnused verifies that e's run IDs are unused, and returns e with AsOf set to
+// the log index of the check. It works on a copy, because the Raft log may still
+// reference the original.
 //
-// Errors: [store.ErrConflict] for an ID in use, unless e skips duplicates;
-// [store.ErrNotFound] if retention may have deleted such a run.
+// Errors: [store.ErrConflict] for an ID in use, unless e.SkipDuplicates is set;
+// [store.ErrNotFound] if an earlier call may have created the run so long ago that
+// retention has deleted it.
 func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 	if e.AsOf = r.replica.raft.Applied(); e.SkipDuplicates {
 		e.Runs = slices.Clone(e.Runs)

@@ -41,8 +41,9 @@ func loadRun(load payloadLoader, r *store.Run) (*store.Run, error) {
 	return one[0], nil
 }
 
-// matchRun returns r if it matches q, and otherwise nil. Payloads that were
-// evicted from memory are loaded if q searches inputs or whole is set.
+// matchRun returns r if it matches q, and otherwise nil. If r's payloads were
+// evicted from memory, it loads them only when q searches for text, or when the
+// caller requests them by setting whole.
 func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *store.Run, err error) {
 	if r.Evicted() && (whole || q.Text != "") {
 		withoutText := *q
@@ -80,9 +81,9 @@ func (n *Node) findPayloads(ctx context.Context, runs []*store.Run, found func(d
 	}
 }
 
-// fetchRuns passes a node's encoded record of each run to found, and reports whether
-// found returned true. It stops at the first error, so that an unreachable node costs
-// only one timeout.
+// fetchRuns requests each run from another node and passes its encoded record to
+// the callback. It returns true as soon as the callback does. It gives up at the
+// first error, so that an unreachable node costs only one timeout.
 func (p *PeerClient) fetchRuns(ctx context.Context, node string, runs []*store.Run, found func(data []byte) (done bool)) bool {
 	for _, r := range runs {
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
@@ -98,8 +99,9 @@ func (p *PeerClient) fetchRuns(ctx context.Context, node string, runs []*store.R
 	return false
 }
 
-// encodedRun returns a run with its payloads, or nil, for a peer whose copy is
-// corrupt. It attempts no repair, or two nodes could wait for each other.
+// encodedRun encodes a run with its payloads, for a peer whose own copy is corrupt.
+// It returns nil if the local copy is missing or unreadable. It does not try to
+// repair that copy, because two nodes could then wait for each other.
 func (p *peerServer) encodedRun(id store.RunID) (row []byte) {
 	var run *store.Run
 	if p.replica.View(func(st *store.State) { run = st.Run(id) }); run == nil || run.Evicted() {

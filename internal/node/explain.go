@@ -180,9 +180,9 @@ func retryReason(step *store.Run) string {
 	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, FirstLine(last.Error))
 }
 
-// waitsForSteps reports whether a run is waiting for workflow steps, or is a step
-// with no due time. Any other run with no due time is queued behind its schedule's
-// earlier runs.
+// waitsForSteps reports whether run has no due time because of a workflow: it is
+// waiting for its own steps, or is itself a step that cannot start yet. The only
+// other runs with no due time are queued behind earlier runs of their schedule.
 func waitsForSteps(run *store.Run) bool {
 	st := run.Steps()
 	return run.Due == store.Never && (run.Step != nil || st != nil && (st.Ending != 0 || len(st.Awaits) > 0))

@@ -13,8 +13,9 @@ import (
 // handoverTimeout limits how long shutdown waits for the node's removal.
 const handoverTimeout = 5 * time.Second
 
-// handOver implements [cluster.Config.Handover], leaving a two-voter cluster at
-// shutdown. It must follow the drain, because removing a node ends its leases.
+// handOver removes this node from a two-voter cluster at shutdown, so that the
+// other keeps a quorum; see [cluster.Config.Handover]. Call it after the worker has
+// drained, because removing a node ends its leases.
 func (n *Node) handOver(ctx context.Context) error {
 	if n.cfg.Cluster == nil || !n.cfg.Cluster.Handover {
 		return nil

@@ -11,10 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A spillFile holds the run payloads of a point-in-time view of the node in a
-// temporary file, because current storage may have changed or pruned them. It is
-// written while the view is built, and is then safe for concurrent reads. A view
-// has no Close, so the file lasts until the view is garbage collected.
+// A spillFile is a temporary file that holds the run payloads of a point-in-time
+// view. The view needs its own copy, because the node's storage may have changed or
+// deleted them since.
+//
+// The file is written while the view is built, and is then safe for concurrent
+// reads. A view has no Close, so the file lasts until it is garbage collected.
 type spillFile struct {
 	dir     string
 	file    *os.File // nil until buf first fills

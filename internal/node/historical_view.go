@@ -55,7 +55,8 @@ func (n *Node) At(ctx context.Context, t time.Time) (*Node, error) {
 	return n.historicalView(ctx, state, eviction, index, t)
 }
 
-// openArchive opens the archive of past log entries after extending it to t.
+// openArchive opens the archive of past Raft log entries, first making sure that it
+// includes the entries up to time t.
 func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, error) {
 	if err := n.Replica.Read(ctx); err != nil {
 		return nil, err
@@ -90,7 +91,8 @@ type fixedClock time.Time
 
 func (f fixedClock) Now() time.Time { return time.Time(f) }
 
-// historicalView wraps state in a read-only node that shares n's history up to index.
+// historicalView returns a read-only node that serves state, the state as of time
+// t. It reads the history up to the given log index from n's storage.
 func (n *Node) historicalView(ctx context.Context, state *store.State, eviction *store.Eviction, index uint64, t time.Time) (*Node, error) {
 	p, err := newOfflineNode(ctx, n.cfg, &offlineNodeConfig{
 		id: n.Replica.id, state: state, clock: fixedClock(t),

@@ -153,9 +153,11 @@ func (l *leaderConnector) attachRemote(ctx context.Context) {
 	kept.Wait()
 }
 
-// retire asks the leader to stop leasing runs to this node's pool. The pool
-// releases any leases that still arrive. The returned function calls cancel,
-// which must cancel ctx, and waits for the request to end.
+// retire asks the leader to stop leasing runs to this node's worker pool. The pool
+// releases any leases that still arrive.
+//
+// The request may continue in the background. The returned function aborts it and
+// waits for it to end. cancel must be the cancel function of ctx.
 func (l *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
 	if l.client == nil {
 		return func() {}

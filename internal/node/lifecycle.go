@@ -117,9 +117,11 @@ func (l *lifecycle) status() (lifecyclePhase, string) {
 	return l.phase, l.step
 }
 
-// shutdown starts the shutdown, unless it has begun, and waits for it. The first
-// caller invokes closeIdle if the node never started, or stop (holding l.mu) if it
-// is running. The context passed to stop is canceled once any caller's ctx is done.
+// shutdown starts the shutdown, unless it has begun, and waits for it.
+//
+// Only the first call uses the callbacks. If the node never started, it calls
+// closeIdle. If the node is running, it calls stop with l.mu held. The context
+// passed to stop is canceled once any caller's ctx is done.
 func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop func(drain context.Context)) error {
 	inHandler := worker.InHandler()
 	if _, bounded := ctx.Deadline(); inHandler && !bounded {

@@ -55,9 +55,9 @@ func (h *localWorker) openSession(ctx context.Context) error {
 	return h.journal.SetSession(h.session)
 }
 
-// releaseUnstarted releases runs that the previous process had leased but,
-// according to its journal, not started. Only runs that a crash would fail
-// permanently are journaled.
+// releaseUnstarted requeues the runs that the previous process had leased but,
+// according to its [AttemptJournal], never started. It covers only runs that would
+// otherwise fail permanently because of the crash, such as at-most-once runs.
 func (h *localWorker) releaseUnstarted(ctx context.Context) error {
 	if h.prior == nil || h.prior.Session == 0 {
 		return nil
@@ -249,8 +249,8 @@ func (w workerPoolAdapter) Preempt(run *store.Run, fence uint64) {
 	w.pool.Cancel(run.ID, fence, worker.ErrPreempted)
 }
 
-// journaled wraps f to record an attempt's start in the journal if the run would
-// not be retried after a crash.
+// journaled wraps f to record the start of an attempt in the [AttemptJournal]. Runs
+// that can be retried after a crash need no record and skip the journal.
 func (h *localWorker) journaled(f worker.Handler) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		if r := x.Run(); !r.Spec.LastChance(r.Crashes) {

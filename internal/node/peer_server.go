@@ -31,7 +31,8 @@ type peerRequest struct {
 	Run       *store.RunID `json:"run,omitempty"`       // the record of this run; any node
 }
 
-// A runProgressRequest queries a peer for the progress of Run, or of all if zero.
+// A runProgressRequest asks another node for the progress of one run's handler, or
+// of all its handlers if the Run field is zero.
 type runProgressRequest struct {
 	Run store.RunID `json:"run,omitzero"`
 }

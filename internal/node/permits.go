@@ -31,7 +31,8 @@ func (p *concurrencyPermitTracker) watch(id store.RunID) <-chan struct{} {
 	return ch
 }
 
-// unwatch unsubscribes from a run's permit changes, unless watch was replaced.
+// unwatch stops sending a run's concurrency permit changes to the given channel. It
+// does nothing if a newer channel has been registered for the run.
 func (p *concurrencyPermitTracker) unwatch(id store.RunID, watch <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,9 +129,11 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, 
 	}
 }
 
-// permitState returns the state of a run's concurrency permit, whether a limit
-// applies, and whether the lease is still held, as applied on this node. It uses
-// only run.ID and run.Fence, which is all that remote workers send.
+// permitState returns the state of a run's concurrency permit, according to this
+// replica. limited is true if a concurrency limit applies to the run. held is true
+// unless the attempt has lost its lease.
+//
+// It uses only run.ID and run.Fence, because remote workers send nothing else.
 func (r *Replica) permitState(run *store.Run) (permit store.RunPlace, limited, held bool) {
 	r.View(func(st *store.State) {
 		now := st.LiveRun(run.ID)

@@ -124,8 +124,9 @@ func (g *RemoteWorkerService) CloseWorker(ctx context.Context, session uint64) e
 	return callError(err)
 }
 
-// YieldPermit releases a run's concurrency permit until ctx is done. If resume is
-// set, it instead returns once the run holds a permit again. Errors:
+// YieldPermit lets a remote handler give up its concurrency permit while it waits.
+// If resume is false, it releases the permit and blocks until ctx is done. If
+// resume is true, it blocks until the run holds a permit again. Errors:
 // [worker.ErrLeaseLost]; the cause of ctx.
 func (g *RemoteWorkerService) YieldPermit(ctx context.Context, r *store.Run, resume bool) error {
 	wanted := make(chan struct{})
@@ -182,8 +183,9 @@ func (g *RemoteWorkerService) leader(ctx context.Context) (upstream session.Conn
 	}
 }
 
-// Report commits the results of a session's attempts. late marks those rejected
-// because the lease had ended, and is nil if all were accepted.
+// Report commits the results of a worker session's attempts. late[i] is true if
+// reports[i] was rejected because its lease had ended. The slice is nil if all were
+// accepted.
 func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Report) (late []bool, err error) {
 	res, err := r.raft.Repeat(ctx, store.Command{
 		Kind:     store.KindComplete,

@@ -42,9 +42,10 @@ func (n *Node) Export(ctx context.Context, w io.Writer, from, to time.Time) erro
 	return WithRemedy(StorageError(all.Record(n.throttle.Context(ctx), w, from, to, checkViewSize)), n.cfg.Backups.Dir)
 }
 
-// Replay creates an offline node in a recording's initial state. play replays the
-// recording with cfg's declarations and returns the decisions that differ, leaving
-// the node read-only.
+// Replay prepares to rerun a recording from [Node.Export] with the tasks, queues
+// and schedules in cfg. It returns an offline node in the recording's initial
+// state, and a function that plays the recording on it. That function returns the
+// scheduling decisions that differ from the recorded ones, and leaves the node read-only.
 //
 // Errors: [store.ErrCorrupt], [store.ErrNewer], and those of the reader and ctx.
 // play may also return [ErrStateMismatch].
@@ -116,7 +117,9 @@ func (r *archivedLogReplayer) loadTrace() error {
 	return err
 }
 
-// applied passes a replayed log entry's configuration or events to r.player.
+// applied is called after each log entry of a replay. The program's own
+// declarations become overrides of the recorded configuration. For other entries,
+// it collects the outcomes to compare with the recording.
 func (r *archivedLogReplayer) applied(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
 		r.player.Override(b)
@@ -142,8 +145,9 @@ func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismat
 	return r.trace.Differences(r.player.Outcomes), err
 }
 
-// declare applies the program's task, queue and schedule declarations. It stops their
-// background retries, since a missing custom trigger cannot appear during a replay.
+// declare applies the program's task, queue and schedule declarations to the replay
+// node. A schedule whose custom trigger is missing is normally retried in the
+// background. Those retries are stopped, since they cannot succeed in a replay.
 func (r *archivedLogReplayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
 	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))

@@ -144,8 +144,9 @@ func createFiles(dir, id string, fill StorageInitFunc) (_ string, err error) {
 	return id, writeID(filepath.Join(dir, IDFile), id)
 }
 
-// initCluster turns the state in db into a new cluster and returns the ID of its
-// only node. begin initializes the log at a position and returns the configuration.
+// initCluster turns the state in db into a new single-node cluster and returns the
+// node's ID. The begin callback must initialize the Raft log at the given position
+// and return the encoded cluster membership.
 func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, begin func(at store.Meta, id string) ([]byte, error)) (string, error) {
 	img, err := db.Image()
 	if err != nil {

@@ -21,8 +21,9 @@ func unknownOutcomeError(step *store.Run, remedy string) error {
 }
 
 // checkAtMostOnce returns [ErrNotResumable] if retrying a finished workflow could
-// repeat an interrupted at-most-once step, at any depth, that is not in named.
-// restarts specifies that the workflow may start over instead of resuming.
+// repeat an at-most-once step that was interrupted. It also checks child workflows.
+// named lists the steps that the user has explicitly allowed to repeat. restarts is
+// true if the workflow may start over instead of resuming.
 func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, named []store.RunID, restarts bool) error {
 	st, waits := run.Steps(), run.Waits()
 	switch {

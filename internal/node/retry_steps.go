@@ -61,7 +61,9 @@ func (r *RunService) checkResumable(run *store.Run) error {
 	return nil
 }
 
-// withAncestors validates steps and adds the child workflows between them and root.
+// withAncestors checks that the steps belong to the workflow root and can be
+// retried. It returns their IDs, plus those of the child workflows that contain
+// them, in sorted order.
 func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
 	for _, first := range steps {
 		confirms := false // first is named to satisfy checkAtMostOnce, so it may be anywhere

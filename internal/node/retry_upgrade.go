@@ -10,10 +10,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// withHandledFailures marks the step failures that a workflow had handled, so that
-// a retry does not repeat those steps. Data format 1 did not record them, so a
-// failure counts as handled if a step was declared after it and the run's error
-// does not name it. Newer records are returned unchanged.
+// withHandledFailures upgrades a workflow's record from data format 1, which did
+// not store which step failures the workflow had handled. A retry must not repeat
+// those steps. A failure is assumed to be handled if the workflow went on to
+// declare another step, and its own error does not name the failed one. Newer
+// records are returned unchanged.
 func (r *RunService) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
 	if st := row.Steps(); st == nil || st.Added == 0 || st.Waits != nil || !r.replica.AtLevel(store.Level2) {
 		return row, nil

@@ -47,8 +47,9 @@ func (l *runLogService) appendRemote(ctx context.Context, from store.Session, ch
 	return l.store.Put(owned)
 }
 
-// mayOwn reports whether an attempt may belong to a worker. Only the latest lease's
-// holder is recorded, so for earlier attempts it checks just the worker's tasks.
+// mayOwn reports whether worker may have executed the attempt with the given
+// fencing token. A run records only the worker of its latest attempt. For earlier
+// attempts, any worker with a handler for the task qualifies.
 func (l *runLogService) mayOwn(worker store.Session, run *store.Run, fence uint64) bool {
 	var holder store.Session
 	if fence == run.Fence {
@@ -71,9 +72,9 @@ func (l *runLogService) pruneHourly(ctx context.Context) {
 	}
 }
 
-// prune deletes the logs of runs that retention has deleted. It skips runs newer
-// than the retention horizon, and those of the last hour, which a lagging node may
-// not have applied.
+// prune deletes the logs of runs that retention has deleted. It checks only runs
+// old enough to have been deleted. It also skips those of the last hour, because a
+// run that a lagging node has not received yet would look deleted.
 func (l *runLogService) prune() error {
 	var m store.Meta
 	l.replica.View(func(st *store.State) { m = st.Meta() })

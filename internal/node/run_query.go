@@ -90,8 +90,10 @@ func Relaxed(ctx context.Context) context.Context {
 	return context.WithValue(ctx, staleReadContextKey{}, true)
 }
 
-// runsToMerge returns the unflushed runs that a query must merge, newest ID first.
-// Above limit it flushes instead, which is cheaper than scanning them for every query.
+// runsToMerge returns the runs with changes not yet on disk, newest ID first, for a
+// query to merge with the stored runs. If there are more than limit, it tries to
+// flush them and return nil, which is cheaper than merging them in every query.
+// With a [Relaxed] context it omits them instead of flushing.
 func runsToMerge(ctx context.Context, n *cluster.Node, limit int) []store.Unflushed {
 	if n.Status().Unflushed > limit {
 		if ctx.Value(staleReadContextKey{}) != nil {

@@ -245,8 +245,9 @@ func (r *RunService) change(ctx context.Context, kind store.Kind, id store.RunID
 	}
 }
 
-// finalRow builds a command that includes a finished run's stored record, because
-// the state machine never reads the disk.
+// finalRow reads a finished run's record from disk and returns a command that
+// carries it. The state machine never reads the disk, so a command that changes a
+// finished run must supply the record.
 func (r *RunService) finalRow(ctx context.Context, id store.RunID) (store.RunCommand, error) {
 	c := store.RunCommand{ID: id}
 	r.replica.View(func(st *store.State) { c.AsOf = st.Meta().Index })

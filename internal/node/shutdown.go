@@ -25,8 +25,8 @@ func (n *Node) shutdownSteps() []lifecycleStep {
 // stepDownTimeout limits how long stepping down can delay the drain.
 const stepDownTimeout = 2 * time.Second
 
-// stepDown retires the worker's session and transfers leadership before the drain,
-// so that the cluster continues without a pause.
+// stepDown stops new leases to this node's worker and transfers leadership. It runs
+// before the worker drains, so that the cluster continues without a pause.
 func (n *Node) stepDown(ctx context.Context) error {
 	if n.Replica.raft == nil {
 		return nil
@@ -88,8 +88,8 @@ func (n *Node) closeLog(ctx context.Context) (err error) {
 	return err
 }
 
-// withGrace returns a context that is canceled once ctx is done and d has passed
-// since the call.
+// withGrace returns a context that is canceled when ctx is done, but no sooner than
+// d from now.
 func withGrace(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	end := time.Now().Add(d)
 	last, cancel := context.WithCancelCause(context.WithoutCancel(ctx))

@@ -60,8 +60,9 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 	}
 }
 
-// checkEncodedSignal decodes and validates a signal's value, which the codec hides
-// from the state machine. If decoding fails, validation is left to the handler.
+// checkEncodedSignal validates a signal's value if a payload codec is configured.
+// The state machine normally does this, but cannot read an encoded value. If
+// decoding fails here, validation is left to the handler.
 func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
 	if r.codec == nil {
 		return nil
@@ -79,8 +80,9 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 	return nil
 }
 
-// replacement returns the workflow step that now waits for the signal in place of
-// wait, or else wait itself.
+// replacement returns the step that should receive a signal addressed to the step
+// wait. If the parent workflow has withdrawn that step and is waiting again in a
+// new one, it returns the new step. Otherwise it returns wait.
 func (r *RunService) replacement(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
@@ -93,7 +95,8 @@ func (r *RunService) replacement(parent, wait *store.Run) *store.Run {
 }
 
 // Latest returns the last run of the continue-as-new chain that id belongs to.
-// The first ID of a live chain stays valid after retention has dropped its run.
+// While the chain is unfinished, the ID of its first run works even after retention
+// has deleted that run.
 func (r *RunService) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
@@ -138,10 +141,10 @@ func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 // canceledHandlerWait limits how long Cancel waits for a handler to return.
 const canceledHandlerWait = 2 * time.Second
 
-// awaitCanceledHandler waits briefly for a canceled run that stays unfinished only
-// until its handler returns; see [store.Waits].Inline and [store.State.BlocksKey].
-// Callers expect a run without cleanup steps to be finished, and its unique key
-// free, when Cancel returns.
+// awaitCanceledHandler waits briefly for a canceled run to finish. Some runs finish
+// only once their handler has returned; see [store.Waits].Inline and
+// [store.State.BlocksKey]. Callers of Cancel nevertheless expect the run to be
+// finished and its unique key free. It does not wait for runs with cleanup steps.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	stopping := false
 	r.replica.View(func(st *store.State) {

@@ -223,8 +223,9 @@ func (n *Node) declare(ctx context.Context) error {
 	}
 }
 
-// declareQueues declares queues and tenants, both stored as queues. Tenants that
-// inherit through Like come last.
+// declareQueues stores the settings of the configured queues and tenants. A tenant
+// is stored as a queue. Tenants that inherit another's settings (the Like field)
+// are stored last.
 func (n *Node) declareQueues(ctx context.Context) error {
 	all := slices.Concat(slices.Collect(maps.Values(n.cfg.Queues)), slices.Collect(maps.Values(n.cfg.Tenants)))
 	slices.SortFunc(all, func(a, b store.Queue) int {

@@ -40,8 +40,9 @@ func (n *Node) observeStatus() {
 	})
 }
 
-// scheduleGauges yields the active schedules on the leader, and nothing elsewhere.
-// Declared schedules come first, since only a limited number get their own series.
+// scheduleGauges yields the metrics of each unpaused schedule, or nothing on a
+// follower. Only a limited number of schedules get their own time series, so those
+// declared in code or files come before those created at run time.
 func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleGauge) bool) {
 	if !d.replica.raft.Leading() {
 		return

@@ -101,9 +101,9 @@ func (l workflowStepStore) withOwnRow(ctx context.Context, add store.AddSteps) (
 	return &add, err
 }
 
-// withChildRows attaches the stored records of the child workflows to resume,
-// because applying a command never reads the disk. It omits the children that an
-// earlier copy of the command has resumed.
+// withChildRows returns the command with the stored records of the child workflows
+// that it resumes, because the state machine cannot read them from disk. The
+// command may be a retry, so children that have already resumed are omitted.
 func (l workflowStepStore) withChildRows(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	parent, err := l.runs.Get(Linearizable(ctx), l.run)
 	if err != nil {

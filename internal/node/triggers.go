@@ -45,8 +45,9 @@ func (t *TriggerService) Query(ctx context.Context) *triggereval.PreviewEvaluato
 	return t.evaluator.Preview(ctx)
 }
 
-// Env returns the environment for compiling sc's trigger. It resolves calendars
-// through find immediately. If q is nil, custom triggers are unavailable.
+// Env returns the environment for compiling sc's trigger. It calls find for each
+// calendar that the trigger names, and does not retain it. q evaluates custom
+// triggers, which are unavailable if it is nil.
 func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.PreviewEvaluator) trigger.CompileEnv {
 	wall, elapsed := t.replica.Now()
 	env := trigger.CompileEnv{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}

@@ -136,7 +136,8 @@ func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record
 	return t.Store.Delete(ctx, r.Key, r.Version)
 }
 
-// deliver sends an incident's pending notifications, and keeps r up to date.
+// deliver sends an incident's opening and resolution notifications, if pending. It
+// records each delivery in the store, and updates r's version to match.
 func (t *IncidentTracker[T]) deliver(ctx context.Context, r *records.Record[Incident[T]]) (err error) {
 	if !r.Value.Announced {
 		opening := r.Value

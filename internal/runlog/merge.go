@@ -99,7 +99,8 @@ func (m *PageMerger) Next(final bool) (lines []Entry, held bool) {
 	return lines, held
 }
 
-// gapReason explains why lines are missing. known is the last line before them, or 0.
+// gapReason explains why lines are missing from an attempt's log. known is the
+// number of the last line before the gap, or 0 if the gap is at the start.
 func (m *PageMerger) gapReason(known int64) string {
 	switch {
 	case len(m.Unreachable) > 0:

@@ -126,9 +126,9 @@ func removeAll(r kvTable, keys [][]byte) error {
 	return nil
 }
 
-// evict deletes the oldest logs once the store exceeds maxBytes, until it is a
-// sixteenth below that limit. It records the time of the newest deleted run as the
-// table's sequence number.
+// evict deletes the oldest logs once the store exceeds maxBytes, down to 15/16 of
+// that limit. To record how far eviction has reached, it stores the timestamp of
+// the newest affected run in the table's sequence counter.
 func (s *Store) evict(r kvTable, used int64) error {
 	if used <= s.maxBytes {
 		return nil

@@ -22,7 +22,8 @@ func resolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 	return nil
 }
 
-// atMostOnceCodec parses at_most_once, rejecting false if the task requires it.
+// atMostOnceCodec returns the codec for the "at_most_once" option. The option
+// cannot be set to false for a task that is declared as at-most-once.
 func atMostOnceCodec() optionCodec {
 	c := boolCodec(func(t *RunTemplate) *bool { return &t.AtMostOnce })
 	c.apply = func(t, defaults *RunTemplate, value any) error {

@@ -45,8 +45,8 @@ type WorkerID struct {
 	Remote bool   `json:"remote,omitempty"`
 }
 
-// BroadcastPolicy returns how a run that fans out to all workers handles a lost
-// worker, or "" for any other run.
+// BroadcastPolicy returns a broadcast run's policy for lost workers, or "" if spec
+// is not a broadcast (a run that fans out to all workers).
 func BroadcastPolicy(spec *store.Spec) string { return labelValue(spec.Labels, BroadcastLabel) }
 
 // SetBroadcast makes a run fan out to all workers; policy handles lost workers.

@@ -33,9 +33,10 @@ type optionCodec struct {
 	rule  func(spec *store.Spec, attempts uint32) error // optional; see withRule
 }
 
-// withRule adds validation that runs after all options are set, whether in Go or
-// as text, and even if this option is unset. The rule may adjust spec. attempts is
-// the explicitly requested number of attempts, or 0.
+// withRule returns c with a rule that validates its option against the other
+// options, and may adjust spec. The rule runs after all options are set, in Go or
+// as text, even if c's own option is unset. attempts is the explicitly requested
+// number of attempts, or 0.
 func withRule(c optionCodec, rule func(spec *store.Spec, attempts uint32) error) optionCodec {
 	c.rule = rule
 	return c
@@ -104,7 +105,8 @@ func withTaskDefault[T comparable](c optionCodec, field func(*RunTemplate) *T) o
 	return c
 }
 
-// numberCodec accepts a non-negative number in [low, high] and omits the default.
+// numberCodec returns a codec for a non-negative number in [low, high]. A value
+// equal to def is omitted from output.
 func numberCodec(low, high, def float64, field func(*RunTemplate) *float64) optionCodec {
 	c := scalarCodec("number", field, func(d Decoder) float64 { return max(d.Number(low, high), explicitZero) })
 	c.schema["minimum"] = low

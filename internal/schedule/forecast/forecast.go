@@ -98,8 +98,9 @@ func (sc *Schedule) ticks(from, to int64) iter.Seq[int64] {
 	}
 }
 
-// searchStart returns the tick at which to start searching a window. It skips
-// earlier ticks unless they count toward MaxRuns.
+// searchStart returns the tick at which to start iterating for a forecast that
+// begins at from. It normally skips ahead to that time. If MaxRuns is set it
+// returns the schedule's next tick, because every tick counts toward that limit.
 func (sc *Schedule) searchStart(from int64) int64 {
 	at, every := sc.Next, sc.Trigger.Every
 	switch {

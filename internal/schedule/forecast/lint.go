@@ -146,8 +146,9 @@ func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) (found []cron.Fin
 	return found
 }
 
-// DescribeSkips describes the run that makes a schedule skip its ticks, and the
-// option that would limit it. step is the step that blocks the run, if any.
+// DescribeSkips explains that sc is skipping ticks because an earlier run has not
+// finished, and suggests an option to limit that run's duration. step is the
+// workflow step that the run is waiting for, or nil.
 func DescribeSkips(sc *store.Schedule, step *store.Run) string {
 	run := sc.Live[0]
 	if step != nil {

@@ -142,8 +142,9 @@ func DayBounds(t time.Time) (from, to time.Time) {
 	return dayStart(midnight, 0), dayStart(midnight, 1)
 }
 
-// dayStart adds days to the date of midnight and returns the start of that day. It
-// corrects for time.Date, which may return the previous day if DST skips 00:00.
+// dayStart returns the start of the day that is the given number of days after
+// midnight. It handles days on which DST skips 00:00, for which [time.Date] may
+// return a time on the previous day.
 func dayStart(midnight time.Time, days int) time.Time {
 	y, m, d := midnight.Add(2 * time.Hour).Date()
 	start := time.Date(y, m, d+days, 0, 0, 0, 0, midnight.Location())

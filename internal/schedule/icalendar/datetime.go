@@ -64,8 +64,9 @@ func (t dateTime) on(day, clock time.Time) dateTime {
 	return t.with(time.Date(day.Year(), day.Month(), day.Day(), clock.Hour(), clock.Minute(), clock.Second(), 0, t.Location()))
 }
 
-// like converts t, an occurrence of an event, to the type (date or date-time) of the
-// event's start. RFC 5545 requires the same type, but Outlook and others mix them.
+// like converts t to the same type (date or date-time) as start. t refers to an
+// occurrence of a recurring event, and start is the event's DTSTART. RFC 5545
+// requires their types to match, but Outlook and others mix them.
 func (t dateTime) like(start dateTime) dateTime {
 	switch {
 	case start.allDay && t.zone == utcZone: // midnight in a zone from UTC-10 to UTC+13
@@ -78,7 +79,8 @@ func (t dateTime) like(start dateTime) dateTime {
 	return t
 }
 
-// portable converts t to UTC if its zone requires a VTIMEZONE.
+// portable converts t to UTC if its zone is defined only by a VTIMEZONE in the
+// file, so that t can be stored without that definition.
 func (t dateTime) portable() dateTime {
 	if t.zone != nil && t.zone.definition != nil {
 		return dateTime{Time: t.UTC(), zone: utcZone}

@@ -101,8 +101,9 @@ func (w *encoder) bytes() []byte {
 	return append(b, footer...)
 }
 
-// encodeEnd returns a DURATION line, which is independent of the start, or a DTEND
-// line if the length depends on the trigger's zone.
+// encodeEnd returns the iCalendar line that specifies when p ends. It prefers
+// DURATION, which occurrences with different starts can share. It uses DTEND if p
+// has a time without a zone, since the length then depends on the trigger's zone.
 func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	switch {
 	case p.start.allDay:
@@ -114,7 +115,8 @@ func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	return fmt.Sprintf("DURATION:PT%dS\n", p.length()/time.Second), true
 }
 
-// encodeWorkday labels a likely make-up working day; see [Calendar.HasWorkdays].
+// encodeWorkday returns the SUMMARY line that marks an event as a likely make-up
+// working day, or "" if workday is false; see [Calendar.HasWorkdays].
 func encodeWorkday(workday bool) string {
 	if workday {
 		return "SUMMARY:" + appleWorkday + "\n"

@@ -69,8 +69,8 @@ func (m *importer) readEvent(c *component) (e *event, err *Error) {
 	return e, err
 }
 
-// parseCost estimates the work of parsing an event with a RECURRENCE-ID, which is
-// repeated for every event that shares its UID.
+// parseCost estimates the work of parsing e, which overrides one occurrence of a
+// recurring event. An override is parsed again for every event with the same UID.
 func (e *event) parseCost() int {
 	return len(e.props) + len(e.id.value) + len(e.get("DTSTART").value) + len(e.get("DTEND").value) + len(e.get("DURATION").value)
 }

@@ -48,7 +48,8 @@ func parsePatterns(patterns []string) (propertySubstringFilter, *Error) {
 	return set, nil
 }
 
-// search returns, for each searched property that the event has, whether it matches.
+// search applies the filter to an event. The result maps the name of each filtered
+// property to whether it matches. Properties that the event lacks have no entry.
 func (s propertySubstringFilter) search(c *component) (map[string]bool, *Error) {
 	if len(s) == 0 {
 		return nil, nil
@@ -67,8 +68,9 @@ func (s propertySubstringFilter) search(c *component) (map[string]bool, *Error) 
 	return found, nil
 }
 
-// matches reports whether an event matches, given the results of search for the
-// event and for its recurring series, from which it inherits missing properties.
+// matches reports whether any property of an event matches the filter. The
+// arguments are the results of s.search for the event and for its recurring series.
+// The series' result counts only for properties that the event lacks.
 func (s propertySubstringFilter) matches(own, series map[string]bool) bool {
 	for name := range s {
 		if found, present := own[name]; found || !present && series[name] {

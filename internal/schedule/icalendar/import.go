@@ -107,8 +107,9 @@ func (m *importer) charge(n int) *Error {
 	return nil
 }
 
-// includes reports whether e takes place and passes the filter. series is the event
-// that e overrides, or e itself.
+// includes reports whether e should be imported: it passes the filter and is not
+// canceled. If e overrides an occurrence of a recurring event, series is that
+// event. Otherwise series is e.
 func (m *importer) includes(e, series *event) bool {
 	if len(m.match) > 0 && !m.match.matches(e.matched, series.matched) || m.skip.matches(e.skipped, series.skipped) {
 		return false

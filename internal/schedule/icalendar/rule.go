@@ -66,8 +66,8 @@ func (r *recurrenceRule) from(first epochDay) iter.Seq[dateTime] {
 	}
 }
 
-// skipTo1970 moves the start to the first occurrence in the supported years, and
-// reports whether there is one.
+// skipTo1970 moves the rule's start to its first occurrence in or after 1970, the
+// earliest supported year. It returns false if there is no such occurrence.
 func (r *recurrenceRule) skipTo1970() bool {
 	for t := range r.from(0) {
 		r.start = t

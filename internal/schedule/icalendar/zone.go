@@ -54,8 +54,9 @@ func storedZones(data []byte) *timeZoneResolver {
 	return newTimeZoneResolver(calendars)
 }
 
-// takeDefined returns the zone of e's start if the file defines it in a VTIMEZONE,
-// and removes the TZID, which go-ical would reject. Otherwise it returns fallback.
+// takeDefined returns the zone of e's DTSTART if that zone is defined by a
+// VTIMEZONE in the file, and otherwise fallback. In the first case it also removes
+// the TZID parameter from e, because go-ical would reject the unknown zone name.
 func (s *timeZoneResolver) takeDefined(e ical.Event, fallback *time.Location) *time.Location {
 	start := e.Props.Get(ical.PropDateTimeStart)
 	if start == nil || len(s.definitions) == 0 {

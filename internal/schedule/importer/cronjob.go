@@ -78,8 +78,9 @@ func (im *Importer) addCronJob(source string, node *yaml.Node) error {
 	return im.addJob(job, name)
 }
 
-// cronJobExpression rewrites */1 and ? as *. Kubernetes treats them alike when
-// deciding whether both the day of the month and the weekday must match.
+// cronJobExpression converts a Kubernetes cron expression by replacing "*/1" and
+// "?" with "*". Kubernetes treats all three as unrestricted, which affects how the
+// day-of-month and weekday fields combine.
 func cronJobExpression(schedule string) string {
 	fields := strings.Fields(schedule)
 	for i, field := range fields {
@@ -139,7 +140,8 @@ func (c cronJobConverter) convertPod(pod *podSpec) error {
 	return nil
 }
 
-// reportUnsupported reports the features of a pod that containers do not have.
+// reportUnsupported reports pod features that the imported job cannot provide, such
+// as sidecars and service accounts. Most of them also pause the job.
 func (c cronJobConverter) reportUnsupported(pod *podSpec) {
 	container := &pod.Containers[0]
 	if container.SecurityContext.Privileged || pod.HostPID {

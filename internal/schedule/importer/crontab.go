@@ -63,7 +63,8 @@ func unquote(value string) string {
 	return value
 }
 
-// assign sets a crontab variable. Commands inherit even those that configure cron.
+// assign sets a crontab variable for the lines that follow. Every variable is added
+// to the commands' environment, even a cron setting such as CRON_TZ.
 func (r *crontabReader) assign(source, name, value string) {
 	r.env[name] = value
 	switch name {

@@ -12,13 +12,13 @@ const (
 	maxBackfillSpans = 1024
 )
 
-// Missing returns a backfill for the ticks in [from, to) that have neither run nor
-// been queued, and their count.
+// Missing finds the ticks in [from, to) that have neither run nor been queued. It
+// returns a backfill command for them, and their count.
 //
-// sc is the schedule as read before v was opened; ticks decided since then are
-// excluded. pruned returns the wall time before which retention may have deleted
-// tick history. It is called after the history is read, so that entries deleted
-// concurrently are not mistaken for missed ticks.
+// sc must have been read before v was opened. Ticks from sc.Next onward are
+// excluded. The pruned callback returns the wall time before which retention may
+// have deleted tick history. It is called after the history is read, so that
+// entries deleted concurrently are not mistaken for missed ticks.
 //
 // It returns [store.ErrInvalid] for an interval trigger or too many ticks.
 func (v *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {

@@ -10,10 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A tickRangeExpander splits tick history entries into individual ticks.
+// A tickRangeExpander splits tick history entries, each of which may cover a range
+// of ticks, into individual ticks.
 //
-// Entries are ordered by their last tick, so a backfill can precede the range that
-// it overrides. Backfills are buffered until that range is expanded.
+// A backfill entry replaces the outcome of one tick in such a range. Entries are
+// sorted by their last tick, so the backfill may be read before the range. It is
+// buffered until the range is expanded.
 type tickRangeExpander struct {
 	view     *TickReader
 	from, to int64
@@ -35,7 +37,8 @@ func (r *tickRangeExpander) row(row *store.Tick) bool {
 	return ok
 }
 
-// flush yields the buffered history entry's ticks, and backfills up to time to.
+// flush yields the ticks of the buffered history entry, and the buffered backfill
+// ticks up to the given time. It returns false if iteration has stopped.
 func (r *tickRangeExpander) flush(to int64) bool {
 	row := r.held
 	r.held = nil
@@ -55,7 +58,8 @@ func (r *tickRangeExpander) flush(to int64) bool {
 	return r.backfilled(to)
 }
 
-// backfilled yields the buffered backfill ticks at or before to.
+// backfilled yields the buffered backfill ticks up to and including the given time.
+// It returns false if iteration has stopped.
 func (r *tickRangeExpander) backfilled(to int64) bool {
 	for len(r.backfill) > 0 && r.backfill[0].From <= to {
 		row := r.backfill[0]
@@ -67,8 +71,9 @@ func (r *tickRangeExpander) backfilled(to int64) bool {
 	return true
 }
 
-// tick yields the outcome of the tick at the given time, or of its backfill if
-// there is one. A history entry that cannot be split into ticks is yielded whole.
+// tick yields the outcome of row's tick at the given time. If that tick was later
+// backfilled, it yields the backfill's outcome instead. A row that cannot be split
+// into ticks is yielded whole.
 func (r *tickRangeExpander) tick(row *store.Tick, at int64) bool {
 	t := r.tickAt(row, at)
 	if len(r.backfill) == 0 || r.backfill[0].From != at || t.To != at {
@@ -85,8 +90,8 @@ func (r *tickRangeExpander) tick(row *store.Tick, at int64) bool {
 	return r.yield(t, nil)
 }
 
-// tickAt returns a copy of a tick history entry that starts at the given tick and,
-// if the entry can be split, covers only that tick.
+// tickAt returns a copy of a history entry, narrowed to the single tick at the
+// given time. If the entry cannot be split, the copy keeps its original end.
 func (r *tickRangeExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	t := *row
 	if t.From = at; r.canExpand(row) {

@@ -46,8 +46,8 @@ func describeOutcome(t *store.Tick) string {
 	return fmt.Sprintf(message.TickNotRun, t.Outcome) + why
 }
 
-// explainAbsence explains why no outcome is recorded at a time. Order matters:
-// reasons that there is no tick precede reasons that a tick is delayed.
+// explainAbsence explains why the history has no tick at the given time. It checks
+// whether the schedule fires at that time before looking for a cause of delay.
 func (v *TickReader) explainAbsence(at int64) string {
 	sc, now := v.Schedule, v.Now()
 	interval := sc.Trigger.TickClock() == store.Elapsed

@@ -36,8 +36,9 @@ func (v *TickReader) Now() int64 {
 	return v.Elapsed
 }
 
-// AddUndecided adds a placeholder to the listing for overdue ticks that have no recorded
-// outcome, because the schedule is paused or its trigger cannot be evaluated.
+// AddUndecided makes [TickReader.Ticks] include overdue ticks that have no recorded
+// outcome yet. Such ticks exist while the schedule is paused or its trigger cannot
+// be evaluated.
 func (v *TickReader) AddUndecided() {
 	sc := v.Schedule
 	if sc.Next == 0 || sc.Next > v.Now() {
@@ -98,7 +99,8 @@ func (v *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	}
 }
 
-// ledger yields the ticks in [from, to) of the tick history stored under number.
+// ledger yields the ticks in [from, to) from one of the schedule's tick histories.
+// number identifies the history; see [store.Schedule.Ledgers].
 func (v *TickReader) ledger(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
 		r := tickRangeExpander{view: v, from: from, to: to, yield: yield}

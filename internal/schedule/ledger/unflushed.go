@@ -19,7 +19,8 @@ type rowKey struct {
 
 func keyOf(t *store.Tick) rowKey { return rowKey{t.Schedule, t.To, t.Backfill} }
 
-// compare orders tick history entries as on disk: by last tick, then backfills last.
+// compare orders tick history entries as on disk, by the time of their last tick.
+// On a tie, a backfill sorts after a regular entry.
 func compare(a, v rowKey) int {
 	order := cmp.Compare(a.to, v.to)
 	switch {

@@ -62,8 +62,9 @@ func AsWorkingDays(list []store.Exclusion) []store.Exclusion {
 	return list
 }
 
-// SplitWorkingDays separates a trigger's exclusions from its working days. Working
-// days are stored last, so that the order of options does not change a definition.
+// SplitWorkingDays splits a trigger's Except list into excluded times and added
+// working days. Working days are always stored at the end of the list, so that
+// reordering a schedule's options does not change its definition.
 func SplitWorkingDays(all []store.Exclusion) (except, working []store.Exclusion) {
 	if i := slices.IndexFunc(all, func(x store.Exclusion) bool { return x.WorkingDays }); i >= 0 {
 		return all[:i], all[i:]

@@ -89,7 +89,8 @@ func TriggerFieldsOf(t *store.Trigger) TriggerFields {
 	return w
 }
 
-// scheduleTimingFields are the JSON fields that precede a schedule's run options.
+// scheduleTimingFields are the first fields of a schedule's JSON form: its ID and
+// when it fires.
 type scheduleTimingFields struct {
 	ID string `json:"id"`
 	TriggerFields
@@ -97,7 +98,8 @@ type scheduleTimingFields struct {
 	WorkingDays []calendarExclusionFields `json:"working_days,omitempty"`
 }
 
-// schedulePolicyFields are the fields of a schedule that follow its run options and steps.
+// schedulePolicyFields are the last fields of a schedule's JSON form: its overlap,
+// catch-up, run limit and pause settings.
 type schedulePolicyFields struct {
 	Overlap      string `json:"overlap,omitempty"`
 	CatchUp      string `json:"catch_up,omitempty"`
@@ -118,8 +120,9 @@ type calendarExclusionFields struct {
 	To       time.Time `json:"to,omitzero"`
 }
 
-// Fields renders a schedule as a JSON schedule file entry. Configurable defaults
-// are explicit, so [Config.Change] recreates the same schedule in any application.
+// Fields renders a schedule as a JSON schedule file entry. It spells out values
+// whose defaults vary between applications, such as the time zone, so that
+// [Config.Change] recreates the same schedule in any of them.
 func Fields(sc *store.Schedule) json.RawMessage {
 	f := scheduleTimingFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
 	run := runspec.RunTemplate{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}

@@ -29,8 +29,9 @@ func (c *Config) InCode() *DeclaredSchedules {
 	return &DeclaredSchedules{Owner: c.App, Generation: c.Generation, Prune: c.Prune, Definitions: c.Schedules}
 }
 
-// ReadFiles parses the schedule files at path and those last fetched from each
-// [ScheduleFileSource], ignoring stored schedules. It joins all positioned errors.
+// ReadFiles parses the schedule files at path, and the file last fetched from each
+// [ScheduleFileSource]. It does not consult the stored schedules. The error lists
+// every problem found, with its position in the file.
 func (c *Config) ReadFiles(path string, sources ...*cachedScheduleFile) (*DeclaredSchedules, error) {
 	r := &declaredSchedulesBuilder{
 		cfg: c, set: &DeclaredSchedules{Owner: c.App, Generation: c.Generation},

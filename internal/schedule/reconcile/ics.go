@@ -69,9 +69,11 @@ func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 	return ImportICS([]byte(x.ICS), icalendar.EventFilter{Match: x.Match, Skip: x.Skip})
 }
 
-// inlineICSWithSource is like inlineICS, but also stores the original text, so that
-// API callers read back what they sent. It omits the text if old, which may be nil,
-// stores the same times without it, so that the trigger does not change.
+// inlineICSWithSource returns a resolver like [inlineICS] that also stores the
+// original iCalendar text, so that API callers read back what they sent.
+//
+// old is the existing schedule, or nil. If it already has the same calendar without
+// the text, the text is omitted, because adding it would change the trigger.
 func inlineICSWithSource(old *store.Schedule) icsResolver {
 	var stored []store.Exclusion
 	if old != nil {
@@ -87,12 +89,14 @@ func inlineICSWithSource(old *store.Schedule) icsResolver {
 	}
 }
 
-// replacing returns the schedule to write over stored, which may be nil.
+// replacing returns the schedule to write in place of stored, which may be nil.
 //
-// Earlier releases stored iCalendar files verbatim. Unchanged files keep that
-// form, so that an upgrade does not count as a new declaration and overwrite
-// manual edits. Files that those releases misread are converted anyway, except in
-// a canary, which cannot change the trigger.
+// Earlier releases stored iCalendar files verbatim instead of converting them. If
+// the files are unchanged, the result keeps that form. Without this, an upgrade
+// would look like a new declaration and overwrite manual edits.
+//
+// Files that those releases misread are converted anyway. The exception is a canary
+// rollout, which is not allowed to change the trigger.
 func (d *ScheduleDefinition) replacing(stored *store.Schedule) store.Schedule {
 	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
 		return d.Schedule

@@ -10,9 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// declarationSum returns the hash that identifies the declaration sc. If stored
-// (which may be nil) has the hash that release a39920b computed for sc, it is kept.
-// An upgrade would otherwise overwrite manual edits and restart a reverted canary.
+// declarationSum returns the hash used to detect changes to the declaration sc.
+// stored is the existing schedule, or nil.
+//
+// Release a39920b hashed declarations differently. If stored has that release's
+// hash of sc, that hash is returned. Without this, an upgrade would look like a new
+// declaration, overwriting manual edits and restarting a reverted canary.
 func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
 	sum := store.Sum(sc, canary)
 	if stored != nil && stored.Declared != sum && stored.Declared == legacySum(sc, canary) {

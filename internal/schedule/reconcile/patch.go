@@ -263,7 +263,8 @@ func keepOptions(t, old *store.Trigger) {
 	}
 }
 
-// applyExclusions sets except and working_days, which are stored in one list.
+// applyExclusions applies the patch's "except" and "working_days" fields to t. Both
+// are stored in t.Except.
 func (e *schedulePatch) applyExclusions(t *store.Trigger) error {
 	except, working := SplitWorkingDays(t.Except)
 	except, exceptErr := e.exclusions("except", e.Except, except)
@@ -272,7 +273,8 @@ func (e *schedulePatch) applyExclusions(t *store.Trigger) error {
 	return cmp.Or(exceptErr, workingErr)
 }
 
-// exclusions converts except or working_days, returning old if the patch omits it.
+// exclusions converts the entries of the named field, "except" or "working_days",
+// to their stored form. It returns old if the patch omits that field.
 func (e *schedulePatch) exclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion) (list []store.Exclusion, err error) {
 	if !e.Has(field) {
 		return old, nil
@@ -350,8 +352,9 @@ func (e *schedulePatch) canary() *store.Canary {
 	return NewCanary(e.Canary.Share, e.Canary.Failures, e.Canary.MaxLatency, e.Canary.Runs)
 }
 
-// NewCanary converts canary settings to their stored form. An out-of-range share
-// remains invalid, so that [ScheduleDefinition.Check] rejects it.
+// NewCanary converts canary rollout settings to their stored form. It does not
+// validate share, the fraction of runs that use the new version;
+// [ScheduleDefinition.Check] rejects a value that is out of range.
 func NewCanary(share float64, failures int, maxLatency time.Duration, runs int) *store.Canary {
 	return &store.Canary{
 		Share: uint32(max(min(share, 2), 0)*1000 + 0.5), Allowed: uint32(min(max(failures, 0), math.MaxInt32)),

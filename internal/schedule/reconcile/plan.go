@@ -115,9 +115,11 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 	}
 }
 
-// accept reports whether a candidate replaces the stored schedule in the plan, and
-// records why it would not be applied. Rejected candidates are included so that
-// they are linted; outdated and repeated declarations are not.
+// accept reports whether the plan should show next in place of the stored schedule.
+// If next would not be applied, it adds the reason to p.Rejected.
+//
+// An invalid definition is still shown, so that it is linted. The stored schedule
+// is kept if it has a newer generation, or if it has changed and the declaration has not.
 func (p *Plan) accept(next *unappliedSchedule) bool {
 	report := func(severity cron.Severity, text string) {
 		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.where()}
