@@ -2,15 +2,17 @@ package cluster
 
 import "github.com/hashicorp/raft"
 
-// An applyBacklogLimiter limits the committed entries that a follower holds in memory.
+// An applyBacklogLimiter limits the memory that a follower uses for log entries
+// that are committed but not yet applied.
 //
-// Raft reads entries as soon as it learns that they are committed, and queues
-// thousands regardless of their size. A follower that receives a backlog faster
-// than it can flush would hold all of it, so it learns the commit index gradually.
-// That also keeps the queue from filling while applying waits for a flush, which
-// would block heartbeats and cause elections.
+// Raft loads entries as soon as they are committed, and queues thousands regardless
+// of their size. A follower that is catching up could hold its whole backlog in
+// memory. The limiter prevents this by raising the commit index that Raft sees in
+// small steps. It also keeps Raft's queue from filling up during a slow flush,
+// which would block heartbeats and cause elections.
 //
-// Replication is not delayed, and the leader repeats the index even when idle.
+// Replication is not delayed. The follower always reaches the real commit index,
+// because the leader resends it even when idle.
 type applyBacklogLimiter struct {
 	last  uint64  // last index measured
 	sizes []int64 // sizes of the unapplied entries up to last
@@ -33,7 +35,8 @@ const (
 	maxAppendEntries   = 16
 )
 
-// limit returns the commit index to report to Raft, which is at most commit.
+// limit returns the commit index to report to Raft. It lowers the leader's value,
+// commit, if Raft would otherwise load too many unapplied entries into memory.
 func (w *applyBacklogLimiter) limit(log raft.LogStore, applied, commit uint64) uint64 {
 	if commit <= applied+applyWindowEntries {
 		return commit

@@ -81,8 +81,9 @@ const TemporaryFiles = tempFilePattern
 // MaxHeldBack is the most extra log, in bytes, retained for a lagging archive.
 const MaxHeldBack = 1 << 30
 
-// truncationLimit returns the index up to which the log may be truncated. That is
-// the last flushed index (durable), or lower if entries have yet to be archived.
+// truncationLimit returns the index up to which the log may be truncated. Normally
+// that is durable, the last index flushed to Storage. The result is lower if the
+// archive still needs older entries, unless those exceed [MaxHeldBack].
 func (n *Node) truncationLimit(g *faultHandlingLogStore, durable uint64) uint64 {
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
 		return durable

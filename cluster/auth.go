@@ -51,8 +51,10 @@ var (
 // rejectionPreamble is sent when authentication fails. It does not depend on the secret.
 var rejectionPreamble = append(magic[:len(magic):len(magic)], make([]byte, sha256.Size)...)
 
-// authenticate exchanges proofs of the secret. The dialer goes first and uses its
-// Secret. The acceptor responds with whichever of its secrets matched.
+// authenticate verifies that both ends of conn have the cluster secret. dials is
+// true on the side that opened the connection. That side sends its proof first. The
+// other side checks it against Secret and AcceptSecrets, and replies with its own
+// proof of the matching secret.
 func (l *connManager) authenticate(ctx context.Context, conn *tls.Conn, dials bool) error {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return err
@@ -87,9 +89,9 @@ func (l *connManager) authenticate(ctx context.Context, conn *tls.Conn, dials bo
 	return err
 }
 
-// preambles returns one authentication message per cluster secret. label selects
-// the dialer's or the acceptor's message. An empty secret proves nothing, which
-// leaves authentication to the certificates.
+// preambles returns, for each secret, the message that proves knowledge of it on
+// this TLS connection. label distinguishes the dialing side from the accepting
+// side. With an empty secret, only the TLS certificates authenticate the peers.
 func preambles(conn *tls.Conn, label string, secrets []string) ([]authPreamble, error) {
 	state := conn.ConnectionState()
 	unique, err := state.ExportKeyingMaterial(label, nil, sha256.Size)
@@ -125,8 +127,9 @@ func expectPreamble(r io.Reader, accepted ...authPreamble) (int, error) {
 	return 0, errSecret
 }
 
-// verifyCertificate checks a dialer's certificate against its claimed identity,
-// since the CA may also sign for other services.
+// verifyCertificate checks that a connecting peer's certificate is valid for the
+// node it claims to be. A trusted signature is not enough, because the CA may also
+// issue certificates to other services.
 func (l *connManager) verifyCertificate(conn *tls.Conn, h *handshakeRequest) error {
 	t := l.cfg.TLS
 	if t == nil || t.InsecureSkipVerify {
@@ -159,10 +162,12 @@ func (l *connManager) verifyCertificate(conn *tls.Conn, h *handshakeRequest) err
 		errCertificate, h.From)
 }
 
-// mayLead reports whether to accept Raft traffic from node id. The check is needed
-// because Raft follows any sender with a higher term. It accepts members, and the
-// node that a peer named as leader, which may have just joined. Until this node has
-// a cluster, it accepts any authenticated peer.
+// mayLead reports whether to accept Raft traffic from node id. Without this check,
+// Raft would follow any sender with a higher term.
+//
+// Known members are accepted. So is a leader reported by a peer, because it may
+// have joined too recently to be known here. Until this node belongs to a cluster,
+// every authenticated peer is accepted.
 func (l *connManager) mayLead(meta *store.Meta, id string) bool {
 	l.mu.Lock()
 	leads := l.leaderHint == id

@@ -100,7 +100,8 @@ func (c *raftAutopilot) pendingUpdate(meta *store.Meta, members raft.Configurati
 }
 
 // recordOf builds a member's metadata from its latest status report. It returns the
-// stored metadata if the report is stale or from another data directory.
+// stored metadata instead if the report is stale, or if the sender no longer has
+// the data directory that the member joined with.
 func (c *raftAutopilot) recordOf(id string, meta *store.Meta) store.NodeRecord {
 	if id == c.cfg.ID {
 		return c.record()
@@ -197,8 +198,9 @@ func (c *raftAutopilot) checkClock(ctx context.Context, members raft.Configurati
 	return c.StepAside(ctx)
 }
 
-// checkDisk transfers leadership to a voter with a working disk if Storage is
-// failing, since this leader would reject the calls of every node.
+// checkDisk transfers leadership to a voter with a working disk if the local
+// Storage is failing. All writes go through the leader, so one bad disk would
+// otherwise block the whole cluster.
 func (c *raftAutopilot) checkDisk(ctx context.Context, members raft.Configuration) error {
 	if c.flusher.failure() == nil {
 		return nil

@@ -50,9 +50,9 @@ type commandBatcher struct {
 	pool          sync.Pool    // of *pendingProposal
 }
 
-// batchSenderPool is a group of goroutines that take turns submitting batches. If a
-// hung disk blocks them inside Raft, a new group replaces them so that calls can
-// still be forwarded to the next leader.
+// batchSenderPool is a group of goroutines that take turns sending batches of
+// commands to Raft or to a remote leader. A hung disk can block all of them inside
+// Raft. The pool is then replaced, so that commands can still reach the next leader.
 type batchSenderPool struct {
 	token   chan struct{} // held while building and submitting an entry
 	retired chan struct{} // closed when another group takes over
@@ -119,8 +119,9 @@ func (b *commandBatcher) start() {
 	}
 }
 
-// abandon fails the in-flight batches with err and starts new senders. It is used
-// when the log hangs, since Raft may never resolve those batches.
+// abandon gives up on the batches submitted to the local Raft after a log write
+// hangs, since they may never complete. It returns err to their callers and
+// replaces the blocked sender goroutines.
 func (b *commandBatcher) abandon(err error) {
 	b.mu.Lock()
 	var left []*proposalBatch
@@ -174,9 +175,10 @@ func (b *commandBatcher) release(w *pendingProposal) {
 	b.pool.Put(w)
 }
 
-// addsWork reports whether commands of this kind are throttled while Storage lags.
-// Three are exempt: KindComplete reduces the backlog, KindYield has a handler
-// waiting on it, and KindStopSession comes from a worker that may soon be killed.
+// addsWork reports whether commands of this kind must wait when flushing to Storage
+// falls behind. Three kinds never wait: KindComplete reduces the backlog, KindYield
+// blocks a running handler, and KindStopSession comes from a worker that may soon
+// be killed.
 func addsWork(kind store.Kind) bool {
 	switch kind {
 	case store.KindComplete, store.KindYield, store.KindStopSession:
@@ -257,8 +259,9 @@ func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingPro
 	return w, nil
 }
 
-// admit queues a proposal and reports whether the queue was empty. If busy is not
-// nil, admit rejects it with that error, unless it will be forwarded to the leader.
+// admit queues a proposed command and reports whether it is first in its queue. A
+// non-nil busy means that this node is overloaded. admit then returns busy as the
+// error, unless this node will only forward the command to the leader.
 func (b *commandBatcher) admit(w *pendingProposal, forwarded bool, busy *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.failure()
 	b.mu.Lock()

@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// claim returns the in-flight batch whose encoding is data, or nil if another node
-// proposed the entry. The caller must deliver its results. Batches are matched by
-// the address of their data.
+// claim finds the in-flight batch that produced a committed log entry, by comparing
+// the memory address of the entry's data. The caller must then deliver the batch's
+// results. It returns nil if there is no match, as when another node proposed the entry.
 func (b *commandBatcher) claim(data []byte) *proposalBatch {
 	if len(data) == 0 {
 		return nil
@@ -45,8 +45,8 @@ func (b *commandBatcher) deliver(bt *proposalBatch, results []store.Result) {
 	}
 }
 
-// finish removes bt from the in-flight list. If the batch has not been applied, its
-// callers receive err and finish returns true, although it may still commit later.
+// finish stops tracking the in-flight batch bt. If bt has not been applied, finish
+// fails its commands with err and returns true. Such a batch may still commit later.
 func (b *commandBatcher) finish(bt *proposalBatch, err error) (dropped bool) {
 	b.mu.Lock()
 	claimed, left := bt.claimed, bt.abandoned
@@ -90,7 +90,8 @@ func classify(err error) error {
 	return outcomeUnknown(err)
 }
 
-// lead starts sending batches to the local Raft and triggers the Prepare hook.
+// lead directs batches to the local Raft, r, after this node becomes leader. It
+// also schedules a call to the Prepare hook, even if no command is queued.
 func (b *commandBatcher) lead(r *raft.Raft) {
 	b.mu.Lock()
 	b.raft, b.rejectErr, b.kicked = r, nil, true
@@ -112,8 +113,9 @@ func (b *commandBatcher) reject(err error) {
 	failAll(waiting, err)
 }
 
-// rejectThrottled fails the calls held back by Storage backpressure, unless they
-// can be forwarded to the leader.
+// rejectThrottled fails with err the queued commands that add work, such as
+// enqueues, so that they stop waiting for a flush. It does nothing on a follower
+// that can forward them to the leader.
 func (b *commandBatcher) rejectThrottled(err error) {
 	b.mu.Lock()
 	var held []*pendingProposal

@@ -117,7 +117,7 @@ func (f *bootstrapper) begin() *raftInstance {
 const discoveryInterval = 200 * time.Millisecond
 
 // discover polls the peers until this node can create a cluster or has joined one.
-// It returns the initial members in the first case and nil in the second.
+// It returns the members of the cluster to create, or nil if the node has joined.
 func (f *bootstrapper) discover(ctx context.Context) (initial []store.NodeRecord, err error) {
 	n := f.node
 	if cfg := n.cfg.Cluster; len(cfg.Peers) == 0 && len(cfg.Join) == 0 {
@@ -148,8 +148,8 @@ type dialResult struct {
 	err  error
 }
 
-// dialAll dials peers concurrently and sends one result for each. The returned
-// function cancels pending dials and closes unreceived connections.
+// dialAll dials the given peers concurrently and delivers one result per peer.
+// Calling end cancels pending dials and closes any connections still in the channel.
 func (f *bootstrapper) dialAll(ctx context.Context, queried []Peer) (results <-chan dialResult, end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var dialing sync.WaitGroup
@@ -179,9 +179,9 @@ type discoveryResult struct {
 	rejected    []string // members that did not admit this node, with reasons
 }
 
-// pollPeers contacts every configured peer once. It returns the initial members if
-// this node should bootstrap, or the reason to keep waiting. Both are empty once
-// the node has joined a cluster.
+// pollPeers contacts every configured peer once, to create or join a cluster. If
+// this node should create the cluster, initial lists its members. If the node must
+// poll again, waits gives the reason. If it has joined, all results are zero.
 func (f *bootstrapper) pollPeers(ctx context.Context) (initial []store.NodeRecord, waits string, err error) {
 	n := f.node
 	queried := slices.DeleteFunc(slices.Clone(n.cfg.Cluster.Peers), func(p Peer) bool { return p.ID == n.cfg.ID })
@@ -252,8 +252,9 @@ func (f *bootstrapper) blocker(reported *discoveryResult) string {
 	return ""
 }
 
-// requestJoin asks the leader named in the handshake response w to add this node.
-// It reuses conn if that already leads to the leader.
+// requestJoin asks the leader to add this node to the cluster. conn and w are a
+// connection to any member and its handshake response, which names the leader. If
+// the node was not added, done is false and text gives the reason.
 func (f *bootstrapper) requestJoin(ctx context.Context, conn net.Conn, w *handshakeResponse) (text string, done bool) {
 	if w.Leader == "" {
 		return "no known leader", false

@@ -23,9 +23,11 @@ type clockSkewChecker struct {
 }
 
 // beforeLeading checks a newly elected leader's wall clock, and transfers
-// leadership if a quorum agrees on a different time. Peers are queried only if the
-// clock disagrees with the previous leader's, because a dead peer takes
-// probeTimeout to fail.
+// leadership if a quorum agrees on a different time. leads reports whether this
+// node remains the leader, and verified whether its clock was confirmed to be correct.
+//
+// Peers are not queried if the clock matches the previous leader's, because a dead
+// peer would delay failover by probeTimeout.
 func (c *clockSkewChecker) beforeLeading() (leads, verified bool) {
 	n, members := c.node, c.inst.members()
 	if n.conns == nil || soleVoter(members, n.cfg.ID) {
@@ -56,9 +58,10 @@ const (
 	clockStablePeriod  = 10 * time.Minute // a clock that has not stepped for this long is trusted
 )
 
-// settleLeap corrects the downtime estimate made after a full cluster restart (see
-// [store.Leap]). It first waits until the wall clock can be trusted, and gives up
-// if this node stops being the leader of the given term.
+// settleLeap corrects the cluster's monotonic clock after a full cluster restart.
+// The restart advanced that clock by the downtime, measured with a wall clock that
+// may have been wrong (see [store.Leap]). settleLeap waits until the wall clock can
+// be trusted and then measures again. It gives up if the leadership term ends.
 func (c *clockSkewChecker) settleLeap(term uint64) {
 	n := c.node
 	ticker := time.NewTicker(clockCheckInterval)
@@ -91,9 +94,10 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 	}
 }
 
-// baseline returns the cluster metadata whose timestamps mark the start of an
-// outage. With several voters it omits Known, the last synchronized clock reading,
-// which may come from an old leader and predate timestamps that peers have verified.
+// baseline returns the metadata from which to measure how long the cluster was
+// down. With several voters it clears the Known field, the last synchronized clock
+// reading. That reading may come from an old leader, and peers may have verified
+// newer timestamps since.
 func (c *clockSkewChecker) baseline() *store.Meta {
 	n := c.node
 	meta := n.replica.meta()
@@ -121,9 +125,10 @@ type clockSample struct {
 	ok            bool  // the peer responded
 }
 
-// samplePeers returns how far the local wall clock is ahead of the cluster's
-// median, and whether a quorum agrees on that median. It also updates this node's
-// estimate of the cluster's monotonic time from the responses.
+// samplePeers compares the local wall clock with those of the peers. off is how far
+// it is ahead of the median, in ns. agreed reports whether a quorum of clocks is
+// close to that median. The responses also update this node's estimate of the
+// cluster's monotonic time.
 func (c *clockSkewChecker) samplePeers(members raft.Configuration) (off int64, agreed bool) {
 	n := c.node
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)

@@ -57,7 +57,8 @@ func (o *clockOffsetEstimator) best() (by, bound int64) {
 }
 
 // drift returns how fast the clock offset is changing, in seconds per second. It
-// returns 0 until it has been called over a period of driftSpan.
+// compares the current offset with one saved by an earlier call, so it returns 0
+// until driftSpan has passed since the first call.
 func (o *clockOffsetEstimator) drift(at time.Time) float64 {
 	by, bound := o.best()
 	if bound == 0 {
@@ -80,7 +81,8 @@ func (o *clockOffsetEstimator) drift(at time.Time) float64 {
 	return float64(by-o.older.offset) / float64(at.Sub(o.older.at))
 }
 
-// minimumOffset returns the value closest to zero in [offset-by, offset+by].
+// minimumOffset returns the smallest clock offset consistent with a measurement of
+// offset ± by, so that measurement error is not mistaken for clock skew.
 func minimumOffset(offset, by int64) int64 {
 	if offset < 0 {
 		return min(offset+by, 0)

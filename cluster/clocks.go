@@ -8,12 +8,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// clusterClock produces the wall and elapsed timestamps of log entries.
+// clusterClock produces the two timestamps of each log entry: wall time and
+// "elapsed" time, a monotonic clock shared by the whole cluster.
 //
-// Elapsed time is a cluster-wide monotonic clock that passes from leader to leader.
-// Followers receive it several times a second and extrapolate with their own
-// monotonic clocks. Only after a full cluster restart does it depend on a wall
-// clock: it then jumps forward by the estimated downtime, which is called a leap.
+// The leader sends the elapsed time to followers several times a second. They
+// advance it with their own monotonic clocks, so a new leader can continue it.
+// After a full cluster restart, no node has a current value. Only then is a wall
+// clock used, to add the estimated downtime. That jump is called a leap.
 type clusterClock struct {
 	id     string // local node ID
 	wall   Clock
@@ -39,9 +40,10 @@ type clusterClockReading struct {
 
 func (k *clusterClockReading) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
 
-// observe updates the local estimate of cluster time from a peer's clock readings,
-// which are at most trip ns old. The estimate is only clamped to the range they
-// allow, so a delayed reading has little effect and drift cannot accumulate.
+// observe updates a follower's estimate of the cluster's clocks from a peer's
+// readings. The readings are up to trip ns old, so the true monotonic time lies in
+// [elapsed, elapsed+trip]. The estimate moves only if it is outside that range,
+// which corrects drift without adding network delay.
 func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 	if elapsed == 0 || trip < 0 {
 		return
@@ -64,10 +66,12 @@ func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 const maxUnverifiedLeap = int64(time.Second)
 
 // start initializes the cluster's monotonic clock on a new leader that has applied
-// all entries. It continues from the previous leader's reading if there is one.
-// Otherwise it adds the downtime, measured by the wall clock since the last entry.
-// If the wall clock is verified, it measures from the last verified timestamp
-// instead, because the last entry's timestamp may be wrong.
+// all entries. Normally the clock continues from the previous leader's reading.
+//
+// After a full cluster restart there is no such reading, so start adds the wall
+// time that has passed since the last log entry. That entry's timestamp may be
+// wrong. If the local wall clock is verified, start therefore prefers to measure
+// from m.Known, the last trusted timestamp.
 func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,12 +113,14 @@ func (c *clusterClock) stop() {
 	c.leapEnd.Store(0)
 }
 
-// leapRecorded reports whether the log already reflects this node's unverified
-// estimate of the cluster's downtime. It is true if there is no such estimate.
+// leapRecorded reports whether the last clock leap, if any, has reached the log. A
+// leap is the unverified downtime that this node added to the cluster's monotonic
+// clock after a full cluster restart.
 func (c *clusterClock) leapRecorded() bool { return c.lastElapsed.Load() >= c.leapEnd.Load() }
 
-// needsSyncPoint reports whether b's timestamps should replace the last trusted
-// clock reading, m.Known, because it is missing or the clocks have drifted from it.
+// needsSyncPoint reports whether to save b's timestamps in m.Known, the trusted
+// clock reading from which downtime is measured after a restart. A new reading is
+// needed if there is none, or if the wall and monotonic clocks have drifted apart.
 func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	if m.Leap != nil || c.leapEnd.Load() != 0 {
 		return false // the old point is needed to settle the leap
@@ -141,8 +147,9 @@ func (c *clusterClock) synchronized(b *store.Batch) bool {
 	return synced
 }
 
-// stamp timestamps a log entry and flags clock events not yet in the metadata m:
-// the wall clock is synchronized, or a downtime estimate was added or corrected.
+// stamp sets the timestamps of a new log entry. It also sets the flags that bring
+// the replicated clock metadata, m, up to date. b.Known marks the timestamps as
+// trusted. b.Leap records or corrects the downtime estimated after a restart.
 func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
 	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)
@@ -178,8 +185,9 @@ func (c *clusterClock) elapsed() int64 {
 	return 0
 }
 
-// shareable returns the cluster's monotonic time for sending to peers. It returns 0
-// while that time includes an uncommitted downtime estimate, which must not spread.
+// shareable returns the cluster's monotonic time to send to peers, or 0 to send
+// none. After a full cluster restart, that time includes an estimate of the
+// downtime. Peers must not adopt the estimate before the log records it.
 func (c *clusterClock) shareable() int64 {
 	if !c.leapRecorded() {
 		return 0
@@ -187,8 +195,9 @@ func (c *clusterClock) shareable() int64 {
 	return c.elapsed()
 }
 
-// leaderOffset returns how far the local wall clock is ahead of the last leader's
-// extrapolated clock, and that leader's ID ("" if unknown).
+// leaderOffset returns how far the local wall clock is ahead of the last leader's,
+// in ns, and that leader's ID ("" if unknown). It estimates the leader's clock from
+// the last reading received.
 func (c *clusterClock) leaderOffset() (off int64, leader string) {
 	k := c.anchor.Load()
 	if k == nil {
@@ -202,9 +211,9 @@ func (c *clusterClock) applied(wall, elapsed int64) {
 	c.lastElapsed.Store(elapsed)
 }
 
-// now returns the wall time and the cluster's monotonic time, in ns. Until this
-// process leads or receives the latter from a peer, it is estimated from the last
-// log entry and the wall clock.
+// now returns the wall time and the cluster's monotonic time, in ns. Just after
+// startup, the monotonic time is not known yet. It is then estimated as the value
+// in the last log entry plus the wall time that has passed since.
 func (c *clusterClock) now() (wall, elapsed int64) {
 	wall = c.wall.Now().UnixNano()
 

@@ -9,12 +9,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// commitNotifier tells followers about a commit immediately. Raft waits for the
-// next entry or up to 100 ms, which would delay reads and waiters on followers.
+// commitNotifier notifies followers as soon as an entry commits. Raft alone would
+// wait for the next entry or up to 100 ms, which delays reads on followers.
 //
-// A notice is an empty AppendEntries in the term of the committed entry, so it is
-// valid however late it arrives. Raft's current term might belong to another
-// leader, which the notice would depose.
+// The notice is an empty AppendEntries request. It carries the term of the
+// committed entry, so it is valid however late it arrives. Using Raft's current
+// term would be unsafe: if another node leads that term, the notice would make it
+// step down.
 type commitNotifier struct {
 	node      *Node
 	committed atomic.Pointer[logPosition] // last applied entry that this node proposed

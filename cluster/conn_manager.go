@@ -95,8 +95,9 @@ func (l *connManager) close() error {
 	return err
 }
 
-// addresses returns a node's addresses in dial order: configured, self-reported,
-// then stored. Any of them may be wrong, so the one that failed last moves to the end.
+// addresses returns the addresses to try for a node, in order: the one in Peers,
+// the one the node last advertised, and the one in the replicated state. Any may be
+// outdated, so the address that failed most recently is moved to the end.
 func (l *connManager) addresses(id string) []string {
 	var list []string
 	add := func(address string) {

@@ -9,13 +9,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// expediteElection shortens failover by triggering Raft's heartbeat check as soon
-// as the leader is overdue. It runs until ctx is done.
+// expediteElection shortens failover by making Raft check for missed heartbeats as
+// soon as the leader is overdue. It runs until ctx is done.
 //
-// Raft checks at random, every one to two heartbeat timeouts, and a voter rejects
-// pre-votes until it has checked, so failover takes two or three timeouts. To avoid
-// split votes without that randomness, voters check in ID order, a quarter timeout
-// apart, which exceeds the spread of the last heartbeats.
+// On its own, Raft checks at random intervals of one to two heartbeat timeouts. A
+// voter rejects pre-votes until its own check fails, so failover takes two or three
+// timeouts. The randomness exists to avoid split votes. Here voters avoid them by
+// checking in ID order, a quarter timeout apart. That gap is larger than the
+// difference in when they received their last heartbeat.
 func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time.Duration) {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
@@ -37,8 +38,9 @@ func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time
 	}
 }
 
-// checkLeader triggers Raft's heartbeat check if the leader has been silent for
-// timeout plus this voter's stagger delay. It returns the time until the next call.
+// checkLeader makes Raft check for missed heartbeats if the leader has been silent
+// for longer than timeout. Each voter adds a different delay, to avoid split votes.
+// It returns how long to wait before calling it again.
 func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	_, leader := r.LeaderWithID()
 	rank := rankOf(r.GetConfiguration().Configuration(), id, string(leader))

@@ -57,14 +57,16 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 	return err
 }
 
-// exceeds reports whether bytes is over threshold times Eviction.CacheBytes.
+// exceeds reports whether bytes is above a threshold, which is given as a multiple
+// of the payload cache size (Eviction.CacheBytes). It is false if eviction is off.
 func (f *stateFlusher) exceeds(bytes, threshold int64) bool {
 	e := f.node.cfg.Eviction
 	return e != nil && bytes/threshold > int64(e.CacheBytes)
 }
 
-// setDirtyBytes records the payload size of the next flush, and wakes the
-// goroutines that are waiting for it to cross a threshold.
+// setDirtyBytes records how many payload bytes are waiting to be flushed. If there
+// are too many, it wakes the flusher. When the number falls again, it wakes the
+// goroutines blocked by backpressure.
 func (f *stateFlusher) setDirtyBytes(bytes int64) {
 	before := f.dirtyBytes.Swap(bytes)
 	if f.exceeds(bytes, flushNowAt) && !f.exceeds(before, flushNowAt) {
@@ -76,10 +78,12 @@ func (f *stateFlusher) setDirtyBytes(bytes int64) {
 	}
 }
 
-// awaitCapacity pauses the applying of log entries while the next flush is too
-// large. Throttling callers is not enough: followers and log replay have none, and
-// one small entry can change many runs with large payloads. It does not block while
-// Storage is failing, so that the node can still transfer leadership.
+// awaitCapacity blocks the apply goroutine while too many payload bytes are waiting
+// to be flushed. It does not block while Storage is failing, so that the node can
+// still transfer leadership.
+//
+// Throttling API calls would not be enough to limit memory. Entries also come from
+// the leader or from log replay, and one small entry can change many large runs.
 func (f *stateFlusher) awaitCapacity() {
 	blocked := func() bool { return f.exceeds(f.dirtyBytes.Load(), blockApplyAt) && f.fault.Load() == nil }
 	for blocked() {

@@ -97,8 +97,9 @@ func (f *stateFlusher) changed(st *store.State) {
 	}
 }
 
-// limits returns two thresholds on the records not yet written to disk. At urgent,
-// a flush starts early; at lag, the pause between flushes is minimal.
+// limits returns the numbers of unflushed records at which flushing speeds up. The
+// first, urgent, starts a flush without waiting for flushInterval. The second, lag,
+// also cuts the pause between flushes to its minimum.
 func (f *stateFlusher) limits() (urgent, lag int) {
 	bound := f.node.cfg.MaxUnflushed
 	return min(flushRows, bound/2), min(flushLag, bound/4*3)
@@ -106,9 +107,10 @@ func (f *stateFlusher) limits() (urgent, lag int) {
 
 func (f *stateFlusher) failure() *StorageError { return f.fault.Load() }
 
-// full reports whether the records or payloads not yet on disk have reached their
-// limit, or a clock correction is in progress, so that new work must wait. It is
-// false while Storage is failing, when calls are rejected instead.
+// full reports whether new work, such as enqueues, must wait. That is the case when
+// too many records or payload bytes are unflushed, and while the cluster's clock is
+// being corrected. It is false while Storage is failing, because calls are then
+// rejected rather than delayed.
 func (f *stateFlusher) full() bool {
 	return (f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), blockIntakeAt) || f.correcting.Load()) && f.fault.Load() == nil
 }
@@ -200,8 +202,9 @@ func (f *stateFlusher) flushLocked() error {
 	return nil
 }
 
-// takeLocked moves the state's unflushed changes into f.pending. It does nothing if
-// a flush is pending or the node has halted, as its state may then be inconsistent.
+// takeLocked collects the state's unflushed changes in f.pending, unless an earlier
+// set is still waiting to be written. It does nothing on a halted node, whose state
+// may be inconsistent.
 func (f *stateFlusher) takeLocked() {
 	if f.pending != nil || f.node.parking.err() != nil {
 		return

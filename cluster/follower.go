@@ -87,8 +87,9 @@ func (f *leaderConnector) wait(changed <-chan struct{}, leaderless bool) {
 	}
 }
 
-// forwardTo forwards commands to the leader over r until it closes or another node
-// becomes leader. While no leader is known, it sends nothing but still accepts replies.
+// forwardTo forwards commands to the leader over r, until the connection closes or
+// the leader changes. During an election it stops forwarding, but still receives
+// the replies to earlier commands.
 func (f *leaderConnector) forwardTo(r *peerConn) {
 	n := f.node
 	var own sync.WaitGroup
@@ -148,8 +149,9 @@ func (f *leaderConnector) recordResult(err error, waits unavailableReason) {
 	}
 }
 
-// discoverLeader asks all peers who the leader is. If there is none, waits gives
-// the reason. An error means that this node was removed or its ID is in use elsewhere.
+// discoverLeader queries all peers for the leader's ID. If there is no leader, the
+// second result explains why. An error means that this node was removed from the
+// cluster or that another process uses its ID.
 func (f *leaderConnector) discoverLeader() (leader string, waits unavailableReason, err error) {
 	type leaderLookupResult struct {
 		id, leader string
@@ -212,10 +214,10 @@ func (f *leaderConnector) knownPeers() map[string][]string {
 // errPeerLostData means that a member is running with an empty data directory.
 var errPeerLostData = errors.New("peer has lost its data")
 
-// queryPeer finds the leader through one peer and checks that this node is still a member.
+// queryPeer asks one peer for the leader's ID and checks that this node is still a member.
 //
-// It uses a join stream so that peers learn this node's address. Otherwise the
-// leader would never find a non-voter that has moved.
+// It connects as if to join, because that makes the peer record this node's
+// address. Otherwise the leader could never reach a non-voter whose address has changed.
 func (f *leaderConnector) queryPeer(ctx context.Context, id string, addresses []string) (leader string, err error) {
 	n := f.node
 	fault := errors.New("peer has no known address")
@@ -249,8 +251,8 @@ func (f *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 	return "", fault
 }
 
-// electionBlocker explains why there is no leader, given the failures of
-// unreachable nodes by ID.
+// electionBlocker explains why there is no leader, for example that too few voters
+// are reachable. failures maps the ID of each unreachable node to its error.
 func (f *leaderConnector) electionBlocker(failures map[string]error) unavailableReason {
 	elect := f.latestVoters()
 	missing, lost := make(map[string]string), 0

@@ -67,7 +67,8 @@ func (f *raftFSM) Apply(l *raft.Log) any {
 	return nil
 }
 
-// batch decodes a log entry's commands, or reuses own if this node proposed it.
+// batch returns the commands of log entry l. If this node proposed the entry, own
+// is the original batch, which is reused where possible to avoid decoding.
 func (f *raftFSM) batch(l *raft.Log, own *proposalBatch) (b *store.Batch, err error) {
 	if own != nil && canSkipDecode(&own.body) {
 		return &own.body, nil

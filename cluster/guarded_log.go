@@ -132,8 +132,9 @@ func (g *faultHandlingLogStore) beginInstall(index uint64) error {
 	return g.SetUint64(installedKey, index)
 }
 
-// finishInstall schedules a Raft restart if an installed snapshot replaced log
-// entries at or beyond its index. Call it before Raft empties the log.
+// finishInstall is called after a snapshot at index is installed and before Raft
+// empties the log. Raft keeps using its cached last log position afterward. If that
+// position is at or beyond index, finishInstall arranges a Raft restart to reset it.
 func (g *faultHandlingLogStore) finishInstall(index uint64) {
 	last, err := g.inner.LastIndex()
 	switch {
@@ -188,9 +189,10 @@ func (g *faultHandlingLogStore) GetUint64(key []byte) (uint64, error) {
 
 func (g *faultHandlingLogStore) FirstIndex() (uint64, error) { return g.inner.FirstIndex() }
 
-// quiet keeps Raft from waking an idle single node until end is called. Every ten
-// seconds, Raft reads the oldest log entry for an unused metric. quiet makes GetLog
-// block that read, which is safe because Raft reads no other applied entries here.
+// quiet stops Raft's periodic wakeups on an idle single node, until end is called.
+// Every ten seconds, a Raft goroutine reads the oldest log entry for an unused
+// metric. quiet makes that read block in GetLog. This is safe because, without
+// followers, Raft has no other reason to read an applied entry.
 func (g *faultHandlingLogStore) quiet() (end func()) {
 	alone := make(chan struct{})
 	g.quietUntil.Store(&alone)
@@ -286,8 +288,9 @@ func checkConfiguration(data []byte) (err error) {
 }
 
 // truncate deletes up to truncateStep of the oldest entries if the log is over its
-// size limit, and reports whether there are more to delete. It stays below durable,
-// the last flushed index. Only the flusher calls it.
+// size limit, and reports whether there are more to delete. durable is the last
+// index flushed to Storage; entries from there on are never deleted. Only the
+// flusher calls truncate.
 func (g *faultHandlingLogStore) truncate(durable uint64) (more bool) {
 	g.cut = max(g.cut, g.size.cut())
 	upTo := min(g.cut, durable-min(durable, minTrailing))

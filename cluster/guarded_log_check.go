@@ -31,9 +31,9 @@ func (g *faultHandlingLogStore) check(at flushedLogPosition, applied uint64) err
 	return nil
 }
 
-// checkStorage verifies that the log continues from the position of Storage, with
-// no gap and the same term. If a crash interrupted a snapshot installation, it
-// empties the stale log instead.
+// checkStorage verifies that the log continues without a gap from the last entry
+// flushed to Storage, given by index and term. A mismatch is expected if a crash
+// interrupted a snapshot installation. In that case it empties the obsolete log.
 func (g *faultHandlingLogStore) checkStorage(index, term uint64) error {
 	first, err := g.inner.FirstIndex()
 	if err != nil {
@@ -70,7 +70,8 @@ func (g *faultHandlingLogStore) checkStorage(index, term uint64) error {
 	return nil
 }
 
-// installed reports whether the last snapshot installation, complete or not, was at index.
+// installed reports whether the last snapshot that this node began to install has
+// the given log index.
 func (g *faultHandlingLogStore) installed(index uint64) bool {
 	at, err := g.inner.GetUint64(installedKey)
 	return err == nil && at == index

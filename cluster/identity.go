@@ -85,8 +85,9 @@ func (l *connManager) claimID(meta *store.Meta, h *handshakeRequest) bool {
 	return true
 }
 
-// idInUse reports whether another live process uses the connecting peer's node ID.
-// If recorded is true, it counts only processes whose data directory ID is incarnation.
+// idInUse reports whether another live process uses the connecting peer's node ID,
+// by probing the other addresses known for that ID. If recorded is true, the
+// process must also have the given data directory ID (incarnation).
 func (l *connManager) idInUse(h *handshakeRequest, incarnation string, recorded bool) bool {
 	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 	defer cancel()

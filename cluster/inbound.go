@@ -62,8 +62,9 @@ func (t *raftTransport) has(index, term uint64) bool {
 }
 
 // skipSnapshot discards a snapshot that this node does not need, and passes Raft a
-// heartbeat in its place. It reads the whole snapshot first, because a successful
-// response confirms the sender's leadership and so must be current.
+// heartbeat in its place. The sender takes the response as proof that it is still
+// the leader. To keep that proof fresh, Raft gets the heartbeat only after the
+// whole snapshot has been read.
 func (t *raftTransport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapshotRequest, out chan<- raft.RPC) {
 	if _, err := io.Copy(io.Discard, rpc.Reader); err != nil {
 		rpc.Respond(nil, err)
@@ -89,14 +90,15 @@ func (t *raftTransport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapsho
 	}
 }
 
-// adjustAppend works around two defects in Raft's handling of AppendEntries.
+// adjustAppend edits an incoming AppendEntries request to avoid two Raft defects.
 //
-// It caps the commit index at the last entry the request covers. Raft would
-// otherwise commit a local tail written by another leader.
+// First, it caps the commit index at the request's last entry. Raft would otherwise
+// also commit later local entries, which may be left over from another leader.
 //
-// It also skips the consistency check if the previous entry is applied but
-// compacted, which Raft would reject forever. Applied entries are in every later
-// leader's log, and Raft still checks the sender's term.
+// Second, Raft checks that the entry preceding the request is in the local log. If
+// that entry was applied and then compacted, the check would fail forever, so
+// adjustAppend disables it. This is safe because every later leader has all applied
+// entries, and Raft still checks the sender's term.
 func (t *raftTransport) adjustAppend(req *raft.AppendEntriesRequest) {
 	req.LeaderCommitIndex = min(req.LeaderCommitIndex, req.PrevLogEntry+uint64(len(req.Entries)))
 

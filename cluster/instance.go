@@ -37,9 +37,9 @@ func (n *Node) latestMembers() raft.Configuration {
 	return raft.Configuration{}
 }
 
-// await starts a Raft operation and waits until it completes, ctx is done or the
-// log fails. [raftInstance.stop] waits for it too, as Raft never completes it after
-// shutdown.
+// await calls ask to start a Raft operation, and waits until it completes, ctx is
+// done or the log fails. Even if await returns early, [raftInstance.stop] waits for
+// the operation, because Raft never resolves a future after shutdown.
 func (inst *raftInstance) await(ctx context.Context, ask func() raft.Future) error {
 	if !inst.pending.begin() {
 		return raft.ErrRaftShutdown

@@ -50,9 +50,10 @@ func (n *Node) trimLegacyLog() (err error) {
 	return log.DeleteRange(1, 1)
 }
 
-// storeBootstrapEntry writes the first log entry, which holds the initial members,
-// to a Storage that was never flushed. An empty log needs no format migration, so
-// then it resets Storage instead.
+// storeBootstrapEntry prepares a Storage that was never flushed for migration from
+// the legacy format. It copies the initial members from the first log entry, so
+// that the entry can be deleted. If the log is empty, there is nothing to migrate
+// and it resets Storage instead.
 func (n *Node) storeBootstrapEntry(log LogStore, empty bool) error {
 	var flush store.Flush
 	var members []byte

@@ -14,9 +14,9 @@ import (
 
 func (c *Config) lacksCredentials() bool { return c.TLS == nil && c.Secret == "" }
 
-// allowsLocalSecret reports whether all nodes may be on this machine, where
-// they can share a secret through the file system. The addresses of a custom
-// Network are opaque, so it always qualifies.
+// allowsLocalSecret reports whether the nodes may share a generated secret through
+// a local file. That works only on one machine, so Bind must be a loopback address.
+// A custom Network is always allowed, because its addresses cannot be interpreted.
 func (c *Config) allowsLocalSecret() bool {
 	host, _, _ := net.SplitHostPort(c.Bind) // Validate reports a malformed address
 	return c.Network != nil || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()

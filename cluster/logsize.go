@@ -29,8 +29,9 @@ type logRangeSize struct {
 	bytes int64
 }
 
-// newLogSizeEstimator returns a tracker for a log that holds entries first through
-// last, assumed to be of equal size. bytes is their total and keep is the size to retain.
+// newLogSizeEstimator returns an estimator for a log whose entries, first through
+// last, total the given number of bytes. It assumes that they are equal in size.
+// keep is the number of bytes to retain when truncating.
 func newLogSizeEstimator(keep int64, first, last uint64, bytes int64) *logSizeEstimator {
 	s := &logSizeEstimator{keep: keep}
 	if first == 0 || last < first {
@@ -77,8 +78,9 @@ func (s *logSizeEstimator) between(after, upTo uint64) (bytes int64) {
 	return bytes
 }
 
-// cut returns the last log index to delete so that about keep bytes remain, or 0.
-// It counts those entries as deleted.
+// cut returns the index up to which the log should be truncated so that about
+// s.keep bytes remain, or 0 if it is small enough. It subtracts the entries to be
+// deleted from the size estimate.
 func (s *logSizeEstimator) cut() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

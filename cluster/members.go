@@ -57,9 +57,9 @@ func (c *peerStatusTracker) recent(id string) (peerStatus, bool) {
 	return last.status, ok && time.Since(last.at) < contactTimeout
 }
 
-// caughtUp reports whether a node was close enough to the leader, at its last
-// status report, to become a voter. Comparing with the leader's current index
-// instead would never promote a node while the log grows quickly.
+// caughtUp reports whether a node has applied enough of the log to become a voter.
+// It compares the node's last reported index with the leader's index at the time of
+// that report. Against the current index, a node would always seem behind under load.
 func (c *peerStatusTracker) caughtUp(id string, log *logSizeEstimator) bool {
 	last, _ := c.last(id)
 	return last.status.Applied > 0 && last.status.Applied+maxPromotionLag >= last.leaderApplied &&

@@ -14,10 +14,11 @@ import (
 
 // membershipManager adds and removes nodes. It runs on the leader.
 //
-// A change updates Raft's configuration and then the node records in the state. The
-// order matters if the leader fails in between: a node starts working once the
-// state lists it, and one removed only from the state would remain a member without
-// a session. The next leader's autopilot completes an interrupted change.
+// A change updates Raft's configuration first and the replicated node records
+// second. If the leader fails in between, the next leader completes the change. The
+// opposite order would be unsafe. A new node starts working once it has a record,
+// so it must already be a Raft member. A removed node would lose its session but
+// remain a member.
 type membershipManager struct {
 	node *Node
 	busy chanLock // serializes membership changes
@@ -111,7 +112,8 @@ func (m *membershipManager) removeLocked(ctx context.Context, id string) error {
 	return m.set(ctx, &store.SetCluster{Remove: []string{id}})
 }
 
-// alive counts reachable and total voters, excluding one node.
+// alive returns how many voters are reachable and how many there are in total.
+// Neither count includes the node with the given ID.
 func (m *membershipManager) alive(members raft.Configuration, without string) (alive, voters int) {
 	for _, s := range members.Servers {
 		if s.Suffrage != raft.Voter || string(s.ID) == without {

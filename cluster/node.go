@@ -197,8 +197,9 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	}
 }
 
-// finish completes a shutdown. It stops Raft before the batch senders, which drain
-// its in-flight entries, and flushes last so that every applied entry is stored.
+// finish completes a shutdown. The batch senders stop only after Raft has, because
+// they must collect the results of in-flight entries. The final flush comes last,
+// so that every applied entry is stored.
 func (n *Node) finish() {
 	defer close(n.stopped)
 	close(n.flusher.quit)

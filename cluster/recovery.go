@@ -40,9 +40,9 @@ func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// LogContains reports whether log holds the last batch that was applied to the
-// state with the given metadata. It compares timestamps, because unrelated clusters
-// use the same indexes and terms.
+// LogContains reports whether log holds the last batch of commands applied to a
+// state, where at is that state's metadata. It identifies the batch by timestamp,
+// because an unrelated cluster's log can have the same index and term.
 func LogContains(log LogStore, at store.Meta) bool {
 	for index := at.Index; index > 0; index-- {
 		if e, err := readEntry(log, index); err != nil || len(e.Data) > 0 {

@@ -23,13 +23,14 @@ const (
 	keyRuns = "runs"
 )
 
-// Repair rebuilds the corrupt unfinished runs in Storage after a read failed with
-// cause, and reports whether it rebuilt any. It returns false immediately unless
-// cause is [store.ErrCorrupt]. It requires [Setup].Eviction with a boltstore as its
-// Source. Flushes and [Node.LoadPayloads] repair automatically.
+// Repair rebuilds the corrupt records of unfinished runs in Storage, and reports
+// whether it rebuilt any. cause is the error from a failed read; Repair does
+// nothing unless it is [store.ErrCorrupt]. It requires [Setup].Eviction with a
+// boltstore as its Source. Flushes and [Node.LoadPayloads] repair automatically.
 //
-// A corrupt evicted payload is fetched with [Setup].FindPayloads. Only a node
-// without peers gives it up; see [store.Run.PayloadLost].
+// A corrupt payload that is no longer in memory is fetched with
+// [Setup].FindPayloads. If no copy is found, a single node marks it as lost (see
+// [store.Run.PayloadLost]). On a node with peers, the repair fails instead.
 func (n *Node) Repair(ctx context.Context, cause error) bool {
 	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.busy.lock(ctx) != nil {
 		return false
@@ -76,7 +77,8 @@ type corruptRunRebuilder struct {
 	lost    []store.RunID
 }
 
-// rebuild reconstructs the runs between two IDs, whose stored data is corrupt.
+// rebuild reconstructs the runs whose IDs lie strictly between the two given IDs.
+// data is their corrupt stored form, from which intact payloads are salvaged.
 func (b *corruptRunRebuilder) rebuild(after, before store.RunID, data []byte) (runs []*store.Run, _ error) {
 	n := b.node
 	runs = slices.Collect(Walk(n, func(st *store.State) iter.Seq[*store.Run] { return st.FlushedRuns(after, before) }))

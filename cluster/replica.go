@@ -73,9 +73,10 @@ func (r *replica) voters() map[string]bool {
 	return voters
 }
 
-// appliedThrough reports whether the state reflects the log up to a nonzero index.
-// It ignores trailing no-ops, which never reach the state. Raft's AppliedIndex is
-// unsuitable because it includes entries that are only queued.
+// appliedThrough reports whether all log entries up to index have been applied to
+// the state. It is false for index 0. No-op entries count as applied, since Raft
+// never delivers them. Raft's AppliedIndex is unsuitable because it includes
+// entries that are still queued.
 func (r *replica) appliedThrough(log LogStore, index uint64) bool {
 	if index == 0 {
 		return false
@@ -114,8 +115,9 @@ func (r *replica) prepare(b *store.Batch) (leading bool) {
 	return true
 }
 
-// initSingleNode adds a command that sets the cluster ID and data format version,
-// unless both are current.
+// initSingleNode appends a command to b that gives a single node its cluster ID and
+// raises its data format version to level. It does nothing if the node already has
+// an ID and at least that version.
 func initSingleNode(b *store.Batch, known store.Meta, level uint16) {
 	if known.Cluster != "" && known.Level >= level {
 		return
@@ -151,8 +153,8 @@ func (r *replica) apply(l *raft.Log, b *store.Batch) (results []store.Result, er
 	return results, nil
 }
 
-// configure applies a Raft membership change. If term is unknown (0), the applied
-// index does not advance.
+// configure applies the Raft membership change at the given log position. A term of
+// 0 means unknown: the members are then stored without advancing the applied index.
 func (r *replica) configure(index, term uint64, c raft.Configuration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -197,9 +199,9 @@ func (r *replica) setApplied(index uint64) {
 	}
 }
 
-// lead records whether this node is the leader. Under the state lock, it calls
-// first() and, if leadership changed, the OnLead hook. A panic in either halts the
-// node and makes lead return false.
+// lead records whether this node is the leader, and calls the OnLead hook if that
+// changed. The given function runs before the hook, under the same state lock. If
+// the function or the hook panics, the node halts and lead returns false.
 func (r *replica) lead(leading bool, first func()) (ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

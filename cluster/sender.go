@@ -52,8 +52,9 @@ func (b *commandBatcher) run(s *batchSenderPool) {
 
 const rejectedBackoff = 10 * time.Millisecond
 
-// backOff keeps a sender from spinning during a leadership transfer, when Raft
-// rejects each entry immediately and OnDrop triggers another. It returns false on quit.
+// backOff pauses a sender briefly, and returns false on shutdown. It prevents a
+// busy loop during a leadership transfer, when Raft rejects each entry immediately
+// and the OnDrop hook then requests a new one.
 func (b *commandBatcher) backOff() bool {
 	timer := time.NewTimer(rejectedBackoff)
 	defer timer.Stop()
@@ -66,8 +67,9 @@ func (b *commandBatcher) backOff() bool {
 	}
 }
 
-// nextBatch waits for calls and returns a batch and where to send it: to the local
-// Raft or, if r is nil, to the remote leader. A nil batch tells the sender to exit.
+// nextBatch waits for queued commands and returns them as a batch, along with its
+// destination. That is the local Raft on the leader, and the connection to the
+// leader on a follower. A nil batch means that the sender must exit.
 func (b *commandBatcher) nextBatch(s *batchSenderPool) (bt *proposalBatch, r *raft.Raft, to *peerConn) {
 	for {
 		select {
@@ -137,11 +139,13 @@ func (b *commandBatcher) take() (bt *proposalBatch, r *raft.Raft, to *peerConn) 
 // multiple of MaxBatchBytes. Beyond it, a separate fsync adds little to the write.
 const sharedBatchFactor = 4
 
-// intakeCapacityLocked returns how many bytes of new work, such as enqueues, may
-// join a batch. left is the space after attempt results, and may be negative.
+// intakeCapacityLocked returns how many bytes of new work, such as enqueues, may be
+// added to a batch. The results of finished attempts are added first. left is the
+// space that remains after them, and may be negative.
 //
-// If all results are in the batch, it makes room for the oldest command. Otherwise
-// bulk enqueues and their results would alternate, doubling the fsyncs.
+// If no more results are waiting, the batch may exceed its normal size to fit one
+// command of new work. Otherwise bulk enqueues and their results would go in
+// alternate batches, doubling the fsyncs.
 func (b *commandBatcher) intakeCapacityLocked(left int) int {
 	if len(b.reports.waiters) > 0 || len(b.intake.waiters) == 0 {
 		return left
@@ -154,8 +158,8 @@ func (b *commandBatcher) intakeCapacityLocked(left int) int {
 	return max(left, oldest)
 }
 
-// move transfers up to capacity bytes of queued commands to a batch, and at least
-// one if the batch is empty. It returns the remaining capacity.
+// move transfers queued commands to bt while they fit in capacity bytes, and
+// returns the capacity left. An empty batch accepts its first command whatever the size.
 func (l *proposalQueue) move(bt *proposalBatch, capacity int) (left int) {
 	n := 0
 	for _, w := range l.waiters {
@@ -195,11 +199,11 @@ func (b *commandBatcher) send(s *batchSenderPool, bt *proposalBatch, r *raft.Raf
 	return r.ApplyLog(raft.Log{Data: data, Extensions: checksum(data)}, 0), nil
 }
 
-// awaitPrevious blocks a single node's sender until the previous batch has committed.
+// awaitPrevious waits until the previous batch has committed. It does nothing in a
+// cluster, where waiting would cost a network round trip per entry.
 //
-// Raft chooses at random between applying one entry and writing the next, and
-// writing first delays workers by an fsync. Only a single node waits; in a cluster
-// it would cost a round trip per entry.
+// Without the wait, Raft may write the next entry before it applies the previous
+// one. That delays workers by an fsync.
 func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	if b.node.cfg.Cluster != nil {
 		return
@@ -216,8 +220,9 @@ func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	}
 }
 
-// markSubmitted records a batch's encoding just before it goes to Raft. If the
-// sender pool s was replaced, it returns false and the batch must not be sent.
+// markSubmitted records that bt, encoded as data, is about to go to Raft, so that
+// its log entry can be recognized when applied. It returns false if the sender pool
+// s has been replaced. The batch must then not be sent.
 func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

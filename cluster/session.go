@@ -193,8 +193,9 @@ func (n *Node) withDiskFault(ended error) error {
 	return ended
 }
 
-// preferUnknown returns unknownErr, the ErrOutcomeUnknown of an earlier attempt,
-// because that attempt may have committed. If there was none, it returns err.
+// preferUnknown chooses the error to report after retries: unknownErr if it is not
+// nil, and otherwise err. unknownErr is an earlier attempt's ErrOutcomeUnknown. It
+// takes precedence because that attempt may have committed.
 func preferUnknown(unknownErr, err error) error {
 	if unknownErr != nil {
 		return unknownErr

@@ -11,9 +11,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// snapshotStore presents Storage to Raft as its only snapshot. Startup therefore
-// needs no restore, and data is copied only when a follower needs it. Taking a
-// snapshot is just a flush, so a snapshot's metadata is never ahead of its data.
+// snapshotStore implements [raft.SnapshotStore] by treating the node's database
+// (Storage) as the only snapshot. Nothing has to be restored at startup, and data
+// is copied only when a follower needs it. Taking a snapshot just flushes Storage,
+// so a snapshot never claims a log index that its data has not reached.
 type snapshotStore struct {
 	node *Node
 
@@ -70,7 +71,8 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	return meta, f, nil
 }
 
-// openIncoming opens a received snapshot once. Closing it deletes the file.
+// openIncoming opens the snapshot received from the leader. Each snapshot can be
+// opened only once, and closing the reader deletes its file.
 func (s *snapshotStore) openIncoming() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -76,9 +76,9 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 	}
 }
 
-// next restarts Raft after a log fault: immediately if renew is set, which means
-// the disk is healthy, and otherwise with backoff. It returns nil if the node stops
-// or the log is corrupt.
+// next restarts Raft after fault has stopped it. If renew is set, the disk is
+// healthy and the first attempt is immediate. Other attempts use backoff. It
+// returns nil if the node stops or the log is corrupt.
 func (s *raftSupervisor) next(fault error, renew bool) *raftInstance {
 	n := s.node
 	if renew {

@@ -29,8 +29,9 @@ func (g *faultHandlingLogStore) checkTerm(term uint64) error {
 	return nil
 }
 
-// checkStoredTerm returns ErrDamaged if the log's current term is implausible.
-// storage is the term of the last flushed entry.
+// checkStoredTerm returns ErrDamaged if the saved Raft term is implausibly far
+// ahead of the last entry's term. The argument is the term of the last entry
+// flushed to Storage, which the log may no longer hold.
 func (g *faultHandlingLogStore) checkStoredTerm(storage uint64) error {
 	now, err := g.inner.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {

@@ -37,8 +37,9 @@ func (s Scope) contains(tenant, queue string) bool {
 
 func (s Scope) unrestricted() bool { return len(s.Tenants)+len(s.Queues) == 0 }
 
-// intersectScope returns the requested tenant or queue names that scope allows,
-// where an empty list means "any". It returns false if scope allows none of them.
+// intersectScope narrows the tenant or queue names in a request (asked) to those
+// the user may access (scope). An empty list stands for all names. It returns false
+// if the two lists have nothing in common.
 func intersectScope(asked, scope []string) ([]string, bool) {
 	switch {
 	case len(scope) == 0:

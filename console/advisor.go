@@ -79,8 +79,9 @@ func rejectAsOf(q *apiRequest) error {
 	return err
 }
 
-// authorizeProposal checks that the user could make the proposal's change directly,
-// so that approving or reverting it grants no extra permissions.
+// authorizeProposal checks that the user has permission for the change that an AI
+// advisor proposal makes. Otherwise approving or reverting a proposal would bypass
+// access control.
 func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 	r := q.http.Clone(q.ctx())
 	r.Method, r.Body, r.ContentLength = http.MethodGet, http.NoBody, 0

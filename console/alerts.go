@@ -46,8 +46,9 @@ func evaluateAlerts(s *alertRuleInput) []Need {
 	return all
 }
 
-// covers reports whether alert n makes alert o redundant. That is the case if o is
-// a health warning about n's task or schedule, or if both report failures of one task.
+// covers reports whether alert n makes alert o redundant. A health warning is
+// redundant if it names n's task or schedule. An alert about a schedule's failed
+// ticks is redundant if n reports why that task is failing.
 func (n *Need) covers(o *Need) bool {
 	switch o.Kind {
 	case "health":

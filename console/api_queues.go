@@ -89,7 +89,7 @@ type tenantInput struct {
 }
 
 // tenantLimits replaces the settings of a [scheduler.Tenant]. Omitted fields are
-// inherited from the tenant named in like.
+// inherited from the tenant that the "like" field names.
 type tenantLimits struct {
 	Like         string         `json:"like,omitempty"`          // tenant to inherit from, such as a pricing tier
 	Weight       int            `json:"weight,omitempty"`        // fair-share weight
@@ -119,8 +119,9 @@ type calendarDefinition struct {
 	Except []calendarExclusion `json:"except"`
 }
 
-// calendarExclusion is one "except" entry, as in a schedule file. Set days, from and to,
-// window and length, or ics.
+// calendarExclusion is a set of times to exclude, like an "except" entry in a
+// schedule file. Give a list of dates ("days"), a range ("from" and "to"), a
+// recurring period ("window" and "length"), or an iCalendar file ("ics").
 type calendarExclusion struct {
 	Days   []string  `json:"days,omitempty"` // 2026-12-25
 	From   time.Time `json:"from,omitzero"`

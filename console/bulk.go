@@ -19,7 +19,8 @@ type bulkHandler struct {
 	keys   *idempotencyTable
 }
 
-// target returns the resource to authorize, from the filter fields that have one value.
+// target returns the resource to authorize for a bulk action. It includes a task,
+// queue, tenant or schedule only if the filter selects exactly one.
 func (in *bulkActionInput) target(*handlerSet, *apiRequest) (Target, error) {
 	return in.runsFilter.asTarget(), nil
 }
@@ -79,9 +80,11 @@ var bulkActions = map[string]struct {
 // through its parent run.
 const skipFollowsParent = "step"
 
-// skipReason returns why a bulk action skips a matching run, or "". As in
-// [scheduler.Scheduler.CancelMany], a workflow step is skipped if its parent also
-// matches: canceling the parent cancels the step and runs its compensation.
+// skipReason returns why a bulk action must skip run r, or "" if it applies to r.
+//
+// Like [scheduler.Scheduler.CancelMany], a bulk cancellation skips a workflow step
+// whose parent also matches the filter. Canceling the parent already cancels the
+// step and runs its compensation.
 func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *runMatcher, asked []string) string {
 	why := bulkActions[action].left(r, asked)
 	selected := func(run *store.Run) bool {

@@ -35,12 +35,12 @@ type untypedCache struct {
 // shortTTL is the cache lifetime of frequently displayed statistics.
 const shortTTL = 2 * time.Second
 
-// get returns the value, refreshing it if it is older than ttl. The refresh budget
-// may extend ttl, so 0 means "always refresh unless that is expensive".
+// get returns the cached value, calling load to refresh it if it is older than ttl.
+// To save CPU, values that are expensive to load are kept longer, even if ttl is 0.
 //
 // A refresh runs in the background and can take a minute on a cold start. If the
-// request's time runs out first, get returns the stale value, or errSlow if there
-// is none. A later call gets the refresh's result or error.
+// request cannot wait that long, get returns the stale value, or errSlow if there
+// is none. The refresh continues, and a later call receives its result or error.
 func (c *untypedCache) get(q *apiRequest, ttl time.Duration, load func(context.Context) (any, error)) (value any, err error) {
 	requested := time.Now()
 	for {
@@ -88,7 +88,8 @@ func (c *untypedCache) stale() (any, error) {
 	return c.value, c.err
 }
 
-// ttlLocked extends ttl in proportion to the cost of a refresh.
+// ttlLocked returns how long to cache the value: ttl, or longer if refreshing that
+// often would exceed cpuBudget.
 func (c *untypedCache) ttlLocked(ttl time.Duration) time.Duration {
 	return max(ttl, min(time.Duration(float64(c.cost)/cpuBudget), maxTTL))
 }
@@ -208,9 +209,9 @@ type cacheRefreshBudget struct {
 // maxRefreshes limits concurrent refreshes, which may be disk-intensive.
 const maxRefreshes = 4
 
-// newSpawner returns a function that starts a cache refresh in the background, or
-// returns false after shutdown. At most maxRefreshes run at once, so a refresh that
-// read another cache could deadlock.
+// newSpawner returns a function that starts a cache refresh in the background. That
+// function returns false after shutdown. At most maxRefreshes run at once, so a
+// refresh must not wait for another cache, or it could deadlock.
 func newSpawner(s *scheduler.Scheduler) func(func(context.Context)) bool {
 	permits := make(chan struct{}, maxRefreshes)
 	return func(refresh func(context.Context)) bool {
@@ -236,8 +237,8 @@ const (
 	maxTTL    = 30 * time.Second // limit to which the budget extends a TTL
 )
 
-// extend returns ttl, lengthened in proportion to how far cache refreshes exceed
-// their CPU budget.
+// extend lengthens ttl when cache refreshes use too much CPU. For example, at twice
+// the budget it doubles ttl, up to maxTTL.
 func (t *cacheRefreshBudget) extend(ttl time.Duration) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()

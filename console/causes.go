@@ -112,8 +112,9 @@ func scanCauses(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, l
 	return mostFrequent(all, limit), nil
 }
 
-// failureFilters splits f into a filter for failed runs and one for scheduled runs,
-// which include those awaiting a retry. It omits a state that f excludes.
+// failureFilters returns the filters that find failures among the runs matching f.
+// One selects the Failed state. The other selects the Scheduled state, in which
+// runs wait for a retry. A filter is left out if f excludes its state.
 func failureFilters(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 	for _, state := range []scheduler.RunState{scheduler.Failed, scheduler.Scheduled} {
 		if len(f.States) > 0 && !slices.Contains(f.States, state) {

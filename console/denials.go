@@ -58,8 +58,9 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 	}
 }
 
-// count records a denied request. It returns the resource name it was counted under
-// ("" if too many are tracked) and whether this is that resource's first denial.
+// count records a denied request for the resource named target, and reports whether
+// it is the first. It also returns the name of the counter used. That is normally
+// target, but once too many resources are tracked, new ones share the name "".
 func (d *accessDenialLog) count(key userActionKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

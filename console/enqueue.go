@@ -65,20 +65,23 @@ func (h *enqueueHandler) enqueue(q *apiRequest, in enqueueInput) (Run, error) {
 	return run, resultErr
 }
 
-// wasMerged reports whether a retried request was debounced into another run the
-// first time, in which case looking up its own run ID fails with ErrNotFound.
+// wasMerged reports whether an earlier attempt of this request was merged into an
+// existing run by debouncing. lookupErr is the error from fetching the request's
+// own run. A merged request never created that run, so the error is ErrNotFound.
 func (s *enqueueRequest) wasMerged(lookupErr error) bool {
 	return s.Debounce != "" && errors.Is(lookupErr, scheduler.ErrNotFound)
 }
 
-// matches reports whether r has the request's task and input. It ignores the input
-// of a debounced run if later requests may have replaced it.
+// matches reports whether run r has the same task and input as the request. If
+// debouncing merged several requests into r, only the task is compared, because a
+// later request may have replaced the input.
 func (s *enqueueRequest) matches(r *scheduler.Run) bool {
 	return r.Task == s.asTarget().Task && (r.DebouncedCalls > 1 && r.DebounceKey == s.Debounce || sameJSON(r.Input, firstJSON(s.Input, s.Payload)))
 }
 
-// result builds the response to an enqueue that returned id and err. If the
-// idempotency key was already used, it returns the earlier run if same(run) is true.
+// result converts the outcome of an enqueue, id and err, to an API response. key is
+// the run ID derived from the idempotency key. If that run already exists, result
+// returns it, provided that same(run) confirms it came from an identical request.
 func (h *enqueueHandler) result(q *apiRequest, key, id scheduler.RunID, same func(*scheduler.Run) bool, err error) (Run, error) {
 	switch {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):
@@ -175,9 +178,11 @@ func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, 
 	return out, nil
 }
 
-// batchKey converts a batch's idempotency key to the ID from which its run IDs are
-// derived. For compatibility, a UUIDv7 older than keyLifetime is accepted: it is
-// treated like a non-UUID key unless it has already created runs.
+// batchKey converts a batch's idempotency key to the ID from which its run IDs are derived.
+//
+// For compatibility, it accepts a UUIDv7 key that is older than keyLifetime. If
+// that key has already created runs, it is used as is. Otherwise it is mapped to a
+// new ID, like a key that is not a UUID.
 func (h *enqueueHandler) batchKey(q *apiRequest) (scheduler.RunID, error) {
 	key, err := scheduler.ParseRunID(q.idempotencyKey())
 	if err != nil || !keyExpired(key) {

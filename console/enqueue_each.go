@@ -6,8 +6,9 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// enqueueEach enqueues a batch, skipping calls whose ID or unique key is in use.
-// key is the result of batchKey.
+// enqueueEach enqueues a batch of runs and reports an outcome for each. A run whose
+// ID or unique key is in use is skipped without failing the rest. key is the ID
+// from which the run IDs were derived, and is used to recognize a retried request.
 func (h *enqueueHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
 	results, err := h.sched.EnqueueEach(q.ctx(), calls)
 	if err != nil {

@@ -63,7 +63,8 @@ func (h *eventHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse
 	}}, nil
 }
 
-// inScope reports whether t subscribes to a single run or schedule that the caller may see.
+// inScope reports whether a user with restricted access may subscribe to topic t.
+// The topic must be a single run or schedule that the user can see.
 func (h *eventHandler) inScope(q *apiRequest, t *topicSubscription) (may bool) {
 	var err error
 	switch {

@@ -26,14 +26,17 @@ const (
 	keyEntrySize  = keyHashSize + len(scheduler.RunID{})
 )
 
-// An idempotencyTable turns an Idempotency-Key into the ID of the run or operation that
-// the request creates. The scheduler rejects a second use of that ID.
+// An idempotencyTable maps an Idempotency-Key to the ID of the run or bulk
+// operation that the request creates. A retry gets the same ID, which the scheduler
+// rejects as a duplicate.
 //
-// A UUIDv7 is its own ID. Other keys cannot simply be hashed into one, because an
-// ID's timestamp determines its run's order and retention. They reserve a new ID
-// in a replicated hash table first, so a retry gets the same ID on any node,
-// wherever the first request failed. Each bucket is a record that lists (key hash,
-// ID) entries, oldest first. Writes drop expired entries; nothing else prunes.
+// A key that is a UUIDv7 is used as the ID. Other keys cannot simply be hashed,
+// because an ID contains a timestamp that determines the run's order and retention.
+// For those keys, a new ID is saved in a replicated hash table before it is used,
+// so a retry finds it on any node.
+//
+// Each bucket is one record of (key hash, ID) entries, oldest first. Expired
+// entries are removed only when their bucket is written.
 type idempotencyTable struct {
 	buckets *records.Space[[]byte]
 }
@@ -85,9 +88,9 @@ func (t *idempotencyTable) reserve(ctx context.Context, user, key string) (sched
 	}
 }
 
-// findOrAddKey returns the run ID that a hash table bucket stores for an
-// idempotency key's hash. If there is none, it generates an ID and also returns the
-// updated bucket.
+// findOrAddKey looks up an idempotency key's hash in a hash table bucket and
+// returns its run ID. If the hash is absent, it generates an ID, and updated is the
+// new bucket for the caller to store. Otherwise updated is nil.
 func findOrAddKey(bucket []byte, hash [keyHashSize]byte) (id scheduler.RunID, updated []byte) {
 	for ; len(bucket) >= keyEntrySize; bucket = bucket[keyEntrySize:] {
 		if id = scheduler.RunID(bucket[keyHashSize:]); keyExpired(id) {

@@ -93,7 +93,8 @@ func (h *logHandler) get(q *apiRequest, in logQuery) (*streamResponse, error) {
 	return out, nil
 }
 
-// writeLine writes a log line as JSON, or as a server-sent event if the prefix head is set.
+// writeLine writes a log line as JSON. To send it as a server-sent event, pass the
+// event's opening text, up to "data: ", as head.
 func writeLine(w io.Writer, head string, l *scheduler.LogLine) error {
 	data, err := encode(l)
 	if err != nil {

@@ -44,8 +44,9 @@ func splitMount(r *http.Request, configured string) (mount, rest string) {
 	return stripped + "/", path
 }
 
-// escapedSuffix returns the suffix of raw that decodes to rest. It preserves %2F in
-// names that contain a slash.
+// escapedSuffix returns the end of the URL-escaped path raw whose unescaped form
+// equals rest, or "" if there is none. Escaping rest again would not work, because
+// a slash within a name (%2F) would become a path separator.
 func escapedSuffix(raw, rest string) string {
 	for i := range raw {
 		if raw[i] == '/' {

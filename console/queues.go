@@ -24,8 +24,9 @@ type queueHandler struct {
 
 var errQueueScope = fmt.Errorf("%w: the queue is shared with tenants outside your scope", errForbidden)
 
-// target returns the queue's authorization target. An out-of-scope queue is not
-// found, and users restricted to certain tenants may not change a queue.
+// target returns the queue as the resource to authorize. It returns ErrNotFound if
+// the user may not see the queue. It rejects writes by users who are restricted to
+// certain tenants, because all tenants share the queue.
 func (p *queuePathParams) target(_ *handlerSet, q *apiRequest) (Target, error) {
 	on := Target{Queue: p.Name}
 	switch {

@@ -101,7 +101,9 @@ func (q *apiRequest) respond(out any) {
 	_, _ = bytes.NewReader(body).WriteTo(q.w) // the client may have disconnected
 }
 
-// matchesVersion reports whether If-Match is absent or names version, alone or in an ETag.
+// matchesVersion reports whether the If-Match header allows a write to a resource
+// with the given version. The header must be absent, "*", the version itself, or an
+// ETag of that version.
 func (q *apiRequest) matchesVersion(version string) bool {
 	read := q.ifMatch()
 	return read == "" || read == "*" || read == version

@@ -73,7 +73,8 @@ func explainRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID) (
 	return e, err
 }
 
-// reloadRun fetches a run for the response to an update. A non-nil err is returned as is.
+// reloadRun fetches a run that was just created or changed, for use as the
+// response. err is the error from that change. If it is not nil, reloadRun only returns it.
 func reloadRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID, err error) (Run, error) {
 	if err != nil {
 		return Run{}, err

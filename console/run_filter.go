@@ -111,10 +111,12 @@ func (c *runMatcher) inJSON(data json.RawMessage) bool {
 	return bytes.Contains(data, c.text) || bytes.Contains(data, c.quoted)
 }
 
-// native reports whether the scheduler can evaluate the whole filter.
+// native reports whether [scheduler.RunFilter] expresses the whole filter, so that
+// the console does not have to check each run.
 func (c *runMatcher) native() bool { return c.retrying == nil && c.took == 0 && len(c.text) == 0 }
 
-// aggregated reports whether the scheduler can count matches without a scan.
+// aggregated reports whether the scheduler's aggregate counts support this filter.
+// If not, matching runs must be read and counted one by one.
 func (c *runMatcher) aggregated() bool {
 	return c.native() && c.Schedule == "" && c.Parent.IsZero() && len(c.Meta) == 0 && len(c.Workers) == 0
 }

@@ -88,8 +88,9 @@ func (h *runHandler) fill(q *apiRequest, page *RunPage, f *runMatcher, filter ru
 	return nil
 }
 
-// timeSlices splits f into consecutive time ranges, newest first, so that a scan
-// with few matches can check its deadline between them. Ranges grow while reads are fast.
+// timeSlices splits f into filters for consecutive time ranges, newest first. The
+// caller can then check its deadline after each range, even if no run matches. The
+// first range is an hour long, and ranges grow as long as they are quick to scan.
 func timeSlices(f scheduler.RunFilter, end time.Time) iter.Seq[scheduler.RunFilter] {
 	for _, bound := range []time.Time{f.To, f.Before.Time()} {
 		if !bound.IsZero() && bound.After(time.UnixMilli(0)) && bound.Before(end) {
@@ -157,8 +158,9 @@ func (h *runHandler) listByID(q *apiRequest, ids []string) (RunPage, error) {
 // shares its last six digits with another.
 const minIDSuffix = 6
 
-// findBySuffix scans for up to searchTime and returns the ten newest runs with an
-// ID suffix. Prefixes would be ambiguous, as they are timestamps.
+// findBySuffix returns the ten newest runs whose IDs end with the given text,
+// searching for at most searchTime. Short IDs are suffixes because an ID starts
+// with a timestamp, which many runs share.
 func (h *runHandler) findBySuffix(q *apiRequest, end string) (found []Run, err error) {
 	end = strings.ToLower(end)
 	if len(end) < minIDSuffix || strings.Trim(end, "0123456789abcdef-") != "" {

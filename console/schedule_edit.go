@@ -50,7 +50,8 @@ func (h *scheduleEditor) update(q *apiRequest, in updateScheduleInput) (Schedule
 	return h.setFields(q, &in.schedule, in.Fields)
 }
 
-// setFields applies fields to a schedule, whose version is 0 if it is new.
+// setFields authorizes and saves a change to the given fields of schedule prev. If
+// prev.Version is 0, the schedule does not exist yet and is created.
 func (h *scheduleEditor) setFields(q *apiRequest, prev *scheduler.Schedule, fields Fields) (Schedule, error) {
 	if fields == nil {
 		fields = make(Fields) // the body was empty

@@ -35,8 +35,8 @@ func (f Fields) resolveAlias(alias, name string) error {
 	return nil
 }
 
-// targetAfter returns the authorization target of schedule prev once the fields in
-// f are applied.
+// targetAfter returns the task, queue and tenant that schedule prev will have after
+// the edit f, so that access to them can be checked.
 func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
 	on := Target{Schedule: prev.ID, Task: prev.Task, Queue: prev.Queue, Tenant: prev.Tenant}
 	for name, to := range map[string]*string{"task": &on.Task, "queue": &on.Queue, "tenant": &on.Tenant} {
@@ -51,8 +51,8 @@ func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
 	return on
 }
 
-// pinScope sets the schedule's queue and tenant explicitly, so that task defaults
-// do not apply.
+// pinScope writes the authorized queue and tenant into a schedule definition.
+// Otherwise the task's defaults would apply, and the user may not have access to them.
 func (f Fields) pinScope(on Target) {
 	f["queue"], _ = json.Marshal(on.Queue)
 	f["tenant"], _ = json.Marshal(on.Tenant)
@@ -71,7 +71,8 @@ func (f Fields) resetOmitted(is *scheduler.Schedule) {
 	delete(f, "paused")
 }
 
-// locateFieldError replaces the byte position of a validation error with its field path.
+// locateFieldError makes a schedule validation error name the invalid field, such
+// as "steps[1].timeout", rather than a position in body. Other errors are unchanged.
 func locateFieldError(err error, body []byte) error {
 	fault, ok := errors.AsType[*schedfile.Error](err)
 	if !ok || fault.Field == "" {

@@ -21,8 +21,9 @@ type restoreScheduleRequest struct {
 	At time.Time `json:"at"`
 }
 
-// target loads the schedule as of the requested time and returns its authorization
-// target. The handler authorizes the current schedule.
+// target loads the old version of the schedule to be restored, and returns it as
+// the resource to authorize. Access to the current version is checked later, by the
+// route's handler.
 func (in *restoreScheduleInput) target(v *handlerSet, q *apiRequest) (Target, error) {
 	on := Target{Schedule: in.ID}
 	if in.Body.At.IsZero() {

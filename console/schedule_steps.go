@@ -40,8 +40,9 @@ func (q *apiRequest) authorizeWithSteps(action Action, on Target, steps []Fields
 	return nil
 }
 
-// stepPath returns the path of the step field, such as "[1].timeout", at a
-// one-based column of a schedule's single-line JSON definition.
+// stepPath converts an error position in a schedule definition to a path within its
+// "steps" array, such as "[1].timeout". definition is one line of JSON, and column
+// starts at 1.
 func stepPath(definition []byte, column int) string {
 	var skipped json.RawMessage
 	dec := json.NewDecoder(bytes.NewReader(definition))

@@ -128,8 +128,8 @@ type scheduleStatsKey struct {
 	trial, n int
 }
 
-// upcomingTicks returns the next n ticks, or only the first if later ones depend on
-// scheduler state.
+// upcomingTicks returns the next n times at which s fires. It returns only s.Next
+// if later times cannot be computed from the trigger alone.
 func upcomingTicks(s *scheduler.Schedule, n int) []time.Time {
 	if s.Next.IsZero() || n == 0 {
 		return nil

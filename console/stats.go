@@ -87,7 +87,8 @@ func (h *statsHandler) pulse(q *apiRequest, in runActivityQuery) (Pulse, error) 
 	return out, nil
 }
 
-// tasks lists the tasks of the last day's runs, schedules and workers.
+// tasks lists every task that had a run in the last day, has a schedule, or is
+// registered on a worker.
 func (h *statsHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
 	f, err := runsFilter{From: h.now().AddDate(0, 0, -1)}.matcher(q)

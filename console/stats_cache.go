@@ -29,8 +29,9 @@ func (sc *statsCache) count(q *apiRequest, filter *runsFilter, f runMatcher, by 
 	return cachedIfUnrestricted(q, sc.counts.entry(fmt.Sprint(filter.hash(), f.withDurations, by)), 0, func(ctx context.Context) ([]Count, error) { return countRuns(ctx, sc.sched, f, by...) })
 }
 
-// lastHour counts the last hour's runs by minute, state and queue. This needs a
-// scan, so only the newest minutes are refreshed often; the rest are cached for a minute.
+// lastHour counts the last hour's runs by minute, state and queue. Counting
+// requires a scan, so the result is cached in two parts. Completed minutes are
+// recounted once a minute, and newer runs after shortTTL.
 func (sc *statsCache) lastHour(q *apiRequest, f runMatcher) ([]Count, error) {
 	count := func(ctx context.Context, from, to time.Time) ([]Count, error) {
 		part := f

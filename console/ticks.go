@@ -17,9 +17,9 @@ type tickHandler struct {
 // maxTicks limits one response. Clients use daily counts for frequent schedules.
 const maxTicks = 2000
 
-// lastTicks returns a schedule's last n recorded ticks, oldest first. The tick
-// history is read forward only, so it estimates a start from the tick interval and
-// widens the range until it has enough.
+// lastTicks returns a schedule's last n recorded ticks, oldest first. The history
+// cannot be read backward. lastTicks therefore guesses a start time from how often
+// the schedule fires, and retries from an earlier time until it has n ticks.
 func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
 	if n == 0 {
 		return nil, nil
@@ -196,9 +196,10 @@ func (d *Day) add(t *Tick, late time.Duration) {
 	}
 }
 
-// tickNear finds the exact time of the tick that a user means by at: the first
-// within the next millisecond, or second if at has no fraction. If there is none,
-// it returns at.
+// tickNear resolves a time entered by a user, which may be truncated, to the exact
+// time of a schedule's tick. It searches the following second if the time is in
+// whole seconds, and otherwise the following millisecond. If it finds no tick, it
+// returns the time unchanged.
 func (h *tickHandler) tickNear(q *apiRequest, id string, at time.Time) (time.Time, error) {
 	within := time.Millisecond
 	if at.Nanosecond() == 0 {

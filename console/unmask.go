@@ -54,9 +54,10 @@ func unmask(sent, stored json.RawMessage) (json.RawMessage, error) {
 	return out.Bytes(), err
 }
 
-// unmaskValue reads one JSON value from dec. For each redaction placeholder in it,
-// it calls found with the byte range and the corresponding secret in stored. It
-// reports whether the value is otherwise equal to stored.
+// unmaskValue finds the redaction placeholders in the next JSON value of dec.
+// stored is the saved, unredacted version of that value. For each placeholder, it
+// calls found with the byte range and the original secret. same reports whether the
+// two versions are equal apart from the placeholders.
 func unmaskValue(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
 	start := dec.InputOffset()
 	token, err := dec.Token()
@@ -102,9 +103,9 @@ func unmaskFields(dec *json.Decoder, stored json.RawMessage, found func(start, e
 	return same && n == len(parts), nil
 }
 
-// unmaskList restores redacted secrets only in array elements that are otherwise
-// unchanged and at the same index. After a reordering, elements would get each
-// other's secrets.
+// unmaskList is [unmaskValue] for a JSON array. Elements are matched by index, so
+// reordering them could restore the wrong secret. To prevent that, a placeholder is
+// an error if its element or the array's length has changed.
 func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
 	var parts []json.RawMessage
 	_ = json.Unmarshal(stored, &parts)

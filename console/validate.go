@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// An inputValidator is a route input with constraints that decoding cannot check. It
-// rejects the values and combinations that its handler would otherwise ignore.
+// An inputValidator is a decoded API request that needs further validation. Its
+// validate method rejects values that the handler would otherwise silently ignore.
 type inputValidator interface{ validate() error }
 
 func (in *enqueueInput) validate() error { return in.Body.validate("") }
@@ -146,7 +146,8 @@ func countTrue(conditions ...bool) (n int) {
 	return n
 }
 
-// An ifMatchChecker addresses a resource that supports If-Match.
+// An ifMatchChecker is a decoded API request that can check the If-Match header
+// against the current version of the resource it changes.
 type ifMatchChecker interface {
 	checkVersion(*handlerSet, *apiRequest) error
 }

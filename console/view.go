@@ -87,8 +87,9 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSe
 	return v
 }
 
-// An authorizableInput is a route input that identifies the resource to authorize.
-// If the resource cannot be loaded, target returns the known fields along with the error.
+// An authorizableInput is a decoded API request that identifies the resource to
+// check permissions on. If the resource cannot be loaded, its target method returns
+// a partly filled [Target] along with the error.
 type authorizableInput interface {
 	target(*handlerSet, *apiRequest) (Target, error)
 }
@@ -122,8 +123,9 @@ func (v *handlerSet) admit(q *apiRequest, in any) error {
 	return checkPreconditions(q, v, in)
 }
 
-// selectView removes the as_of parameter from the request and returns the handlers
-// for that time, or v if it is empty.
+// selectView returns the handlers that should serve q. With an "as_of" parameter,
+// they serve a read-only view of the scheduler at that past time. Without one, it
+// returns v. The parameter is removed from the request.
 func (v *handlerSet) selectView(q *apiRequest) (*handlerSet, error) {
 	text, err := q.takeParam("as_of")
 	if text == "" { // a historical page sends an empty as_of to address the present

@@ -54,17 +54,18 @@ type Notification struct {
 	Alert      Need      `json:"alert"` // as of FiredAt
 }
 
-// WithWebhook returns a scheduler option that posts each alert of the overview
-// once when it opens and once when it clears. Set it on every node, once per
-// URL. The console does not have to be served.
+// WithWebhook returns a scheduler option that posts the alerts of the console's
+// overview page to a URL. Each alert is posted once when it opens and once when it
+// clears. Set the option on every node, once per URL. The console does not have to
+// be served.
 //
-// The leader sends the messages and replicates their status, so restarts and
-// leader changes neither lose nor repeat them. Failed requests are retried. A
-// message repeats, with the same Idempotency-Key header, if its response is lost
-// or the leader fails before recording it.
+// The leader sends the messages and replicates their status, so restarts and leader
+// changes neither lose nor repeat them. Failed requests are retried. A message
+// repeats, with the same Idempotency-Key header, if its response is lost or the
+// leader fails before recording it.
 //
-// A node that stops being ready, for example without a quorum, reports that
-// itself. It cannot persist this alert, so it does not resolve it after a restart.
+// A node that stops being ready, for example without a quorum, posts its own alert.
+// That alert cannot be persisted, so if the node restarts, no message clears it.
 func WithWebhook(w Webhook) scheduler.Option {
 	if u, err := url.Parse(w.URL); err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return internals.InvalidOption(fmt.Errorf("WithWebhook: URL must be an absolute http or https URL: %w", scheduler.ErrInvalid))

@@ -54,9 +54,10 @@ func layOutWorkflow(runs []scheduler.Run, row func(scheduler.Run) Run) Workflow 
 // use only declared dependencies.
 const maxComparisons = 4_000_000
 
-// inferDependencies returns each step's predecessors. A step that declares none is
-// assumed to follow the steps that finished before it was created, excluding those
-// implied transitively.
+// inferDependencies returns the steps that each workflow step depends on, for
+// drawing the graph. A step with no declared dependencies is assumed to depend on
+// the steps that finished before it was created. Redundant inferred edges are
+// omitted: given a→b and b→c, it does not add a→c.
 func inferDependencies(runs []scheduler.Run) map[scheduler.RunID][]scheduler.RunID {
 	asked := make(map[time.Time]bool) // creation times of steps without dependencies
 	for i := range runs {

@@ -47,8 +47,8 @@ func (h *workflowHandler) get(q *apiRequest, in workflowPathParams) (Workflow, e
 	return w, err
 }
 
-// A workflowIndex tracks which tasks have had runs with steps, since the history
-// has no such index.
+// A workflowIndex tracks which tasks are workflows, meaning that one of their runs
+// had steps. The run history cannot be queried for that directly.
 type workflowIndex struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
@@ -78,8 +78,8 @@ func (f *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err erro
 	return list, err
 }
 
-// names returns the sorted workflow tasks. It checks each task's latest run at most
-// every ten seconds.
+// names returns the sorted names of the tasks known to be workflows. To discover
+// new ones, it checks whether each task's latest run has steps, at most every ten seconds.
 func (f *workflowIndex) names(ctx context.Context) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -2,7 +2,7 @@ package dag
 
 import "slices"
 
-// An Edge means that To depends on From.
+// An Edge is a dependency between two nodes: node To depends on node From.
 type Edge struct{ From, To string }
 
 // Build adds edges and reorders the graph in O(V + E), which is faster than many
@@ -72,8 +72,9 @@ func (g *Graph) kahn() []int32 {
 	return order
 }
 
-// cycle returns a cycle among the nodes that the partial topological order omits.
-// It picks a node on a cycle and returns the shortest one through it.
+// cycle finds a cycle to report after a topological sort has failed. order holds
+// the nodes that could be sorted. Among the rest, it picks a node that lies on a
+// cycle and returns the shortest cycle through that node.
 func (g *Graph) cycle(order []int32) []string {
 	out := make([]bool, len(g.names))
 	for _, n := range order {

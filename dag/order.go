@@ -72,8 +72,8 @@ func (g *Graph) reorder(a, b int32) bool {
 	}
 }
 
-// search returns the shortest path between two nodes, inclusive, through nodes that pass
-// the filter, or nil.
+// search returns the shortest path between two nodes, including both ends, or nil
+// if there is none. It visits only nodes for which wanted returns true.
 func (g *Graph) search(from, to int32, wanted func(int32) bool) []int32 {
 	came := map[int32]int32{from: root}
 	for queue := []int32{from}; len(queue) > 0; queue = queue[1:] {
@@ -104,7 +104,8 @@ func (g *Graph) named(nodes []int32) []string {
 	return names
 }
 
-// move places nodes after another in the topological order, keeping their sequence.
+// move repositions nodes in the topological order so that they directly follow the
+// given node. Their order relative to each other is unchanged.
 func (g *Graph) move(nodes []int32, after int32) {
 	slices.SortFunc(nodes, func(a, b int32) int { return cmp.Compare(g.order[a].label, g.order[b].label) })
 	for _, n := range nodes {
@@ -118,8 +119,8 @@ func (g *Graph) unlink(n int32) {
 	g.order[p.prev].next, g.order[p.next].prev = p.next, p.prev
 }
 
-// insert links nodes into the topological order after the given node, and assigns
-// their labels, the integers by which that order is compared.
+// insert adds nodes to the topological order, directly after the given node. Each
+// gets a label, an integer sort key that lets positions be compared in O(1).
 func (g *Graph) insert(after int32, nodes []int32) {
 	if len(nodes) == 0 {
 		return
@@ -144,7 +145,8 @@ func (g *Graph) insert(after int32, nodes []int32) {
 	g.relabel(after, before, len(nodes))
 }
 
-// labelBefore returns the exclusive upper bound on the sort keys of the nodes before n.
+// labelBefore returns the upper bound for the label (sort key) of a node inserted
+// before n. That is n's own label, or the maximum if n marks the end of the list.
 func (g *Graph) labelBefore(n int32) uint64 {
 	if n == root {
 		return 1 << labelBits
@@ -152,9 +154,10 @@ func (g *Graph) labelBefore(n int32) uint64 {
 	return g.order[n].label
 }
 
-// relabel makes space for n new nodes when their neighbors' order labels are too
-// close. It evenly renumbers the smallest surrounding range that is sparse enough.
-// Larger ranges must be sparser, which keeps the amortized cost at O(log n).
+// relabel assigns labels (integer sort keys) to n new nodes when too few are free
+// between their two neighbors. It widens the range of labels around them until the
+// range is sparse enough, then renumbers its nodes evenly. Larger ranges must be
+// sparser, which keeps the amortized cost at O(log n).
 func (g *Graph) relabel(after, before int32, n int) {
 	const thin = 1.3
 	near := g.order[after].label
@@ -178,7 +181,8 @@ func (g *Graph) relabel(after, before int32, n int) {
 	}
 }
 
-// spread assigns evenly spaced topological sort keys to n consecutive nodes.
+// spread gives n consecutive nodes of the topological order the sort keys label,
+// label+step, label+2*step and so on.
 func (g *Graph) spread(from int32, n int, label, step uint64) {
 	for range n {
 		g.order[from].label = label

@@ -31,7 +31,8 @@ func (g *Graph) DOT() string {
 	return b.String()
 }
 
-// write writes one line per node and returns their numeric IDs.
+// write numbers the nodes from 1 in topological order, and writes line(id, name) to
+// b for each. It returns the numbers by node name.
 func (g *Graph) write(b *strings.Builder, line func(id int, name string) string) map[string]int {
 	ids := make(map[string]int, g.Len())
 	for name := range g.Order() {

@@ -31,7 +31,8 @@ func live() int64 {
 	return int64(sample[0].Value.Uint64())
 }
 
-// wide measures one workflow with many steps, compared with as many plain runs.
+// wide measures the time and memory of one workflow with many parallel steps. As a
+// baseline, it also times the same number of independent runs.
 func wide(ctx context.Context, p *program.BenchmarkConfig) error {
 	steps := program.Pick(p, 100_000, 2000)
 	var declared, waited time.Duration

@@ -65,8 +65,9 @@ func fan(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// chain measures step-to-step latency on an idle node. It interleaves raw log
-// appends of equal size, so that both see the same disk conditions.
+// chain measures the latency from one workflow step to the next on an idle node. As
+// a baseline, it times direct appends to a log, with entries of the same size. The
+// two measurements alternate so that they see the same disk conditions.
 func chain(ctx context.Context, p *program.BenchmarkConfig) error {
 	const steps = 20
 	chains := program.Pick(p, 50, 5)

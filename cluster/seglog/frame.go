@@ -70,9 +70,11 @@ func parseFrame(b []byte, salt uint64, off int64) (f batchFrame, ok bool) {
 	return f, f.n > 0 && f.count > 0 && f.first > 0 && frameHeader+int64(f.n) <= int64(len(b))
 }
 
-// countZeros counts the all-zero sectors of b, which starts at file offset off.
-// Segments start zeroed, so an invalid batch of entries with more zero sectors than
-// its header records was torn. Otherwise it was written completely and corrupted later.
+// countZeros counts the all-zero disk sectors in b, which starts at file offset off.
+//
+// The count distinguishes a torn write from later corruption. Log files start out
+// zeroed, and each batch header stores the batch's count. Finding more zero sectors
+// than that means that some were never written.
 func countZeros(b []byte, off int64) (n uint32) {
 	for len(b) > 0 {
 		part := min(int64(len(b)), sectorSize-off%sectorSize)

@@ -254,8 +254,9 @@ func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
 	return f, nil
 }
 
-// segmentFor returns a segment file that fits size bytes, and any empty segments
-// skipped as too small.
+// segmentFor returns the segment file for an append of size bytes: the active one
+// if it has space, or else a preallocated one. skipped lists the preallocated
+// segments that were too small.
 func (l *Log) segmentFor(size int64) (s *segment, skipped []*segment, err error) {
 	if l.active != nil && l.active.end+size <= l.active.size {
 		return l.active, nil, nil

@@ -102,8 +102,9 @@ func (l *Log) loadManifest(names []string) error {
 	return nil
 }
 
-// loadSegments scans all segments in order. The last one with entries becomes the
-// append target, and later blank ones become spares.
+// loadSegments rebuilds the log's index by scanning its segment files in order.
+// Appends resume in the last segment that has entries. Empty segments after it are
+// kept for future appends.
 func (l *Log) loadSegments() error {
 	var tail, torn *segmentScanner // last segment with entries; segment with only a torn write
 	var buf []byte

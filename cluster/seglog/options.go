@@ -25,7 +25,8 @@ func newSizes(opts []Option) segmentSizeLimits {
 	return s
 }
 
-// after returns the size of the log file to follow one of size prev (0 if none).
+// after returns the size of the next segment file, given the size of the previous
+// one. prev is 0 for a log's first segment.
 func (s segmentSizeLimits) after(prev int64) int64 {
 	if prev == 0 {
 		return roundUp(min(s.first, s.max), pageSize)

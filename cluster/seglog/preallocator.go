@@ -10,10 +10,12 @@ import (
 	"time"
 )
 
-// segmentPreallocator creates zero-filled segments in the background, because
-// writing to unwritten space costs a file system journal commit. If it falls
-// behind, it reserves space without filling it: appends are then large, and the
-// journal commit costs less than writing every byte twice.
+// segmentPreallocator creates zero-filled segment files in the background. This
+// speeds up appends, because the first write to a disk block costs a file system
+// journal commit.
+//
+// If appends outpace it, it only reserves the space. Appends are large under such
+// load, so the journal commit is cheaper than writing every byte twice.
 type segmentPreallocator struct {
 	dir    logDirectory
 	sizes  segmentSizeLimits

@@ -167,8 +167,9 @@ func (c *segmentScanner) frame(f *batchFrame, off int64) (whole bool, err error)
 	return true, nil
 }
 
-// checkTorn returns nil if a torn write explains a batch's bad checksum: it is the
-// last in its file, and has unexpected zero sectors.
+// checkTorn decides why a batch of log entries has a bad checksum. It returns nil
+// for a write interrupted by a crash, and a CorruptError otherwise. An interrupted
+// batch is the last in its file and has sectors that are unexpectedly still zero.
 func (c *segmentScanner) checkTorn(f *batchFrame, off int64) error {
 	if later, ok := c.frameAfter(off + frameHeader); ok {
 		return c.corrupt(off, "corrupt frame precedes a frame at byte %d", later)
@@ -179,7 +180,8 @@ func (c *segmentScanner) checkTorn(f *batchFrame, off int64) error {
 	return nil
 }
 
-// tail checks the file's bytes after the last valid batch of log entries.
+// tail checks the rest of a segment file, from the end of the last valid batch at
+// off. It returns a CorruptError unless the bytes are zeros or a torn write.
 func (c *segmentScanner) tail(off int64) error {
 	rest := c.b[off:]
 	if allZero(rest) {
@@ -195,8 +197,9 @@ func (c *segmentScanner) tail(off int64) error {
 	return nil
 }
 
-// frameAfter returns the file offset of the first valid header of a batch of log
-// entries at or after off. One proves that all earlier batches were synced.
+// frameAfter returns the file offset of the first valid batch header at or after
+// off. Each batch is synced before the next is written, so finding a header proves
+// that no earlier batch is a torn write.
 func (c *segmentScanner) frameAfter(off int64) (int64, bool) {
 	for ; off+frameHeader <= c.s.size; off += frameHeader {
 		if _, ok := parseFrame(c.b[off:], c.s.salt, off); ok {

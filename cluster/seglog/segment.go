@@ -114,8 +114,10 @@ const (
 	largeAppend    = 128 << 10
 )
 
-// zeroAhead returns how many bytes to zero-fill after an append of n bytes, and
-// counts both as written. typical is the average size of recent appends.
+// zeroAhead returns how many zeros to write after an append of n bytes, and marks
+// that space as written. In a segment that was not zero-filled in advance, this
+// saves later appends a file system journal commit. It returns 0 if typical, the
+// average size of recent appends, is too large to benefit.
 func (s *segment) zeroAhead(n, typical int64) (zeros int64) {
 	free := s.size - s.end - n
 	if free >= s.unwritten {

@@ -35,8 +35,9 @@ var verbPatterns = map[string]string{
 	"v": `\S+`,
 }
 
-// loadCatalog returns all translatable messages in matching order: those with the
-// most literal text come first, so that a generic message cannot shadow them.
+// loadCatalog returns the format strings of all translatable messages. The UI uses
+// the first format that matches a message, so the most specific ones, with the most
+// literal text, come first.
 func loadCatalog() ([]catalogMessage, error) {
 	paths, err := filepath.Glob(filepath.Join(catalogDir, "*.go"))
 	if err != nil {

@@ -91,7 +91,8 @@ func items(n Node) []Node {
 	return []Node{n}
 }
 
-// isWildcard reports whether n is * or ?. */1 and full ranges count as restrictions.
+// isWildcard reports whether n is "*" or "?". It is false for "*/1" and for a full
+// range such as "0-59", although they also match every value.
 func isWildcard(n Node) bool {
 	_, ok := n.(Wildcard)
 	return ok
