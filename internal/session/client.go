@@ -98,12 +98,12 @@ func NewClient(cfg ClientConfig) *Client {
 	return &Client{cfg: cfg, wake: make(chan struct{}, 1), retired: make(chan struct{})}
 }
 
-// Run keeps the pool attached to the leader until ctx is done. The pool may start
-// attempts for TTL, and after that only while pings are acknowledged.
+// Run keeps the worker pool connected to the leader until ctx is done. The pool may
+// start attempts for one TTL. Each acknowledged ping extends that deadline.
 //
-// A node calls Run as soon as it loses leadership. On regaining it, the node waits
-// for Run to return and clears the deadline with [worker.Pool.StartUntil]. Calls
-// must not overlap.
+// A node calls Run as soon as it loses leadership. When it becomes leader again, it
+// waits for Run to return and clears the deadline with [worker.Pool.StartUntil].
+// Calls must not overlap.
 func (c *Client) Run(ctx context.Context) {
 	c.cfg.Pool.StartUntil(time.Now().Add(c.cfg.TTL))
 	c.cutoff = time.AfterFunc(cutoffDelay(c.cfg.TTL), c.cfg.Pool.CutOff)
@@ -144,9 +144,9 @@ func (c *Client) Run(ctx context.Context) {
 	}
 }
 
-// cutoffDelay returns how long exclusive attempts may run after the last
-// acknowledged ping. It leaves handlers time to return before the leader's lease
-// timeout of 2*ttl.
+// cutoffDelay returns how long after its last acknowledged ping a worker cancels
+// exclusive runs, whose attempts must never overlap. The leader may reassign those
+// runs after 2*ttl, so the delay is shorter, to give handlers time to return.
 func cutoffDelay(ttl time.Duration) time.Duration { return ttl * 7 / 5 }
 
 // connect serves one connection and reports whether the leader accepted it.
@@ -232,7 +232,8 @@ func (c *Client) Retire(ctx context.Context) error {
 	}
 }
 
-// credit returns how many runs the worker can hold, which is zero when draining.
+// credit returns the capacity to advertise to the leader, and whether
+// [Client.Retire] was called. A retiring worker advertises zero capacity.
 func (c *Client) credit() (want CapacityUpdate, retiring bool) {
 	c.mu.Lock()
 	retiring = c.retiring
@@ -254,8 +255,9 @@ func (c *Client) markRetired() {
 	}
 }
 
-// acceptTerm records a leader's term. It returns false for a deposed leader, which
-// would cancel leases granted by its successor.
+// acceptTerm records a leader's Raft term, or returns false if a newer term was
+// already seen. The worker must ignore a deposed leader, which would cancel the
+// leases granted by its successor.
 func (c *Client) acceptTerm(term uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

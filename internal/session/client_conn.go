@@ -231,8 +231,9 @@ func (k *clientConn) pong(f *Pong) error {
 	return nil
 }
 
-// extendDeadlines postpones the pool's start deadline and the cancellation of
-// exclusive attempts, counting from when an acknowledged request was sent.
+// extendDeadlines lets the worker keep running after the leader acknowledges a
+// request. It postpones the deadlines for starting attempts and for canceling
+// exclusive runs. Both are measured from the request's send time, sent.
 func (k *clientConn) extendDeadlines(sent int64) {
 	k.renewed = sent
 	ago := time.Duration(k.clock.now() - sent)

@@ -18,9 +18,11 @@ func newMonotonicClock() monotonicClock { return monotonicClock{time.Now(), cloc
 // now returns nanoseconds since the clock was created, including suspended time.
 func (s monotonicClock) now() int64 { return int64(time.Since(s.epoch) + clock.Asleep() - s.suspended) }
 
-// A clockOffset is a lower bound on the leader's monotonic clock minus the
-// worker's. When a frame stamped t arrives, the leader's clock reads at least t, so
-// the fastest frame gives the tightest bound. The bound decays to allow for drift.
+// A clockOffset lets a worker estimate the leader's monotonic clock without
+// overestimating it. It holds a lower bound on leader time minus worker time.
+//
+// When a frame stamped t arrives, the leader's clock reads at least t, so the
+// fastest frame gives the tightest bound. The bound decays to allow for drift.
 type clockOffset struct {
 	bound      int64 // ns
 	observedAt int64 // on the worker's clock
@@ -43,7 +45,8 @@ func (a *clockOffset) observe(written, now int64) {
 // at returns the clock offset's lower bound at time now, allowing for drift.
 func (a *clockOffset) at(now int64) int64 { return a.bound - (now-a.observedAt+maxDrift-1)/maxDrift }
 
-// until returns the delay after which the leader's clock must have reached due.
+// until returns how long the worker must wait to be sure that the leader's clock
+// has reached the time due. now is a reading of the worker's clock.
 func (a *clockOffset) until(due, now int64) time.Duration {
 	return time.Duration(due - a.at(now) - now)
 }

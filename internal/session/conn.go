@@ -24,8 +24,9 @@ type Conn interface {
 	Close() error            // unblocks Send and Receive; safe at any time
 }
 
-// An IdleTimeoutExtension extends a read timeout by the delay announced in the last ping,
-// because idle workers ping less often. Both peers and any relay keep one.
+// An IdleTimeoutExtension keeps a connection from timing out when an idle worker
+// pings less often. Each ping announces the delay until the next, and that delay is
+// added to the read timeout. The worker, the leader and any relay each track it.
 type IdleTimeoutExtension struct{ pause atomic.Int64 }
 
 // maxIdleGrace caps the delay that a worker can announce.

@@ -129,8 +129,8 @@ func pack(f *AssignmentFrame) *encodedAssignment {
 // Encode returns the assignment encoded as MessagePack.
 func (a *AssignmentFrame) Encode() ([]byte, error) { return pack(a).MarshalMsg(nil) }
 
-// An AssignmentDecoder reverses [AssignmentFrame.Encode], interning run options
-// across calls.
+// An AssignmentDecoder decodes the output of [AssignmentFrame.Encode]. Runs with
+// equal options share one copy of them, even across calls.
 type AssignmentDecoder struct{ specs store.Specs }
 
 // Decode decodes an assignment without retaining data. Errors wrap [ErrProtocol].

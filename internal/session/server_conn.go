@@ -149,7 +149,8 @@ func (l *serverConn) refuse(reason RejectionReason) error {
 	return cmp.Or(l.conn.Send(&RejectionFrame{reason}), fmt.Errorf("%w: %v", ErrRefused, reason))
 }
 
-// pack batches leading messages into one frame and returns how many it used.
+// pack combines messages from the front of queue into one frame. It returns the
+// frame and the number of messages in it.
 func (l *serverConn) pack(queue []queuedMessage) (Frame, int) {
 	switch m := &queue[0]; {
 	case m.run != nil:

@@ -68,8 +68,8 @@ func (l *RetryLoopMonitor) Record(err error) {
 	t.failing[l] = s
 }
 
-// Try calls f and records its result. The time that f blocks counts toward a stall,
-// which suits operations that retry internally. Calls must not overlap.
+// Try calls f and records its result. The loop is also considered stalled if f
+// blocks for too long, so f may retry internally. Calls must not overlap.
 func (l *RetryLoopMonitor) Try(f func() error) error {
 	t := l.tracker
 	t.mu.Lock()

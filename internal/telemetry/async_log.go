@@ -52,7 +52,8 @@ func (l *asyncLog) enabled(level slog.Level) bool {
 	return int64(level) >= l.lowest.Load()
 }
 
-// refreshLevel queries the log handler's level if a refresh was requested.
+// refreshLevel updates the cached minimum level of the application's log handler.
+// It does nothing unless a refresh was requested.
 func (l *asyncLog) refreshLevel() {
 	if l.levelState.Load() != refreshing {
 		return

@@ -61,8 +61,9 @@ func (m *metricRegistry) runStarted(task string, lateness time.Duration) {
 	m.samples.put(histogramSample{startLateness, int64(max(lateness, 0)), s})
 }
 
-// Finished counts a finished attempt, and its run if state is final. A zero outcome
-// means that no attempt was running. The duration is recorded if positive.
+// Finished updates the metrics when an attempt or a run ends. It counts an attempt
+// unless outcome is zero, which means that none was running. It counts a finished
+// run if state is final. The duration, took, is recorded if positive.
 func (t *Telemetry) Finished(task string, outcome store.Outcome, state store.RunState, took time.Duration) {
 	if t == nil || t.meters == nil {
 		return
@@ -100,7 +101,8 @@ func (t *Telemetry) LeaseEnded(outcome store.Outcome) {
 
 func (m *metricRegistry) leaseEnded(outcome store.Outcome) { m.leases.at(outcome).n.Add(1) }
 
-// Tick counts a schedule's tick history entry by outcome, unless that is zero.
+// Tick increments the counter of schedule ticks with the given outcome. A zero
+// outcome is ignored.
 func (t *Telemetry) Tick(outcome store.TickOutcome) {
 	if t == nil || t.meters == nil || outcome == 0 {
 		return

@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A failureLog logs failed attempts, rate limited to one record per second for each
-// distinct failure. The first is written immediately; each later second produces
-// the newest one and the number suppressed.
+// A failureLog logs failed attempts without flooding the log. The first occurrence
+// of a failure is logged immediately. Repeats are summarized once per second, in a
+// record with the latest occurrence and the number suppressed.
 type failureLog struct {
 	log *slog.Logger
 
@@ -165,8 +165,9 @@ func (l *failureLog) release(h *suppressedFailures) {
 	l.write(held.newest, held.n-1)
 }
 
-// write logs f and the number of suppressed duplicates. A run's suppressed
-// attempts are logged before its final failure, to keep them in order.
+// write logs the failed attempt f. leftOut is the number of duplicates that rate
+// limiting suppressed. If the run has failed permanently, its pending records are
+// written first, to keep the log in order.
 func (l *failureLog) write(f failedAttempt, leftOut int) {
 	r := f.run
 	if r.State == store.Failed {

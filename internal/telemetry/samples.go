@@ -2,8 +2,8 @@ package telemetry
 
 import "time"
 
-// A histogramSample is a queued measurement. Unlike counters, histograms call
-// application code for every value.
+// A histogramSample is a measurement waiting to be recorded in a histogram. Samples
+// are queued because recording calls the application's metrics provider, which may block.
 type histogramSample struct {
 	of    histogramID
 	value int64         // ns, or a number

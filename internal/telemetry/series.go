@@ -74,8 +74,9 @@ func (f *enumLabeledCounters[W]) report(o metric.Observer, c metric.Int64Observa
 	}
 }
 
-// A boundedLabelMap holds one V per name up to a limit, and a shared V for the rest.
-// Reads are lock-free, and entries are never removed.
+// A boundedLabelMap caps the cardinality of a metric label. Each name gets its own
+// V until the limit is reached, and further names share one overflow V. Reads are
+// lock-free, and entries are never removed.
 type boundedLabelMap[V any] struct {
 	limit int
 	other V
@@ -109,7 +110,9 @@ func (t *boundedLabelMap[V]) get(name string) V {
 	return t.add(name)
 }
 
-// add inserts name by copy-on-write, which happens at most limit+1 times.
+// add creates and returns the value for name, or returns the overflow value if the
+// map is full. It copies the map so that readers need no lock. The size limit
+// bounds the number of copies.
 func (t *boundedLabelMap[V]) add(name string) V {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -31,9 +31,9 @@ type CPUBudget struct {
 	Pause time.Duration // after each slice; timers resolve about a millisecond
 }
 
-// Context returns a context for one goroutine, whose Err method sleeps after each
-// time slice. Long operations call Err regularly without holding a lock, so they
-// need no other support for throttling.
+// Context returns a context that throttles the one goroutine using it: its Err
+// method sleeps whenever a time slice is used up. This works for any operation that
+// checks Err regularly without holding a lock.
 func (b *CPUBudget) Context(ctx context.Context) context.Context {
 	if b == nil {
 		return ctx

@@ -52,8 +52,9 @@ func SyncFor(ctx context.Context, ids ...store.RunID) error {
 	return f.beforeBlocking(ctx)
 }
 
-// Cancel cancels a run by calling cancel. If the run is a step of the calling
-// handler, it stays canceled after a retry, and a replay gets the same result.
+// Cancel cancels run id using the given function. If the run is a step of the
+// calling workflow, the cancellation is also recorded in that workflow. A retry
+// then does not restart the step, and a replayed call returns the same result.
 func Cancel(ctx context.Context, id store.RunID, cancel func(context.Context, store.RunID) error) error {
 	f := current(ctx)
 	if f == nil || !f.Has(id) {

@@ -102,9 +102,9 @@ func (b *uncommittedStepBuffer) commit(n int) {
 	}
 }
 
-// discard drops buffered steps after a failed attempt, and returns their IDs. It
-// keeps the results of steps run inside the handler, whose work must not be
-// repeated, and cleanup steps that depend on no dropped step.
+// discard drops unsent steps after a failed attempt and returns their IDs. It keeps
+// the results of steps that ran inside the handler, so that their work is not
+// repeated. It also keeps cleanup steps, unless they depend on a dropped step.
 func (b *uncommittedStepBuffer) discard() (dropped lazySet[store.RunID]) {
 	for _, id := range b.resume {
 		dropped.add(id)

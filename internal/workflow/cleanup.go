@@ -6,12 +6,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// declareCleanupLocked declares an Undo or Finally step.
+// declareCleanupLocked declares an Undo or Finally step. Steps are normally
+// buffered, but it writes the step immediately in two cases:
 //
-// A stored cleanup step survives a crash, and keeps a canceled run from finishing
-// before its handler returns. So the first one is written immediately, unless
-// other changes are buffered. A canceled handler is not replayed after a crash,
-// so all of its cleanup steps are written immediately.
+//   - It is the first cleanup step, and nothing else is buffered. Once stored, it
+//     survives a crash and keeps a canceled run from finishing before its handler returns.
+//   - The handler was canceled. It would not be replayed after a crash, so a
+//     buffered step would be lost.
 func (f *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if f.x.Ended() {
 		var cancel context.CancelFunc
@@ -32,8 +33,9 @@ func (f *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	return found.id, nil // the next flush reports or salvages the step
 }
 
-// announceInlineLocked durably marks the run as executing steps inside its handler
-// ([store.Waits].Inline), before the first such step starts.
+// announceInlineLocked sets [store.Waits].Inline on the run before the first step
+// executes inside its handler. If the run is then canceled, the flag makes it wait
+// for the handler, which may still declare a compensation for that step.
 func (f *StepTracker) announceInlineLocked(ctx context.Context) error {
 	if f.usesInline || f.x.Ended() {
 		return nil

@@ -72,8 +72,9 @@ func recordNode(err error, budget *int) *recordedError {
 	return r
 }
 
-// recordValue stores the plain data of an error. It follows no pointers, which
-// may lead to a whole request with its credentials.
+// recordValue saves the data of error value v, so that a replay can rebuild it. Of
+// a struct, it saves only exported scalars and lists of scalars. It skips pointers,
+// because they may lead to secrets such as a request's credentials.
 func (r *recordedError) recordValue(v reflect.Value) {
 	if v.Kind() != reflect.Struct {
 		r.Value = plainJSON(v)
@@ -113,7 +114,8 @@ func (r *recordedError) Unwrap() []error {
 	return errs
 }
 
-// Is compares by type and message, since pointers do not survive a restart.
+// Is reports whether the original error matches target. It compares types and
+// messages, because pointer identity does not survive a restart.
 func (r *recordedError) Is(target error) bool {
 	key := keyOf(target)
 	if r.Type == "" {

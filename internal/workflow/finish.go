@@ -22,8 +22,9 @@ func FinalContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), finalWriteTimeout)
 }
 
-// A FinalError is a handler's error that wraps a recorded failure. Another
-// attempt would replay that failure, so the run is not retried automatically.
+// A FinalError is a handler error caused by a failure already stored in the
+// workflow's history. Another attempt would replay the same failure, so the run is
+// not retried automatically.
 type FinalError struct {
 	err  error
 	text string
@@ -32,8 +33,9 @@ type FinalError struct {
 func (e *FinalError) Error() string { return e.text }
 func (e *FinalError) Unwrap() error { return e.err }
 
-// Follow makes a step's result the result of the run. If the step has already
-// finished, Follow returns its record and its error, if any.
+// Follow makes the workflow use the result of step id as its own result. If the
+// step has finished, Follow returns the step's record and error. Otherwise it
+// returns nil without waiting.
 func (f *StepTracker) Follow(ctx context.Context, id store.RunID) (r *store.Run, err error) {
 	err = f.locked(ctx, func(op context.Context) (err error) {
 		if err := f.guardLocked(op, id); err != nil {

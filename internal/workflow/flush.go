@@ -18,11 +18,11 @@ const maxResends = 3
 // handled. Errors pass through [StepTracker.Check].
 func (f *StepTracker) Flush(ctx context.Context) error { return f.locked(ctx, f.flushLocked) }
 
-// flushLocked writes until nothing is buffered.
+// flushLocked writes all buffered workflow changes to the log.
 //
-// The state machine recognizes a duplicate by the number of steps that preceded
-// it. After an unknown outcome, the same steps are therefore sent again, and
-// later ones follow in a separate command.
+// If the outcome of a write is unknown, exactly the same steps are resent, and
+// newer steps go in a separate command. The state machine detects a duplicate
+// command by its starting step number, so it would ignore steps appended to one.
 func (f *StepTracker) flushLocked(ctx context.Context) error {
 	if err := f.flushPublishedLocked(ctx); err != nil {
 		return err
@@ -66,8 +66,8 @@ func (f *StepTracker) resendLocked(ctx context.Context) error {
 	return f.flushLocked(ctx)
 }
 
-// updateWaitsLocked commits a change to the workflow's wait state on its own, so
-// that buffered steps do not start early.
+// updateWaitsLocked commits u, a change to the workflow's wait state. It leaves
+// unsent steps in the buffer, because writing them would start them early.
 func (f *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
 	if err := f.resendLocked(ctx); err != nil {
 		return err
@@ -143,8 +143,9 @@ func (f *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outd
 	}
 }
 
-// resolveNeedsLocked moves each step's finished dependencies to the front of Needs,
-// and marks the step as skipped if any of them did not succeed.
+// resolveNeedsLocked prepares steps for writing by checking their dependencies. It
+// moves finished dependencies to the front of Step.Needs and counts them in the Met
+// field. A step is marked as skipped if a dependency finished without succeeding.
 func (f *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewStep) error {
 	if !slices.ContainsFunc(steps, func(n store.NewStep) bool { return len(n.Step.Needs) > 0 }) {
 		return nil

@@ -11,8 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A stepHistory looks up the steps of earlier attempts, and decides which of them a
-// retried run repeats. Each RetryNow of a finished run starts a generation.
+// A stepHistory looks up the steps of a workflow's earlier attempts, and decides
+// which of them a retry must repeat. Step records are grouped by generation, a
+// counter that increases whenever RetryNow restarts the finished run.
 type stepHistory struct {
 	log        StepLog
 	run        *store.Run
@@ -90,8 +91,9 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 	return found, nil
 }
 
-// latest returns the most recent record of a step, or nil, and advances the
-// replay position.
+// latest returns the most recent record of the named step, or nil, and notes that
+// the replay has reached that step. generation is the number of manual retries that
+// preceded the record.
 func (h *stepHistory) latest(ctx context.Context, name string, order stepNumberingMode) (latest *store.Run, generation uint32, err error) {
 	if err := h.catchUp(ctx); err != nil {
 		return nil, 0, err
@@ -132,9 +134,12 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 	}
 }
 
-// cleanedUp reports whether a retry must execute step r from scratch: r is a
-// Finally step, was reverted by one, or has [StepRerunPolicy].WithNeeds and depends
-// on a reverted or repeated step.
+// cleanedUp reports whether a retry must execute step r from scratch because of a
+// cleanup. That is the case if:
+//
+//   - r is a Finally step;
+//   - a Finally step reverted r; or
+//   - r sets [StepRerunPolicy].WithNeeds, and a dependency was reverted or repeated.
 func (h *stepHistory) cleanedUp(r *store.Run) bool {
 	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.policies[r.Step.Name].WithNeeds && h.hasStaleNeed(r)
 }
@@ -156,8 +161,9 @@ func (h *stepHistory) catchUp(ctx context.Context) error {
 	return err
 }
 
-// resumable reports whether the step is a child workflow whose completed steps
-// are still in effect, so that starting over would execute them twice.
+// resumable reports whether a retry should resume the step rather than restart it.
+// That applies to a child workflow whose completed steps are still in effect, since
+// a restart would execute them twice.
 func (l *stepLookupResult) resumable(spec *store.Spec) bool {
 	r := l.previous
 	return !l.first.IsZero() && !l.lostNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0

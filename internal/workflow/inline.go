@@ -22,9 +22,11 @@ type InlineStepResult struct {
 	Err      error
 }
 
-// Inline runs fn as a step in the handler, unless it has a recorded outcome. A
-// result is written before Inline returns. An error is only written if the handler
-// continues.
+// Inline runs fn as a workflow step inside the calling handler. If an earlier
+// attempt recorded the step's outcome, it returns that instead.
+//
+// A successful result is stored before Inline returns. An error from fn is stored
+// only if the handler continues past it. Otherwise a retry calls fn again.
 func (f *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
 	var in *inlineStepScope
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
@@ -83,9 +85,10 @@ func (f *StepTracker) executeInline(ctx context.Context, in *inlineStepScope, n 
 	return out, f.locked(ctx, f.flushResultLocked)
 }
 
-// prepareInlineLocked writes what must be durable before an inline function runs:
-// cleanup steps and the outcomes that the handler has observed. Failures of
-// concurrent inline steps do not force a write, so they remain retryable.
+// prepareInlineLocked flushes buffered changes before a step runs inside the
+// handler. Cleanup steps and the outcomes that the handler has seen must be durable
+// by then. The failure of a concurrent inline step does not force a flush, because
+// storing it would prevent that step's retry.
 func (f *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if f.interruption != nil {
 		return f.interruption

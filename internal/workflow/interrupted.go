@@ -46,8 +46,9 @@ func (f *StepTracker) flushFinalLocked(ctx context.Context) error {
 	return err
 }
 
-// salvageLocked saves the buffered results of in-handler steps and the cleanup
-// steps if flushErr means that the lease was lost. Otherwise it returns flushErr.
+// salvageLocked recovers from a flush that failed because the lease was lost. It
+// writes the steps that are still accepted without a lease: cleanup steps and the
+// results of inline steps. Any other flushErr is returned unchanged.
 func (f *StepTracker) salvageLocked(ctx context.Context, flushErr error) error {
 	if !errors.Is(flushErr, worker.ErrLeaseLost) || f.level < store.Level2 {
 		return flushErr
@@ -64,8 +65,9 @@ func (f *StepTracker) salvageLocked(ctx context.Context, flushErr error) error {
 	return f.flushLocked(ctx)
 }
 
-// settleSentLocked determines whether the last batch of steps was committed.
-// Without the lease, the batch cannot simply be resent.
+// settleSentLocked resolves a write of steps whose outcome is unknown, after the
+// lease was lost. Resending would require the lease, so it looks up whether the
+// steps were committed and updates the buffer to match.
 func (f *StepTracker) settleSentLocked(ctx context.Context) error {
 	b := &f.batch
 	if b.sent == 0 || store.SurvivesCancel(b.steps[:b.sent]) {

@@ -77,22 +77,25 @@ func (f *StepTracker) openFailure(ctx context.Context, r *store.Run) (rec failur
 	return rec, err
 }
 
-// A waitError wraps the error of a failed wait, so that it can be distinguished
-// from other occurrences of the same sentinel.
+// A waitError gives the error of a failed wait its own identity. Without it, the
+// wait's context.DeadlineExceeded, for example, would be indistinguishable from the
+// same error returned by other code in the handler.
 type waitError struct{ error }
 
 func (e *waitError) Unwrap() error { return e.error }
 
-// failedWaits returns the name of the counter that numbers the failed waits for a
-// step or run. Successful waits need no number, since all later waits succeed too.
+// failedWaits returns a counter name for subject, a step or run. A handler may wait
+// for the same subject several times, so its failed waits are numbered for replay.
+// A successful wait needs no number, since all later waits succeed too.
 func failedWaits(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {
 	return failedWaits(subject) + " #" + strconv.Itoa(int(position))
 }
 
-// replayFailedWaitLocked returns the error that an earlier attempt recorded at this
-// point while waiting for subject, a step or run. It returns nil if there is none.
+// replayFailedWaitLocked makes a wait for subject, a step or run, fail as it did in
+// an earlier attempt. It returns the recorded error, or nil if this wait has no
+// recorded failure.
 func (f *StepTracker) replayFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string) (*returnedStepError, error) {
 	sequence := failedWaits(subject)
 	r, err := f.findMarkerLocked(ctx, failedWaitName(subject, f.scopes.positions[sequence]+1))
@@ -118,8 +121,9 @@ func (f *StepTracker) recordFailedWaitLocked(ctx context.Context, in *inlineStep
 	return &returnedStepError{err: cause, steps: []stepRef{{id: id}}}, nil
 }
 
-// Version returns the version that the run recorded for the named code change. On first
-// use it records latest, or 0 if an earlier attempt already ran past this call.
+// Version returns which version of the named code change this workflow run must
+// follow. The first call stores the choice for replays. It chooses latest, unless
+// an earlier attempt passed this point before the call was added; that run gets 0.
 func (f *StepTracker) Version(ctx context.Context, change string, latest int) (version int, err error) {
 	err = f.locked(ctx, func(op context.Context) error {
 		var ok bool

@@ -14,11 +14,12 @@ const maxMatcherDepth = 4
 // An errorMatcher is an error with an Is method.
 type errorMatcher interface{ Is(target error) bool }
 
-// A serializedErrorFields holds what a replay needs to call the Is method of an error.
-// Its JSON form is a storage format.
+// A serializedErrorFields stores the fields of an error that has an Is method, so
+// that a workflow replay can rebuild the error and call the method. Its JSON
+// encoding is persisted.
 //
-// Recording the method's results instead would take a wrapper around the
-// original, which breaks == and type assertions in the handler.
+// The alternative is to record the result of each Is call. That requires wrapping
+// the original error, which breaks == and type assertions in the handler.
 type serializedErrorFields struct {
 	Package string                     `json:"package"`
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // plain data, by path
@@ -78,9 +79,9 @@ func tryIs(m errorMatcher, target error) (matches bool) {
 	return m.Is(target)
 }
 
-// visitFields calls visit for each exported and unexported field of the
-// addressable v. After visiting a pointer, it follows it only if it is an error,
-// because other pointers may lead to a client and its credentials.
+// visitFields calls visit for each field of v, including unexported and nested
+// fields. v must be addressable. Only pointers to errors are followed, because
+// other pointers may lead to secrets such as a client's credentials.
 func visitFields(v reflect.Value, path string, depth int, visit func(path string, field reflect.Value)) {
 	if v.Kind() != reflect.Struct {
 		visit(path, v)

@@ -13,11 +13,12 @@ import (
 // that they fit in a log entry. The rest are repeated by the next retry.
 const maxCauses = 50_000
 
-// A failureTracker tracks the step failures that the handler has observed.
+// A failureTracker tracks the step failures that a workflow handler has seen, to
+// decide which steps a retry repeats.
 //
-// A failure is stored as handled before the handler's next durable action, so that
-// a retry does not repeat the step. Failures that cause the handler itself to fail
-// are the exception; see blame.
+// If the handler continues past a failure, the failure is stored as "handled"
+// before the handler's next durable action. A retry does not repeat such a step,
+// unless it caused the handler itself to fail; see [failureTracker.blame].
 type failureTracker struct {
 	failures []returnedStepError // in order of observation
 	acted    int                 // how many of them preceded the last declaration
@@ -41,8 +42,9 @@ type returnedStepError struct {
 	scope    *inlineStepScope // that encloses the inline step
 }
 
-// A stepRef identifies a step. The number is 0 for in-handler and internal steps,
-// whose failures count as handled once they are written.
+// A stepRef identifies a workflow step by ID and sequence number. The number is
+// used to mark the step's failure as handled. It is 0 for inline and internal
+// steps, which get that mark when they are written.
 type stepRef struct {
 	id     store.RunID
 	number uint32
@@ -67,8 +69,9 @@ func (o *failureTracker) keep(steps ...stepRef) {
 // declaring or completing another step.
 func (o *failureTracker) act() { o.acted = len(o.failures) }
 
-// newlyHandled returns the numbers of the failed steps that the command must mark
-// as handled.
+// newlyHandled returns the numbers of the failed steps that the given command must
+// mark as handled, so that a retry does not repeat them. They include any failed
+// steps that the command itself adds.
 func (o *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	if len(o.unsaved) > 0 {
 		numbers = slices.Sorted(maps.Keys(o.unsaved))
@@ -81,7 +84,8 @@ func (o *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	return numbers
 }
 
-// commit notes that the handled step failures in u, which may be nil, are stored.
+// commit updates the tracker after a successful write, marking the step failures in
+// u as stored. u may be nil.
 func (o *failureTracker) commit(u *store.WaitUpdate) {
 	o.unsaved, o.dirty = nil, false
 	if u != nil {
@@ -89,8 +93,9 @@ func (o *failureTracker) commit(u *store.WaitUpdate) {
 	}
 }
 
-// wrappedBy returns the indexes of the observed step failures that err wraps,
-// ascending. If several inline functions returned the same value, the latest one matches.
+// wrappedBy finds the step failures that err wraps, and returns their indexes in
+// o.failures in ascending order. If several inline steps returned the same error
+// value, it is attributed to the most recent step.
 func (o *failureTracker) wrappedBy(err error) (indexes []int) {
 	if len(o.failures) == 0 {
 		return nil
@@ -119,10 +124,13 @@ func (o *failureTracker) quotedBy(text string) (indexes []int) {
 	return indexes
 }
 
-// blame selects the failed steps that a retry repeats. returned holds the indexes
-// of the failures in the handler's error; these are always selected. So are
-// failures seen since the handler's last step, except those before returned[0]
-// and, if replaying, those already stored as handled.
+// blame decides which failed steps caused the handler to fail, so that a retry
+// repeats them. It always selects the failures in the handler's error, whose
+// indexes in o.failures are passed as returned.
+//
+// It also selects the failures seen since the handler's last step, with two
+// exceptions. Failures older than returned[0] are left out. During a replay, so are
+// failures already stored as handled.
 func (o *failureTracker) blame(returned []int, dropped lazySet[store.RunID], replaying bool) {
 	from := o.acted
 	if len(returned) > 0 {

@@ -5,9 +5,9 @@ import "github.com/escapement-go/scheduler/store"
 // A replayProgress tracks how far the handler has advanced through the steps of
 // earlier attempts.
 //
-// Step numbers normally follow the order of the code. A step that a new release
-// inserts ahead of existing ones gets a higher number than they have, so it
-// records one of them in [store.StepMore].Precedes.
+// Steps are numbered as they are first declared, which normally matches their order
+// in the code. A step inserted by a code change breaks that order. It therefore
+// stores the number of a step that follows it, in [store.StepMore].Precedes.
 type replayProgress struct {
 	replayed []bool   // by step number
 	position uint32   // highest number of a replayed sequential step

@@ -14,11 +14,11 @@ type handlerStatePublisher struct {
 	pending *store.Published // to be written with the next flush
 }
 
-// Publish makes an encoded value the workflow state that clients can query.
+// Publish stores value as the workflow's state for clients to query.
 //
-// A replayed call must not overwrite a newer value. Calls known to be superseded
-// are skipped; those that might be are deferred until the handler blocks or
-// executes a new step.
+// A replay repeats earlier Publish calls, which must not overwrite a newer value. A
+// call that is known to be outdated is skipped. If that is uncertain, the write is
+// deferred until the handler blocks or executes a new step.
 func (f *StepTracker) Publish(ctx context.Context, value []byte) error {
 	if err := f.RequireLevel2(ctx, "Publish"); err != nil {
 		return err

@@ -24,7 +24,8 @@ type StepRerunPolicy struct {
 	WithNeeds      bool // start over with a new idempotency key if a dependency was cleaned up
 }
 
-// SetRepeatPolicy sets when a retry repeats a step. Call it before declaring it.
+// SetRepeatPolicy sets the [StepRerunPolicy] of the named step. It must be called
+// before the step is declared.
 func (f *StepTracker) SetRepeatPolicy(name string, p StepRerunPolicy) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -34,8 +35,9 @@ func (f *StepTracker) SetRepeatPolicy(name string, p StepRerunPolicy) {
 	f.history.policies[name] = p
 }
 
-// idempotencyKeyLocked returns the idempotency key that a repeated step reuses, or
-// zero. It warns if completed work is repeated without an explicit [StepRerunPolicy].
+// idempotencyKeyLocked returns the original idempotency key of a step that a retry
+// repeats, or zero if there is no key to reuse. It logs a warning if completed work
+// is being repeated because a dependency was cleaned up.
 func (f *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
 	switch r := found.previous; {
 	case step.Kind != store.StepTask || step.When != store.StepNow:
@@ -71,8 +73,9 @@ func (f *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID)
 	f.repeatedNeeds[r.ID] = repeated
 }
 
-// withRepeatedNeedsLocked returns the steps in needs plus their dependencies that a
-// retry repeated.
+// withRepeatedNeedsLocked extends needs, a step's dependency list, with the
+// indirect dependencies that a retry has restarted. The step would otherwise not
+// wait for them, because its direct dependency has already finished.
 func (f *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
 	all := slices.Clip(needs)
 	for _, id := range needs {

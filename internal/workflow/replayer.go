@@ -54,17 +54,17 @@ func (f *StepTracker) UseReplayer(ctx context.Context) {
 	}}
 }
 
-// noteDeclaredLocked records a step name that a handler restarted by a [Replayer]
-// must declare again. Internal and nested steps are exempt.
+// noteDeclaredLocked records a step's name, so that a [Replayer] can check that the
+// restarted handler declares the step again. Internal and nested steps are ignored.
 func (f *StepTracker) noteDeclaredLocked(name string) {
 	if f.replay != nil && f.executing == 0 && !strings.HasPrefix(name, "$") {
 		f.replay.declared = append(f.replay.declared, name)
 	}
 }
 
-// forceReplay restarts the handler the first time that it gets past a finished
-// step. It does nothing where a restart would repeat an inline function or
-// reset a deadline.
+// forceReplay tests a handler's determinism by restarting it after step id has
+// finished, once per step. It does nothing without a [Replayer], or if a restart
+// would repeat an inline step's function or reset a deadline.
 func (f *StepTracker) forceReplay(ctx context.Context, id store.RunID) {
 	if f.replay == nil || f.replay.past.wasForced(id) || f.x.Bounded(ctx) || !f.x.OnOwnGoroutine() || f.x.Left() {
 		return
@@ -103,8 +103,9 @@ func (r *replayedRun) missingLocked(declared map[store.RunID]string) []string {
 	return slices.Sorted(maps.Keys(missing))
 }
 
-// exit records the steps of a suspended attempt, and reports any that a successful
-// attempt did not declare again. A failed attempt resets the record.
+// exit updates the determinism check when an attempt ends. If the attempt was
+// suspended, later attempts are expected to declare the same steps. If it
+// succeeded, missing steps are reported. If it failed, the expected steps are cleared.
 func (a *determinismCheckAttempt) exit(declared map[store.RunID]string, succeeded, suspended bool) {
 	a.past.mu.Lock()
 	defer a.past.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A stepScopeTracker numbers unnamed waits in call order, and tracks which occur inside
-// inline steps. A replay skips finished inline steps, so it must also skip the
-// numbers that they used.
+// A stepScopeTracker numbers a workflow's unnamed waits in call order, so that a
+// replay can find their records. It also counts the waits made inside each inline
+// step. A replay skips a finished inline step, so it must skip that many numbers too.
 type stepScopeTracker struct {
 	active    []*inlineStepScope
 	positions map[string]uint32 // by sequence

@@ -15,8 +15,9 @@ const (
 	maxShapeBytes = 1024
 )
 
-// ShapeOf returns a compact schema (see store.StepMore) for the JSON values that
-// decode into t. If exact is false, some matching values may fail to decode.
+// ShapeOf returns a compact schema of the JSON values that decode into t, for
+// validating signal payloads. [store.StepMore].Shape describes the format. If exact
+// is false, a value may match the schema and still fail to decode.
 func ShapeOf(t reflect.Type) (shape string, exact bool) {
 	for depth := maxShapeDepth; ; depth-- {
 		var b sampleJSONBuilder

@@ -15,9 +15,9 @@ import (
 // validation. The state machine wakes a suspended handler immediately.
 const heldSignalPoll = time.Second
 
-// guardLocked enables signal validation for step id, if it is a signal wait,
-// before another step first depends on it. Undecodable signals are then rejected,
-// including those already received, so that they cannot start the dependent step.
+// guardLocked enables payload validation for step id, if that step waits for a
+// signal. Call it before another step depends on id, so that an undecodable signal
+// cannot start the dependent step. A signal already received is validated too.
 func (f *StepTracker) guardLocked(ctx context.Context, id store.RunID) error {
 	w := f.signals.byStep[id]
 	if w == nil || w.used || f.x.Ended() {
@@ -50,9 +50,9 @@ func (f *StepTracker) guardLocked(ctx context.Context, id store.RunID) error {
 	}
 }
 
-// guardStoredLocked enables signal validation for r, the stored step that waits for
-// the signal, and returns its new record. A signal may have completed the step in
-// the meantime.
+// guardStoredLocked enables payload validation for r, a stored step that waits for
+// a signal. It rereads and returns the step, because a signal may have completed it
+// in the meantime.
 func (f *StepTracker) guardStoredLocked(ctx context.Context, w *signalWaiter, r *store.Run) (*store.Run, error) {
 	guard := store.WaitGuard{Step: r.ID, Guard: w.decoder.Guard}
 	if r.Step.More == nil || r.Step.More.Shape != w.template.Step.More.Shape { // declared by another release
@@ -64,8 +64,9 @@ func (f *StepTracker) guardStoredLocked(ctx context.Context, w *signalWaiter, r 
 	return f.log.Step(ctx, r.ID)
 }
 
-// verifyHeldLocked accepts or rejects each signal that awaits validation by
-// decoding it. It skips signals for waits that the handler has not declared yet.
+// verifyHeldLocked validates the signals that the run holds pending a payload
+// check. It accepts a signal if the payload decodes, and rejects it otherwise. A
+// signal is skipped if the handler has not yet declared the step that waits for it.
 func (f *StepTracker) verifyHeldLocked(ctx context.Context) error {
 	for done := lazySet[uint64](nil); ; {
 		run, err := f.log.Step(ctx, f.run.ID)

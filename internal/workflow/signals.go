@@ -9,10 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A signalWaiter is a handler's wait for one signal. It is backed by one step at
-// a time. The step is withdrawn if its signal is undecodable, or if the handler
-// has given up on it and a newer wait wants the signal. A replacement step is
-// declared if the handler still uses the wait after that.
+// A signalWaiter represents a workflow handler's wait for one signal. The wait is
+// stored as a step, which may be replaced over time.
+//
+// The step is withdrawn (canceled) if its signal cannot be decoded. It is also
+// withdrawn if the handler has stopped waiting and a newer wait needs the signal.
+// If the handler uses the wait again, a new step takes its place.
 type signalWaiter struct {
 	id       store.RunID // of the current step
 	template store.NewStep
@@ -50,8 +52,9 @@ func (s *signalWaiterSet) abandon(w *signalWaiter) {
 	}
 }
 
-// withdrawAbandoned makes the next flush cancel the matching signal waits that the
-// handler has given up on.
+// withdrawAbandoned marks abandoned signal waits for cancellation in the next
+// flush, if match returns true for them. A wait is abandoned when the handler stops
+// waiting for its signal.
 func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWaiter) bool {
 		if !match(w) {
@@ -62,7 +65,8 @@ func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	})
 }
 
-// commit notes that the canceled signal waits in u, which may be nil, are stored.
+// commit updates the set after a successful write, recording which signal waits u
+// canceled. u may be nil.
 func (s *signalWaiterSet) commit(u *store.WaitUpdate) {
 	s.withdrawing, s.rejecting = nil, nil
 	if u != nil {
@@ -90,8 +94,9 @@ func (f *StepTracker) NextWaitName(ctx context.Context, signal string) string {
 	return signal
 }
 
-// DeclareSignal is [StepTracker.Declare] for a signal wait, whose Step.More must be
-// set. Signals that the decoder rejects are set aside.
+// DeclareSignal is like [StepTracker.Declare] for a step that waits for a signal.
+// n.Step.More must be set. If decoder rejects a signal's payload, the signal is set
+// aside and the wait continues.
 func (f *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
 	err = f.locked(ctx, func(op context.Context) error {
 		w := &signalWaiter{template: n, spec: spec, decoder: decoder, scope: f.scopes.of(ctx), index: len(f.signals.all)}
@@ -104,8 +109,9 @@ func (f *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *
 	return id, err
 }
 
-// backWaitLocked declares the step that receives w's signal and returns its ID. A
-// replay skips steps whose signals were rejected.
+// backWaitLocked declares n as the step that receives w's signal, and returns its
+// ID. If an earlier attempt rejected that step's signal, w moves on to the step
+// that replaced it.
 func (f *StepTracker) backWaitLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepNumberingMode) (store.RunID, error) {
 	found, err := f.declareLocked(ctx, n, w.spec, order)
 	if err != nil {
@@ -179,8 +185,9 @@ func (f *StepTracker) activateLocked(ctx context.Context, ids []store.RunID) err
 	return nil
 }
 
-// bindNeedsLocked marks the timers and signal waits that n depends on as used, and
-// updates the IDs of wait steps that were replaced.
+// bindNeedsLocked prepares the timers and signal waits that step n depends on. It
+// marks them as used, so that they are not canceled when the handler returns. If a
+// wait's step was replaced, n is changed to depend on the replacement.
 func (f *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
 	if len(f.signals.all)+len(f.idleTimers) == 0 {
 		return nil
@@ -221,8 +228,9 @@ func (f *StepTracker) BindInput(ctx context.Context, input []byte, needs []store
 	return input, err
 }
 
-// screenLocked replaces a finished signal wait step if it was canceled or its
-// signal cannot be decoded, and reports whether it did.
+// screenLocked checks r, a finished step that waited for a signal. If the wait was
+// withdrawn or the signal cannot be decoded, it declares a new step to keep waiting
+// and returns true.
 func (f *StepTracker) screenLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
 	w := f.signals.byStep[r.ID]
 	switch {
@@ -253,8 +261,9 @@ func (f *StepTracker) screenLocked(ctx context.Context, r *store.Run) (replaced 
 	return true, f.replaceLocked(ctx, w, r, afterRejection)
 }
 
-// withdrawalsLocked returns the signal waits to cancel in the next write. A wait
-// keeps a signal that was already handled or was sent directly to its step.
+// withdrawalsLocked returns the signal waits to cancel in the next write. A wait is
+// not canceled if the handler has already consumed its signal, or if the signal was
+// addressed to that specific step.
 func (f *StepTracker) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
 	list := slices.Clone(f.signals.rejecting)
 	for _, w := range f.signals.withdrawing {
@@ -283,8 +292,9 @@ func withdrawal(r *store.Run) store.Withdrawal {
 	return w
 }
 
-// releaseUnreadLocked moves unread signals back to the run's inbox, where they stay
-// visible or pass to its continue-as-new successor. No steps may be buffered.
+// releaseUnreadLocked returns signals that the handler never read to the run's
+// inbox. There they remain visible, or pass to the next run after a
+// continue-as-new. The caller must first flush any buffered steps.
 func (f *StepTracker) releaseUnreadLocked(ctx context.Context) error {
 	f.signals.withdrawAbandoned(func(*signalWaiter) bool { return true })
 	if !f.follows { // otherwise the run waits for its remaining signals

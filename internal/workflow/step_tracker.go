@@ -207,9 +207,9 @@ func (f *StepTracker) locked(ctx context.Context, do func(op context.Context) er
 	}())
 }
 
-// logContext returns the attempt's context for [StepLog] calls, because the
-// caller's deadline must not change a replayed outcome. If the attempt has ended
-// and ctx is not done, it returns ctx.
+// logContext chooses the context for [StepLog] calls. It normally returns the
+// attempt's context, so that a deadline on ctx cannot change the outcome of a
+// replay. It returns ctx only if the attempt has ended and ctx is not done.
 func (f *StepTracker) logContext(ctx context.Context) context.Context {
 	if f.x.Ended() && ctx.Err() == nil {
 		return ctx
@@ -243,9 +243,11 @@ func isRejection(err error) bool {
 	return false
 }
 
-// abort ends the attempt as if the handler had returned err or, if that is nil,
-// the cause of its context. On the handler's goroutine it does not return.
-// Elsewhere it returns the error, which overrides the handler's result.
+// abort ends the attempt as if the handler had returned err. A nil err stands for
+// the cancellation cause of the attempt's context.
+//
+// When called on the handler's goroutine, abort does not return. On other
+// goroutines it returns the error, which later overrides the handler's result.
 func (f *StepTracker) abort(ctx context.Context, err error) error {
 	err = f.host.AttemptError(err)
 	if f.x.OnOwnGoroutine() {
@@ -260,9 +262,9 @@ func (f *StepTracker) abort(ctx context.Context, err error) error {
 	return err
 }
 
-// Misfit gives up the attempt because the handler's code does not match the run's
-// recorded steps. On the handler's goroutine it does not return. Elsewhere it
-// returns the error, which overrides the handler's result.
+// Misfit ends the attempt because the handler's code does not match the run's
+// recorded steps. When called on the handler's goroutine, it does not return. On
+// other goroutines it returns the error, which later overrides the handler's result.
 func (f *StepTracker) Misfit(err error) error {
 	err = worker.Misfit(err)
 	if f.x.OnOwnGoroutine() {

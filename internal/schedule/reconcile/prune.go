@@ -19,8 +19,9 @@ type orphanedSchedule struct {
 	owner *DeclaredSchedules
 }
 
-// findUndeclared returns, sorted by ID, the schedules that the owners in sets no
-// longer declare. It omits those declared by a newer application version.
+// findUndeclared returns the stored schedules that their application no longer
+// declares, sorted by ID. now holds the current declarations. It ignores schedules
+// created manually, by another application, or by a newer application version.
 func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclaredSchedules) (list []orphanedSchedule) {
 	declared := make(map[string]bool)
 	for _, set := range now {
@@ -125,8 +126,9 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 	return deferred, nil
 }
 
-// confirmUndeclared rereads the files and sources and returns the schedules in list
-// that are still undeclared. Another node may have read a newer version.
+// confirmUndeclared rereads the schedule files and returns the schedules in list
+// that are still undeclared. This avoids deleting a schedule that another node has
+// just added from a newer version of a file.
 func (r *Reconciler) confirmUndeclared(ctx context.Context, list []orphanedSchedule, sources []*cachedScheduleFile) ([]orphanedSchedule, error) {
 	if err := refreshSources(ctx, sources); err != nil {
 		return nil, err

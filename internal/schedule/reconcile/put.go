@@ -63,7 +63,8 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	return err
 }
 
-// checkStepTasks rejects workflow steps with unknown tasks; State.Apply does not.
+// checkStepTasks returns an error if a workflow step of d names an unknown task.
+// The check is needed here because the state machine does not inspect the steps.
 func (r *Reconciler) checkStepTasks(d *ScheduleDefinition) (err error) {
 	if d.steps != nil {
 		r.node.Replica.View(func(st *store.State) { err = d.checkTasks(st.KnownTask) })
@@ -71,8 +72,9 @@ func (r *Reconciler) checkStepTasks(d *ScheduleDefinition) (err error) {
 	return err
 }
 
-// checkStepLevel rejects workflow steps with options that not all nodes support.
-// Steps are part of the schedule's input, so proposing it does not check them.
+// checkStepLevel returns an error if a workflow step uses an option that some nodes
+// do not support yet. The usual compatibility check on commands misses the steps,
+// because they are encoded in the schedule's input.
 func (r *Reconciler) checkStepLevel(ctx context.Context, d *ScheduleDefinition) error {
 	if d.steps == nil {
 		return nil
@@ -85,8 +87,8 @@ func (r *Reconciler) checkStepLevel(ctx context.Context, d *ScheduleDefinition) 
 	return r.node.Replica.RequireLevel(ctx, level, feature)
 }
 
-// putCustom implements Put for a custom trigger, which it calls only if the next
-// tick must be recomputed.
+// putCustom implements Put for a schedule with a custom trigger. It avoids calling
+// the trigger if the stored next tick is still valid.
 func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, timeout time.Duration) error {
 	var old *store.Schedule
 	r.node.Replica.View(func(st *store.State) {

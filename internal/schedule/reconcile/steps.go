@@ -15,13 +15,15 @@ import (
 // schedule does not affect runs in progress.
 const StepsTask = "schedule.steps"
 
-// WorkflowDefinition holds a schedule's workflow steps, the input of [StepsTask].
+// A WorkflowDefinition holds the workflow steps that a schedule runs. It is stored
+// as the input of the built-in [StepsTask].
 type WorkflowDefinition struct {
 	All    []WorkflowStep // in dependency order, then file order
 	Result string         // last non-cleanup step in the file; provides the run's result
 }
 
-// A WorkflowStep is a workflow step. Its input is Input, or the result of step From.
+// A WorkflowStep is one step of a schedule's workflow. It receives either the fixed
+// value in the Input field or the result of the step named in the From field.
 type WorkflowStep struct {
 	Name, From string
 	Needs      []string

@@ -135,8 +135,8 @@ func (d *ScheduleDefinition) CheckFires() error {
 	return CheckFires(rule, &d.Schedule.Trigger)
 }
 
-// unwrapAWS removes cron(...) from around a valid expression, so that nodes of
-// earlier releases can evaluate it.
+// unwrapAWS strips the AWS-style "cron(...)" wrapper from t's expression, which
+// must be valid. Nodes that run earlier releases cannot parse the wrapper.
 func unwrapAWS(t *store.Trigger) {
 	if before, fields, ok := strings.Cut(t.Expr, "cron("); ok {
 		t.Expr = before + strings.TrimSuffix(strings.TrimSpace(fields), ")")

@@ -123,9 +123,10 @@ type scheduleDefinitionFingerprint struct {
 	gen    uint64
 }
 
-// declareChanged applies the definitions that changed since this node last declared
-// them. Redeclaring the rest could revert a newer version from another node, and
-// would write a log entry per schedule and node on every edit.
+// declareChanged stores only the definitions that changed since this node last
+// stored them. Storing an unchanged definition could overwrite a newer version from
+// another node. It would also make every file edit cost one log entry per schedule
+// and node.
 func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinition) (err error) {
 	var changed []*ScheduleDefinition
 	stamps := make(map[string]scheduleDefinitionFingerprint, len(defs))
@@ -194,8 +195,9 @@ func onlyRunsDiffer(current *store.Schedule, desired store.Schedule) bool {
 	return store.SameDefinition(current, &desired)
 }
 
-// checkFires fails if a candidate's trigger never fires or cannot be evaluated. It
-// does not call a custom trigger if the schedule keeps its next tick.
+// checkFires returns an error if the trigger of schedule p never fires or cannot be
+// evaluated. A custom trigger is not checked if the schedule's stored next tick
+// remains valid.
 func (r *Reconciler) checkFires(ctx context.Context, p *unappliedSchedule, timeout time.Duration) error {
 	if p.sc.Trigger.Kind == store.TriggerCustom {
 		if p.def.Canary != nil || p.unchanged() || p.old != nil && store.KeepsTick(p.old, &p.sc) {

@@ -47,8 +47,9 @@ func countEntries(text []byte, isJSON bool) (n int) {
 	return n
 }
 
-// countYAMLEntries counts punctuation, because the YAML library cannot be stopped
-// while it builds the tree. Punctuation in strings and comments counts too.
+// countYAMLEntries estimates the number of list items and mapping entries by
+// counting punctuation, even in strings and comments. An oversized document must be
+// rejected before parsing, because the YAML library cannot be interrupted.
 func countYAMLEntries(text []byte) (n int) {
 	keyCounted := false // a comma or brace already accounts for the next colon
 	for i, c := range text {
@@ -113,7 +114,8 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 	return root, err
 }
 
-// hasJSONComment reports whether YAML took a // or /* comment for part of a value.
+// hasJSONComment reports whether an unquoted value in n appears to contain a // or
+// /* comment. YAML has no such comments and treats them as part of the value.
 func hasJSONComment(n *yaml.Node) bool {
 	return n.Style == 0 && jsonComment.MatchString(n.Value) || slices.ContainsFunc(n.Content, hasJSONComment)
 }

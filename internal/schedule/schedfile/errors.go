@@ -75,7 +75,7 @@ func (l *errorList) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// errorAfter wraps err with the line and column at which prefix ends.
+// errorAfter adds a line and column to err. prefix is the file's content up to the error.
 func (p *parser) errorAfter(prefix []byte, err error) *Error {
 	line, column := bytes.Count(prefix, []byte("\n"))+1, len(prefix)-bytes.LastIndexByte(prefix, '\n')
 	return &Error{Pos: Pos{p.name, line, column}, Err: err}

@@ -94,8 +94,9 @@ type CanaryConfig struct {
 	Runs       int
 }
 
-// Exclusion is an entry of the except or working_days field. It must set exactly one
-// of Days, Calendar, ICS, From and To, or Window and Length.
+// An Exclusion is a set of dates or times in a schedule's "except" or
+// "working_days" list. It must use exactly one of these forms: Days, Calendar, ICS,
+// the From/To pair, or the Window/Length pair.
 type Exclusion struct {
 	Pos         Pos
 	Days        []string

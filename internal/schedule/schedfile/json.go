@@ -11,8 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
-// ParseFields parses a partial schedule from a JSON object. A null field is present
-// according to [Schedule.Has], with a zero value. The error joins [*Error] values.
+// ParseFields parses a partial schedule from a JSON object. A field set to null
+// gets its zero value, but [Schedule.Has] still reports it as present. The returned
+// error wraps one [*Error] per problem.
 func ParseFields(name string, data []byte) (*Schedule, error) {
 	p := &parser{name: name}
 	switch {

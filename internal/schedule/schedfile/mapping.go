@@ -113,8 +113,9 @@ func isBlank(n *yaml.Node) bool { return n.Tag == "!!null" && n.Value == "" && n
 
 const bareKeyHint = "put a space after each colon, and quote values that contain a comma"
 
-// isBareKey reports whether e is a key without a value in a flow mapping, which is
-// how YAML parses {to:ann} and the end of {subject: Hello, world}.
+// isBareKey reports whether e is a key without a value inside {braces}. That is
+// usually a typo: YAML reads "to:ann" in {to:ann} and "world" in {subject: Hello,
+// world} as keys.
 func isBareKey(mapping *yaml.Node, e yamlMappingEntry) bool {
 	return resolveAlias(mapping).Style&yaml.FlowStyle != 0 && isBlank(e.value)
 }

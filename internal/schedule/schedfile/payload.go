@@ -43,8 +43,9 @@ func (p *parser) payload(n *yaml.Node) any {
 	}
 }
 
-// payloadObject converts a mapping. Its warnings do not quote the input, because they
-// are logged and shown to users who may not read inputs.
+// payloadObject converts a YAML mapping in a task's input to a Go map. Its warnings
+// never quote the input, because they are logged and shown to users who lack
+// permission to read inputs.
 func (p *parser) payloadObject(n *yaml.Node) map[string]any {
 	duplicate := p.duplicateKey
 	if p.isJSON { // JSON permits duplicates
@@ -92,8 +93,8 @@ func (p *parser) payloadScalar(n *yaml.Node) any {
 // decimal captures the minus sign, integer part, fraction and exponent.
 var decimal = regexp.MustCompile(`^(?:\+|(-))?0*(\d*)\.?(\d*)([eE][+-]?\d+)?$`)
 
-// exactDecimal returns f, the parsed value of literal, unless parsing lost
-// digits. In that case it returns the literal as a [json.Number].
+// exactDecimal preserves the precision of a decimal literal that was parsed as f.
+// It returns f if no digits were lost, and otherwise the literal as a [json.Number].
 func exactDecimal(literal string, f float64) any {
 	written := decimal.FindStringSubmatch(strings.ReplaceAll(literal, "_", ""))
 	parsed := decimal.FindStringSubmatch(fmt.Sprint(f))

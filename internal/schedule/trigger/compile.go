@@ -34,8 +34,9 @@ type CompileEnv struct {
 	Shift int64
 }
 
-// A CompiledTrigger computes a schedule's ticks, in ns on the trigger's clock. It
-// is safe for concurrent use unless it wraps a custom trigger that is not.
+// A CompiledTrigger computes the times at which a schedule fires (its ticks). Times
+// are nanoseconds of wall or elapsed time, depending on the trigger. It is safe for
+// concurrent use, provided that any custom trigger it wraps is too.
 type CompiledTrigger struct {
 	data      *store.Trigger
 	loc       *time.Location
@@ -106,7 +107,8 @@ func Compile(t *store.Trigger, env CompileEnv) (*CompiledTrigger, error) {
 	return r, nil
 }
 
-// shifted converts a trigger's start or end from wall to elapsed time. 0 is unset.
+// shifted converts limit, a trigger's start or end time, from wall to elapsed time
+// by subtracting shift. 0 and MaxInt64 mean no limit and are returned unchanged.
 func shifted(limit, shift int64) int64 {
 	if limit == 0 || limit == math.MaxInt64 {
 		return limit
@@ -114,8 +116,8 @@ func shifted(limit, shift int64) int64 {
 	return max(limit-shift, 1)
 }
 
-// Expr parses a cron trigger's expression, with id as the default hash key. It
-// fails for other kinds of trigger.
+// Expr parses a cron trigger's expression, and fails for other kinds of trigger. id
+// is the schedule's ID. It seeds the hashed ("H") fields unless t.HashKey is set.
 func Expr(t *store.Trigger, id string) (*cron.Expr, error) {
 	if t.Kind != store.TriggerCron {
 		return nil, fmt.Errorf("trigger kind %d has no expression", t.Kind)
@@ -129,7 +131,7 @@ func Expr(t *store.Trigger, id string) (*cron.Expr, error) {
 	}.Parse(t.Expr)
 }
 
-// Location returns the time zone of a trigger and its calendars. id is as in [Expr].
+// Location returns the time zone of a trigger and its calendars. id is the schedule's ID.
 func Location(t *store.Trigger, id string) (*time.Location, error) {
 	var expr *cron.Expr
 	var err error
@@ -159,8 +161,9 @@ func (r *CompiledTrigger) Cron() *cron.Expr { return r.cron }
 // Location returns the trigger's time zone.
 func (r *CompiledTrigger) Location() *time.Location { return r.loc }
 
-// Excluded returns the end of the exclusion that suppresses a tick at the given
-// time, or 0 if no tick is suppressed.
+// Excluded checks whether a tick at the given time falls in an excluded period,
+// such as a holiday, and returns the end of that period. It returns 0 if the time
+// is not a tick or is not excluded.
 func (r *CompiledTrigger) Excluded(at int64) int64 {
 	if r.bounded(at-1) != at {
 		return 0
@@ -227,8 +230,8 @@ func (r *CompiledTrigger) next(after int64) int64 {
 	}
 }
 
-// Last returns the latest tick no later than at. The search starts from armed,
-// which must itself be a tick no later than at.
+// Last returns the latest tick in the range [armed, at]. The lower bound, armed,
+// must itself be a tick.
 func (r *CompiledTrigger) Last(armed, at int64) int64 {
 	if r.data.Until != 0 && at >= r.data.Until {
 		at = r.data.Until - 1

@@ -13,7 +13,8 @@ import (
 
 var errNoWeekdays = errors.New("working days require a cron expression that restricts the day of the week, such as 0 9 * * MON-FRI")
 
-// addWorkingDays makes the trigger ignore its day-of-week field on the days of x.
+// addWorkingDays marks the days in x as extra working days. On those days the cron
+// expression fires regardless of its day-of-week field.
 func (r *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileEnv) (err error) {
 	if r.cron == nil {
 		return errNoWeekdays

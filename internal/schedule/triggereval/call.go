@@ -51,9 +51,12 @@ func (c *triggerCall) finished() bool {
 	}
 }
 
-// do runs f, or shares the result of a pending call for an equivalent query. It
-// returns [dispatch.ErrSlow] once timeout has passed, the call has run for
-// [Timeout], or done is closed. A panic in f becomes a [*worker.PanicError].
+// do calls f to answer the custom trigger query q. If an equivalent query is
+// already in flight, do shares its result instead. A panic in f becomes a
+// [*worker.PanicError].
+//
+// It gives up with [dispatch.ErrSlow] when the caller has waited for timeout, when
+// the call itself has run for [Timeout], or when the done channel is closed.
 func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (dispatch.TriggerQueryResult, error) {
 	for end := time.Now().Add(timeout); ; {
 		e, mine := c.enter(key, q, f)
@@ -75,8 +78,9 @@ func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key trig
 	}
 }
 
-// enter returns the in-flight trigger call for key, starting f if there is none.
-// mine reports whether that call answers the query q.
+// enter returns the in-flight trigger call for key, starting f if there is none. If
+// mine is false, that call is for a query other than q, so the caller must wait for
+// it to finish and try again.
 func (c *inFlightCalls) enter(key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (e *triggerCall, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

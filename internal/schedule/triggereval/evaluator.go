@@ -142,8 +142,9 @@ func (a *Evaluator) First(ctx context.Context, q *dispatch.TriggerQuery, timeout
 	}
 }
 
-// evaluate runs q locally if the trigger is registered here, and otherwise on a
-// peer. If an earlier local call for the schedule is stuck, it tries both.
+// evaluate calls a custom trigger to answer q. It uses this node if the trigger is
+// registered here, and otherwise a peer. If this node is still busy with an earlier
+// query for the schedule, it tries the peers too and takes the first success.
 func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
 	name := q.Schedule.Trigger.Name
 	local := func(ctx context.Context) (dispatch.TriggerQueryResult, error) { return a.evalLocal(ctx, q) }

@@ -31,9 +31,11 @@ const minTimeout = 10 * time.Millisecond
 // ReduceTimeout returns the timeout to use after a trigger has timed out.
 func ReduceTimeout(timeout time.Duration) time.Duration { return max(timeout/2, minTimeout) }
 
-// Build returns a schedule's custom trigger, which reports later failures through
-// [trigger.CompiledTrigger.Err]. It returns [ErrUnavailable] if the trigger times out, panics
-// or is not registered locally, and otherwise the context's or function's error.
+// Build creates the named custom trigger for schedule id. It returns
+// [ErrUnavailable] if the trigger's factory times out, panics or is not registered
+// on this node. Other errors come from the context or the factory.
+//
+// If a later call to the trigger fails, [trigger.CompiledTrigger.Err] reports it.
 func (q *PreviewEvaluator) Build(id, name string, params []byte) (cron.Schedule, error) {
 	built := make(chan cron.Schedule, 1) // the function may return after the timeout
 	t := &timeLimitedTrigger{preview: q, id: id, name: name}

@@ -73,7 +73,8 @@ func (a *Evaluator) Handle(req *Request) *Response {
 	return resp
 }
 
-// decodeResponse converts a peer's response, which is nil from an older release.
+// decodeResponse extracts the result or error from a peer's evaluation of a custom
+// trigger. r is nil if the peer's release is too old to support the request.
 func decodeResponse(r *Response, node string) (dispatch.TriggerQueryResult, error) {
 	var none dispatch.TriggerQueryResult
 	switch {

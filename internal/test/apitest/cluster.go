@@ -148,7 +148,8 @@ type SimCluster struct {
 	opts  func(id string) []scheduler.Option
 }
 
-// RunSimCluster runs a test against nodes a, b and c. The test must use w.T.
+// RunSimCluster starts a simulated cluster of nodes "a", "b" and "c" and passes it
+// to run. run executes in a synctest bubble, so it must use w.T instead of t.
 func RunSimCluster(t *testing.T, opts func(id string) []scheduler.Option, run func(w *SimCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -105,8 +105,9 @@ func checkPureImports(src SourceFile, but []string, say func(token.Pos, string))
 	return timeName
 }
 
-// ForeignImports returns pkgs with the imports of non-test files for other
-// platforms and build tags added, so that the checks cover every build.
+// ForeignImports returns a copy of pkgs that also lists the imports of non-test
+// files excluded by build constraints. This lets the import checks cover every
+// platform and build tag.
 func ForeignImports(t ImportPolicy, pkgs []Package, sources []SourceFile) []Package {
 	out := slices.Clone(pkgs)
 	for i, p := range out {

@@ -33,9 +33,11 @@ func Check(tb testing.TB, file, got string) {
 	}
 }
 
-// Play runs each script matching pattern. A line starting with "> " is a command,
-// followed by its expected output; "#" starts a comment. begin is called per script
-// and returns the function that executes commands, writing to out.
+// Play runs each golden script file that matches pattern. A line starting with "> "
+// is a command, followed by its expected output. "#" starts a comment.
+//
+// Play calls begin once per script to get a function that executes a command. That
+// function must write the command's output to out.
 func Play(t *testing.T, pattern string, begin func(t *testing.T, out *strings.Builder) (do func(words []string) error)) {
 	t.Helper()
 	files, err := filepath.Glob(pattern) //nolint:forbidigo // the whole path is a pattern

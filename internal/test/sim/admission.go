@@ -26,7 +26,8 @@ const (
 	maxCost       = 7
 )
 
-// inAdmissionQueue derives a run's queue, concurrency key and cost from n.
+// inAdmissionQueue returns options that put a run in one of admissionQueues. n
+// deterministically selects the queue, the concurrency key and the cost.
 func inAdmissionQueue(n int) []scheduler.RunOption {
 	queue := admissionQueues[n%len(admissionQueues)].name
 	return []scheduler.RunOption{scheduler.InQueue(queue), scheduler.Key(fmt.Sprint("k", n%5)), scheduler.Cost(1 + n%maxCost)}

@@ -193,9 +193,9 @@ func checkResults(s *Trace) (b Violations) {
 	return b
 }
 
-// checkHandlers verifies that each attempt started once, under a committed lease,
-// and that each success came from a handler. Handlerless steps and workflows that
-// finish through their steps are exempt.
+// checkHandlers verifies that each attempt started only once, and under a committed
+// lease. It also verifies that a run succeeded only if its handler did. That rule
+// excludes locks, steps without a handler, and workflows completed by their steps.
 func checkHandlers(s *Trace) (b Violations) {
 	type attemptKey struct {
 		run   store.RunID
@@ -241,8 +241,9 @@ func checkHandlers(s *Trace) (b Violations) {
 	return b
 }
 
-// checkEarly verifies that no run starts before it is due, by the clock of the
-// leader that granted the lease or of a successor.
+// checkEarly verifies that no run starts before it is due. Clocks may disagree, so
+// it is enough that the run was due according to the leader that granted the lease
+// or any later leader.
 func checkEarly(s *Trace) (b Violations) {
 	const rounding = time.Microsecond // allows for clock drift
 	leads := s.leaderTerms()

@@ -20,8 +20,9 @@ func checkOrder(s *Trace) (b Violations) {
 	return b
 }
 
-// checkMaxActive verifies the limits on started and unfinished runs. checkResults
-// verifies that they cause no deadlock.
+// checkMaxActive verifies each queue's MaxActive and KeyMaxActive limits on runs
+// that have started but not finished. A deadlock caused by these limits is caught
+// by checkResults.
 func checkMaxActive(s *Trace) (b Violations) {
 	followAdmissions(s, func(m *runAdmissionModel, index uint64, r *store.Run) {
 		var inQueue, inKey uint32
@@ -44,8 +45,9 @@ func checkMaxActive(s *Trace) (b Violations) {
 	return b
 }
 
-// runAdmissionModel tracks each ordering key's runs, and all started runs, from events
-// alone. It assumes that a queue is configured before it has runs.
+// runAdmissionModel is the reference model for checking ordered queues and limits
+// on active runs. It uses events alone to track each key's runs and which runs have
+// started. It assumes that a queue is configured before it has runs.
 type runAdmissionModel struct {
 	queues  queueAndTenantSettings
 	queued  map[store.RunID]*store.Run // unfinished runs that the settings apply to
@@ -54,8 +56,9 @@ type runAdmissionModel struct {
 	exempts map[store.RunID]bool // runs whose steps are exempt
 }
 
-// followAdmissions replays the trace and calls leased for each lease that is
-// subject to its queue's ordering or limits on active runs.
+// followAdmissions replays the trace through a runAdmissionModel. It invokes the
+// callback whenever a run is leased, if queue ordering or a limit on active runs
+// applies to that run.
 func followAdmissions(s *Trace, leased func(m *runAdmissionModel, index uint64, r *store.Run)) {
 	m := &runAdmissionModel{
 		queues: make(queueAndTenantSettings), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),

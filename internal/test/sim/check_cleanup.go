@@ -6,10 +6,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkHandlersStopped verifies that, from format level 2 on, a cleanup step
-// starts only after the canceled handlers of its run and the run's descendants
-// have reported, were lost, or have had [store.StopTimeout]. A run with an ordered or
-// debounce key must not finish before then either, since that unblocks the next run.
+// checkHandlersStopped verifies that a cleanup step starts only after the canceled
+// handlers of its run, and of the run's descendants, have stopped. A handler counts
+// as stopped once it reports a result, is declared lost, or exceeds [store.StopTimeout].
+//
+// A run with an ordering or debounce key must also wait for those handlers before
+// it finishes, because finishing unblocks the key's next run. Both rules apply from
+// data format version 2 on.
 func checkHandlersStopped(s *Trace) (b Violations) {
 	type leaseRevocation struct {
 		run      store.RunID
@@ -49,8 +52,9 @@ func checkHandlersStopped(s *Trace) (b Violations) {
 	return b
 }
 
-// handlerStops returns the log index that activated format level 2 and, by fencing
-// token, the first index at which each attempt was reported or declared lost.
+// handlerStops finds when each attempt's handler stopped. stoppedAt maps the
+// attempt's fencing token to the first log index that reported its result or
+// declared it lost. upgradedAt is the index that activated data format version 2.
 func handlerStops(s *Trace) (upgradedAt uint64, stoppedAt map[uint64]uint64) {
 	upgradedAt, stoppedAt = store.Never, make(map[uint64]uint64)
 	for i := range slices.Backward(s.Applied) {

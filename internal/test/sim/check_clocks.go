@@ -9,9 +9,9 @@ import (
 // clockTolerance is the largest difference between clocks that count as agreeing.
 const clockTolerance = time.Second
 
-// checkTrueTime verifies that clock errors neither shorten a delay nor expire
-// history. A single node measures downtime by its wall clock, so its runs may start
-// early if that clock was wrong.
+// checkTrueTime verifies that a wrong clock never starts a delayed run early or
+// prunes history early. A single-node cluster may start runs early if its wall
+// clock was wrong, because it has no other way to measure downtime.
 func checkTrueTime(s *Trace) (b Violations) {
 	asked := make(map[store.RunID]time.Time)
 	retried := make(map[store.RunID]bool)

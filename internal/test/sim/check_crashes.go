@@ -2,9 +2,11 @@ package sim
 
 import "github.com/escapement-go/scheduler/store"
 
-// checkCrashes verifies that a run's crash count equals the leases lost since it
-// last made progress. Leases of a stopping worker do not count, nor do those of a
-// waiting handler unless the run is single-attempt without steps.
+// checkCrashes verifies that a run's crash count equals the number of leases it has
+// lost since its last checkpoint or new step.
+//
+// A lease lost while the worker is shutting down is not a crash. A lease lost while
+// the handler is waiting is a crash only for a single-attempt run without steps.
 func checkCrashes(s *Trace) (b Violations) {
 	stops := make(map[uint64]bool) // by session
 	waits := make(map[uint64]bool) // fences of waiting handlers

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkSteps verifies that a step starts, or receives a signal, only after its
-// dependencies succeed. Step names are unique, and a successful step runs again
-// after a retry only if it was cleaned up.
+// checkSteps verifies that a workflow step starts, or receives a signal, only after
+// its dependencies succeed. It also verifies that step names are unique, and that a
+// retry repeats a successful step only if a cleanup step invalidated its work.
 func checkSteps(s *Trace) (b Violations) {
 	cleanedUp := make(map[store.RunID]bool) // Finally steps and their dependencies
 	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
@@ -54,8 +54,9 @@ func (m *workflowStepModel) rerunOnRetry(r *store.Run, cleanedUp map[store.RunID
 	return cleanedUp[r.ID] || slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return cleanedUp[need] })
 }
 
-// checkStepLifetimes verifies that no step outlives its run and that, except for
-// Undo steps, only a failed dependency skips a step.
+// checkStepLifetimes verifies that a workflow finishes only after all its steps. It
+// also verifies that a step, other than an Undo step, is skipped only if one of its
+// dependencies did not succeed.
 func checkStepLifetimes(s *Trace) (b Violations) {
 	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
 		if e.Kind != store.EventFinished {
@@ -142,8 +143,9 @@ func checkCompensation(s *Trace) (b Violations) {
 	return append(b, checkHandlersStopped(s)...)
 }
 
-// checkSignals verifies that each accepted signal is delivered once and in order or
-// stays unread, and that nothing starts under a paused run.
+// checkSignals verifies that accepted signals are never lost, duplicated or
+// reordered, although they may remain unread. It also verifies that a paused run
+// and its descendants do not start.
 func checkSignals(s *Trace) (b Violations) {
 	sent, read := make(map[store.RunID][]string), make(map[store.RunID][]string)
 	paused := make(map[store.RunID]bool)

@@ -15,8 +15,9 @@ type BlockedRunReport struct {
 	At    time.Time
 }
 
-// checkGates verifies each BlockedRunReport against an independent model, allowing for
-// decisions that the leader had not committed yet.
+// checkGates verifies that when Explain reported a run as blocked by a limit, that
+// limit really was reached. The log may show this up to maxStartDelay later,
+// because Explain also sees the leader's uncommitted decisions.
 func checkGates(s *Trace) (b Violations) {
 	w := &concurrencyUsageModel{set: make(queueAndTenantSettings), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
 	claims := s.GateReports

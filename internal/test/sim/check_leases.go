@@ -65,7 +65,8 @@ func (m *leaseModel) lease(a *AppliedEntry, e *store.Event, state store.RunState
 	m.leases[id] = heldLease{e.Session, e.Fence}
 }
 
-// end checks that an event that reschedules or finishes a run ends its lease.
+// end checks and applies e, an event that reschedules or finishes a run. The event
+// must end the run's current lease, if any. state is the run's state before e.
 func (m *leaseModel) end(a *AppliedEntry, e *store.Event, state store.RunState) {
 	id := e.Run.ID
 	has, leased := m.leases[id]
@@ -88,8 +89,9 @@ func (m *leaseModel) end(a *AppliedEntry, e *store.Event, state store.RunState) 
 	m.states[id] = e.Run.State
 }
 
-// caused reports whether a command in the log entry explains the event. Workflow
-// step and debounce transitions have their own checkers.
+// caused reports whether the log entry contains a command that could have produced
+// event e. It accepts automatic workflow and debounce transitions without a
+// command, because other checkers cover them.
 func (m *leaseModel) caused(a *AppliedEntry, e *store.Event) bool {
 	id := e.Run.ID
 	canceled := e.Run.State == store.Canceled || e.Outcome == store.OutcomeCanceled // a run with steps finishes later

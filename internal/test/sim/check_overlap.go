@@ -7,9 +7,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkOverlap verifies the overlap policies. A schedule has at most one live run
-// except under OverlapAllow, and its queue is bounded. A tick is skipped only for
-// an executing run, and a run that absorbs a tick becomes due at once.
+// checkOverlap verifies the overlap policies of schedules:
+//
+//   - A schedule has at most one unfinished run, except under OverlapAllow.
+//   - The number of queued ticks is bounded.
+//   - A tick is skipped only while an earlier run is executing.
+//   - If a tick is merged into a pending run, that run becomes due at once.
 func checkOverlap(s *Trace) (b Violations) {
 	s.overlaps(&b)
 	return b
@@ -103,8 +106,8 @@ func (m *overlapPolicyModel) tick(a *AppliedEntry, e *store.Event, o *scheduleMo
 	}
 }
 
-// fires reports whether e is for a tick that came due in entry a, rather than a
-// queued tick dropped by a schedule change.
+// fires reports whether the log entry fires the tick in event e. It is false for a
+// tick that was queued earlier and is now dropped by a schedule change.
 func fires(a *AppliedEntry, e *store.Event) bool {
 	return slices.ContainsFunc(a.Batch.Commands, func(c store.Command) bool {
 		return c.Kind == store.KindTick && c.Tick.Schedule == e.Schedule.ID && c.Tick.Nominal == e.Tick.From

@@ -67,8 +67,9 @@ func checkQueues(s *Trace) (b Violations) {
 	return b
 }
 
-// couldResume reports whether a resuming run of the queue is within its key and
-// tenant limits.
+// couldResume reports whether any run of the named queue could resume without
+// exceeding the concurrency limit of its key or tenant. wants holds the runs that
+// are waiting to resume, and busy holds the usage of each limit.
 func couldResume(wants map[store.RunID]*store.Run, queues queueAndTenantSettings, name string, busy map[string]int) bool {
 	for _, r := range wants {
 		own, tenant := queues[name], queues.of(store.TenantQueue(r.Spec.Tenant))
@@ -127,7 +128,8 @@ func checkRates(s *Trace) (b Violations) {
 	return b
 }
 
-// perUnit repeats the log entry's timestamp once per rate limit token in cost.
+// perUnit returns one copy of the log entry's timestamp for each rate limit token
+// that a run consumes. A cost of 0 counts as one token.
 func perUnit(a *AppliedEntry, cost uint32) []int64 {
 	return slices.Repeat([]int64{a.Elapsed}, int(max(cost, 1)))
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkQuotas verifies MaxWaiting for new runs. Rescheduled runs and steps are exempt.
+// checkQuotas verifies that no run is enqueued while its queue or tenant is at its
+// MaxWaiting limit. Workflow steps and rescheduled runs may exceed the limit.
 func checkQuotas(s *Trace) (b Violations) {
 	set := make(queueAndTenantSettings)
 	waiting := make(map[string]int)

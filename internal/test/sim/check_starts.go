@@ -12,7 +12,8 @@ import (
 // maxTickLateness is how late a tick may still run under CatchUpNone.
 const maxTickLateness = 10 * time.Second
 
-// checkCatchUp verifies the count and pace of catch-up ticks.
+// checkCatchUp verifies that a schedule runs no more missed ticks than its catch-up
+// policy allows, and starts them no faster than its configured rate.
 func checkCatchUp(s *Trace) (b Violations) {
 	schedules := make(map[string]*store.Schedule)
 	next := make(map[rateLimitKey]int64)
@@ -223,9 +224,9 @@ func definition(sc *store.Schedule) []byte {
 	return text
 }
 
-// checkTimeouts verifies default run timeouts. Runs of the workload's schedules get
-// an hour, or a day if started manually in the entry that created the schedule.
-// Other runs get none.
+// checkTimeouts verifies default run timeouts. A run created by a schedule must
+// have a one-hour timeout, and other runs must have none. A manually triggered run
+// may have 24 hours instead, which happens if the same log entry created its schedule.
 func checkTimeouts(s *Trace) (b Violations) {
 	for i := range s.Applied {
 		a := &s.Applied[i]

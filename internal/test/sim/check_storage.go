@@ -73,9 +73,10 @@ func checkStorage(s *Trace) (b Violations) {
 	return b
 }
 
-// withLateSteps returns the expected records of finished runs. A canceled handler may
-// add cleanup steps after its run has finished, which updates the record without an
-// event. The stored workflow state is accepted if it includes those steps.
+// withLateSteps returns a copy of finals, the expected records of finished runs,
+// adjusted for cleanup steps that canceled handlers added afterward. Adding such
+// steps emits no event. The workflow state is therefore taken from the stored
+// record in st, provided that its step count matches lateSteps.
 func withLateSteps(finals map[store.RunID]*store.Run, lateSteps map[*store.Run]uint32, st StoredHistory) map[store.RunID]*store.Run {
 	finals = maps.Clone(finals)
 	for id, final := range finals {

@@ -69,8 +69,8 @@ func (s *Trace) ledgers(b *Violations) map[tickHistoryKey]*tickHistory {
 	return all
 }
 
-// add records a tick's outcome and reports a duplicate to b. A tick that did not
-// run may also be backfilled once.
+// add records a tick's outcome, and adds a violation to b if the tick already has
+// one. As an exception, a tick that did not run may be backfilled once.
 func (l *tickHistory) add(a *AppliedEntry, t store.Tick, b *Violations) {
 	if t.Backfill {
 		if t.Outcome != store.TickRan {
@@ -103,7 +103,8 @@ func (l *tickHistory) add(a *AppliedEntry, t store.Tick, b *Violations) {
 	}
 }
 
-// decidedBefore returns an earlier final outcome whose time span overlaps t, or nil.
+// decidedBefore returns an existing record that already gives a final outcome to
+// part of t's time range, or nil.
 func (l *tickHistory) decidedBefore(t store.Tick) *tickRecord {
 	for _, i := range l.spans {
 		if d := &l.decided[i]; d.From <= t.To && t.From <= d.To {
@@ -204,15 +205,16 @@ func (s *Trace) checkRuns(ledgers map[tickHistoryKey]*tickHistory, b *Violations
 	}
 }
 
-// waited reports whether r's tick was queued before it started, in which case the
-// clock may have stepped back meanwhile.
+// waited reports whether the log entry creates run r from a queued tick. Such a run
+// can appear to be early if the clock stepped back while the tick was queued.
 func waited(a *AppliedEntry, r *store.Run) bool {
 	return slices.ContainsFunc(a.Batch.Commands, func(c store.Command) bool {
 		return c.Kind == store.KindStart && slices.ContainsFunc(c.Start.Ticks, func(t store.RunNow) bool { return t.Run == r.ID })
 	})
 }
 
-// gaps verifies that every tick expected by p has an outcome and that no other time does.
+// gaps verifies that the history has an outcome for every tick that p expects, and
+// no outcomes at other times. It adds violations to b.
 func (l *tickHistory) gaps(p ExpectedTicks, b *Violations) {
 	rows := l.rows()
 	if sc := l.schedule; sc != nil {
@@ -287,9 +289,9 @@ func Match(targets []ExpectedStartWindow, starts []RunStart) (missed []ExpectedS
 	return missed, extra
 }
 
-// checkWindows verifies that each tick of a never-paused schedule starts a run on
-// time. A tick due during faults must start once they end, unless the tick history
-// records why not.
+// checkWindows verifies that each tick starts a run on time, for schedules that are
+// never paused. A tick that is due during fault injection must start after the
+// faults end, unless the tick history records why it did not run.
 func checkWindows(s *Trace) (b Violations) {
 	first := make(map[store.RunID]time.Time)
 	for i := range s.HandlerEvents {
@@ -358,8 +360,9 @@ func (s *Trace) tickWindows(l *tickHistory, p ExpectedTicks, b *Violations) (tar
 	return append(targets, s.stableWindows(p, base, ahead, early)...)
 }
 
-// tickPhase returns a reference tick (0 for wall clock schedules) and the offset of
-// the schedule's clock from simulation time after all faults have ended.
+// tickPhase returns the values needed to predict a schedule's ticks after faults
+// end. Ticks occur at base plus multiples of the period. ahead is how far the
+// schedule's clock leads simulation time. Both are 0 for a wall clock schedule.
 func (s *Trace) tickPhase(l *tickHistory, p ExpectedTicks) (base int64, ahead time.Duration) {
 	if p.Wall {
 		return 0, 0
@@ -383,8 +386,9 @@ func later(a, b time.Time) time.Time {
 // releaseAhead is how long before a tick is due the leader may record its outcome.
 const releaseAhead = time.Second
 
-// stableWindows returns the intervals in which runs must start after faults end. It
-// derives them from p rather than the log, and omits the ticks in early.
+// stableWindows returns, for each tick due after faults end, the interval in which
+// its run must start. It computes the ticks from p rather than trusting the log,
+// and skips the tick times in the early set. base and ahead come from tickPhase.
 func (s *Trace) stableWindows(p ExpectedTicks, base int64, ahead time.Duration, early map[int64]bool) (targets []ExpectedStartWindow) {
 	every := int64(p.Every)
 	stable := s.Stable.Add(ahead).UnixNano()

@@ -137,7 +137,9 @@ func (c *conn) Read(b []byte) (int, error) {
 	}
 }
 
-// readLocked attempts a read. If it is not done, until is when to try again.
+// readLocked reads into b without blocking. If no data has arrived, it returns done
+// = false. The caller should then retry when the connection's state changes or at
+// the returned time, if that is nonzero.
 func (c *conn) readLocked(b []byte) (got int, until time.Time, done bool, err error) {
 	if c.err != nil {
 		return 0, until, true, c.err
@@ -217,8 +219,9 @@ func (c *conn) writeLocked(b []byte) (done bool, err error) {
 // maxResetDelay is how long a sender may take to notice a severed connection.
 const maxResetDelay = 20 * time.Millisecond
 
-// severLocked resets the connection for this end only. The peer still receives the
-// data, then EOF, and its responses are lost.
+// severLocked simulates a lost response by resetting only this end of the
+// connection. The peer still receives the data already sent, followed by EOF, but
+// anything that it writes is dropped.
 func (c *conn) severLocked(p LinkConfig) {
 	n := c.host.net
 	n.severed++

@@ -51,8 +51,9 @@ type debouncedRun struct {
 	since, due int64    // ns elapsed: the first call, and the earliest start
 }
 
-// checkDebounce verifies that every acknowledged call reached the run that it
-// returned, and that each run executed the last input it received, after the delay.
+// checkDebounce verifies that the input of every acknowledged debounced enqueue
+// reached the run returned to the caller. Each run must execute with its latest
+// input, and only after the debounce delay.
 func checkDebounce(s *Trace) (b Violations) {
 	runs := s.debouncedRuns()
 	for i := range s.Calls {

@@ -207,8 +207,9 @@ func (d *Disk) applyLocked(op writeOp) {
 	}
 }
 
-// installLocked records the installation of a snapshot at index. It forgets
-// archived entries up to index that are not known to be committed.
+// installLocked records that a snapshot replaced the Raft log up to index. Replaced
+// entries that were not known to be committed may differ from the leader's, so they
+// are removed from [Disk.Archive].
 func (d *Disk) installLocked(index uint64) {
 	maps.DeleteFunc(d.archive, func(i uint64, _ raft.Log) bool { return i > d.committed && i <= index })
 	d.committed = max(d.committed, index)

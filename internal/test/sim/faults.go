@@ -247,8 +247,8 @@ func (w *simulation) injectSkew(ctx context.Context, n *node, b faultEvent) (und
 	}, true
 }
 
-// injectOutage crashes or partitions a node. Half the time, the node crashes again
-// around the snapshot installation.
+// injectOutage crashes or partitions a node until undo is called. Half the time,
+// undo also crashes and restarts the node while it catches up from a snapshot.
 func (w *simulation) injectOutage(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	back, impaired := func() { w.start(ctx, n) }, true
 	if b.amount%2 == 0 {

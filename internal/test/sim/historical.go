@@ -50,8 +50,10 @@ func (w *simulation) openHistoricalViews(ctx context.Context) {
 // resumed is the task that verifies that a restored cluster executes runs.
 var resumed = scheduler.NewTask[emptyPayload, emptyPayload]("resumed")
 
-// restore checks point-in-time recovery: the new cluster has the runs of that time
-// and no later ones, executes work, and issues higher fencing tokens.
+// restore checks point-in-time recovery by restoring a new cluster to the given
+// time. That cluster must have the runs of that time and no later ones, execute new
+// runs, and issue higher fencing tokens than the original. The parameters then and
+// now give the original cluster's past and current state.
 func (w *simulation) restore(ctx context.Context, at time.Time, then, now *scheduler.Scheduler) {
 	const name = "restored"
 	failf := func(format string, args ...any) {

@@ -406,8 +406,9 @@ func (c *workloadClient) onRun(ctx context.Context, op ClientCallKind, do func(c
 	}
 }
 
-// maybeLinearizable requests linearizable reads half the time and reports whether
-// reads with the returned context are linearizable. On a single node they always are.
+// maybeLinearizable returns a context that requests linearizable reads half the
+// time. The bool reports whether reads will be linearizable, which is always true
+// on a single node.
 func (c *workloadClient) maybeLinearizable(ctx context.Context) (context.Context, bool) {
 	if len(c.proc.sim.nodes) == 1 {
 		return ctx, true

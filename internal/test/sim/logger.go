@@ -49,8 +49,9 @@ func (l *nodeProcess) awaitLogSink() {
 
 const module = "github.com/escapement-go/scheduler"
 
-// blockingCaller returns a scheduler or Raft function on the stack, outside the
-// telemetry queue, or "".
+// blockingCaller returns the name of a scheduler or Raft function on the current
+// call stack, or "". It identifies code that a hung logger would block. The
+// telemetry package may block, so it is ignored.
 func blockingCaller() string {
 	pcs := make([]uintptr, 64)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(1, pcs)])

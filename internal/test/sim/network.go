@@ -160,8 +160,8 @@ func (n *Network) Host(node string) *Host {
 	return &Host{net: n, node: node}
 }
 
-// Kill closes the process's connections and listeners. Peers get resets unless
-// machine is set, which simulates power loss.
+// Kill closes the process's connections and listeners, and peers see a connection
+// reset. If machine is true, it simulates power loss instead: peers are not notified.
 func (h *Host) Kill(machine bool) {
 	n := h.net
 	n.mu.Lock()

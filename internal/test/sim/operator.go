@@ -9,10 +9,10 @@ import (
 // readyTimeout is how long the operator waits for a node to report ready.
 const readyTimeout = time.Minute
 
-// replaceAll acts as an operator who replaces every node with an empty one, in
-// random order. Unlike the fault injector, the operator cannot see who votes
-// and moves on as soon as the new node reports Health.OK. It waits with
-// sleepUntil, which ends earlier faults on schedule.
+// replaceAll simulates an operator who replaces every node with an empty one, in
+// random order. The operator moves on as soon as the new node reports Health.OK,
+// without checking that it is a Raft voter. Waits use sleepUntil so that faults
+// injected earlier still end on time.
 func (w *simulation) replaceAll(ctx context.Context, sleepUntil func(time.Time)) {
 	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.impairments > 0 || !w.awaitReady(ctx, n, sleepUntil) }) {
 		return

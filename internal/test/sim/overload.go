@@ -84,7 +84,8 @@ func (c *workloadClient) changeTenant(ctx context.Context) {
 	})
 }
 
-// changeTenantSchedule creates or deletes one of four schedules under a quota of two.
+// changeTenantSchedule randomly creates or deletes one of a tenant's four
+// schedules. The tenant may have only two, so this exercises the schedule quota.
 func (c *workloadClient) changeTenantSchedule(ctx context.Context) {
 	s, id := c.proc.s, fmt.Sprint("plan", c.rng.IntN(4))
 	if c.rng.IntN(3) == 0 {

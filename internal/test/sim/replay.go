@@ -90,7 +90,8 @@ func (s *Trace) apply(e *CommittedEntry) error {
 	return nil
 }
 
-// elapsedAt returns the elapsed clock of term's leader, in ns, at simulation time at.
+// elapsedAt converts a simulation time to the cluster's elapsed time, in
+// nanoseconds, as measured by the leader of the given Raft term.
 func (s *Trace) elapsedAt(term uint64, at time.Time) int64 {
 	return at.Add(s.offsets[term]).UnixNano()
 }

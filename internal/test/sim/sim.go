@@ -217,8 +217,9 @@ func (w *simulation) report(took time.Duration) Report {
 	return r
 }
 
-// checkCoverage reports what the simulation should have exercised but did not. A
-// single fault may have no effect, hence the thresholds.
+// checkCoverage reports behaviors that the simulation should have exercised but did
+// not. A single fault may have no effect, so some behaviors are required only after
+// several faults.
 func (r *Report) checkCoverage(o Options) (b Violations) {
 	faulty := o.Faults.Every > 0 && len(o.Faults.Kinds) > 0
 	injected := 0

@@ -37,8 +37,9 @@ func (w *simulation) watchStalledRuns(ctx context.Context, stable time.Duration)
 	}
 }
 
-// unblockedRuns returns the attempt count of each due run that Explain reports as
-// not blocked. Given an earlier result, it returns only the runs that are unchanged.
+// unblockedRuns finds the due runs that nothing blocks, according to Explain, and
+// maps each to its attempt count. If the map from an earlier call is passed in, it
+// considers only the runs in that map that have not started an attempt since.
 func (l *nodeProcess) unblockedRuns(ctx context.Context, of map[scheduler.RunID]int) map[scheduler.RunID]int {
 	free := make(map[scheduler.RunID]int)
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Ready}}) {

@@ -73,8 +73,9 @@ func (w RunInput) StepPlans() (all []WorkflowStepSpec) {
 	return all
 }
 
-// signalNeedsLastStep reports whether the first signal wait depends on the last
-// step, so early signals must be buffered.
+// signalNeedsLastStep reports whether this generated workflow accepts its first
+// signal only after its last step. Such workflows test the buffering of signals
+// that arrive early.
 func (w RunInput) signalNeedsLastStep() bool { return w.N%4 == 0 }
 
 func (w RunInput) call(opts ...scheduler.RunOption) scheduler.Call {
