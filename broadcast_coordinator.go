@@ -19,9 +19,11 @@ import (
 // them anyway.
 const maxReconnectWaits = 30
 
-// withBroadcast wraps a task's handler so that the task's broadcasts execute
-// [coordinateBroadcast] instead. Unlike a separate built-in task, this works when
-// only remote workers execute runs.
+// withBroadcast adds broadcast support to a task's handler h. A run created with
+// [Broadcast] executes [coordinateBroadcast], and any other run executes h.
+//
+// The coordinator is not a separate built-in task, because remote workers do not
+// execute those and a cluster may have no other workers.
 func withBroadcast(h worker.Handler) worker.Handler {
 	coordinate := handler(coordinateBroadcast)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -85,9 +87,9 @@ func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 	return err
 }
 
-// runShards starts one broadcast step per worker and returns their finished runs,
-// by index. The attempt is suspended meanwhile, since this worker's shard may need
-// its resources.
+// runShards runs a broadcast's shards, one workflow step per worker, and returns
+// the finished runs in shard order. The coordinator is suspended while it waits,
+// because the shard on its own worker may need the resources it holds.
 func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.Run, err error) {
 	labels := runspec.ReplaceLabel(c.flow.attempt.Run().Spec.Labels, runspec.BroadcastLabel)
 	ids := make([]store.RunID, len(c.workers))
@@ -118,9 +120,11 @@ func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.R
 	return c.flow.SuspendUntilFinished(ctx, ids)
 }
 
-// declareShard declares one shard as a step with the broadcast's input and options,
-// restricted to workers with the given labels. It bypasses [declareStep], which
-// would mistake futures in the input, which belong to another workflow, for dependencies.
+// declareShard declares the workflow step for one shard of a broadcast. The step
+// has the broadcast's input and options, and runs only on a worker with the given labels.
+//
+// [declareStep] is unsuitable because it treats futures in the input as
+// dependencies. Here, any such futures belong to another workflow.
 func (c *broadcastCoordinator) declareShard(ctx context.Context, name string, index int, labels []store.Pair) (store.RunID, error) {
 	run := c.flow.attempt.Run()
 	set := &runSettings{spec: *run.Spec.Copy(), meta: []store.Pair{{Key: shardMetaKey, Value: fmt.Sprintf("%d/%d", index, len(c.workers))}}}

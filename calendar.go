@@ -33,7 +33,8 @@ func (c Calendar) MarshalJSON() ([]byte, error) {
 	return reconcile.MarshalExclusions(c.withSources())
 }
 
-// withSources returns c's excluded periods with their original iCalendar text attached.
+// withSources returns the periods that c covers. Periods imported from an iCalendar
+// file include the file's original text.
 func (c Calendar) withSources() []store.Exclusion {
 	return reconcile.AttachICSSources(c.except, c.icsFiles)
 }
@@ -50,10 +51,11 @@ func Except(calendars ...Calendar) TriggerOption {
 	})
 }
 
-// WorkingDays makes a cron trigger ignore its day-of-week field on every day that
-// the calendars overlap. Use it to add working weekends to "0 9 * * MON-FRI". The
-// other fields and [Except] still apply. The expression must restrict the day of
-// the week, and the cluster must be at format level 2.
+// WorkingDays lets a cron trigger fire on extra days, for example to add working
+// weekends to "0 9 * * MON-FRI". On any day that the calendars cover, even partly,
+// the trigger ignores its day-of-week field. The other fields and [Except] still
+// apply. The expression must restrict the day of the week, and the cluster must be
+// at format level 2.
 func WorkingDays(calendars ...Calendar) TriggerOption {
 	return triggerOption(func(t *Trigger) {
 		c := Calendars(calendars...)

@@ -164,9 +164,10 @@ func (s *Scheduler) RemoveNode(ctx context.Context, id string) (err error) {
 // writes but may lag behind other nodes.
 func Linearizable(ctx context.Context) context.Context { return node.Linearizable(ctx) }
 
-// Relaxed returns a context whose queries may be a few seconds stale. Under heavy
-// load, [Scheduler.Runs] and [Scheduler.Count] normally flush pending changes
-// first, which delays runs. Relaxed queries read the last flush instead.
+// Relaxed returns a context whose queries are cheaper but may be a few seconds
+// stale. Under heavy load, [Scheduler.Runs] and [Scheduler.Count] normally write
+// recent changes to the database before reading it, which delays runs. Relaxed
+// queries skip that write.
 func Relaxed(ctx context.Context) context.Context { return node.Relaxed(ctx) }
 
 func isBuiltinTask(task string) bool { return task == StepsTask || task == store.Locks }

@@ -44,7 +44,8 @@ func DebounceMaxDelay(d time.Duration) RunOption {
 	})
 }
 
-// debounceOption implements [Debounce] as a type that [Call.withShared] can detect.
+// debounceOption is the option that [Debounce] returns. It has its own type so that
+// the fast path in [Call.withShared] can recognize it.
 type debounceOption store.Debounce
 
 func (o *debounceOption) applyRun(s *runSettings)          { s.debounce = (*store.Debounce)(o) }

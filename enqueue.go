@@ -88,7 +88,8 @@ func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueRes
 }
 
 // submit enqueues calls in one Raft log entry and returns the runs with their IDs.
-// After an error, runs is nil unless the entry may have been committed.
+// It also returns the runs with [ErrOutcomeUnknown], because they may have been
+// created. With any other error, runs is nil.
 func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates bool) (runs []store.NewRun, res store.Result, err error) {
 	if err := s.checkAndSync(ctx); err != nil {
 		return nil, res, opError(err, "enqueue")
@@ -114,7 +115,8 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	return e.Runs, res, err
 }
 
-// inheritTenant gives runs enqueued by a handler its tenant, unless they set one.
+// inheritTenant makes runs enqueued from a handler default to the tenant of the
+// handler's run. It returns calls with that tenant set on each call that has none.
 func inheritTenant(ctx context.Context, calls []Call) []Call {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Spec.Tenant == "" {
@@ -129,9 +131,11 @@ func inheritTenant(ctx context.Context, calls []Call) []Call {
 	return calls
 }
 
-// newEnqueue validates calls and builds their enqueue command, which stores equal
-// options only once. Set own if a handler is calling its own scheduler: a call that
-// reuses the ID of the handler's run is then rejected.
+// newEnqueue validates calls and builds the command that enqueues them. Calls with
+// equal options share one encoded copy.
+//
+// The parameter own is true if the caller is a handler running on the target
+// scheduler. In that case, no call may reuse the ID of the handler's run.
 func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error) {
 	calls = inheritTenant(ctx, calls)
 	caller := worker.Current(ctx)

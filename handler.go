@@ -80,8 +80,9 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
-// handlerError prepares a handler's error for storage. It makes a decoding error
-// permanent if the run is [AtMostOnce].
+// handlerError converts the error that a handler returned into the error to record
+// for its attempt. Decoding errors are normally retried, so for an [AtMostOnce] run
+// it marks them as permanent.
 func handlerError(x *worker.Execution, err error) error {
 	// Unreadable input is retried because the handler never started. This handler
 	// did start, and failed to decode something else, such as another run's result.
@@ -340,8 +341,9 @@ func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f fun
 	return batchOption(func() Option { return WithHandler(task, worker.NewBatch(n, wait, perInputErrors(f)).Do) })
 }
 
-// batchOption returns an option that creates a separate batch handler for each
-// scheduler, because the runs in a batch must share a worker pool.
+// batchOption returns an option that calls handler each time it is applied.
+// Schedulers that share the option thus get separate batch handlers, so a batch
+// never mixes runs from different worker pools.
 func batchOption(handler func() Option) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		handler().applyScheduler(c)
@@ -368,8 +370,8 @@ func (e BatchError) Error() string {
 // Unwrap returns the errors.
 func (e BatchError) Unwrap() []error { return e }
 
-// perInputErrors adapts the batch handler f to return either one error per input or
-// one for the whole batch.
+// perInputErrors adapts the batch handler f to return a slice of errors. The slice
+// has one element per input, or a single element if the whole batch failed.
 func perInputErrors[In, Out any](f func(context.Context, []In) ([]Out, error)) func(context.Context, []In) ([]Out, []error) {
 	return func(ctx context.Context, in []In) ([]Out, []error) {
 		out, err := f(ctx, in)

@@ -158,9 +158,10 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Pl
 	return p, started, err
 }
 
-// with returns the schedule declarations for a dry run of the options in declared.
-// Before Start, it adds c's own declarations, which are not stored yet. If declared
-// has a schedule file or source, it adds c's other ones, since they are applied together.
+// with returns the schedule declarations to check in a dry run of the given
+// options. If the scheduler has not started, c's own declarations are included,
+// because they are not stored yet. Schedule files and sources are applied as a set,
+// so if the options name any, c's remaining ones are included too.
 func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil

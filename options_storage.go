@@ -84,10 +84,10 @@ func WithMaxPayload(n int) Option {
 	})
 }
 
-// WithRunCache sets the memory, in bytes, for pending runs that are held with
-// their inputs. Each further run takes about 100 bytes, and its input and
-// checkpoint are read from the data directory shortly before it starts. Inputs
-// waiting to be written are limited to six times this size.
+// WithRunCache sets the size, in bytes, of the in-memory cache of pending runs and
+// their inputs. A run that does not fit still takes about 100 bytes of memory. Its
+// input and checkpoint are read from the data directory shortly before it starts.
+// Inputs not yet written to the database may take up to six times the cache size.
 //
 // The default is 8 MiB. It may differ between nodes, and has no effect without
 // [WithDataDir].
@@ -100,10 +100,10 @@ func WithRunCache(bytes int) Option {
 	})
 }
 
-// WithDiskReserve sets the available disk space, in bytes, at which the leader
-// rejects new runs with [ErrOverloaded], so that pending runs can still finish.
-// [Critical] runs and locks are always accepted, and [Low] runs are rejected from
-// 1.25 times the reserve. Zero disables the check.
+// WithDiskReserve sets how many bytes of disk space to keep free so that pending
+// runs can finish. When free space falls to the reserve, the leader rejects new
+// runs with [ErrOverloaded]. It rejects [Low] runs earlier, at 1.25 times the
+// reserve, and always accepts [Critical] runs and locks. Zero disables the check.
 //
 // The default is estimated from the stored runs and assumes small results. It may
 // differ between nodes, and has no effect without [WithDataDir] or on Windows.

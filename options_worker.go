@@ -27,8 +27,9 @@ func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) er
 	return WithHandler(task, func(ctx context.Context, in In) (None, error) { return None{}, f(ctx, in) })
 }
 
-// handlerOption returns an option that registers a handler. It keeps *schedulerConfig out of
-// generic functions, which would slow importers' builds; see [schedulerComponents].
+// handlerOption returns an option that registers a handler. It is separate from its
+// generic callers because referring to *schedulerConfig in generic code would slow
+// the build of every importing package; see [schedulerComponents].
 func handlerOption(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) Option {
 	return optionFunc(func(c *schedulerConfig) { c.addHandler(name, base, h, decodes) })
 }

@@ -367,8 +367,10 @@ func metaOf(pairs []store.Pair) map[string]string {
 	return meta
 }
 
-// instantOn converts at, a reading in ns of the wall or monotonic clock c, to a
-// time.Time. wall and elapsed are the current readings of the two clocks.
+// instantOn converts the timestamp at to a time.Time. c specifies whether the
+// timestamp is on the wall clock or the monotonic clock. The current readings of
+// those clocks, wall and elapsed, give the offset between them. All values are in
+// nanoseconds.
 func instantOn(c store.Clock, at, wall, elapsed int64) time.Time {
 	if c == store.Elapsed {
 		at += min(wall-elapsed, math.MaxInt64-at) // saturate for unbounded delays

@@ -82,7 +82,8 @@ func parsedOptions(values runspec.OptionValues) RunOption {
 	})
 }
 
-// due returns when the run is due, in ns: a wall-clock time, or else a delay.
+// due returns when the run is due. If [At] was used, the result is [store.Wall] and
+// a Unix time. Otherwise it is [store.Elapsed] and a delay. Both are in nanoseconds.
 func (s *runSettings) due() (store.Clock, int64) {
 	if s.at.IsZero() {
 		return store.Elapsed, int64(s.delay)
@@ -90,15 +91,16 @@ func (s *runSettings) due() (store.Clock, int64) {
 	return store.Wall, s.at.UnixNano()
 }
 
-// encode caches the encoded run options in s.raw, without the concurrency key so
-// that many runs can share it.
+// encode serializes the run options and caches the bytes in s.raw. It omits the
+// concurrency key, so that runs with different keys can share the bytes.
 func (s *runSettings) encode() {
 	bare := s.spec
 	bare.Key = ""
 	s.raw = bare.Encode()
 }
 
-// Key and ForTenant have their own option types so that [Call.withShared] can detect them.
+// The options returned by [Key] and [ForTenant] have their own types so that the
+// fast path in [Call.withShared] can recognize them.
 type (
 	concurrencyKeyOption string
 	tenantOption         string
@@ -124,8 +126,8 @@ func (name tenantOption) applySchedule(d *scheduleBuilder) { d.how = append(d.ho
 func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.run, name) }
 
 // withShared is a fast path that applies opts without copying c's settings. It
-// returns false unless opts are valid and set only a concurrency key, tenant or
-// debounce key.
+// supports only [Key], [ForTenant] and [Debounce]. If it returns false, as it does
+// for any other option or an invalid value, the caller must use the slow path.
 func (c Call) withShared(opts []RunOption) (Call, bool) {
 	for _, o := range opts {
 		switch o := o.(type) {

@@ -21,8 +21,9 @@ import (
 // Await blocks until the run finishes or ctx is done, and returns the run.
 //
 // Errors: [ErrNotFound], [ErrClosed], the context's cause, or [ErrParked] if this
-// node halts first, in which case another node can be queried. A handler gets
-// [ErrInvalid] if its own run blocks the awaited one by an ordered or debounce key.
+// node halts first, in which case another node can be queried. To prevent a
+// deadlock, a handler gets [ErrInvalid] if the awaited run is queued behind the
+// handler's own run because of [Queue].Ordered or [Debounce].
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	return s.await(ctx, id, true)
 }
@@ -165,8 +166,9 @@ func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 	})
 }
 
-// changeMany calls change for the runs that match f, except those for which skip
-// returns true. Skipped runs do not count toward f.Limit, or they could use it up.
+// changeMany implements bulk operations such as [Scheduler.CancelMany]. It calls
+// change for each run that matches f, and returns the number of runs changed. If
+// skip returns true for a run, the run is left alone and does not count toward f.Limit.
 func changeMany(
 	ctx context.Context, s *Scheduler, f RunFilter, verb string, change func(context.Context, RunID) error, skip func(*Run) bool,
 ) (int, error) {
@@ -232,7 +234,8 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	return s.Enqueue(ctx, Call{settings: set.with(opts), input: input})
 }
 
-// callOf rebuilds a Call from a new run and its options in stored form.
+// callOf converts a stored enqueue request back to a Call. n describes the run to
+// create, and spec holds its options.
 func callOf(spec *store.Spec, n *store.NewRun) Call {
 	set := &runSettings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried, debounce: n.Debounce}
 	set.spec.Key = n.Key
@@ -272,8 +275,9 @@ func (s *Scheduler) view(r *store.Run) Run {
 	return run
 }
 
-// workers returns a function that finds the name of a run's worker. Runs leased
-// before format level 2 store only a session ID, which it resolves and caches.
+// workers returns a function that finds the name of a run's worker. Runs written
+// before format level 2 store the worker's session ID instead of its name. For
+// those, the function looks up the session and caches the name.
 func (s *Scheduler) workers() func(*store.Run) string {
 	names := make(map[uint64]string)
 	return func(r *store.Run) string {

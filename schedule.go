@@ -244,7 +244,8 @@ func (c *schedulerConfig) addSchedule(d *reconcile.ScheduleDefinition, err error
 	c.schedules = append(c.schedules, d)
 }
 
-// settleSchedules applies scheduler-wide defaults and limits to the schedules.
+// settleSchedules applies scheduler-wide defaults to the declared schedules and
+// validates them. Errors are added to c.errs.
 func (c *schedulerConfig) settleSchedules() {
 	as := c.declarations()
 	c.errs = append(c.errs, as.FinalizeDeclared(as.Schedules)...)
@@ -461,9 +462,10 @@ func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	return stopTicks(ctx, s, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}})
 }
 
-// stopTicks commits a command that pauses or deletes a schedule. Ticks are
-// dispatched slightly early, so it then waits until any such tick is due, and none
-// fires later.
+// stopTicks commits a command that pauses or deletes a schedule, and ensures that
+// the schedule does not fire after it returns. A tick is dispatched slightly before
+// it is due, so one may already be in flight. In that case, stopTicks sleeps until
+// the tick's due time.
 func stopTicks(ctx context.Context, s *Scheduler, c store.Command) error {
 	res, err := componentsOf(s).node.Replica.Propose(ctx, c)
 	if err != nil {

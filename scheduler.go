@@ -24,17 +24,19 @@ type Scheduler struct {
 	components any // *schedulerComponents
 }
 
-// schedulerComponents holds a Scheduler's components. It is stored as an any because otherwise
-// every importing package would instantiate the generic code reachable from these
-// types, adding about a second to its build.
+// schedulerComponents holds a Scheduler's internal components. Scheduler stores it
+// in a field of type any to keep users' builds fast. With a typed field, every
+// importing package would instantiate the generic code reachable from these types,
+// which takes about a second.
 type schedulerComponents struct {
 	cfg        *schedulerConfig
 	node       *node.Node
 	reconciler *reconcile.Reconciler
 }
 
-// componentsOf returns s's components. It is a function because a method would make
-// importers compile their types; see [schedulerComponents].
+// componentsOf returns s's internal components. It is not a method, because
+// exposing their types in Scheduler's method set would slow the build of every
+// importing package; see [schedulerComponents].
 func componentsOf(s *Scheduler) *schedulerComponents { return s.components.(*schedulerComponents) }
 
 // New creates a scheduler without starting it. It reports all invalid options in one error.
@@ -310,7 +312,8 @@ func (s *Scheduler) check() error {
 }
 
 // checkReadable returns an error if the scheduler is nil or cannot serve queries.
-// Unlike check, it succeeds while Start waits for a leader; writes then fail later.
+// Unlike [Scheduler.check], it succeeds while Start is still waiting for a leader,
+// so success does not imply that writes are possible.
 func (s *Scheduler) checkReadable() error {
 	if s == nil {
 		return errNoClient

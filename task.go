@@ -221,8 +221,8 @@ type Future[Out any] struct {
 // ID returns the run's ID.
 func (f Future[Out]) ID() RunID { return f.id }
 
-// resolved reports whether f was created by [Value] and so needs no run. The error
-// is the one from creating f's run, if that failed.
+// resolved reports whether f already holds its result, as a future created by
+// [Value] does. If f's run could not be created, it also returns that error.
 func (f Future[Out]) resolved() (bool, error) { return f.given != nil, f.err }
 
 // awaitKnown waits for a run that is known to exist. If this node has not
@@ -239,8 +239,9 @@ func awaitKnown(ctx context.Context, client Client, id RunID) (run Run, err erro
 	return run, err
 }
 
-// endedRun returns a finished run from local state without blocking. It is the fast
-// path for a step's dependencies, which can number in the thousands.
+// endedRun looks up a finished run on the local node without blocking. known is
+// false if the run is unfinished or not found, or if client is remote. It is a fast
+// path for reading a workflow step's dependencies, which can number in the thousands.
 func endedRun(client Client, id RunID) (run Run, known bool) {
 	s, here := client.(*Scheduler)
 	if !here {

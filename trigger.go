@@ -192,10 +192,12 @@ func DST(p cron.DSTPolicy) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.DST = uint8(p) })
 }
 
-// Next returns up to n ticks strictly after the given time, from which intervals
-// are also counted. H fields use [HashKey], or the ID of the schedule that the
-// trigger was read from. It returns [ErrInvalid] if the trigger is invalid, custom
-// or uses a named calendar.
+// Next returns up to n firing times strictly after the given time. Interval
+// triggers start counting at that time. Hashed (H) cron fields are seeded by
+// [HashKey], or else by the ID of the schedule that the trigger was read from.
+//
+// Next returns [ErrInvalid] if the trigger is invalid, is [Custom] or uses a named
+// calendar.
 func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
 	defer annotate(&err, "next ticks")
 	if t.err != nil {

@@ -124,7 +124,8 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 // ID follows.
 const resultOf = `{"$result":"`
 
-// from returns the call with the result of a workflow step as its input.
+// from returns a copy of c whose input is the result of the workflow step id. It
+// also adds that step to the dependencies in o.
 func (c Call) from(id RunID, o *stepSettings) Call {
 	c.input = fmt.Appendf(nil, `%s%v"}`, resultOf, id)
 	o.step.Needs = append(o.step.Needs, store.RunID(id))
@@ -261,10 +262,11 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 }
 
 // Version lets a workflow's code change while runs are in flight: the handler
-// branches on the result. It is latest for a run that reaches this point for the
-// first time, and 0 for one that got past it before the call was added. The result
-// is recorded for replays and retries. A run may count as past this point if it has
-// steps that the handler no longer reaches, such as an error branch before a retry.
+// branches on the returned version number. A run that reaches the call for the
+// first time gets the value of latest. A run that passed this point before the call
+// was added gets 0. The number is recorded for replays and retries. A run may also
+// get 0 if it has steps that the handler no longer reaches, such as those of an
+// error branch taken before a retry.
 //
 // Start with latest = 1 and increment it with each change at the same place. Call
 // Version on the handler's own goroutine. A run that recorded a version above

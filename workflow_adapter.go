@@ -152,8 +152,9 @@ func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o
 	return n, &set.spec, f.Check(ctx, err)
 }
 
-// encodeInput applies the codec to the input of a workflow step. A reference to the
-// result of another step stays readable.
+// encodeInput encodes the input of a workflow step with the client's [Codec]. An
+// input that only refers to another step's result is returned unchanged, so that
+// the reference can still be resolved.
 func (f *workflowAdapter) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
 	if f.client.Codec() == nil || bytes.HasPrefix(call.input, []byte(resultOf)) {
 		return call.input, nil
@@ -192,9 +193,10 @@ func (f *workflowAdapter) encode(ctx context.Context, r Run, plain []byte) ([]by
 	return worker.Seal(final, f.client.Codec(), r, plain)
 }
 
-// undecodable returns the error for a workflow step's result that the handler
-// cannot decode. The run is retried without using an attempt, since another release
-// may succeed.
+// undecodable aborts the attempt because this version of the code cannot decode a
+// workflow step's recorded result. Another version may succeed, so the run is
+// retried without using up an attempt. On the handler's goroutine, undecodable does
+// not return.
 func (f *workflowAdapter) undecodable(step string, err error) error {
 	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
 }
@@ -235,8 +237,9 @@ func (f *workflowAdapter) finish(ctx context.Context, err error) (continued bool
 	return false, f.Finish(ctx, err, nil)
 }
 
-// checkFor returns an error unless the scheduler can serve queries. If id is an
-// uncommitted step of the calling handler, it commits the step so that it can be found.
+// checkFor prepares for an operation on the run id. It returns an error if the
+// scheduler cannot serve queries. If id is a workflow step that the calling handler
+// has declared but not yet stored, checkFor stores it so that the operation can find it.
 func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
 	if err := s.checkReadable(); err != nil {
 		return err
@@ -244,9 +247,9 @@ func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
 	return workflow.SyncFor(ctx, store.RunID(id))
 }
 
-// checkAndSync returns an error unless the scheduler can serve queries. In a
-// handler, it also commits the steps declared so far, which the caller may query or
-// wait for.
+// checkAndSync returns an error if the scheduler cannot serve queries. When called
+// from a handler, it also stores the workflow steps declared so far, because the
+// handler may be about to query or wait for them.
 func (s *Scheduler) checkAndSync(ctx context.Context) error {
 	if err := s.checkReadable(); err != nil {
 		return err

@@ -61,8 +61,9 @@ func failedCleanupOf(steps *store.Steps) (failed []FailedCleanup) {
 	return failed
 }
 
-// unresolved returns a run's failed cleanup steps that have not succeeded since. It
-// reads each step, because retrying one does not update its finished parent.
+// unresolved returns a workflow's cleanup steps ([Undo] and [Finally]) that failed
+// and have not been retried successfully. It looks up each step's current state,
+// because a retry does not update the finished workflow's list of failures.
 func (s *Scheduler) unresolved(steps *store.Steps) (failed []FailedCleanup) {
 	if steps == nil {
 		return nil
@@ -76,9 +77,9 @@ func (s *Scheduler) unresolved(steps *store.Steps) (failed []FailedCleanup) {
 	return failed
 }
 
-// retriedAlone reports whether [Scheduler.RetryMany] must retry step directly: it
-// is a failed cleanup step, and its top-level workflow is not being retried by the
-// filter f.
+// retriedAlone reports whether step is a failed cleanup step that
+// [Scheduler.RetryMany] must retry individually. That is unnecessary if RetryMany,
+// given the filter f, will also retry the step's top-level workflow.
 func (s *Scheduler) retriedAlone(step *Run, f *RunFilter) bool {
 	if !step.Undo && !step.Finally || !slices.Contains([]RunState{Failed, Expired}, step.State) {
 		return false

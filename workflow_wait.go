@@ -156,10 +156,13 @@ func WaitAll[T any](ctx context.Context, futures []Future[T]) ([]T, error) {
 	return out, nil
 }
 
-// succeededSiblings returns the runs of those futures that are successful steps of
-// the calling step's workflow, and nil for the others. It reads them under one
-// lock, since there may be thousands. If it returns a nil slice, wait for each
-// future instead.
+// succeededSiblings is the fast path of [WaitAll] for a workflow step that awaits
+// other steps of the same workflow. There may be thousands, so it reads them all
+// under one lock.
+//
+// It returns the local scheduler and one run per future. An element is nil unless
+// the future is such a step and has succeeded. Both results are nil if the fast
+// path does not apply.
 func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Scheduler, []*store.Run) {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Step == nil {

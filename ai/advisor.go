@@ -146,9 +146,9 @@ func (a *Advisor) runCycle(ctx context.Context) error {
 	)
 }
 
-// Findings evaluates all rules and returns their findings, most severe first.
-// Evaluation is throttled and can be slow on a busy cluster, so a result is cached
-// for nine times as long as it took.
+// Findings evaluates all analysis rules and returns the problems they find, most
+// severe first. Evaluation is throttled and can be slow on a busy cluster, so the
+// result is cached for nine times the duration of the evaluation.
 //
 // If a rule fails, Findings returns its error along with the other rules' findings.
 func (a *Advisor) Findings(ctx context.Context) (found []Finding, err error) {

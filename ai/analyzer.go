@@ -147,8 +147,9 @@ func (a *ruleBasedAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	return slices.Clone(l.found), l.err
 }
 
-// resume evaluates the analysis rules that have not run yet and collects their
-// errors. It fails only if their input cannot be loaded or ctx is done.
+// resume continues the evaluation l with the analysis rules that have not run yet.
+// It stores their findings and the first rule error in l. It returns an error only
+// if the rules' input cannot be loaded or ctx is done.
 func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
 	if l.input == nil {
 		if l.input, err = a.loadInput(ctx); err != nil {

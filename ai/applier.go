@@ -81,9 +81,11 @@ func (ca *proposalApplier) revert(ctx context.Context, r records.Record[Proposal
 	return ca.proposals.close(ctx, r, Reverted, by, why)
 }
 
-// changeSchedule applies the fields in set to the proposal's schedule, which must
-// be at version at, and returns the new version. The change note serves as an
-// idempotency key.
+// changeSchedule applies the JSON patch "set" to p's schedule and returns the new
+// version. It returns [ErrStale] unless the schedule's current version equals "at".
+//
+// The call is idempotent: if a later version already carries the same note,
+// changeSchedule returns that version.
 func (ca *proposalApplier) changeSchedule(ctx context.Context, p *Proposal, at int, set json.RawMessage, note, by string) (version int, err error) {
 	if version, err := ca.versionWithNote(ctx, p.Schedule, at, note); version > 0 || err != nil {
 		return version, err
@@ -123,8 +125,9 @@ func (ca *proposalApplier) versionWithNote(ctx context.Context, id string, after
 	return version, nil
 }
 
-// setLimit changes the concurrency limit of p's queue from one value to another. It
-// returns [ErrStale] if the queue currently has neither value.
+// setLimit changes the concurrency limit of p's queue. The JSON objects "from" and
+// "to" hold the expected limit and the new one. It returns [ErrStale] if the
+// current limit is neither.
 func (ca *proposalApplier) setLimit(ctx context.Context, p *Proposal, from, to json.RawMessage, note, by string) error {
 	q, err := findQueue(scheduler.Linearizable(ctx), ca.sched, p.Queue) // preserve other settings, even if just changed elsewhere
 	if err != nil {

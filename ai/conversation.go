@@ -68,8 +68,9 @@ func (as *llmAssistant) newConversation(q Question, yield func(Step) bool) *conv
 	return t
 }
 
-// run calls the model with tools until it answers or exhausts its budget, then once
-// without tools to force an answer.
+// run lets the model call tools until it answers the question. If the model
+// exhausts its budget or stops making progress, run sends a final request without
+// tools to force an answer.
 func (t *conversation) run(ctx context.Context) {
 	budget := t.budget
 	ctx, cancel := context.WithTimeout(ctx, budget.Time)
@@ -127,9 +128,9 @@ func (t *conversation) answerWithoutModel(ctx context.Context, cause error) {
 
 func (t *conversation) emit(s Step) { t.stopped = t.stopped || !t.yield(s) }
 
-// chat returns the model's next reply. Reasoning counts against the reply limit,
-// so a request that is cut off before an answer begins is repeated once with a
-// higher limit. Truncated tool calls are never returned.
+// chat returns the model's next reply. A reasoning model can use up the reply's
+// token limit before it starts to answer. In that case, chat retries once with a
+// higher limit. It never returns truncated tool calls.
 func (t *conversation) chat(ctx context.Context, tools []Tool) (Reply, error) {
 	t.shrink()
 	limit := t.replyLimit(tools)
@@ -224,7 +225,8 @@ func (t *conversation) shrink() {
 	}
 }
 
-// callTools executes a reply's tool calls and reports whether any result is new.
+// callTools executes the tool calls in a model's reply. It reports whether any call
+// produced a result not seen earlier in the conversation.
 func (t *conversation) callTools(ctx context.Context, reply Reply) (progress bool) {
 	if len(reply.Calls) == 0 { // servers may reject an empty assistant message
 		return false

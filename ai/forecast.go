@@ -77,8 +77,9 @@ func (a *ruleBasedAnalyzer) predictLoad(ctx context.Context, s *scheduleAnalysis
 	return loads, nil
 }
 
-// adHocRuns returns hourly counts of unscheduled runs, and the end of the last
-// complete hour.
+// adHocRuns counts the runs that were enqueued directly rather than by a schedule.
+// It returns one count per complete hour, oldest first, and the time at which the
+// last of those hours ended.
 func adHocRuns(s *scheduleAnalysisInput) (hours []float64, end time.Time) {
 	end = s.now.UTC().Truncate(time.Hour)
 	for _, d := range s.days {

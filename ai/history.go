@@ -25,7 +25,8 @@ const (
 	dayFinalAfter = 30 * time.Hour // by then, nearly all of a day's runs and retries have finished
 )
 
-// hourlyStatsRollup maps each task to its run durations in the 6 and 24 hours before a given hour.
+// hourlyStatsRollup is an hourly snapshot of run duration statistics, keyed by
+// task. Each entry covers the preceding 6 and 24 hours.
 type hourlyStatsRollup map[string]windowedDurationStats
 
 // windowedDurationStats holds the run count and median duration (µs) of the last 6
@@ -134,8 +135,8 @@ func mean(h scheduler.Histogram) (seconds float64) {
 // maxRollupBytes leaves headroom below the 64 KiB record limit.
 const maxRollupBytes = 48 << 10
 
-// busiest returns as many entries of tasks as fit in maxRollupBytes when encoded,
-// preferring the tasks with the most runs.
+// busiest trims a map of per-task statistics so that its encoding fits in
+// maxRollupBytes. It keeps the tasks with the most runs, as counted by the runs function.
 func busiest[V any, N cmp.Ordered](tasks map[string]V, runs func(V) N) map[string]V {
 	const others = 105 // maximum bytes per entry, excluding the name
 	size := 0
@@ -160,8 +161,9 @@ func busiest[V any, N cmp.Ordered](tasks map[string]V, runs func(V) N) map[strin
 	return kept
 }
 
-// lastDays returns the statistics of up to n complete days and today, oldest first,
-// omitting leading empty days.
+// lastDays returns daily run statistics for the previous n days and for today,
+// oldest first. The result starts at the first day that has data, and always
+// includes today.
 func (sh *statsHistory) lastDays(ctx context.Context, now time.Time, n int) (days []dailyStatsRollup, err error) {
 	today := now.UTC().Truncate(24 * time.Hour)
 	for i := n; i > 0; i-- {

@@ -98,9 +98,11 @@ func (m *regressionMonitor) check(ctx context.Context, r records.Record[Proposal
 	return m.compare(ctx, r, now)
 }
 
-// compare checks a change's failure rates against the baseline. It reverts the
-// change if they are worse, and marks it as kept when monitoring ends. To limit
-// false positives, it tests only when the run count has doubled and once at the end.
+// compare checks whether an applied proposal has made failures more frequent, and
+// reverts it if so. Otherwise it marks the proposal as [Kept] when monitoring ends.
+//
+// Repeating a statistical test causes false positives. The test therefore runs only
+// each time the run count doubles, and once at the end.
 func (m *regressionMonitor) compare(ctx context.Context, r records.Record[Proposal], now time.Time) error {
 	p := &r.Value
 	is, err := m.health(ctx, p, p.Watch.Since, now)
@@ -126,8 +128,9 @@ func (m *regressionMonitor) compare(ctx context.Context, r records.Record[Propos
 	return err
 }
 
-// worseThan describes how h is significantly worse than before. It returns "" if h
-// is not, or if unrelated runs also fail more often, which suggests another cause.
+// worseThan describes a significant rise in h's failure or skip rate over the
+// baseline before, or returns "" if there is none. It also returns "" if unrelated
+// runs fail more often too, because the monitored change is then unlikely to be the cause.
 func (h Health) worseThan(before Health) string {
 	if stat.Worse(before.Others, h.Others) {
 		return ""

@@ -162,8 +162,9 @@ func checkTunable(before, set map[string]json.RawMessage) error {
 	return nil
 }
 
-// checkMagnitude rejects a change that more than doubles or halves a numeric
-// schedule field, unless the field has its default value.
+// checkMagnitude limits how far one proposal can move a numeric schedule field: the
+// new value must be between half and twice the current one. Fields that currently
+// have their default value are exempt.
 func (pl *proposalPlanner) checkMagnitude(ctx context.Context, p *Proposal, before map[string]json.RawMessage, definition json.RawMessage) error {
 	var after, baseline map[string]json.RawMessage
 	if err := json.Unmarshal(definition, &after); err != nil {
@@ -219,8 +220,8 @@ func sameExceptMinute(from, to string) bool {
 	return slices.Equal(a, b)
 }
 
-// subtractFindings returns the messages of the lint findings in found, omitting
-// those from a rule that also has a finding in others.
+// subtractFindings returns the messages of the lint findings that are in the first
+// list but not in the second. Findings count as equal if they come from the same lint rule.
 func subtractFindings(found, others []scheduler.Finding) (texts []string) {
 	for _, f := range found {
 		if !slices.ContainsFunc(others, func(o scheduler.Finding) bool { return o.Rule == f.Rule }) {

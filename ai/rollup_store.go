@@ -11,9 +11,10 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A rollupStore holds immutable run statistics per hour or day. A busy cluster
-// retains only hours of run history, so the leader persists them as records. A
-// missing record is computed from the remaining history.
+// A rollupStore holds run statistics aggregated by hour or by day. The leader
+// persists each aggregate once it is final, because a busy cluster retains the
+// underlying runs for only hours. A missing aggregate is computed from the runs
+// that remain.
 type rollupStore[T any] struct {
 	space      *records.Space[T]
 	retention  time.Duration
@@ -69,8 +70,8 @@ func (m *rollupStore[T]) find(ctx context.Context, at time.Time) (k rollupEntry[
 	return k, nil
 }
 
-// evictLocked drops expired cache entries. Reads call it too, since prune runs only
-// on the leader.
+// evictLocked drops cached statistics that are past their retention. It is also
+// called on reads, because followers never run the periodic cleanup.
 func (m *rollupStore[T]) evictLocked(now time.Time) {
 	oldest := periodKey(now.Add(-m.retention))
 	maps.DeleteFunc(m.cache, func(key string, _ rollupEntry[T]) bool { return key < oldest })

@@ -81,8 +81,10 @@ type workerSpeed struct {
 	elsewhere int // attempts on other workers since then
 }
 
-// update adds the worker's recent attempts from c. total counts those of all
-// workers. A long-unused worker's statistics are reset, so that it is measured again.
+// update adds the worker's recent attempts, reported in c, to its statistics. The
+// parameter total is the number of recent attempts on all workers. If the worker
+// has long been idle while others ran the task, update resets the statistics so
+// that the router tries it again.
 func (s *workerSpeed) update(c *scheduler.RouteCandidate, total int) {
 	n := float64(c.Succeeded + c.Failed)
 	if n == 0 {

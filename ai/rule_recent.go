@@ -17,8 +17,8 @@ import (
 // A taskAndSchedule is a task and, for scheduled runs, its schedule.
 type taskAndSchedule struct{ schedule, task string }
 
-// checkRecentRuns scans the last week's newest runs for retry backoffs that are too
-// short and for slow workers.
+// checkRecentRuns samples the newest runs of the last week to detect two problems:
+// retry backoffs that are too short, and slow workers.
 func (a *ruleBasedAnalyzer) checkRecentRuns(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	retries := make(map[taskAndSchedule][]stat.Retry)
 	took := make(map[string]map[string][]time.Duration) // by worker and task
@@ -121,8 +121,9 @@ func slowWorkers(took map[string]map[string][]time.Duration) (found []Finding) {
 	return found
 }
 
-// spreadHotMinute proposes new cron minutes for schedules that fire in the
-// overloaded minute hot, longest runs first, until the workers can handle the rest.
+// spreadHotMinute proposes moving cron schedules out of a minute in which too many
+// fire. The parameter hot is the start of that minute. It picks the schedules with
+// the longest runs first, until the workers can handle the rest.
 func (a *ruleBasedAnalyzer) spreadHotMinute(ctx context.Context, s *scheduleAnalysisInput, hot time.Time) (found []Finding, err error) {
 	const limit = 10 // each needs a review
 	slots, err := totalSlots(ctx, a.sched)
@@ -169,8 +170,9 @@ func (a *ruleBasedAnalyzer) spreadHotMinute(ctx context.Context, s *scheduleAnal
 	return found, nil
 }
 
-// hashMinute returns a schedule's cron expression with its fixed minute replaced by
-// H, or "" if it has none.
+// hashMinute returns a schedule's cron expression with the minute field replaced by
+// "H", which picks a minute by hashing to spread load. It returns "" unless the
+// minute field is a single number.
 func hashMinute(definition json.RawMessage) string {
 	var d struct{ Cron string }
 	_ = json.Unmarshal(definition, &d) // always valid

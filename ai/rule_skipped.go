@@ -19,8 +19,9 @@ const (
 	minRecovered   = 0.5    // fraction of skipped ticks that a fix must recover
 )
 
-// checkSkippedTicks finds schedules that skip ticks because of overlap and suggests
-// a fix. It also checks timeouts, which need the same data.
+// checkSkippedTicks finds schedules that skip ticks because an earlier run is still
+// active, and suggests a fix. It also reports unsuitable timeouts, since that check
+// reads the same run history.
 func (a *ruleBasedAnalyzer) checkSkippedTicks(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	scanned := 0
 	for i := range s.schedules {
@@ -56,7 +57,8 @@ func (a *ruleBasedAnalyzer) checkSkippedTicks(ctx context.Context, s *scheduleAn
 }
 
 // hasSkipped reports whether the previous analysis found that the schedule skipped
-// ticks. Aggregated statistics cannot show this once a hung attempt has been retried.
+// ticks. Such a schedule must be checked again even if its run statistics look
+// normal, because they omit hung attempts that were later retried.
 func (a *ruleBasedAnalyzer) hasSkipped(id string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -89,9 +91,10 @@ type weeklyScheduleHistory struct {
 	attempts attemptStats
 }
 
-// loadScheduleWeek loads a schedule's last week of ticks and attempts. A skipped
-// tick gets the duration of the previous successful run. Attempts from before the
-// last schedule change are ignored, as their timeout may have differed.
+// loadScheduleWeek loads a schedule's ticks and attempts from the last week, for
+// simulating changes to it. A skipped tick has no run, so its duration is estimated
+// from the previous successful run. Attempts from before the last schedule change
+// are ignored, because their timeout may have differed.
 func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule, now time.Time) (w weeklyScheduleHistory, err error) {
 	id, from := sc.ID, now.Add(-lastWeek)
 	runs := make(map[scheduler.RunID]stat.Start)
@@ -162,8 +165,9 @@ func occupancy(r *scheduler.Run, now time.Time) stat.Start {
 	return stat.Start{Took: ended.Sub(started), Good: r.State == scheduler.Succeeded}
 }
 
-// policyOf extracts the overlap policy and explicit timeout. Recorded durations
-// already reflect the default timeout.
+// policyOf reads the overlap policy and timeout from a schedule definition, for
+// simulation with [stat.Replay]. An unset timeout stays zero, because the default
+// timeout has already limited the recorded run durations.
 func policyOf(definition json.RawMessage) (p stat.Policy) {
 	var d struct{ Overlap, Timeout string }
 	_ = json.Unmarshal(definition, &d) // always valid
@@ -173,8 +177,9 @@ func policyOf(definition json.RawMessage) (p stat.Policy) {
 	return p
 }
 
-// draftOverlapFix drafts a change that reduces skipped ticks: a shorter timeout or
-// else overlap queue(1). It returns nil if neither helps enough.
+// draftOverlapFix drafts a change that makes sc skip fewer ticks. It first
+// simulates a shorter timeout, and then an overlap policy that queues one tick. It
+// returns nil if neither helps enough.
 func (s *scheduleAnalysisInput) draftOverlapFix(sc *scheduler.Schedule, week weeklyScheduleHistory) *Draft {
 	before := policyOf(sc.Definition())
 	if before.Overlap != "" && before.Overlap != "skip" {

@@ -13,8 +13,9 @@ const (
 	maxSuffixScan = 200_000 // runs; suffixes are not indexed
 )
 
-// resolveRunID parses a full run ID, or finds the caller's only recent run whose ID
-// ends in text. The console displays such suffixes.
+// resolveRunID converts text to a run ID. It accepts a full ID or a suffix, which
+// is how the console abbreviates IDs. A suffix must match exactly one of the recent
+// runs visible to the caller.
 func (ts *toolset) resolveRunID(ctx context.Context, c Caller, text string) (found scheduler.RunID, err error) {
 	if id, err := scheduler.ParseRunID(text); err == nil {
 		return id, nil

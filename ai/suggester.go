@@ -65,7 +65,8 @@ func (sg *fixSuggester) suggest(ctx context.Context, now time.Time) error {
 	return ruleErr
 }
 
-// approveByPolicy offers a proposal to [Config.Approve], up to five approvals per hour.
+// approveByPolicy approves p automatically if the [Config.Approve] callback accepts
+// it. At most five proposals per hour are approved this way.
 func (sg *fixSuggester) approveByPolicy(ctx context.Context, p Proposal, past []Proposal, now time.Time) (Proposal, error) {
 	const limit = 5
 	recent := 0
@@ -87,8 +88,9 @@ func (sg *fixSuggester) approveByPolicy(ctx context.Context, p Proposal, past []
 
 const policyApprover = "policy" // approver name for [Config.Approve]
 
-// suppresses reports whether p makes draft d redundant: both concern the same
-// schedule or queue, and p is open, being monitored, or similar and recently closed.
+// suppresses reports whether the existing proposal p is a reason not to propose d.
+// Both must concern the same schedule or queue. If p is open or being monitored, it
+// suppresses any draft. If p was closed recently, it suppresses only similar drafts.
 func (p *Proposal) suppresses(d *Draft, now time.Time) bool {
 	if p.Schedule != d.Schedule || p.Queue != d.Queue {
 		return false

@@ -9,9 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
-// newCPUBudget limits all analysis together to 0.5% of a core, since more than 1%
-// affects the p99 latency of runs. Idle time allows a burst: after four idle
-// seconds, 20 ms of work completes in about 250 ms.
+// newCPUBudget returns the CPU budget that all of the advisor's analysis shares. It
+// allows 0.5% of a core, because more than 1% affects the p99 latency of runs.
+// Unused budget accumulates for up to four seconds, enough to complete 20 ms of
+// work in about 250 ms.
 func newCPUBudget() *cpubudget.Budget {
 	return &cpubudget.Budget{PauseRatio: 200, MaxCredit: 4 * time.Second}
 }
@@ -25,7 +26,8 @@ func throttle(ctx context.Context, budget *cpubudget.Budget) context.Context {
 	return budget.Context(scheduler.Relaxed(ctx))
 }
 
-// scanRuns is like [scheduler.Scheduler.Runs], but yields to the CPU budget after each run.
+// scanRuns is like [scheduler.Scheduler.Runs], but pauses between runs as needed to
+// stay within the advisor's CPU budget.
 func scanRuns(ctx context.Context, sched *scheduler.Scheduler, filter scheduler.RunFilter) iter.Seq2[scheduler.Run, error] {
 	return func(yield func(scheduler.Run, error) bool) {
 		for r, err := range sched.Runs(ctx, filter) {

@@ -174,8 +174,8 @@ func (ts *toolset) withoutInput(definition json.RawMessage) json.RawMessage {
 	return data
 }
 
-// redactProposal removes task inputs unless [Config.Payloads] is set. Reviewers
-// still see them.
+// redactProposal returns a copy of p for use in a tool result. It omits task inputs
+// unless [Config.Payloads] is set. The stored proposal, which reviewers see, is unchanged.
 func (ts *toolset) redactProposal(p Proposal) Proposal {
 	if !ts.cfg.Payloads && p.Set != nil {
 		p.Set = ts.withoutInput(p.Set)
@@ -363,8 +363,9 @@ func (ts *toolset) taskStats(ctx context.Context, _ Caller, in struct {
 	return list, nil
 }
 
-// byDay returns daily statistics for the last n days. It reads the run history,
-// since rollups are not stored per schedule.
+// byDay returns statistics of the matching runs for each of the last n days. It
+// queries the run history, because the stored daily statistics cannot be filtered
+// by schedule.
 func (ts *toolset) byDay(ctx context.Context, filter scheduler.RunFilter, now time.Time, n int) ([]periodRunStats, error) {
 	list := make([]periodRunStats, n)
 	for i := range list {

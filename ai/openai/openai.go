@@ -76,8 +76,9 @@ func New(c Config) *Model {
 	return &Model{service: openai.NewChatCompletionService(options...), name: c.Model}
 }
 
-// intercept is SDK middleware that caps the response size and records error
-// responses, of which the SDK parses only OpenAI's format.
+// intercept is HTTP middleware for the OpenAI SDK. It limits the size of the
+// response. It also parses error responses into t.rejection, because the SDK does
+// not support other vendors' error formats.
 func (t *chatAttempt) intercept(r *http.Request, next option.MiddlewareNext) (*http.Response, error) {
 	t.rejection = nil
 	res, err := next(r)

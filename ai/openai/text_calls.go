@@ -25,8 +25,8 @@ func toolPrompt(tools []ai.Tool) string {
 // maxParseAttempts prevents quadratic parsing of a reply with many braces.
 const maxParseAttempts = 100
 
-// extractCalls parses tool calls written as JSON in a reply: bare, fenced or
-// between tags. It returns the text only if there are none.
+// extractCalls finds tool calls that the model wrote as JSON objects anywhere in
+// the text of its reply. If there are any, rest is empty. Otherwise rest is the whole text.
 func (t *chatAttempt) extractCalls(text string) (calls []ai.Call, rest string) {
 	at := 0
 	for range maxParseAttempts {

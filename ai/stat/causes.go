@@ -76,8 +76,9 @@ func (s Share) plus(bad, of int) Share { return Share{s.Bad + bad, s.Of + of} }
 
 func (s Share) rate() float64 { return float64(s.Bad) / float64(max(s.Of, 1)) }
 
-// Worse reports whether the failure rate of after is significantly higher than that
-// of before: at least 1.5 times as high, and at least five extra failures.
+// Worse reports whether the failure rate rose significantly between two samples.
+// Besides passing a significance test, the new rate must be at least 1.5 times the
+// old one and account for at least five extra failures.
 func Worse(before, after Share) bool {
 	baseline := before.rate() * float64(after.Of)
 	return float64(after.Bad) >= baseline+5 && after.rate() >= 1.5*before.rate() && likelihoodRatio(before, after) >= 11

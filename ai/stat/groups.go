@@ -23,8 +23,9 @@ const (
 	wildcard      = "…"
 )
 
-// Add returns the index of the message's group, or -1 if it matches none and there
-// are already 64.
+// Add assigns an error message to a group of similar ones, creating the group if
+// necessary, and returns the group's index. It returns -1 if a new group would
+// exceed the limit of 64.
 func (g *Groups) Add(text string) int {
 	words := tokenize(text)
 	key := strconv.Itoa(len(words))

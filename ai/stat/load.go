@@ -69,9 +69,10 @@ func predict(past []float64, hours int) []float64 {
 	return list
 }
 
-// backtestErrors returns the forecast's error when predicting one to seven days
-// ahead, measured on the last four weeks of past and divided by [scale]. Each value
-// is the 92nd percentile, so that a 90% interval has a margin for new behavior.
+// backtestErrors measures the forecast's accuracy by predicting the last four weeks
+// of the given hourly counts from earlier data. Element i is the error of
+// predicting i+1 days ahead, normalized by [scale]. It uses the 92nd percentile of
+// the errors, which gives a 90% prediction interval a safety margin.
 func backtestErrors(past []float64) [7]float64 {
 	var off [7][]float64
 	for at := 2 * week; at < len(past); at += day {

@@ -16,9 +16,10 @@ var candidateDelays = []time.Duration{
 	5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute, time.Hour,
 }
 
-// Patience returns the retry delay beyond which significantly more retries succeed,
-// and the failure rates below and above it. The delay is 0 if waiting does not help
-// or the sample is too small.
+// Patience finds how long a retry should wait to be significantly more likely to
+// succeed. It returns that delay, the failure rate of retries that waited less
+// (sooner) and the failure rate of the rest (later). The delay is 0 if waiting does
+// not help or the sample is too small.
 func Patience(retries []Retry) (wait time.Duration, sooner, later Share) {
 	const minRetries, minPerSide, gain, minSignificance = 50, 15, 0.3, 15.0
 	if len(retries) < minRetries {
@@ -49,9 +50,10 @@ func Patience(retries []Retry) (wait time.Duration, sooner, later Share) {
 	return wait, sooner, later
 }
 
-// Pace returns a worker's relative speed (0.5 is half as fast), given the run
-// durations by task on that worker and on all others. It takes the median across
-// tasks to ignore outliers, and returns 1 unless five tasks have 50 runs in both maps.
+// Pace returns a worker's speed relative to the other workers; 0.5 is half as fast.
+// The maps hold run durations by task, on that worker (here) and on the others
+// (elsewhere). The result is the median across tasks, to ignore outliers. It is 1
+// unless at least five tasks have 50 or more runs in each map.
 func Pace(here, elsewhere map[string][]time.Duration) float64 {
 	const minTasks, minTimes = 5, 50
 	var paces []float64

@@ -18,11 +18,13 @@ const (
 	minDays = 5
 )
 
-// Changed detects a shift in run durations and returns the ratio of the current
-// median to the typical one, or 0 if there is no shift. To cancel out daily
-// patterns, it compares window(hour) with the same hour on each of the previous
-// seven days. A shift must differ from all of them by at least factor, at both hour
-// and hour-1.
+// Changed detects whether runs have become slower or faster. It returns the current
+// median duration divided by the typical one, or 0 if there is no change.
+//
+// The window function returns the statistics for a given hour. To cancel out daily
+// patterns, Changed compares an hour with the same hour on each of the previous
+// seven days. The median must differ from all of them by at least the given factor,
+// both in the given hour and in the one before.
 func Changed(window func(hour int) Window, hour int, factor float64) (times float64) {
 	now, before := ratioToBaseline(window, hour, factor), ratioToBaseline(window, hour-1, factor)
 	if now == 0 || before == 0 || (now > 1) != (before > 1) {
@@ -59,9 +61,10 @@ func ratioToBaseline(window func(hour int) Window, hour int, factor float64) (ti
 	return float64(now.Median) / max(median(baseline), 1)
 }
 
-// Outgrown detects a slowdown in a task that runs too rarely for [Changed]. Given
-// durations, newest first, it divides the shortest of the latest three by the
-// longest of the 20 before them. It returns that ratio, or 0 if it is below 1.25.
+// Outgrown detects a slowdown in a task that runs too rarely for [Changed]. took
+// lists run durations, newest first. The result is the slowdown factor: the
+// shortest of the latest three runs divided by the longest of the 20 runs before
+// them. It is 0 if that factor is below 1.25 or there are too few runs.
 func Outgrown(took []time.Duration) float64 {
 	const last, past = 3, 20
 	if len(took) < last+past {
@@ -77,9 +80,9 @@ func Outgrown(took []time.Duration) float64 {
 // MinRuns is the sample size that [Timeout] requires.
 const MinRuns = 1000
 
-// Timeout suggests an attempt timeout of at least ten seconds from the 99.5th
-// percentile and maximum durations. On average it terminates at most four in 10,000
-// later runs.
+// Timeout suggests an attempt timeout, given the 99.5th percentile and the maximum
+// of past run durations. The result is at least ten seconds. On average, at most
+// four in 10,000 future runs exceed it.
 func Timeout(p995, longest time.Duration) time.Duration {
 	d := max(3*p995, longest+longest/2, 10*time.Second)
 	for _, round := range []struct{ step, until time.Duration }{

@@ -130,7 +130,8 @@ func compareDrains(x *benchmarkDriver, cfg nodeConfig) {
 	x.printf("hot %.0f runs/s, cold %.0f runs/s, ratio %.2f", hot, cold, cold/hot)
 }
 
-// queries reads a backlog that exceeds the memory limit in every supported way.
+// queries measures the operations that read a whole backlog, such as search, backup
+// and export, when the backlog exceeds the memory limit.
 func queries(x *benchmarkDriver, cfg nodeConfig) {
 	n, _ := x.start(cfg)
 	x.report(n, "fill", "search", "backup", "view", "export", "restore")

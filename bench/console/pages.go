@@ -77,8 +77,9 @@ func pages(ctx context.Context, h http.Handler) error {
 	return nil
 }
 
-// firstOf polls path and returns how long it took to get any response, and how long
-// to get one whose run counts had finished loading.
+// firstOf polls a console API path until its run counts have finished loading. It
+// returns the time to the first response and the time to the first response with
+// complete counts.
 func firstOf(ctx context.Context, h http.Handler, path string) (first, known time.Duration, err error) {
 	for began := time.Now(); ; {
 		_, whole, err := get(ctx, h, path)
@@ -148,7 +149,8 @@ func openConsoles(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.
 	return nil
 }
 
-// load measures CPU per run, throughput and idle CPU. It runs long enough to
+// load executes runs and appends CPU microseconds per run to to[0], runs per second
+// to to[1], and the subsequent idle CPU use to to[2]. It runs long enough to
 // amortize a console's initial requests.
 func load(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, to *[3][]float64) error {
 	const perCall = 1000

@@ -108,7 +108,8 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// measure returns f's median ns/op over rounds that each last about share.
+// measure benchmarks f for several rounds and returns the median nanoseconds per
+// call. The parameter share is the minimum duration that it aims for in each round.
 func measure(rounds int, share time.Duration, f func()) int64 {
 	n, took := 1, time.Duration(0)
 	for ; took < share && n < 1<<24; n *= 2 {

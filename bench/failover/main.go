@@ -129,7 +129,8 @@ func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.ParentProcess
 	}
 }
 
-// count summarizes the schedule's tick outcomes. Gaps counts missing or duplicate outcomes.
+// count tallies the schedule's ticks by outcome. The result's Gaps field counts the
+// places where a tick is missing or recorded twice.
 func count(ctx context.Context, s *scheduler.Scheduler) (t tickOutcomeCounts, err error) {
 	var last time.Time
 	for tick, err := range s.Ticks(scheduler.Linearizable(ctx), schedule, time.Time{}, time.Unix(0, math.MaxInt64)) {
@@ -322,8 +323,9 @@ func (t *testCluster) round(ctx context.Context, gracefully bool) (gap time.Dura
 	return gap, t.start(leader)
 }
 
-// pause returns how long run starts were interrupted by stopping the leader, or 0
-// if too few runs have started since.
+// pause returns how long the cluster started no runs after its leader was stopped.
+// The parameter ended is the time of the stop. It returns 0 until runs have been
+// starting again for at least a second.
 func (t *testCluster) pause(leader string, ended time.Time, gracefully bool) (longest time.Duration) {
 	var at []time.Time
 	for _, s := range t.starts {

@@ -76,7 +76,9 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// gonum builds the graph with gonum, timing a cycle check for the last edges.
+// gonum adds all edges to a graph from the gonum library, as a baseline. It checks
+// the final edges for cycles and returns how long each took to check and add. The
+// parameter last is the number of edges to time.
 func gonum(ctx context.Context, all []graphEdge, last int) ([]time.Duration, error) {
 	g := simple.NewDirectedGraph()
 	took := make([]time.Duration, 0, last)

@@ -76,7 +76,8 @@ func (r *startDelayRecorder) add(late time.Duration) {
 	r.total.Add(1)
 }
 
-// handler records lateness on the wall clock, since due times are not monotonic.
+// handler records how long after its due time the run started. It uses the wall
+// clock, because due times have no monotonic clock reading.
 func (r *startDelayRecorder) handler(ctx context.Context, _ int) error {
 	now := time.Now().Round(0)
 	r.add(now.Sub(scheduler.Current(ctx).ScheduledAt()))
@@ -95,8 +96,9 @@ func (r *startDelayRecorder) print(title string, want int) error {
 	return nil
 }
 
-// dueTimes returns due times at a steady rate, with random offsets to cancel out
-// timer rounding.
+// dueTimes returns the due times of the benchmark's runs, at the rate set by the
+// -rate flag. Each has a small random offset, so that timer rounding does not bias
+// the result.
 func dueTimes(first time.Time) []time.Time {
 	random := rand.New(rand.NewPCG(1, 2))
 	step := time.Second / time.Duration(*rate)
@@ -107,7 +109,7 @@ func dueTimes(first time.Time) []time.Time {
 	return times
 }
 
-// lead is how far ahead of the first due time the enqueueing begins.
+// lead returns how much time to allow for enqueueing n runs before the first one is due.
 func lead(n int) time.Duration { return 3*time.Second + time.Duration(n)*100*time.Microsecond }
 
 func afterFunc(ctx context.Context, _ *program.BenchmarkConfig) error {
@@ -256,7 +258,8 @@ func every(ctx context.Context, p *program.BenchmarkConfig) error {
 	}, scheduler.WithFunc(task, handler))
 }
 
-// spreadOut staggers schedule creation over a second, which staggers the ticks.
+// spreadOut creates schedules that each fire once per second. It spreads their
+// creation over one second, so that they do not all fire at the same instant.
 func spreadOut(ctx context.Context, s *scheduler.Scheduler) error {
 	errs := make([]error, *rate)
 	var wg sync.WaitGroup

@@ -168,7 +168,8 @@ func reopened(ctx context.Context, s *scheduler.Scheduler, ready time.Duration, 
 	return settled(ctx, s, err)
 }
 
-// register creates schedules with distinct ticks about six months ahead.
+// register creates the benchmark's schedules and prints their memory use. Each
+// first fires at a different time about six months from now.
 func register(ctx context.Context, s *scheduler.Scheduler, m *meter.RecordingProvider) error {
 	printMemory("empty")
 	watch, began := conditions.Begin(), time.Now()

@@ -79,7 +79,8 @@ func (b *benchmark) newConfig() offsite.Config {
 	return offsite.Config{URL: s3test.WithPrefix(b.server, rand.Text()), Credentials: s3test.Credentials()}
 }
 
-// A faultInjectingTransport rejects all requests once it is cut, as if the host had died.
+// A faultInjectingTransport simulates the loss of a host. Once its cut field is
+// set, every HTTP request fails.
 type faultInjectingTransport struct {
 	http.Transport
 	cut atomic.Bool

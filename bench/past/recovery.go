@@ -14,7 +14,7 @@ import (
 
 var timed = scheduler.NewTask[time.Time, string]("timed")
 
-// startDelayRecorder records the lateness of 1,000 timed runs per second.
+// startDelayRecorder records how long after their due times runs start.
 type startDelayRecorder struct {
 	mu   sync.Mutex
 	late []time.Duration // guarded by mu
@@ -28,8 +28,9 @@ func (s *startDelayRecorder) handle(_ context.Context, due time.Time) (string, e
 	return "", nil
 }
 
-// during enqueues one timed run per millisecond of d, calls do while they execute,
-// and returns their start lateness.
+// during measures how late runs start while the callback do executes. It enqueues
+// runs that are due one millisecond apart for the duration d, and returns their
+// start delays.
 func (s *startDelayRecorder) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.SortedDurations, error) {
 	s.mu.Lock()
 	s.late = nil

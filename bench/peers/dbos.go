@@ -8,7 +8,9 @@ import (
 	"github.com/dbos-inc/dbos-transact-golang/dbos"
 )
 
-// withDBOS starts workflows directly, which avoids the polling of a DBOS queue.
+// withDBOS starts DBOS, passes the use callback a function that runs one workflow,
+// and then shuts DBOS down. Workflows start directly, because a DBOS queue would
+// add polling delay.
 func withDBOS(ctx context.Context, dir string, handle func(), use func(workflowFunc) error) (err error) {
 	engine, err := dbos.NewContext(ctx, dbos.Config{AppName: "peers", DatabaseURL: postgresDSN(dir), Logger: errorLog})
 	if err != nil {

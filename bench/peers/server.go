@@ -128,8 +128,9 @@ func startPostgres(ctx context.Context, dir string) (*databaseServer, error) {
 	return startServer(ctx, cmd, func() bool { return pool.Ping(ctx) == nil })
 }
 
-// unprivilegedOwner gives dir to the postgres user if this process runs as root,
-// which PostgreSQL does not allow. Otherwise it returns nil.
+// unprivilegedOwner returns the credentials with which to start PostgreSQL, which
+// cannot run as root. If this process is root, it makes the postgres user the owner
+// of dir and returns that user. Otherwise it returns nil.
 func unprivilegedOwner(dir string) (*syscall.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil

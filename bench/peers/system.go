@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// A systemUnderTest is a job queue or workflow engine under test. Its functions start the
-// library on the data or server socket in dir, call use, and shut it down. The
-// library calls handle for each job or workflow step.
+// A systemUnderTest is a job queue or workflow engine to benchmark. Its withQueue
+// and withEngine functions start the library, pass it to the "use" callback, and
+// shut it down. dir holds the library's data or its server's socket. The library
+// calls the "handle" callback for each job or workflow step.
 type systemUnderTest struct {
 	name        string
 	startServer func(ctx context.Context, dir string) (*databaseServer, error) // nil if embedded

@@ -167,7 +167,8 @@ func backlog(ctx context.Context, t *benchmarkRun) (values []float64, err error)
 	return values, err
 }
 
-// ownMemory returns this process's anonymous resident bytes, without garbage.
+// ownMemory collects garbage and then returns this process's resident memory in
+// bytes, excluding mapped files.
 func ownMemory() float64 {
 	runtime.GC() // a sync.Pool survives one collection
 	debug.FreeOSMemory()
@@ -207,7 +208,8 @@ func workflows(ctx context.Context, t *benchmarkRun) (values []float64, err erro
 	return values, err
 }
 
-// afterWarmUp calls pass briefly to open connections, and then for the full duration.
+// afterWarmUp calls pass twice: first with a short duration, to open connections,
+// and then with the full benchmark duration.
 func afterWarmUp(pass func(time.Duration) error) error {
 	if err := pass(*duration / 20); err != nil {
 		return err

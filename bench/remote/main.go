@@ -143,7 +143,8 @@ func profile(file string) (stop func(), err error) {
 	return func() { pprof.StopCPUProfile(); f.Close() }, nil
 }
 
-// pass executes n runs. workerCPU returns the worker process's CPU time.
+// pass executes n runs, prints the results with the label "by", and returns the
+// runs per second. It calls workerCPU to read the worker process's CPU time.
 func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, workerCPU func() (time.Duration, error)) (rate float64, err error) {
 	calls := make([]scheduler.Call, 1000)
 	for i := range calls {

@@ -24,7 +24,8 @@ var (
 	hold    = scheduler.NewJob[int]("hold", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 100}))
 )
 
-// handlers returns the benchmark's handlers. The "hold" task calls held when it starts.
+// handlers returns options that register the benchmark's handlers. The handler of
+// the "hold" task calls the held callback and then blocks until it is canceled.
 func handlers(held func()) []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithFunc(nothing, func(context.Context, string) error { return nil }),

@@ -101,7 +101,8 @@ func loggedBytes(ctx context.Context, p *program.BenchmarkConfig) (float64, erro
 	return sum / n, err
 }
 
-// An enqueueScenario is an enqueueing pattern. It creates n runs unless -d is set.
+// An enqueueScenario is one way of enqueueing runs to benchmark. It enqueues n
+// runs, unless the -d flag sets a duration instead.
 type enqueueScenario struct {
 	name, title string
 	enqueue     func(context.Context, *scheduler.Scheduler, *benchmarkStopCondition) (*enqueueRecorder, error)
@@ -243,7 +244,8 @@ func quota(n int, d time.Duration) *benchmarkStopCondition {
 	return a
 }
 
-// take returns how many of n more runs the benchmark may still enqueue.
+// take requests permission to enqueue n more runs and returns the number granted.
+// It returns 0 once the run limit or deadline is reached.
 func (a *benchmarkStopCondition) take(n int) int {
 	if !a.end.IsZero() {
 		if time.Now().After(a.end) {

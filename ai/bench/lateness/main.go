@@ -155,7 +155,9 @@ func measure(ctx context.Context, kind string) (p benchmarkResult, err error) {
 	return p, nil
 }
 
-// advise runs an advisor and two clients until ctx is done. wait blocks until they exit.
+// advise generates advisor load of the given kind in the background until ctx is
+// done. It returns a counter of successful Findings calls and a function that waits
+// for the load to stop.
 func advise(ctx context.Context, s *scheduler.Scheduler, kind string) (answers *atomic.Int64, wait func(), err error) {
 	answers = new(atomic.Int64)
 	var work sync.WaitGroup

@@ -36,8 +36,8 @@ type Budget struct {
 	repaid time.Time // when all work so far is paid for; in the past if there is credit
 }
 
-// Context returns a context for one goroutine, whose Err method pauses as
-// needed to stay within the budget.
+// Context returns a context that throttles the work that uses it: its Err method
+// sleeps as needed to stay within the CPU budget. Each goroutine needs its own context.
 func (b *Budget) Context(ctx context.Context) context.Context {
 	return &meteredContext{Context: ctx, budget: b, start: time.Now(), slice: minSlice}
 }
@@ -86,8 +86,9 @@ func (c *meteredContext) charge() time.Duration {
 	return max(debt, minPause)
 }
 
-// pause sleeps for d and starts a new time slice. If the sleep overran, as on a
-// busy machine, the slice is lengthened so that the work still progresses.
+// pause sleeps for d and then starts a new time slice, the period for which work
+// may run before pausing again. If the sleep took longer than d, as on a busy
+// machine, the slice is lengthened to compensate.
 func (c *meteredContext) pause(d time.Duration) {
 	end := time.Now().Add(d)
 	sleep, cancel := context.WithDeadline(c.Context, end)

@@ -56,7 +56,8 @@ func (m *RecordingProvider) Take(name string) []float64 {
 	return v
 }
 
-// TakeTimes is Take for a histogram of seconds.
+// TakeTimes returns and clears the values of a histogram measured in seconds,
+// converting them to sorted durations.
 func (m *RecordingProvider) TakeTimes(name string) spread.SortedDurations {
 	values := m.Take(name)
 	ds := make([]time.Duration, len(values))

@@ -80,7 +80,8 @@ func withTempDir(parent string, do func(dir string) error) (err error) {
 	return do(dir)
 }
 
-// Pick returns short if the -once flag is set, and full otherwise.
+// Pick chooses between two values of a benchmark parameter: short for a quick check
+// with the -once flag, and full for a real measurement.
 func Pick[T any](p *BenchmarkConfig, full, short T) T {
 	if p.Once {
 		return short

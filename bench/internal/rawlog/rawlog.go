@@ -123,7 +123,8 @@ type Throughput struct {
 	Took    spread.SortedDurations
 }
 
-// Measure appends entries of the given size from appliers goroutines for d.
+// Measure appends entries of size bytes for the duration d and returns the
+// throughput. The parameter appliers is the number of goroutines that append concurrently.
 func (l *RaftCluster) Measure(d time.Duration, appliers, size int) (Throughput, error) {
 	took := make([][]time.Duration, appliers)
 	errs := make([]error, appliers)
