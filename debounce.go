@@ -61,7 +61,7 @@ func (s *runSettings) checkDebounce(d *store.Debounce) error {
 	case d.Delay < 0:
 		return fmt.Errorf("debounce delay must not be negative, got %v: %w", time.Duration(d.Delay), ErrInvalid)
 	case s.unique != "":
-		return debounceConflict("Unique", "one merges duplicates and the other rejects them")
+		return debounceConflict("Unique", "Debounce merges duplicate runs, but Unique rejects them")
 	case s.delay != 0:
 		return debounceConflict("In", "both set the due time")
 	case !s.at.IsZero():

@@ -43,7 +43,7 @@ func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Ha
 	case c.Handlers[name] != nil || isBuiltinTask(name):
 		c.addError(fmt.Errorf("task %q: %w", name, ErrDuplicate))
 	case runspec.BroadcastPolicy(&base.spec) != "":
-		c.addError(fmt.Errorf("task %q: %w", name, &OptionConflictError{Option: "WithHandler", Other: "Broadcast", Reason: "register the handler for the original task"}))
+		c.addError(fmt.Errorf("task %q: %w", name, &OptionConflictError{Option: "WithHandler", Other: "Broadcast", Reason: "register the handler for the task that was passed to Broadcast"}))
 	default:
 		c.Handlers[name] = withBroadcast(h)
 		c.bases[name] = base

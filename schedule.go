@@ -207,7 +207,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 		return &d.def, fmt.Errorf("scheduled runs cannot use In, At, Unique or WithID: %w", ErrInvalid)
 	}
 	if set.debounce != nil {
-		return &d.def, debounceConflict("Schedule", "the Overlap policy controls a schedule's runs")
+		return &d.def, debounceConflict("Schedule", "scheduled runs cannot be debounced; use an Overlap policy instead")
 	}
 
 	sc, spec := &d.def.Schedule, set.spec

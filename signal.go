@@ -293,9 +293,9 @@ func (req *SignalRequest) validate(maxPayload int) error {
 	case req.Start != nil && !req.Run.IsZero():
 		return fmt.Errorf("only one of Run and Start may be set: %w", ErrInvalid)
 	case req.Start != nil && req.Start.storedDebounce() != nil:
-		return debounceConflict("SendOrStart", "the run is identified by Unique or WithID")
+		return debounceConflict("SendOrStart", "the run that receives the signal must be identified by Unique or WithID")
 	case req.Start != nil && req.Start.settings.unique == "" && req.Start.settings.id.IsZero():
-		return fmt.Errorf("the call needs Unique or WithID to identify its run: %w", ErrInvalid)
+		return fmt.Errorf("the Unique or WithID option is required to identify the run that receives the signal: %w", ErrInvalid)
 	}
 	return nil
 }

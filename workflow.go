@@ -219,7 +219,7 @@ func graphHandler[In, Out any](f func(ctx context.Context, in In) (Future[Out], 
 			return nil, err
 		}
 		if !fl.Has(store.RunID(last.id)) {
-			return nil, fmt.Errorf("scheduler: the result must come from a step of this run, got run %v: %w", last.id, ErrInvalid)
+			return nil, fmt.Errorf("scheduler: a workflow must return the future of one of its own steps, got run %v: %w", last.id, ErrInvalid)
 		}
 		r, err := fl.Follow(ctx, store.RunID(last.id))
 		if r == nil || err != nil {

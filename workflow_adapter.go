@@ -123,13 +123,13 @@ func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o
 	case set.unique != "" || !set.id.IsZero():
 		return n, nil, fmt.Errorf("Unique and WithID do not apply to steps, which are identified by name: %w", ErrInvalid)
 	case set.debounce != nil:
-		return n, nil, debounceConflict("Step", "steps are identified by name")
+		return n, nil, debounceConflict("Step", "workflow steps are deduplicated by name and cannot be debounced")
 	case o.step.Kind != store.StepTask && (o.step.UndoWithParent || !set.at.IsZero()):
-		return n, nil, fmt.Errorf("At and UndoWithParent apply only to steps that run a task: %w", ErrInvalid)
+		return n, nil, fmt.Errorf("the At and UndoWithParent options apply only to steps that run a task: %w", ErrInvalid)
 	case o.step.UndoWithParent && o.step.When != store.StepNow:
 		return n, nil, fmt.Errorf("UndoWithParent cannot be combined with Undo or Finally: %w", ErrInvalid)
 	case !set.at.IsZero():
-		o.step.At, err = set.at.UnixNano(), f.RequireLevel2(ctx, "At for a step")
+		o.step.At, err = set.at.UnixNano(), f.RequireLevel2(ctx, "setting a step's start time with At")
 	case level > store.Level1:
 		err = f.RequireLevel2(ctx, feature)
 	case o.step.UndoWithParent:

@@ -77,7 +77,7 @@ var canaryFields = []string{"timeout", "attempts", "backoff", "max_backoff", "ex
 func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	var set map[string]json.RawMessage
 	if err := json.Unmarshal(p.Set, &set); err != nil || len(set) == 0 {
-		return fmt.Errorf("fields to set must be a non-empty JSON object: %w", scheduler.ErrInvalid)
+		return fmt.Errorf("the proposed changes must be a non-empty JSON object: %w", scheduler.ErrInvalid)
 	}
 
 	before, findings := make(map[string]json.RawMessage), []scheduler.Finding(nil)

@@ -48,10 +48,10 @@ func (g *faultHandlingLogStore) checkStorage(index, term uint64) error {
 		if g.installed(index) {
 			return g.discard(first, last)
 		}
-		return corruptf("storage is at index %d, but the log ends at %d", index, last)
+		return corruptf("stored state is at index %d, but the Raft log ends at %d", index, last)
 	}
 	if first > index+1 {
-		return corruptf("storage is at index %d, but the log begins at %d", index, first)
+		return corruptf("stored state is at index %d, but the Raft log begins at %d", index, first)
 	}
 	if index < first || index == 0 {
 		return nil

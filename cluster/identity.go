@@ -33,7 +33,7 @@ func (l *connManager) authorize(h *handshakeRequest) handshakeResponse {
 	case h.To != "" && h.To != n.cfg.ID:
 		reject(rejectedNode, "node ID mismatch: this is node %q, not %q", n.cfg.ID, h.To)
 	case slices.Contains(n.replacedClusters, h.Cluster):
-		reject(rejectedReplaced, "cluster %s was replaced by the recovery of node %q", h.Cluster, n.cfg.ID)
+		reject(rejectedReplaced, "cluster %s is obsolete: `escapement recover` created a new cluster from node %q", h.Cluster, n.cfg.ID)
 	case kind == streamProbe:
 	case h.From == n.cfg.ID && h.Process != l.process:
 		reject(rejectedDuplicate, "node ID %q is in use by the process at %s", h.From, l.address)

@@ -57,7 +57,7 @@ func (h *calendarHandler) delete(q *apiRequest, in calendarPathParams) (noConten
 func (p *calendarExclusion) calendar() (scheduler.Calendar, error) {
 	switch {
 	case p.ICS == "" && len(p.Match)+len(p.Skip) > 0:
-		return scheduler.Calendar{}, invalid("calendar fields match and skip require ics")
+		return scheduler.Calendar{}, invalid("calendar filters \"match\" and \"skip\" require an iCalendar file in \"ics\"")
 	case len(p.Days) > 0:
 		return scheduler.Days(p.Days...), nil
 	case p.ICS != "":

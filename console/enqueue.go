@@ -60,7 +60,7 @@ func (h *enqueueHandler) enqueue(q *apiRequest, in enqueueInput) (Run, error) {
 	id, err := h.sched.Enqueue(q.ctx(), call)
 	run, resultErr := h.result(q, in.Body.ID, id, in.Body.matches, err)
 	if isIDConflict(err) && in.Body.wasMerged(resultErr) {
-		return Run{}, fmt.Errorf("the request was already merged into a run that has finished: %w", scheduler.ErrConflict)
+		return Run{}, fmt.Errorf("this enqueue request was already merged by Debounce into a run that has finished: %w", scheduler.ErrConflict)
 	}
 	return run, resultErr
 }

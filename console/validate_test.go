@@ -189,7 +189,7 @@ func TestCalendar_SelectsEvents(t *testing.T) {
 		if got := text(w, "GET calendars/c"); !strings.Contains(got, "20310101") || strings.Contains(got, "20310202") {
 			t.Errorf("got %s, want only January 1", got)
 		}
-		w.wantInvalid("require ics", "PUT calendars/c", `{"except": [{"days": ["2031-01-01"], "skip": ["x"]}]}`)
+		w.wantInvalid("require an iCalendar file", "PUT calendars/c", `{"except": [{"days": ["2031-01-01"], "skip": ["x"]}]}`)
 		w.wantInvalid("write 24h", "PUT calendars/c", `{"except": [{"window": "@weekly", "length": "1d"}]}`)
 	})
 }

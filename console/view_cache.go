@@ -78,7 +78,7 @@ func (p *pointInTimeCache) fill(ctx context.Context, x *pointInTimeView) {
 	p.loading.Lock()
 	defer p.loading.Unlock()
 	if !p.contains(x) { // evicted while queued, typically as a user drags the timeline
-		x.err = fmt.Errorf("historical view request superseded by requests for other times: %w", errBusy)
+		x.err = fmt.Errorf("point-in-time query was dropped in favor of newer queries with a different as_of: %w", errBusy)
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)

@@ -43,7 +43,7 @@ func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f
 	}
 	failed := func(err error) error { return fmt.Errorf("outbox: once %q: %w", name, err) }
 	if scheduler.CurrentBatch(ctx) != nil {
-		return none, failed(fmt.Errorf("Once is not supported in a batch handler; use WithHandler: %w", scheduler.ErrInvalid))
+		return none, failed(fmt.Errorf("outbox.Once is not supported in a batch handler; use WithHandler: %w", scheduler.ErrInvalid))
 	}
 
 	tx, err := b.begin(ctx, db, nil)

@@ -220,7 +220,7 @@ func (r *relay) maintain(ctx context.Context) error {
 
 	more, err := r.pruneResults(ctx, now.Add(-resultRetention).UnixMilli())
 	if err != nil {
-		rejected = append(rejected, "the outbox cannot delete old results of Once: "+err.Error())
+		rejected = append(rejected, "cannot delete expired outbox.Once results: "+err.Error())
 	}
 	if r.nextMaintenance = time.Now(); !more {
 		r.nextMaintenance = r.nextMaintenance.Add(maintenanceInterval)

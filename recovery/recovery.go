@@ -177,7 +177,7 @@ func verifyBackups(ctx context.Context, location string, opts Options, report *R
 		report.Problems = append(report.Problems, problem.Error())
 	}
 	if len(corrupt) > 0 && report.Remedy == "" {
-		report.Remedy = "`escapement restore` can restore the reported state, but may fail for other times"
+		report.Remedy = "`escapement restore` can restore the state in this report, but corrupt files may prevent restoring other points in time"
 	}
 	return err
 }

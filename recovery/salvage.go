@@ -33,7 +33,7 @@ type stateRebuilder struct {
 
 func (b *dataDirBuilder) buildFromDataDir(ctx context.Context) error {
 	if !b.opts.At.IsZero() {
-		return fmt.Errorf("a time can be selected only in a backup location: %w", store.ErrInvalid)
+		return fmt.Errorf("point-in-time recovery requires a backup location, not a data directory: %w", store.ErrInvalid)
 	}
 	s := &stateRebuilder{dataDirBuilder: b, from: dataDirReader{b.source, b.opts.progress}}
 	unlock, err := s.from.lock()
@@ -219,7 +219,7 @@ func (s *stateRebuilder) warnOfNewerBackups(ctx context.Context) {
 		last, err = backup.LastChange(ctx, source)
 	}
 	if err != nil {
-		s.report.warnf("the backups could not be compared: %v", err)
+		s.report.warnf("cannot check whether the backups are newer than the data directory: %v", err)
 	} else if last.After(s.report.Time) {
 		s.report.warnf("the backups extend to %s, so `escapement restore` may lose less", last.Format(time.RFC3339Nano))
 	}

@@ -109,7 +109,7 @@ func (x *Execution) Unquoted(err error) error {
 	}
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
-		return errors.New("details redacted because a codec is set")
+		return errors.New("error details redacted because they may reveal a payload protected by the codec")
 	}
 	bare := *wrong
 	bare.Value, _, _ = strings.Cut(wrong.Value, " ") // "number 5000"

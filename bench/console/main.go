@@ -158,14 +158,14 @@ func (w *syntheticRunHistory) queries() []queryBenchmarkCase {
 		{name: "page of failed runs of a task", query: at(func(q *store.Query) {
 			q.States, q.Tasks = failed, []string{fmt.Sprint("task.", w.rng.IntN(tasks))}
 		}), want: -1},
-		{name: "page of a schedule", query: at(func(q *store.Query) { q.Schedule = fmt.Sprint("schedule-", w.rng.IntN(schedules)) }), want: -1},
-		{name: "page of a cause", query: at(func(q *store.Query) { q.Cause = store.CauseOf("task.3", "order 1: card declined") }), want: -1},
+		{name: "page of a schedule's runs", query: at(func(q *store.Query) { q.Schedule = fmt.Sprint("schedule-", w.rng.IntN(schedules)) }), want: -1},
+		{name: "page of runs by failure cause", query: at(func(q *store.Query) { q.Cause = store.CauseOf("task.3", "order 1: card declined") }), want: -1},
 		{name: "a run by its Meta", query: at(func(q *store.Query) {
 			q.Meta = []store.Pair{{Key: "order", Value: fmt.Sprint(10 * w.rng.IntN(*ended/10))}}
 		}), want: 1},
 		{name: "no such task", query: at(func(q *store.Query) { q.Tasks = []string{"none"} }), want: 0},
 		{name: "no such schedule", query: at(func(q *store.Query) { q.Schedule = "none" }), want: 0},
-		{name: "first count of all", query: at(func(*store.Query) {}), count: true, by: store.ByState | store.ByTask, want: int64(*live + *ended)},
+		{name: "first count of all runs", query: at(func(*store.Query) {}), count: true, by: store.ByState | store.ByTask, want: int64(*live + *ended)},
 		{name: "count of all by state and task", query: at(func(*store.Query) {}), count: true, by: store.ByState | store.ByTask, want: int64(*live + *ended)},
 		{name: "count of finished runs by cause", query: at(func(q *store.Query) { q.States = store.Final }), count: true, by: store.ByCause, want: int64(*ended)},
 		{name: "count of the last hour by minute", query: at(func(q *store.Query) {

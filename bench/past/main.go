@@ -22,7 +22,7 @@ import (
 
 var (
 	number = flag.Int("n", 300_000, "runs per pass")
-	live   = flag.Int("live", 10_000, "pending runs during At")
+	live   = flag.Int("live", 10_000, "number of pending runs while Scheduler.At is measured")
 	repeat = flag.Int("repeat", 5, "pairs of passes; the median is reported")
 	part   = flag.String("part", "", "measure one part: cost (archiving) or at (recovery)")
 	file   = flag.String("cpuprofile", "", "write a CPU profile of the last pass of EnqueueMany with an archive")

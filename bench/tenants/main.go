@@ -21,7 +21,7 @@ import (
 var (
 	number = flag.Int("n", 0, "size of the other tenant's backlog (default 1,000,000)")
 	length = flag.Duration("d", 0, "how long to measure with, and again without, the backlog (default 3s)")
-	passes = flag.Int("passes", 9, "pairs of passes")
+	passes = flag.Int("passes", 9, "number of times to measure with and without the backlog")
 	takes  = flag.Duration("takes", 5*time.Millisecond, "how long the other tenant's handlers sleep")
 )
 

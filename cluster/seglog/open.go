@@ -132,7 +132,7 @@ func (l *Log) loadSegments() error {
 		// Each frame is synced before the next is written, so only the last can be torn.
 		for _, before := range []*segmentScanner{tail, torn} {
 			if before != nil && before.torn {
-				return before.corrupt(before.s.end, "a corrupt frame precedes log segment %s", s.name)
+				return before.corrupt(before.s.end, "corrupt frame in the middle of the log: segment %s follows it", s.name)
 			}
 		}
 

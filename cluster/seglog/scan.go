@@ -172,7 +172,7 @@ func (c *segmentScanner) frame(f *batchFrame, off int64) (whole bool, err error)
 // batch is the last in its file and has sectors that are unexpectedly still zero.
 func (c *segmentScanner) checkTorn(f *batchFrame, off int64) error {
 	if later, ok := c.frameAfter(off + frameHeader); ok {
-		return c.corrupt(off, "corrupt frame precedes a frame at byte %d", later)
+		return c.corrupt(off, "corrupt frame in the middle of the log: another frame follows at byte %d", later)
 	}
 	if c.limit != 0 || countZeros(c.b[off:off+frameHeader+int64(f.n)], off) <= f.zeros {
 		return c.corrupt(off, "checksum mismatch in a completely written frame")

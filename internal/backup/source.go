@@ -113,7 +113,7 @@ func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Pr
 			return replayed, nil
 		}
 		if loaded || !errors.Is(fallbackErr, store.ErrCorrupt) {
-			return 0, fmt.Errorf("%w; with an older snapshot: %w", err, fallbackErr)
+			return 0, fmt.Errorf("%w; restoring from an older snapshot also failed: %w", err, fallbackErr)
 		}
 	}
 	return 0, err

@@ -153,7 +153,7 @@ func (f FileSource) Histories(context.Context) ([]RestoreTimeline, error) {
 // Open implements [RestoreSource].
 func (f FileSource) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
 	if history != "" || !t.IsZero() {
-		return nil, fmt.Errorf("%s is a single backup, so a time or history cannot be selected: %w", f, store.ErrInvalid)
+		return nil, fmt.Errorf("%s is a single backup file; --at and --history require a backup directory or bucket: %w", f, store.ErrInvalid)
 	}
 	r, err := os.Open(string(f))
 	return &RestorePlan{Snapshot: r}, err

@@ -47,7 +47,7 @@ func (c *recoveryCommands) commands() []*cobra.Command {
 		timeFlag(cmd, &c.options.At, "at", "use the backups as of this `time` (default latest)")
 	}
 	for _, cmd := range []*cobra.Command{inspect, verify, restore, rebuild} {
-		cmd.Flags().StringVar(&c.options.History, "history", "", "`ID` from \"backups list\", if the location has several")
+		cmd.Flags().StringVar(&c.options.History, "history", "", "`ID` of the backup history to use, if \"backups list\" shows several")
 	}
 
 	list := newCommand("list LOCATION", "List the restorable time ranges and their snapshots", c.listBackups)

@@ -40,7 +40,7 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 		return false, nil
 	}
 	if interrupted != nil {
-		return true, unknownOutcomeError(interrupted, "retry it by its own ID")
+		return true, unknownOutcomeError(interrupted, "retry the step by its own run ID")
 	}
 
 	var errs []error

@@ -35,7 +35,7 @@ func (n *Node) handOver(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), handoverTimeout)
 	defer cancel()
 	if err := raft.Remove(cluster.By(ctx, &store.Author{Name: n.Replica.app, Note: "handover"}), id); err != nil {
-		return fmt.Errorf("handover not confirmed; keep this data directory, and restart this node if the other is not ready: %w", err)
+		return fmt.Errorf("handover not confirmed by the replacement node; keep this data directory, and restart this node if the replacement is not ready: %w", err)
 	}
 	n.log.Info("handover complete; this node has left the cluster")
 	return nil

@@ -67,7 +67,7 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 		_ = resume(ctx)
 		l.tryGo(func(ctx context.Context) { _ = l.runs.Cancel(ctx, id) }) // if this fails, hold releases the lock at once
 		if err == nil {
-			err = fmt.Errorf("lock run %v ended before the lock was acquired: %w", id, worker.ErrCanceled)
+			err = fmt.Errorf("lock request (run %v) ended before the lock was acquired: %w", id, worker.ErrCanceled)
 		}
 		return nil, err
 	}

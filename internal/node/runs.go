@@ -199,7 +199,7 @@ func (r *RunService) Retry(ctx context.Context, id store.RunID) error {
 		return err
 	}
 	if run.State.Final() && run.Step != nil && run.Step.When != store.StepNow {
-		if err := r.replica.RequireLevel(ctx, store.Level2, "retrying a cleanup step"); err != nil {
+		if err := r.replica.RequireLevel(ctx, store.Level2, "retrying a workflow's Undo or Finally step"); err != nil {
 			return fmt.Errorf("%w: %w", err, store.ErrConflict)
 		}
 	}

@@ -48,7 +48,7 @@ func (f *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step
 		}
 		return stepID(f.run.Step.First, step.Name, 0), nil
 	case found.lostNeed && !found.first.IsZero() && (r.State == store.Succeeded || r.Steps() != nil):
-		f.x.PoolLogger().WarnContext(ctx, "retry repeats completed work because its dependency was cleaned up; see KeepDependents", keyStep, step.Name)
+		f.x.PoolLogger().WarnContext(ctx, "workflow retry repeats a step because a step it depends on was cleaned up; see KeepDependents", keyStep, step.Name)
 	}
 	return found.first, nil
 }

@@ -77,7 +77,7 @@ func (f *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 func (f *StepTracker) replayRaceLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {
 	var name string
 	if !marker.Step.Marker || json.Unmarshal(marker.More.Result, &name) != nil {
-		return -1, misfitf("step %q was not recorded by WaitAny", marker.Step.Name)
+		return -1, misfitf("step %q was recorded as another kind of step, but this release uses its name for WaitAny", marker.Step.Name)
 	}
 	winner := slices.IndexFunc(ids, func(id store.RunID) bool { return f.declared[id] == name })
 	if winner < 0 {

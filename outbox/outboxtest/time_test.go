@@ -190,7 +190,7 @@ func TestRelay_PrunesResultsInBatches(t *testing.T) {
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
 		s.Advance(10 * time.Second)
 		s.WantRuns(t, "ship", 1)
-		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); !strings.Contains(reasons, "old results of Once") {
+		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); !strings.Contains(reasons, "expired outbox.Once results") {
 			t.Errorf("Health().Reasons = %s", reasons)
 		}
 	}, scheduler.WithHandler(ship, doShip))

@@ -64,7 +64,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 		}
 	}
 	if got, want := repair.intact.runs+uint64(len(repair.runs)), s.header.sums[runsBucket].runs; got != want {
-		return corruptf("a repair would leave %d unfinished runs instead of %d", got, want)
+		return corruptf("cannot repair the database: it would have %d unfinished runs, expected %d", got, want)
 	}
 
 	next := databaseHeader{meta: s.header.meta, config: s.header.config, totals: s.header.totals}

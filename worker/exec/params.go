@@ -45,7 +45,7 @@ const anchorStart, anchorEnd = `\A(?:`, `)\z`
 func anchor(pattern *regexp.Regexp) (*regexp.Regexp, error) {
 	all, err := regexp.Compile(anchorStart + pattern.String() + anchorEnd)
 	if err != nil { // for example, \Q without \E swallows the anchor
-		return nil, fmt.Errorf("pattern %q cannot be anchored: %w", pattern, scheduler.ErrInvalid)
+		return nil, fmt.Errorf("regular expression %q cannot be anchored to match a whole value: %w", pattern, scheduler.ErrInvalid)
 	}
 	return all, nil
 }

@@ -66,7 +66,7 @@ func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest
 	}
 	if run := &e.Runs[0]; run.ID.IsZero() {
 		if run.Unique == "" {
-			return nil, fmt.Errorf("the call needs Unique or WithID to identify its run: %w", scheduler.ErrInvalid)
+			return nil, fmt.Errorf("the Unique or WithID option is required to identify the run that receives the signal: %w", scheduler.ErrInvalid)
 		}
 		run.ID = store.RunID(scheduler.NewRunID())
 	}

@@ -232,7 +232,7 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 			return nil, runspec.PayloadTooLarge("state", len(p.Value), limit)
 		}
 		if !json.Valid(p.Value) || len(add.Steps) > 0 {
-			return invalid(errors.New("published state must be JSON and must be sent without steps"))
+			return invalid(errors.New("a request that publishes workflow state must contain valid JSON and must not add steps"))
 		}
 	}
 
@@ -307,7 +307,7 @@ func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	}
 	for _, value := range values {
 		if len(value) > 0 && !json.Valid(value) {
-			return fmt.Errorf("next run's input or withdrawn signal's value is not JSON: %w", scheduler.ErrInvalid)
+			return fmt.Errorf("ContinueAsNew input or signal value is not JSON: %w", scheduler.ErrInvalid)
 		}
 	}
 	return nil

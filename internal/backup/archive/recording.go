@@ -209,7 +209,7 @@ func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 	for {
 		kind, body, err := f.Next()
 		if err != nil {
-			return nil, &store.CorruptError{Reason: "recording is truncated or modified"}
+			return nil, &store.CorruptError{Reason: "exported recording file is truncated or was modified"}
 		}
 		if kind == frames.Digest && len(body) == 8 {
 			rec.digest = binary.LittleEndian.Uint64(body)
@@ -222,7 +222,7 @@ func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) {
 	unpacked, err := gzip.NewReader(bytes.NewReader(r.compressed))
 	if err != nil {
-		return nil, h, &store.CorruptError{Reason: "not a recording: " + err.Error()}
+		return nil, h, &store.CorruptError{Reason: "file is not an exported scheduler recording: " + err.Error()}
 	}
 	if f, err = newFrames(unpacked, segmentBufferSize); err != nil {
 		return nil, h, err

@@ -66,7 +66,7 @@ func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 		}
 	}
 	if state.Meta().Index != next.Index || state.Digest() != want {
-		return fmt.Errorf("%s: %w", p.Path, &store.CorruptError{Reason: "replay does not produce the state that " + next.Path + " begins with"})
+		return fmt.Errorf("%s: %w", p.Path, &store.CorruptError{Reason: "replayed state differs from the snapshot at the start of " + next.Path})
 	}
 	return nil
 }

@@ -125,7 +125,7 @@ func (r *tickRangeExpander) canExpand(row *store.Tick) bool {
 }
 
 // errInconsistentTrigger indicates a nondeterministic or modified custom trigger.
-var errInconsistentTrigger = errors.New("the trigger no longer produces its recorded ticks")
+var errInconsistentTrigger = errors.New("trigger's fire times differ from the recorded ones; it was modified or is nondeterministic")
 
 // ticks yields the tick times of a history entry within the queried range, or only
 // the first if the entry cannot be split.

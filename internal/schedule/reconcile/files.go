@@ -91,7 +91,7 @@ func (r *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsReso
 	case f.Owner == "":
 	case r.owner.File != "" && f.Owner != set.Owner:
 		r.errs = append(r.errs, &schedfile.Error{
-			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q differs from %q at %v: %w", f.Owner, set.Owner, r.owner, store.ErrConflict),
+			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q differs from %q at %v; all schedule files must have the same owner: %w", f.Owner, set.Owner, r.owner, store.ErrConflict),
 		})
 	default:
 		set.Owner, r.owner = f.Owner, f.OwnerAt

@@ -311,7 +311,7 @@ func (e *schedulePatch) exclusion(x *schedfile.Exclusion) (out store.Exclusion, 
 	})
 
 	if x.ICS == "" && len(x.Match)+len(x.Skip) > 0 {
-		return out, fmt.Errorf("calendar fields match and skip require ics: %w", store.ErrInvalid)
+		return out, fmt.Errorf("calendar filters \"match\" and \"skip\" require an iCalendar file in \"ics\": %w", store.ErrInvalid)
 	}
 	if forms != 1 || x.Length != 0 && x.Window == "" {
 		return out, fmt.Errorf("exactly one of days, calendar, window and length, from and to, or ics is required: %w", store.ErrInvalid)

@@ -212,6 +212,6 @@ func f() {
 		t.Fatal(err)
 	}
 	check(t, archtest.CheckLocks(fset, sources),
-		"query.go:4:46: holds the state's lock for a whole listing, LiveRuns: use cluster.Walk",
-		"query.go:5:40: holds the state's lock for a whole listing, Queues: use cluster.Walk")
+		"query.go:4:46: holds the state lock while iterating over all of LiveRuns: use cluster.Walk",
+		"query.go:5:40: holds the state lock while iterating over all of Queues: use cluster.Walk")
 }

@@ -36,7 +36,7 @@ func CheckLocks(fset *token.FileSet, sources []SourceFile) []Violation {
 					return true
 				}
 				if list, ok := inner.Fun.(*ast.SelectorExpr); ok && listings[list.Sel.Name] {
-					faults = append(faults, Violation{fset.Position(n.Pos()).String(), "holds the state's lock for a whole listing, " + list.Sel.Name + ": use cluster.Walk"})
+					faults = append(faults, Violation{fset.Position(n.Pos()).String(), "holds the state lock while iterating over all of " + list.Sel.Name + ": use cluster.Walk"})
 				}
 				return true
 			})

@@ -188,9 +188,9 @@ var Escapement = ImportPolicy{
 		// be free of them; our own code can.
 		{"html/template", []string{"console"}, "confined to console"},
 		{"text/template", []string{"console"}, "confined to console"},
-		{"go.opentelemetry.io/otel/sdk", []string{"examples/..."}, "libraries use OpenTelemetry's API and are given its SDK"},
-		{"testing", testKits, "a library that links testing gives its users testing's flags"},
-		{"github.com/anishathalye/porcupine", []string{"internal/test/sim"}, "a checker, for tests"},
+		{"go.opentelemetry.io/otel/sdk", []string{"examples/..."}, "library code may import only the OpenTelemetry API; the application supplies the SDK"},
+		{"testing", testKits, "library code must not link package testing into its users' programs"},
+		{"github.com/anishathalye/porcupine", []string{"internal/test/sim"}, "the linearizability checker is confined to the simulator"},
 		{"github.com/google/go-cmp", testKits, "for tests"},
 		{"go.uber.org/goleak", testKits, "for tests"},
 		{"github.com/robfig/cron", nil, "only for tests and benchmarks"},

@@ -39,7 +39,7 @@ func checkTrueTime(s *Trace) (b Violations) {
 				}
 			case store.KindPrune:
 				if n := len(c.Prune.Segments); n > 0 && s.Keep == 0 {
-					b.add("entry %d prunes %d unexpired history segments", a.Index, n)
+					b.add("log entry %d deletes %d run history segments before their retention expired", a.Index, n)
 				}
 			default:
 			}

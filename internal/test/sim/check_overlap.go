@@ -95,7 +95,7 @@ func (m *overlapPolicyModel) tick(a *AppliedEntry, e *store.Event, o *scheduleMo
 			m.out.add("entry %d: schedule %q: tick %s is skipped, with %d live runs and %d queued", a.Index, e.Schedule.ID, formatSpan(*t), len(o.live), o.queued)
 		}
 		if o.policy == store.OverlapSkip && len(o.live) > 0 && !executes {
-			m.out.add("entry %d: schedule %q: tick %s is skipped for a run that does not execute", a.Index, e.Schedule.ID, formatSpan(*t))
+			m.out.add("entry %d: schedule %q: tick %s was skipped as overlapping, but no earlier run is executing", a.Index, e.Schedule.ID, formatSpan(*t))
 		}
 	case t.Outcome == store.TickMerged && !t.Run.IsZero():
 		r := m.last[t.Run]

@@ -28,7 +28,7 @@ func scheduleMutations() []mutation {
 			e.Tick = &skipped
 			drop(s, store.EventEnqueued, 7) // its run
 		}},
-		{"overlap", "is skipped for a run that does not execute", func(s *sim.Trace) {
+		{"overlap", "was skipped as overlapping, but no earlier run is executing", func(s *sim.Trace) {
 			_, e := event(s, store.EventTick, 3)
 			skipped := *e.Tick
 			skipped.Outcome = store.TickSkipped

@@ -398,7 +398,7 @@ func mutations() []mutation {
 			i, _ := event(s, store.EventEnqueued, 0)
 			s.Applied[i].Batch.Commands[0].Enqueue.Runs[0].Due = int64(time.Hour)
 		}},
-		{"true time", "unexpired history", func(s *sim.Trace) {
+		{"true time", "before their retention expired", func(s *sim.Trace) {
 			b := s.Applied[0].Batch
 			b.Commands = append(b.Commands, store.Command{Kind: store.KindPrune, Prune: &store.Prune{Segments: make([]store.SegmentKey, 1)}})
 		}},
