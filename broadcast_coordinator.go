@@ -35,7 +35,7 @@ func withBroadcast(h worker.Handler) worker.Handler {
 }
 
 type broadcastCoordinator struct {
-	flow     *workflowAdapter
+	flow     *workflowAttempt
 	input    []byte
 	policy   BroadcastPolicy
 	workers  []runspec.WorkerID          // by shard index; the same on every replay

@@ -143,7 +143,7 @@ func (e *OverlapError) Error() string { return e.Reason }
 func (e *OverlapError) Unwrap() error { return ErrConflict }
 
 // As lets errors.As match an overlap conflict as an *OverlapError.
-func (e publicError) As(target any) bool {
+func (e errorWithExportedType) As(target any) bool {
 	overlap, wanted := target.(**OverlapError)
 	conflict, ok := e.typed.(*UniqueError) //nolint:errorlint // typed is never wrapped
 	if !wanted || !ok || conflict.Key != "" {

@@ -93,7 +93,7 @@ func opError(err error, op string, args ...any) error {
 // toPublicError makes an internal error also match the corresponding exported type.
 func toPublicError(err error) error {
 	var typed error
-	if held, ok := errors.AsType[*node.HeldError](err); ok {
+	if held, ok := errors.AsType[*node.RunConflictError](err); ok {
 		typed = &UniqueError{held.Key, RunID(held.Holder), held.Reason}
 	} else if busy, ok := errors.AsType[*node.OverloadedError](err); ok {
 		typed = (*OverloadedError)(busy)
@@ -103,16 +103,16 @@ func toPublicError(err error) error {
 	if typed == nil {
 		return err
 	}
-	return publicError{err, typed}
+	return errorWithExportedType{err, typed}
 }
 
-// A publicError adds an exported error type to an error's chain.
-type publicError struct {
+// An errorWithExportedType adds an exported error type to an error's chain.
+type errorWithExportedType struct {
 	error
 	typed error
 }
 
-func (e publicError) Unwrap() []error { return []error{e.typed, e.error} }
+func (e errorWithExportedType) Unwrap() []error { return []error{e.typed, e.error} }
 
 // Errors returned by Start.
 var (
@@ -176,7 +176,7 @@ type UniqueError struct {
 
 // Error implements error.
 func (e *UniqueError) Error() string {
-	return (&node.HeldError{Key: e.Key, Holder: store.RunID(e.Holder), Reason: e.reason}).Error()
+	return (&node.RunConflictError{Key: e.Key, Holder: store.RunID(e.Holder), Reason: e.reason}).Error()
 }
 
 // Unwrap returns [ErrConflict].

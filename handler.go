@@ -50,7 +50,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			_, _ = flowOf(ctx) // cancel steps that an earlier release declared and this one does not
 		}
 		out, err := callHandler(ctx, x, f, in)
-		if steps, ok := x.Flow(nil).(*workflowAdapter); ok {
+		if steps, ok := x.Flow(nil).(*workflowAttempt); ok {
 			var continued bool
 			if continued, err = steps.finish(ctx, err); continued {
 				return nil, nil
@@ -97,7 +97,7 @@ func handlerError(x *worker.Execution, err error) error {
 func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
-		steps, ok := x.Flow(nil).(*workflowAdapter)
+		steps, ok := x.Flow(nil).(*workflowAttempt)
 		if !ok {
 			return
 		}

@@ -419,17 +419,17 @@ func WithCodec(c Codec) Option {
 			cfg.addError(fmt.Errorf("codec is nil: %w", ErrInvalid))
 			return
 		}
-		cfg.codec, cfg.Codec = c, codecAdapter{c}
+		cfg.codec, cfg.Codec = c, payloadCodecAdapter{c}
 	})
 }
 
-type codecAdapter struct{ Codec }
+type payloadCodecAdapter struct{ Codec }
 
-func (c codecAdapter) Encode(ctx context.Context, r *store.Run, plain []byte) ([]byte, error) {
+func (c payloadCodecAdapter) Encode(ctx context.Context, r *store.Run, plain []byte) ([]byte, error) {
 	return c.Codec.Encode(ctx, codecView(r), plain)
 }
 
-func (c codecAdapter) Decode(ctx context.Context, r *store.Run, data []byte) ([]byte, error) {
+func (c payloadCodecAdapter) Decode(ctx context.Context, r *store.Run, data []byte) ([]byte, error) {
 	return c.Codec.Decode(ctx, codecView(r), data)
 }
 

@@ -19,16 +19,16 @@ var errNoHandler = fmt.Errorf("must be called from a task handler of this schedu
 // inlineSettings are shared by all inline steps.
 var inlineSettings = newSettings("step")
 
-// A remoteWorkflowAdapter lets a remote worker's handlers access workflow steps over RPC.
-type remoteWorkflowAdapter interface {
+// A remoteWorkflowClient lets a remote worker's handlers access workflow steps over RPC.
+type remoteWorkflowClient interface {
 	Client
 	StepLog(x *worker.Execution) workflow.StepLog
 	MaxPayload() int
 }
 
-// A workflowAdapter implements [workflow.PublicAPIAdapter] for one attempt. Functions
+// A workflowAttempt implements [workflow.PublicAPIAdapter] for one attempt. Functions
 // such as [Step] use it to declare and wait for the steps of the calling handler.
-type workflowAdapter struct {
+type workflowAttempt struct {
 	*workflow.StepTracker
 	attempt    *worker.Execution
 	client     Client
@@ -36,34 +36,34 @@ type workflowAdapter struct {
 	maxPayload int
 }
 
-// flowOf returns the calling handler's workflowAdapter, creating it on first use.
-func flowOf(ctx context.Context) (*workflowAdapter, error) {
+// flowOf returns the calling handler's workflowAttempt, creating it on first use.
+func flowOf(ctx context.Context) (*workflowAttempt, error) {
 	x := worker.Current(ctx)
 	if x == nil {
 		return nil, errNoHandler
 	}
-	if f, ok := x.Flow(nil).(*workflowAdapter); ok {
+	if f, ok := x.Flow(nil).(*workflowAttempt); ok {
 		return f, nil
 	}
 	if x.Run().Spec.AtMostOnce {
 		return nil, runspec.ErrAtMostOnceWorkflow
 	}
 
-	f := &workflowAdapter{attempt: x}
+	f := &workflowAttempt{attempt: x}
 	switch host := x.Host().(type) {
 	case *Scheduler:
 		f.client, f.log, f.maxPayload = host, componentsOf(host).node.Runs.StepLog(x.ID()), componentsOf(host).cfg.MaxPayload
-	case remoteWorkflowAdapter:
+	case remoteWorkflowClient:
 		f.client, f.log, f.maxPayload = host, host.StepLog(x), host.MaxPayload()
 	default:
 		return nil, errNoHandler
 	}
 	f.StepTracker = workflow.NewStepTracker(x, f.log, f)
 	f.UseReplayer(ctx)
-	return x.Flow(func() any { return f }).(*workflowAdapter), nil
+	return x.Flow(func() any { return f }).(*workflowAttempt), nil
 }
 
-func (f *workflowAdapter) Result(ctx context.Context, step *store.Run) ([]byte, error) {
+func (f *workflowAttempt) Result(ctx context.Context, step *store.Run) ([]byte, error) {
 	switch {
 	case step.More == nil:
 		return nil, nil
@@ -78,15 +78,15 @@ func (f *workflowAdapter) Result(ctx context.Context, step *store.Run) ([]byte, 
 	return run.Result, err
 }
 
-func (*workflowAdapter) Failure(step *store.Run) error { return newRunError(ended(step)) }
-func (*workflowAdapter) ValueSpec() *store.Spec        { return &inlineSettings.spec }
-func (f *workflowAdapter) MaxPayload() int             { return f.maxPayload }
+func (*workflowAttempt) Failure(step *store.Run) error { return newRunError(ended(step)) }
+func (*workflowAttempt) ValueSpec() *store.Spec        { return &inlineSettings.spec }
+func (f *workflowAttempt) MaxPayload() int             { return f.maxPayload }
 
-func (*workflowAdapter) FailureWithCause(step *store.Run, cause error) error {
+func (*workflowAttempt) FailureWithCause(step *store.Run, cause error) error {
 	return &RunError{Run: RunID(step.ID), Err: cause}
 }
 
-func (*workflowAdapter) AttemptError(err error) error {
+func (*workflowAttempt) AttemptError(err error) error {
 	if busy, ok := errors.AsType[*OverloadedError](toPublicError(err)); ok && busy.RetryAfter > 0 {
 		return worker.Snooze(busy.RetryAfter)
 	}
@@ -113,7 +113,7 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 	return Future[Out]{client: f.client, id: RunID(id)}
 }
 
-func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
+func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
 	if err := cmp.Or(o.err, call.check(f.maxPayload), runspec.CheckName("step name", name)); err != nil {
 		return n, nil, err
 	}
@@ -155,7 +155,7 @@ func (f *workflowAdapter) newStep(ctx context.Context, name string, call Call, o
 // encodeInput encodes the input of a workflow step with the client's [Codec]. An
 // input that only refers to another step's result is returned unchanged, so that
 // the reference can still be resolved.
-func (f *workflowAdapter) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
+func (f *workflowAttempt) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
 	if f.client.Codec() == nil || bytes.HasPrefix(call.input, []byte(resultOf)) {
 		return call.input, nil
 	}
@@ -170,7 +170,7 @@ func (f *workflowAdapter) encodeInput(ctx context.Context, name string, call Cal
 	return f.encode(ctx, r, call.input)
 }
 
-func (f *workflowAdapter) EncodeResult(ctx context.Context, value []byte) ([]byte, error) {
+func (f *workflowAttempt) EncodeResult(ctx context.Context, value []byte) ([]byte, error) {
 	if f.client.Codec() == nil {
 		return value, nil
 	}
@@ -179,7 +179,7 @@ func (f *workflowAdapter) EncodeResult(ctx context.Context, value []byte) ([]byt
 
 // encode encodes a payload with the client's codec. It works even after a timeout
 // or cancellation, when the handler may still record results and declare cleanup steps.
-func (f *workflowAdapter) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
+func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
 	lasting, cancel := f.attempt.Lasting(ctx)
 	defer cancel()
 	data, err := worker.Seal(lasting, f.client.Codec(), r, plain)
@@ -197,7 +197,7 @@ func (f *workflowAdapter) encode(ctx context.Context, r Run, plain []byte) ([]by
 // workflow step's recorded result. Another version may succeed, so the run is
 // retried without using up an attempt. On the handler's goroutine, undecodable does
 // not return.
-func (f *workflowAdapter) undecodable(step string, err error) error {
+func (f *workflowAttempt) undecodable(step string, err error) error {
 	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
 }
 
@@ -206,7 +206,7 @@ type continueAsNewError struct{ next store.Continuation }
 
 func (*continueAsNewError) Error() string { return "scheduler: continue as new" }
 
-func (f *workflowAdapter) newContinuation(ctx context.Context, call Call) (*continueAsNewError, error) {
+func (f *workflowAttempt) newContinuation(ctx context.Context, call Call) (*continueAsNewError, error) {
 	switch err := call.check(f.maxPayload); {
 	case err != nil:
 		return nil, Permanent(err)
@@ -229,7 +229,7 @@ func (f *workflowAdapter) newContinuation(ctx context.Context, call Call) (*cont
 }
 
 // finish completes the attempt after its handler has returned err.
-func (f *workflowAdapter) finish(ctx context.Context, err error) (continued bool, _ error) {
+func (f *workflowAttempt) finish(ctx context.Context, err error) (continued bool, _ error) {
 	if c, ok := errors.AsType[*continueAsNewError](err); ok && !c.next.Run.IsZero() { // zero if replayed from an inline step
 		err = f.Finish(ctx, nil, &c.next)
 		return err == nil, err

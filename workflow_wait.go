@@ -37,7 +37,7 @@ func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 
 	x, client := worker.Current(ctx), f.client
 	if x != nil {
-		if fl, ok := x.Flow(nil).(*workflowAdapter); ok && fl.Has(store.RunID(f.id)) {
+		if fl, ok := x.Flow(nil).(*workflowAttempt); ok && fl.Has(store.RunID(f.id)) {
 			return waitForStep[Out](ctx, fl, f.id)
 		}
 		if client == nil { // the future was decoded from JSON
@@ -55,7 +55,7 @@ func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 	return decodeRunResult[Out](ctx, f.id, value)
 }
 
-func waitForStep[Out any](ctx context.Context, f *workflowAdapter, id RunID) (out Out, err error) {
+func waitForStep[Out any](ctx context.Context, f *workflowAttempt, id RunID) (out Out, err error) {
 	r, err := f.Wait(ctx, store.RunID(id))
 	if r == nil {
 		return out, opError(err, "wait for run %v", id)

@@ -57,7 +57,7 @@ type Node struct {
 	ackedIndex atomic.Uint64                     // highest index acknowledged for forwarded calls
 
 	health  diskHealth
-	parking *haltState
+	parking *nodeHaltState
 	waits   *availabilityTracker // why the node is unavailable
 	changes broadcastSignal      // role, leader, fault or parking changed
 
@@ -96,7 +96,7 @@ func newNode(ctx context.Context, cfg Setup) *Node {
 		stop:   make(chan struct{}), stopped: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	n.parking, n.waits = newHaltState(n.log), &availabilityTracker{log: n.log}
+	n.parking, n.waits = newNodeHaltState(n.log), &availabilityTracker{log: n.log}
 
 	n.batcher, n.flusher, n.snaps = newCommandBatcher(n), newStateFlusher(n), &snapshotStore{node: n}
 	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.parking, onChange: n.flusher.changed}

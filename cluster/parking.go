@@ -5,12 +5,12 @@ import (
 	"sync"
 )
 
-// haltState records whether and why a node has halted permanently ("parked").
+// nodeHaltState records whether and why a node has halted permanently ("parked").
 //
 // A node halts when its state could diverge: after an unreadable entry, a panic in
 // Apply or lost log entries. The state stays readable but is never flushed again,
 // because it may be partially updated.
-type haltState struct {
+type nodeHaltState struct {
 	log    *slog.Logger
 	parked chan struct{} // closed once reason is set
 
@@ -18,12 +18,12 @@ type haltState struct {
 	reason error
 }
 
-func newHaltState(log *slog.Logger) *haltState {
-	return &haltState{log: log, parked: make(chan struct{})}
+func newNodeHaltState(log *slog.Logger) *nodeHaltState {
+	return &nodeHaltState{log: log, parked: make(chan struct{})}
 }
 
 // park stops the node and returns the error for all later calls. The first cause wins.
-func (p *haltState) park(cause error) error {
+func (p *nodeHaltState) park(cause error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -35,7 +35,7 @@ func (p *haltState) park(cause error) error {
 	return p.reason
 }
 
-func (p *haltState) err() error {
+func (p *nodeHaltState) err() error {
 	select {
 	case <-p.parked:
 		p.mu.Lock()

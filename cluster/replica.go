@@ -21,7 +21,7 @@ import (
 type replica struct {
 	cfg      *Setup
 	clocks   *clusterClock
-	parking  *haltState
+	parking  *nodeHaltState
 	onChange func(*store.State) // notifies the flusher; called under mu
 
 	applied atomic.Uint64 // last applied index; written under mu

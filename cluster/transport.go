@@ -33,11 +33,11 @@ type raftTransport struct {
 	mu          sync.Mutex
 	closed      bool
 	unreachable map[raft.ServerID]chan struct{} // closed when the peer is reachable again
-	acks        map[raft.ServerID]peerAck
+	acks        map[raft.ServerID]leadershipAck
 }
 
-// peerAck is a peer's latest acknowledgment of this node's leadership.
-type peerAck struct {
+// leadershipAck is a peer's latest acknowledgment of this node's leadership.
+type leadershipAck struct {
 	term uint64
 	sent time.Time // when the request was sent
 }
@@ -74,16 +74,16 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 
 	// readIndex may count only requests sent after the read began.
 	if err == nil && resp.Term == args.Term {
-		t.recordAck(id, peerAck{args.Term, sent})
+		t.recordAck(id, leadershipAck{args.Term, sent})
 	}
 	return err
 }
 
-func (t *raftTransport) recordAck(id raft.ServerID, a peerAck) {
+func (t *raftTransport) recordAck(id raft.ServerID, a leadershipAck) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.acks == nil {
-		t.acks = make(map[raft.ServerID]peerAck)
+		t.acks = make(map[raft.ServerID]leadershipAck)
 	}
 	if last := t.acks[id]; a.term > last.term || a.sent.After(last.sent) {
 		t.acks[id] = a

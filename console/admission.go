@@ -19,7 +19,7 @@ type admissionController struct {
 	config  *Config
 	redact  *redactor
 	budget  *cacheRefreshBudget
-	limiter userLimiter
+	limiter userRateLimiter
 	csrf    http.CrossOriginProtection
 }
 

@@ -21,11 +21,11 @@ type bulkHandler struct {
 
 // target returns the resource to authorize for a bulk action. It includes a task,
 // queue, tenant or schedule only if the filter selects exactly one.
-func (in *bulkActionInput) target(*handlerSet, *apiRequest) (Target, error) {
+func (in *bulkActionInput) target(*apiHandlers, *apiRequest) (Target, error) {
 	return in.runsFilter.asTarget(), nil
 }
 
-func (in *bulkActionQuery) target(*handlerSet, *apiRequest) (Target, error) {
+func (in *bulkActionQuery) target(*apiHandlers, *apiRequest) (Target, error) {
 	return in.runsFilter.asTarget(), nil
 }
 

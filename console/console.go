@@ -48,7 +48,7 @@ type router struct {
 	mux       *http.ServeMux // matches paths relative to the mount point
 	admission *admissionController
 	denials   *accessDenialLog
-	live      *handlerSet
+	live      *apiHandlers
 }
 
 func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {

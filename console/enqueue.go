@@ -22,7 +22,7 @@ type enqueueHandler struct {
 	keys  *idempotencyTable
 }
 
-func (in *enqueueInput) target(v *handlerSet, _ *apiRequest) (Target, error) {
+func (in *enqueueInput) target(v *apiHandlers, _ *apiRequest) (Target, error) {
 	in.Body.applyDefaults(v.sched)
 	return in.Body.asTarget(), nil
 }

@@ -18,7 +18,7 @@ type Route struct {
 	Input        reflect.Type
 }
 
-func routes() []apiRoute { return routeTable(new(handlerSet)) }
+func routes() []apiRoute { return routeTable(new(apiHandlers)) }
 
 func Routes() (all []Route) {
 	for _, r := range routes() {

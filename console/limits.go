@@ -12,9 +12,9 @@ const (
 	maxTrackedUsers    = 1000 // usage is reset beyond this
 )
 
-// A userLimiter limits each user's write rate and allows one text search per user
+// A userRateLimiter limits each user's write rate and allows one text search per user
 // at a time.
-type userLimiter struct {
+type userRateLimiter struct {
 	mu    sync.Mutex // guards users and its values
 	users map[string]*userRateLimitState
 }
@@ -25,7 +25,7 @@ type userRateLimitState struct {
 	searching   chan struct{}
 }
 
-func (b *userLimiter) usageLocked(user string) *userRateLimitState {
+func (b *userRateLimiter) usageLocked(user string) *userRateLimitState {
 	if b.users == nil || len(b.users) > maxTrackedUsers {
 		// A user with a search in progress may briefly get a second one.
 		b.users = make(map[string]*userRateLimitState)
@@ -39,7 +39,7 @@ func (b *userLimiter) usageLocked(user string) *userRateLimitState {
 }
 
 // allowWrite counts a write and returns errBusy if it exceeds the rate limit.
-func (b *userLimiter) allowWrite(user string) error {
+func (b *userRateLimiter) allowWrite(user string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	u, now := b.usageLocked(user), time.Now()
@@ -54,7 +54,7 @@ func (b *userLimiter) allowWrite(user string) error {
 
 // acquireSearch blocks until the user has no other search in progress. The caller
 // must call done.
-func (b *userLimiter) acquireSearch(ctx context.Context, user string) (done func(), err error) {
+func (b *userRateLimiter) acquireSearch(ctx context.Context, user string) (done func(), err error) {
 	b.mu.Lock()
 	turn := b.usageLocked(user).searching
 	b.mu.Unlock()

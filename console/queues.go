@@ -27,7 +27,7 @@ var errQueueScope = fmt.Errorf("%w: the queue is shared with tenants outside you
 // target returns the queue as the resource to authorize. It returns ErrNotFound if
 // the user may not see the queue. It rejects writes by users who are restricted to
 // certain tenants, because all tenants share the queue.
-func (p *queuePathParams) target(_ *handlerSet, q *apiRequest) (Target, error) {
+func (p *queuePathParams) target(_ *apiHandlers, q *apiRequest) (Target, error) {
 	on := Target{Queue: p.Name}
 	switch {
 	case !matchesAny(q.scope.Queues, p.Name):
@@ -230,7 +230,7 @@ func queueVersion(q scheduler.Queue) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-func (p *queuePathParams) checkVersion(v *handlerSet, q *apiRequest) error {
+func (p *queuePathParams) checkVersion(v *apiHandlers, q *apiRequest) error {
 	_, err := v.queues.queueForUpdate(q, *p)
 	return err
 }

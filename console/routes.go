@@ -29,7 +29,7 @@ func on[In, Out any](pattern string, action Action, summary string, handler func
 func (r *apiRoute) streams() bool { return r.out == reflect.TypeFor[*streamResponse]() }
 
 // routeTable returns every API route, bound to the handlers of v.
-func routeTable(v *handlerSet) []apiRoute {
+func routeTable(v *apiHandlers) []apiRoute {
 	return []apiRoute{
 		on("GET meta", Read, "Get server information and the caller's permissions.", v.meta.get),
 		on("GET openapi.json", Read, "Get this OpenAPI 3.1 document.", v.meta.openapi),

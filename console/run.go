@@ -19,7 +19,7 @@ type runHandler struct {
 	stats *statsCache
 }
 
-func (p *runPathParams) target(v *handlerSet, q *apiRequest) (Target, error) {
+func (p *runPathParams) target(v *apiHandlers, q *apiRequest) (Target, error) {
 	return p.load(q, v.sched)
 }
 

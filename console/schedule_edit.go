@@ -18,7 +18,7 @@ type scheduleEditor struct {
 	schedules *scheduleHandler // renders the result
 }
 
-func (in *upsertScheduleInput) target(*handlerSet, *apiRequest) (Target, error) {
+func (in *upsertScheduleInput) target(*apiHandlers, *apiRequest) (Target, error) {
 	if err := cmp.Or(in.Body.resolveAlias("name", "task"), in.Body.resolveAlias("payload", "input")); err != nil {
 		return Target{}, err
 	}
@@ -163,7 +163,7 @@ func (h *scheduleEditor) authorizeVersion(q *apiRequest, s *scheduler.Schedule, 
 	return nil // the scheduler reports an unknown version
 }
 
-func (p *schedulePathParams) checkVersion(v *handlerSet, q *apiRequest) error {
+func (p *schedulePathParams) checkVersion(v *apiHandlers, q *apiRequest) error {
 	return v.editor.checkVersion(q, &p.schedule)
 }
 

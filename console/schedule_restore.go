@@ -24,7 +24,7 @@ type restoreScheduleRequest struct {
 // target loads the old version of the schedule to be restored, and returns it as
 // the resource to authorize. Access to the current version is checked later, by the
 // route's handler.
-func (in *restoreScheduleInput) target(v *handlerSet, q *apiRequest) (Target, error) {
+func (in *restoreScheduleInput) target(v *apiHandlers, q *apiRequest) (Target, error) {
 	on := Target{Schedule: in.ID}
 	if in.Body.At.IsZero() {
 		return on, fmt.Errorf("%w: field \"at\" is required", scheduler.ErrNotFound)

@@ -26,7 +26,7 @@ type scheduleHandler struct {
 	stats     cacheMap[scheduleStatsKey, scheduleStats]
 }
 
-func (p *schedulePathParams) target(v *handlerSet, q *apiRequest) (Target, error) {
+func (p *schedulePathParams) target(v *apiHandlers, q *apiRequest) (Target, error) {
 	return p.load(q, v.sched)
 }
 

@@ -13,7 +13,7 @@ type tenantHandler struct {
 
 // target returns the tenant's authorization target. Users restricted to certain
 // queues can see no tenant, because a tenant spans queues.
-func (p *tenantPathParams) target(_ *handlerSet, q *apiRequest) (Target, error) {
+func (p *tenantPathParams) target(_ *apiHandlers, q *apiRequest) (Target, error) {
 	if len(q.scope.Queues) > 0 || !matchesAny(q.scope.Tenants, p.Name) {
 		return Target{Tenant: p.Name}, scheduler.ErrNotFound
 	}

@@ -149,13 +149,13 @@ func countTrue(conditions ...bool) (n int) {
 // An ifMatchChecker is a decoded API request that can check the If-Match header
 // against the current version of the resource it changes.
 type ifMatchChecker interface {
-	checkVersion(*handlerSet, *apiRequest) error
+	checkVersion(*apiHandlers, *apiRequest) error
 }
 
 // checkPreconditions evaluates the conditional headers of a write. A condition
 // that the route cannot evaluate is an error: the client relies on it to prevent
 // a lost update.
-func checkPreconditions(q *apiRequest, v *handlerSet, in any) error {
+func checkPreconditions(q *apiRequest, v *apiHandlers, in any) error {
 	if q.route.method == http.MethodGet {
 		return nil
 	}

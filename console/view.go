@@ -11,10 +11,10 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A handlerSet holds the API handlers for one view of the scheduler: live, or
+// An apiHandlers holds the API handlers for one view of the scheduler: live, or
 // historical from [scheduler.Scheduler.At]. Each set has its own caches, so
 // handlers need no special support for historical requests.
-type handlerSet struct {
+type apiHandlers struct {
 	sched   *scheduler.Scheduler
 	routes  []apiRoute
 	history *pointInTimeCache // nil in a historical view
@@ -40,13 +40,13 @@ type handlerSet struct {
 	cluster   *clusterHandler
 }
 
-func newLiveView(s *scheduler.Scheduler, c *Config) *handlerSet {
+func newLiveView(s *scheduler.Scheduler, c *Config) *apiHandlers {
 	v := newView(s, c, time.Now)
 	v.meta.features = listFeatures(s, v.routes, c.Advisor != nil)
 
 	readOnly := *c
 	readOnly.ReadOnly = true
-	v.history = &pointInTimeCache{load: func(ctx context.Context, t time.Time) (*handlerSet, error) {
+	v.history = &pointInTimeCache{load: func(ctx context.Context, t time.Time) (*apiHandlers, error) {
 		snapshot, err := s.At(ctx, t)
 		if err != nil {
 			return nil, err
@@ -59,9 +59,9 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *handlerSet {
 	return v
 }
 
-func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSet {
+func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandlers {
 	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, new(shutdownWatcher)
-	v := &handlerSet{
+	v := &apiHandlers{
 		sched:     s,
 		meta:      &metadataHandler{sched: s, now: now, config: c},
 		events:    &eventHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s}},
@@ -87,15 +87,15 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *handlerSe
 	return v
 }
 
-// An authorizableInput is a decoded API request that identifies the resource to
+// An authorizationTargetResolver is a decoded API request that identifies the resource to
 // check permissions on. If the resource cannot be loaded, its target method returns
 // a partly filled [Target] along with the error.
-type authorizableInput interface {
-	target(*handlerSet, *apiRequest) (Target, error)
+type authorizationTargetResolver interface {
+	target(*apiHandlers, *apiRequest) (Target, error)
 }
 
 // admit decodes and validates a route's input, then authorizes its target.
-func (v *handlerSet) admit(q *apiRequest, in any) error {
+func (v *apiHandlers) admit(q *apiRequest, in any) error {
 	q.w.Header().Set("Escapement-Index", strconv.FormatUint(v.sched.Health(q.ctx()).Applied, 10))
 	if err := bind(q.http, in); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (v *handlerSet) admit(q *apiRequest, in any) error {
 
 	var on Target
 	var missing error
-	if input, ok := in.(authorizableInput); ok {
+	if input, ok := in.(authorizationTargetResolver); ok {
 		on, missing = input.target(v, q)
 	}
 	q.target = on
@@ -126,7 +126,7 @@ func (v *handlerSet) admit(q *apiRequest, in any) error {
 // selectView returns the handlers that should serve q. With an "as_of" parameter,
 // they serve a read-only view of the scheduler at that past time. Without one, it
 // returns v. The parameter is removed from the request.
-func (v *handlerSet) selectView(q *apiRequest) (*handlerSet, error) {
+func (v *apiHandlers) selectView(q *apiRequest) (*apiHandlers, error) {
 	text, err := q.takeParam("as_of")
 	if text == "" { // a historical page sends an empty as_of to address the present
 		return v, err

@@ -10,7 +10,7 @@ import (
 
 // A pointInTimeCache is an LRU cache of the historical views requested with as_of.
 type pointInTimeCache struct {
-	load    func(context.Context, time.Time) (*handlerSet, error)
+	load    func(context.Context, time.Time) (*apiHandlers, error)
 	loading sync.Mutex // serializes loads, which use a lot of memory
 
 	mu      sync.Mutex         // guards entries and their expiry timers
@@ -20,7 +20,7 @@ type pointInTimeCache struct {
 type pointInTimeView struct {
 	at     time.Time
 	ready  chan struct{} // closed once view and err are set
-	view   *handlerSet
+	view   *apiHandlers
 	err    error
 	expiry *time.Timer // nil while loading
 }
@@ -32,7 +32,7 @@ const (
 
 // open returns a read-only view of the scheduler at time t. Concurrent requests
 // share one load, which does not block views that are already cached.
-func (p *pointInTimeCache) open(ctx context.Context, t time.Time) (*handlerSet, error) {
+func (p *pointInTimeCache) open(ctx context.Context, t time.Time) (*apiHandlers, error) {
 	x, first := p.entry(t)
 	if first {
 		p.fill(ctx, x)

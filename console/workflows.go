@@ -15,7 +15,7 @@ type workflowHandler struct {
 	index workflowIndex
 }
 
-func (p *workflowPathParams) target(v *handlerSet, q *apiRequest) (Target, error) {
+func (p *workflowPathParams) target(v *apiHandlers, q *apiRequest) (Target, error) {
 	run := runPathParams{ID: p.ID}
 	on, err := run.load(q, v.sched)
 	if err == nil && run.run.Task != p.Name {

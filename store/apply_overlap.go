@@ -6,20 +6,20 @@ import (
 	"slices"
 )
 
-type overlapDecision uint8
+type overlapPolicyDecision uint8
 
 const (
-	startsNow     overlapDecision = iota
-	startsNever                   // skipped
-	startsLater                   // queued
-	startsInstead                 // replaces the live runs
+	startsNow     overlapPolicyDecision = iota
+	startsNever                         // skipped
+	startsLater                         // queued
+	startsInstead                       // replaces the live runs
 )
 
 // mayStart applies the schedule's overlap policy to a new tick, manual start or
 // retry. The verdict is whether it starts now, waits, replaces the active runs or
 // is skipped. The ID is that of an active run that it overlaps, if any. For starts
 // that are already queued, use [Schedule.Room].
-func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict overlapDecision) {
+func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict overlapPolicyDecision) {
 	if !sc.Contended() {
 		return RunID{}, startsNow
 	}

@@ -142,7 +142,7 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 
 // checkQuota returns a rejection if the queue or tenant is too full for another run
 // of schedule n, or else nil. Pending runs that the new one replaces do not count.
-func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, verdict overlapDecision) *Result {
+func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, verdict overlapPolicyDecision) *Result {
 	for _, q := range s.runs.queues.of(spec) {
 		more := 1
 		if verdict == startsInstead {

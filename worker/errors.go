@@ -51,12 +51,12 @@ func Unreadable(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &unreadableError{err}
+	return &undecodableInputError{err}
 }
 
 // IsUnreadable reports whether err wraps an error returned by [Unreadable].
 func IsUnreadable(err error) bool {
-	return errors.As(err, new(*unreadableError))
+	return errors.As(err, new(*undecodableInputError))
 }
 
 // Misfit wraps err to indicate that a workflow's code does not match its recorded
@@ -66,20 +66,20 @@ func Misfit(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &incompatibleError{err}
+	return &incompatibleCodeError{err}
 }
 
-type incompatibleError struct{ err error }
+type incompatibleCodeError struct{ err error }
 
-func isMisfit(err error) bool { _, is := errors.AsType[*incompatibleError](err); return is }
+func isMisfit(err error) bool { _, is := errors.AsType[*incompatibleCodeError](err); return is }
 
-func (e *incompatibleError) Error() string { return e.err.Error() }
-func (e *incompatibleError) Unwrap() error { return e.err }
+func (e *incompatibleCodeError) Error() string { return e.err.Error() }
+func (e *incompatibleCodeError) Unwrap() error { return e.err }
 
-type unreadableError struct{ err error }
+type undecodableInputError struct{ err error }
 
-func (e *unreadableError) Error() string { return e.err.Error() }
-func (e *unreadableError) Unwrap() error { return e.err }
+func (e *undecodableInputError) Error() string { return e.err.Error() }
+func (e *undecodableInputError) Unwrap() error { return e.err }
 
 type permanentError struct{ err error }
 
@@ -104,20 +104,20 @@ func RetryAfter(err error, d time.Duration) error {
 	if err == nil {
 		return nil
 	}
-	return &retryError{err, max(d, 0)}
+	return &retryAfterError{err, max(d, 0)}
 }
 
-type retryError struct {
+type retryAfterError struct {
 	err   error
 	delay time.Duration
 }
 
-func (e *retryError) Error() string { return e.err.Error() }
-func (e *retryError) Unwrap() error { return e.err }
+func (e *retryAfterError) Error() string { return e.err.Error() }
+func (e *retryAfterError) Unwrap() error { return e.err }
 
 // Is supports errors.Is(err, RetryAfter(cause, d)).
-func (e *retryError) Is(target error) bool {
-	t, ok := target.(*retryError)
+func (e *retryAfterError) Is(target error) bool {
+	t, ok := target.(*retryAfterError)
 	return ok && t.delay == e.delay && errors.Is(e.err, t.err)
 }
 

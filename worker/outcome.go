@@ -95,10 +95,10 @@ func classify(err, verdict error) (outcome store.Outcome, delay int64) {
 		return store.OutcomeMisfit, 0
 	}
 
-	if _, ok := errors.AsType[*unreadableError](err); ok {
+	if _, ok := errors.AsType[*undecodableInputError](err); ok {
 		return store.OutcomeUnreadable, 0
 	}
-	if retry, ok := errors.AsType[*retryError](err); ok {
+	if retry, ok := errors.AsType[*retryAfterError](err); ok {
 		return store.OutcomeRetryAfter, int64(retry.delay)
 	}
 	return store.OutcomeFailed, 0

@@ -25,7 +25,7 @@ type recoveryCommands struct {
 	options recovery.Options
 }
 
-type reportFunc func(ctx context.Context, source string, o recovery.Options) (*recovery.Report, error)
+type recoveryCommandFunc func(ctx context.Context, source string, o recovery.Options) (*recovery.Report, error)
 
 func (c *recoveryCommands) commands() []*cobra.Command {
 	inspect := c.reportCommand("inspect", "Summarize a data directory or backup", recovery.Inspect)
@@ -55,7 +55,7 @@ func (c *recoveryCommands) commands() []*cobra.Command {
 	return []*cobra.Command{inspect, verify, parentCommand("backups", "List backups", list), restore, rebuild}
 }
 
-func (c *recoveryCommands) reportCommand(name, short string, f reportFunc) *cobra.Command {
+func (c *recoveryCommands) reportCommand(name, short string, f recoveryCommandFunc) *cobra.Command {
 	cmd := newCommand(name+" SOURCE", short, func(ctx context.Context, args []string) error {
 		return c.report(func(o recovery.Options) (*recovery.Report, error) { return f(ctx, args[0], o) })
 	})

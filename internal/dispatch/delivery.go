@@ -17,19 +17,19 @@ import (
 type deliveryQueue struct {
 	wake chan struct{} // capacity 1: wake-ups coalesce
 
-	pending []pendingDelivery // including the batch being loaded
-	failed  []pendingDelivery // to retry after loadRetryDelay
-	lost    []*store.Run      // to fail; see [store.Run.PayloadLost]
-	resets  int               // invalidates the batch being loaded
+	pending []pendingRunDelivery // including the batch being loaded
+	failed  []pendingRunDelivery // to retry after loadRetryDelay
+	lost    []*store.Run         // to fail; see [store.Run.PayloadLost]
+	resets  int                  // invalidates the batch being loaded
 
 	// unstarted holds the leases that ended before they were delivered. Their
 	// workers will not report them, so nothing must wait for a report.
 	unstarted []store.RevokedLease
 }
 
-// A pendingDelivery is a leased run on its way to a worker, or a placeholder that
+// A pendingRunDelivery is a leased run on its way to a worker, or a placeholder that
 // wakes AwaitDeliveries.
-type pendingDelivery struct {
+type pendingRunDelivery struct {
 	run     *store.Run
 	first   bool          // the worker cannot have received it before
 	barrier chan struct{} // if not nil, closed in place of a delivery
@@ -56,7 +56,7 @@ func (q *deliveryQueue) reset() {
 	q.resets++
 }
 
-func (q *deliveryQueue) push(x pendingDelivery) {
+func (q *deliveryQueue) push(x pendingRunDelivery) {
 	if q.pending = append(q.pending, x); len(q.pending) == 1 {
 		select {
 		case q.wake <- struct{}{}:
@@ -73,7 +73,7 @@ func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) 
 		// A lock is never delayed, because recallLock must find it at the worker.
 		if g.Run.Evicted() || g.Run.PayloadLost() || len(r.deliveries.pending) > 0 && g.Run.Spec.Task != store.Locks {
 			r.countLoaded(w, g.Run)
-			r.deliveries.push(pendingDelivery{run: g.Run, first: first})
+			r.deliveries.push(pendingRunDelivery{run: g.Run, first: first})
 		} else {
 			direct = append(direct, g)
 		}
@@ -136,7 +136,7 @@ func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) erro
 }
 
 // loadBatch returns the batch's runs, with their payloads if these can be read.
-func loadBatch(batch []pendingDelivery, load func([]*store.Run) error) (runs []*store.Run, err error) {
+func loadBatch(batch []pendingRunDelivery, load func([]*store.Run) error) (runs []*store.Run, err error) {
 	runs = make([]*store.Run, len(batch))
 	for i := range batch {
 		runs[i] = batch[i].run
@@ -151,7 +151,7 @@ func loadBatch(batch []pendingDelivery, load func([]*store.Run) error) (runs []*
 
 // deliverLoaded removes batch from the queue, and assigns the runs whose leases are
 // still valid.
-func (d *Dispatcher) deliverLoaded(batch []pendingDelivery, runs []*store.Run, resets int) {
+func (d *Dispatcher) deliverLoaded(batch []pendingRunDelivery, runs []*store.Run, resets int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	q := &d.tracker.deliveries
@@ -173,7 +173,7 @@ func (d *Dispatcher) deliverLoaded(batch []pendingDelivery, runs []*store.Run, r
 			}
 		case w == nil: // delivered again if it reattaches
 		case runs[i].Evicted():
-			q.failed = append(q.failed, pendingDelivery{run: x.run})
+			q.failed = append(q.failed, pendingRunDelivery{run: x.run})
 		case runs[i].PayloadLost():
 			q.lost = append(q.lost, x.run)
 			d.wakeUp()
@@ -200,7 +200,7 @@ func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
 	q := &d.tracker.deliveries
 	empty := len(q.pending) == 0
 	if !empty {
-		q.push(pendingDelivery{barrier: barrier})
+		q.push(pendingRunDelivery{barrier: barrier})
 	}
 	d.mu.Unlock()
 	if empty {

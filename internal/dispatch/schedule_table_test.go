@@ -9,7 +9,7 @@ import (
 
 func TestScheduleTable_MatchesMapAndFreesPages(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 1))
-	r, model := make(scheduleTable), make(map[uint64]scheduleRow)
+	r, model := make(scheduleTable), make(map[uint64]scheduleTimerState)
 	for range 50_000 {
 		n := rnd.Uint64N(3 * pageSize)
 		if rnd.IntN(3) == 0 {
@@ -27,7 +27,7 @@ func TestScheduleTable_MatchesMapAndFreesPages(t *testing.T) {
 			s.armed = 0
 			r.arm(n, 0)
 		default:
-			s = scheduleRow{}
+			s = scheduleTimerState{}
 			r.set(n, s)
 		}
 		if model[n] = s; r.get(n) != s || r.id(n) != s.id || r.armed(n) != s.armed {
@@ -39,7 +39,7 @@ func TestScheduleTable_MatchesMapAndFreesPages(t *testing.T) {
 		if got := r.get(n); got.armed != 0 || got.id != s.id {
 			t.Fatalf("schedule %d after all are disarmed: got %+v, want %q", n, got, s.id)
 		}
-		r.set(n, scheduleRow{})
+		r.set(n, scheduleTimerState{})
 	}
 	if len(r) != 0 {
 		t.Errorf("empty table has %d pages", len(r))

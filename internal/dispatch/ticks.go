@@ -32,7 +32,7 @@ func (a *timerQueue) armTick(st *store.State, sc *store.Schedule) {
 }
 
 func (a *timerQueue) setTick(t store.Armed) {
-	a.schedules.set(t.Number, scheduleRow{t.ID, t.Tick})
+	a.schedules.set(t.Number, scheduleTimerState{t.ID, t.Tick})
 	a.wheels[t.Clock].Set(t.Tick, scheduleTimer(t.Number, tickDue))
 }
 

@@ -268,5 +268,5 @@ func (a *timerQueue) scheduleGone(sc *store.Schedule) {
 	a.disarmWait(sc.Number)
 	a.triggers.forget(sc.Number)
 	a.queries.forget(sc.Number)
-	a.schedules.set(sc.Number, scheduleRow{})
+	a.schedules.set(sc.Number, scheduleTimerState{})
 }

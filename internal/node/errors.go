@@ -31,34 +31,34 @@ var (
 	errOutdated = errors.New("command is based on stale state")
 )
 
-// closedError is a [cluster.ErrClosed] that names the lifecycle phase.
-type closedError string
+// notRunningError is a [cluster.ErrClosed] that names the lifecycle phase.
+type notRunningError string
 
 const (
-	errNotStarted   closedError = "the scheduler has not started: call Start or Run first, and wait for Ready"
-	errStarting     closedError = "the scheduler has not started yet: wait for Ready; Health reports what startup is waiting for"
-	errStartedTwice closedError = "already started: create another scheduler with New"
-	errShutDown     closedError = "the scheduler is shut down"
+	errNotStarted   notRunningError = "the scheduler has not started: call Start or Run first, and wait for Ready"
+	errStarting     notRunningError = "the scheduler has not started yet: wait for Ready; Health reports what startup is waiting for"
+	errStartedTwice notRunningError = "already started: create another scheduler with New"
+	errShutDown     notRunningError = "the scheduler is shut down"
 )
 
-func (e closedError) Error() string { return string(e) }
-func (e closedError) Unwrap() error { return cluster.ErrClosed }
+func (e notRunningError) Error() string { return string(e) }
+func (e notRunningError) Unwrap() error { return cluster.ErrClosed }
 
-// A HeldError identifies the run that blocks another. It wraps [store.ErrConflict].
-type HeldError struct {
+// A RunConflictError identifies the run that blocks another. It wraps [store.ErrConflict].
+type RunConflictError struct {
 	Key    string // the unique key; empty for a schedule overlap
 	Holder store.RunID
 	Reason string // the overlap policy's message; empty for a key
 }
 
-func (e *HeldError) Error() string {
+func (e *RunConflictError) Error() string {
 	if e.Reason != "" {
 		return fmt.Sprintf("%s (run %v)", e.Reason, e.Holder)
 	}
 	return fmt.Sprintf("unique key %q is held by run %v", e.Key, e.Holder)
 }
 
-func (e *HeldError) Unwrap() error { return store.ErrConflict }
+func (e *RunConflictError) Unwrap() error { return store.ErrConflict }
 
 // An OverloadedError reports a rejected call and when to retry. It wraps
 // [cluster.ErrOverloaded].
@@ -77,16 +77,16 @@ func (e *OverloadedError) Error() string {
 
 func (e *OverloadedError) Unwrap() error { return cluster.ErrOverloaded }
 
-// callTooLargeError is [store.ErrPayloadTooLarge] for a call that does not fit
+// requestTooLargeError is [store.ErrPayloadTooLarge] for a call that does not fit
 // in one log entry. It also wraps the cause, which has the sizes.
-type callTooLargeError struct{ cause *cluster.TooLargeError }
+type requestTooLargeError struct{ cause *cluster.TooLargeError }
 
-func (e callTooLargeError) Error() string {
+func (e requestTooLargeError) Error() string {
 	return fmt.Sprintf("%v: %d bytes in one call, limit is %d: split it, for example with slices.Chunk",
 		store.ErrPayloadTooLarge, e.cause.Bytes, e.cause.Limit)
 }
 
-func (e callTooLargeError) Unwrap() []error { return []error{store.ErrPayloadTooLarge, e.cause} }
+func (e requestTooLargeError) Unwrap() []error { return []error{store.ErrPayloadTooLarge, e.cause} }
 
 // callError converts a cluster error to the form that callers see.
 func callError(err error) error {
@@ -97,7 +97,7 @@ func callError(err error) error {
 		return &OverloadedError{"", busy.What, busy.RetryAfter}
 	}
 	if large, ok := errors.AsType[*cluster.TooLargeError](err); ok {
-		return callTooLargeError{large}
+		return requestTooLargeError{large}
 	}
 	if errors.Is(err, cluster.ErrStorage) { // the cause may be corruption
 		return StorageError(err)
@@ -115,9 +115,9 @@ func ResultError(res store.Result) error {
 	case store.CodeUnknownTask:
 		return fmt.Errorf("%w %q", store.ErrUnknownTask, res.Text)
 	case store.CodeUnique:
-		return &HeldError{Key: res.Text, Holder: res.Run}
+		return &RunConflictError{Key: res.Text, Holder: res.Run}
 	case store.CodeOverlap:
-		return &HeldError{Holder: res.Run, Reason: message.Display(res.Text)}
+		return &RunConflictError{Holder: res.Run, Reason: message.Display(res.Text)}
 	case store.CodeInvalid:
 		return fmt.Errorf("%s: %w", message.Rejection(res.Text), store.ErrInvalid)
 	case store.CodeFinal:

@@ -32,8 +32,8 @@ var roles = map[cluster.Role]string{
 	cluster.Down: "stopped", cluster.Follower: "follower", cluster.Candidate: "candidate", cluster.Elected: "candidate", cluster.Leader: "leader",
 }
 
-// A leaderTerm records the current leader and when this node first observed it.
-type leaderTerm struct {
+// An observedLeader records the current leader and when this node first observed it.
+type observedLeader struct {
 	leader string // empty if unknown
 	since  time.Time
 }
@@ -53,7 +53,7 @@ func (n *Node) Health() Health {
 	}
 
 	h.Role, h.Leader, h.Applied, h.Volatile = roles[st.Role], st.LeaderID, st.Applied, n.cfg.Dir == ""
-	if r := n.leaderTerm.Load(); r != nil && r.leader == h.Leader && h.Leader != "" {
+	if r := n.observedLeader.Load(); r != nil && r.leader == h.Leader && h.Leader != "" {
 		h.LeaderSince = r.since
 	}
 	var clockUnverified bool

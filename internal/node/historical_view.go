@@ -21,7 +21,7 @@ import (
 )
 
 // errReadOnly rejects writes to a historical view.
-const errReadOnly closedError = "a historical view is read-only"
+const errReadOnly notRunningError = "a historical view is read-only"
 
 // maxViewRows limits the history rows that a historical view holds in memory to
 // about 1 GiB.

@@ -52,10 +52,10 @@ type Node struct {
 	diagnostics *diagnosticsCollector
 	background  backgroundTaskGroup
 
-	leaderTerm   atomic.Pointer[leaderTerm]
-	healthChecks sync.Map            // of func() []string; see AddHealthCheck
-	live         *Node               // the live node, if this is a historical view
-	throttle     *throttle.CPUBudget // shared by all work on the archive
+	observedLeader atomic.Pointer[observedLeader]
+	healthChecks   sync.Map            // of func() []string; see AddHealthCheck
+	live           *Node               // the live node, if this is a historical view
+	throttle       *throttle.CPUBudget // shared by all work on the archive
 
 	loops  sync.WaitGroup
 	runCtx context.Context    //nolint:containedctx // lifetime of the loops

@@ -138,7 +138,7 @@ func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismat
 		return nil, fmt.Errorf("apply the configured queues and schedules: %w", err)
 	}
 
-	err = r.player.Play(replay.TargetScheduler{Dispatcher: n.dispatch, Set: r.now.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)
+	err = r.player.Play(replay.SimulatedScheduler{Dispatcher: n.dispatch, Set: r.now.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)
 	if err == nil && r.mismatch {
 		err = ErrStateMismatch
 	}

@@ -83,12 +83,12 @@ func (r *Replica) Now() (wall, elapsed int64) {
 // LeaderNow returns the timestamps that the leader would give an entry now.
 func (r *Replica) LeaderNow() (wall, elapsed int64) { return r.raft.LeaderNow() }
 
-type linearizableContextKey struct{}
+type linearizableReadContextKey struct{}
 
 // Linearizable returns a context that makes [Replica.Read] wait for writes
 // acknowledged by any node.
 func Linearizable(ctx context.Context) context.Context {
-	return context.WithValue(ctx, linearizableContextKey{}, true)
+	return context.WithValue(ctx, linearizableReadContextKey{}, true)
 }
 
 // Read waits until the state includes every write acknowledged by this node or, if
@@ -100,7 +100,7 @@ func (r *Replica) Read(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if ctx.Value(linearizableContextKey{}) != nil {
+	if ctx.Value(linearizableReadContextKey{}) != nil {
 		return r.AwaitAllWrites(ctx)
 	}
 	return r.AwaitOwnWrites(ctx)

@@ -118,7 +118,7 @@ func (n *Node) setup() cluster.Setup {
 				n.pressure.checkDisk()
 			},
 			Leader: func(id string, _ uint64) {
-				n.leaderTerm.Store(&leaderTerm{leader: id, since: n.Replica.clock.Now()})
+				n.observedLeader.Store(&observedLeader{leader: id, since: n.Replica.clock.Now()})
 				n.tel.Leader(id == n.Replica.id)
 				n.link.wake()
 			},

@@ -11,7 +11,7 @@ import (
 
 // Runs in flight depend on these encodings.
 func TestMarkers_KeepStoredFormat(t *testing.T) {
-	got, err := json.Marshal(failureRecord{Error: recordError(&fs.PathError{Op: "read", Path: "a", Err: io.EOF}), Value: []byte("1")})
+	got, err := json.Marshal(stepFailureRecord{Error: recordError(&fs.PathError{Op: "read", Path: "a", Err: io.EOF}), Value: []byte("1")})
 	const want = `{"error":{"type":"*fs.PathError","text":"read a: EOF","fields":{"Op":"read","Path":"a"},` +
 		`"wraps":[{"type":"*errors.errorString","text":"EOF"}]},"value":1}`
 	if string(got) != want || err != nil {

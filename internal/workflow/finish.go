@@ -22,16 +22,16 @@ func FinalContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), finalWriteTimeout)
 }
 
-// A FinalError is a handler error caused by a failure already stored in the
+// A NonRetryableError is a handler error caused by a failure already stored in the
 // workflow's history. Another attempt would replay the same failure, so the run is
 // not retried automatically.
-type FinalError struct {
+type NonRetryableError struct {
 	err  error
 	text string
 }
 
-func (e *FinalError) Error() string { return e.text }
-func (e *FinalError) Unwrap() error { return e.err }
+func (e *NonRetryableError) Error() string { return e.text }
+func (e *NonRetryableError) Unwrap() error { return e.err }
 
 // Follow makes the workflow use the result of step id as its own result. If the
 // step has finished, Follow returns the step's record and error. Otherwise it
@@ -124,12 +124,12 @@ func (o *failureTracker) finalize(err error, wrapped []int, dropped lazySet[stor
 	if recorded > 1 { // listings show only the first line of joined errors
 		text = strings.ReplaceAll(text, "\n", "; ")
 	}
-	return worker.Permanent(&FinalError{err, text})
+	return worker.Permanent(&NonRetryableError{err, text})
 }
 
-// IsFinal reports whether err wraps a [FinalError].
+// IsFinal reports whether err wraps a [NonRetryableError].
 func IsFinal(err error) bool {
-	_, ok := errors.AsType[*FinalError](err)
+	_, ok := errors.AsType[*NonRetryableError](err)
 	return ok
 }
 

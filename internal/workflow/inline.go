@@ -124,7 +124,7 @@ func (f *StepTracker) failInline(ctx context.Context, in *inlineStepScope, n sto
 		return InlineStepResult{Err: f.abort(ctx, failed)}, nil
 	}
 
-	rec := failureRecord{Error: recordError(failed), Value: value}
+	rec := stepFailureRecord{Error: recordError(failed), Value: value}
 	n.Error = cmp.Or(rec.Error.Text, "error without a text")
 
 	err := f.locked(ctx, func(op context.Context) (err error) {

@@ -44,8 +44,8 @@ func (f *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store
 	return found.record, err
 }
 
-// A failureRecord is the stored result of a failed inline step or wait.
-type failureRecord struct {
+// A stepFailureRecord is the stored result of a failed inline step or wait.
+type stepFailureRecord struct {
 	Error *recordedError  `json:"error"`
 	Value json.RawMessage `json:"value,omitempty"` // returned along with the error
 	Steps []store.RunID   `json:"steps,omitempty"` // whose failures the error wraps
@@ -53,8 +53,8 @@ type failureRecord struct {
 
 // sealFailure encodes a step's failure, with less detail if it is too large. It
 // returns nil if even the message does not fit.
-func (f *StepTracker) sealFailure(ctx context.Context, rec failureRecord) ([]byte, error) {
-	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: rec.Error.Text}}}} {
+func (f *StepTracker) sealFailure(ctx context.Context, rec stepFailureRecord) ([]byte, error) {
+	for _, r := range [...]stepFailureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: rec.Error.Text}}}} {
 		data, err := json.Marshal(r)
 		if err == nil {
 			data, err = f.x.Seal(ctx, data)
@@ -68,7 +68,7 @@ func (f *StepTracker) sealFailure(ctx context.Context, rec failureRecord) ([]byt
 
 // openFailure decodes the stored error of a failed step. Earlier releases stored
 // only the message.
-func (f *StepTracker) openFailure(ctx context.Context, r *store.Run) (rec failureRecord, err error) {
+func (f *StepTracker) openFailure(ctx context.Context, r *store.Run) (rec stepFailureRecord, err error) {
 	rec.Error = &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: r.More.Error}}
 	data, err := f.host.Result(ctx, r)
 	if err == nil && len(data) > 0 {
@@ -77,12 +77,12 @@ func (f *StepTracker) openFailure(ctx context.Context, r *store.Run) (rec failur
 	return rec, err
 }
 
-// A waitError gives the error of a failed wait its own identity. Without it, the
+// A failedWaitError gives the error of a failed wait its own identity. Without it, the
 // wait's context.DeadlineExceeded, for example, would be indistinguishable from the
 // same error returned by other code in the handler.
-type waitError struct{ error }
+type failedWaitError struct{ error }
 
-func (e *waitError) Unwrap() error { return e.error }
+func (e *failedWaitError) Unwrap() error { return e.error }
 
 // failedWaits returns a counter name for subject, a step or run. A handler may wait
 // for the same subject several times, so its failed waits are numbered for replay.
@@ -113,7 +113,7 @@ func (f *StepTracker) replayFailedWaitLocked(ctx context.Context, in *inlineStep
 // recordFailedWaitLocked buffers a record that waiting for subject failed, so that
 // a replay returns the same error.
 func (f *StepTracker) recordFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string, cause error) (*returnedStepError, error) {
-	data, err := f.sealFailure(ctx, failureRecord{Error: recordError(cause)})
+	data, err := f.sealFailure(ctx, stepFailureRecord{Error: recordError(cause)})
 	if err != nil {
 		return nil, err
 	}

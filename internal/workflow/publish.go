@@ -7,8 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A handlerStatePublisher tracks the queryable state that a handler publishes during one attempt.
-type handlerStatePublisher struct {
+// A queryableStatePublisher tracks the queryable state that a handler publishes during one attempt.
+type queryableStatePublisher struct {
 	calls   uint64
 	stored  []byte           // the last value that this attempt wrote
 	pending *store.Published // to be written with the next flush

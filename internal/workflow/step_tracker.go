@@ -41,7 +41,7 @@ type StepTracker struct {
 	idleTimers lazySet[store.RunID] // not seen finished, and not needed by a step
 	canceled   lazySet[store.RunID] // by the handler
 	external   lazySet[store.RunID] // other runs whose results this attempt recorded
-	publisher  handlerStatePublisher
+	publisher  queryableStatePublisher
 	versions   map[string]int
 
 	repeatedNeeds map[store.RunID][]store.RunID // see noteRepeatedNeedsLocked
@@ -224,7 +224,7 @@ func (f *StepTracker) Check(ctx context.Context, err error) error {
 	if err == nil || isRejection(err) && !f.x.Ended() {
 		return err
 	}
-	if misfit, ok := errors.AsType[incompatibleError](err); ok {
+	if misfit, ok := errors.AsType[replayMismatchError](err); ok {
 		return f.Misfit(errors.New(string(misfit)))
 	}
 	return f.abort(ctx, err)
@@ -277,14 +277,14 @@ func (f *StepTracker) Misfit(err error) error {
 	return err
 }
 
-// An incompatibleError reports that the handler's code does not match the recorded
+// A replayMismatchError reports that the handler's code does not match the recorded
 // steps. [StepTracker.Check] passes it to [StepTracker.Misfit].
-type incompatibleError string
+type replayMismatchError string
 
-func (e incompatibleError) Error() string { return string(e) }
+func (e replayMismatchError) Error() string { return string(e) }
 
 func misfitf(format string, args ...any) error {
-	return incompatibleError(fmt.Sprintf(format, args...))
+	return replayMismatchError(fmt.Sprintf(format, args...))
 }
 
 // A lazySet is a map that allocates on the first add, because most attempts never use it.

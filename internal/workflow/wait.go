@@ -139,7 +139,7 @@ func (f *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []
 				first, err = f.firstLocked(op, ids, runs)
 				return err
 			}
-			missed, err = f.recordFailedWaitLocked(op, f.scopes.of(ctx), f.declared[subject], &waitError{context.Cause(ctx)})
+			missed, err = f.recordFailedWaitLocked(op, f.scopes.of(ctx), f.declared[subject], &failedWaitError{context.Cause(ctx)})
 			f.giveUpLocked(missed, runs)
 			return err
 		})

@@ -107,7 +107,7 @@ func (s *Store) write(next *databaseHeader, change func(*flushTransaction) error
 			return err
 		}
 		defer func() { // a no-op after Commit
-			_, stuck = errors.AsType[*readFaultError](guard(tx.Rollback))
+			_, stuck = errors.AsType[*mmapFaultError](guard(tx.Rollback))
 		}()
 
 		w.tx = tx

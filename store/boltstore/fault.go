@@ -11,12 +11,12 @@ func guard(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = &readFaultError{CorruptError{Reason: fmt.Sprintf("memory fault while reading the database: %v", p)}}
+			err = &mmapFaultError{CorruptError{Reason: fmt.Sprintf("memory fault while reading the database: %v", p)}}
 		}
 	}()
 	return fn()
 }
 
-type readFaultError struct{ CorruptError }
+type mmapFaultError struct{ CorruptError }
 
-func (e *readFaultError) Unwrap() error { return &e.CorruptError }
+func (e *mmapFaultError) Unwrap() error { return &e.CorruptError }

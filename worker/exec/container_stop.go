@@ -53,7 +53,7 @@ func (w *containerStopWatcher) follow(ctx context.Context, stopSignal int) (retr
 	filter := url.QueryEscape(`{"container":["` + w.name + `"],"event":["kill","die"]}`)
 	resp, err := w.engine.send(ctx, http.MethodGet, w.engine.version+"/events?since=1&filters="+filter, nil)
 	if err != nil {
-		_, rejected := errors.AsType[*engineError](err)
+		_, rejected := errors.AsType[*dockerAPIError](err)
 		return !rejected
 	}
 	defer resp.Body.Close() //nolint:errcheck // read-only

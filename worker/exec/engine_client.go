@@ -60,25 +60,25 @@ func (e *dockerClient) negotiateVersion(ctx context.Context) error {
 	return nil
 }
 
-type engineError struct {
+type dockerAPIError struct {
 	status  int
 	message string
 }
 
-func (r *engineError) Error() string { return "container engine: " + r.message }
+func (r *dockerAPIError) Error() string { return "container engine: " + r.message }
 
-func newEngineError(resp *http.Response) *engineError {
+func newDockerAPIError(resp *http.Response) *dockerAPIError {
 	defer resp.Body.Close() //nolint:errcheck // read-only
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxTail))
 	var output struct{ Message string }
 	if json.Unmarshal(text, &output) != nil || output.Message == "" {
 		output.Message = resp.Status
 	}
-	return &engineError{resp.StatusCode, output.Message}
+	return &dockerAPIError{resp.StatusCode, output.Message}
 }
 
 func hasStatus(err error, status int) bool {
-	r, ok := errors.AsType[*engineError](err)
+	r, ok := errors.AsType[*dockerAPIError](err)
 	return ok && r.status == status
 }
 
@@ -108,7 +108,7 @@ func (e *dockerClient) send(ctx context.Context, method, path string, body any) 
 	if resp.StatusCode < 400 {
 		return resp, nil
 	}
-	return nil, newEngineError(resp)
+	return nil, newDockerAPIError(resp)
 }
 
 // call is like [dockerClient.do], but times out after callTimeout.
@@ -147,7 +147,7 @@ func (e *dockerClient) wait(ctx context.Context, name string) (int, error) {
 		if err == nil {
 			return resp.exitCode()
 		}
-		if _, rejected := errors.AsType[*engineError](err); rejected || ctx.Err() != nil || sent.After(until) {
+		if _, rejected := errors.AsType[*dockerAPIError](err); rejected || ctx.Err() != nil || sent.After(until) {
 			return 0, err
 		}
 
@@ -256,7 +256,7 @@ func (e *dockerClient) attach(ctx context.Context, id string, stdin bool) (*cont
 	if err == nil {
 		var resp *http.Response
 		if resp, err = http.ReadResponse(from, request); err == nil && resp.StatusCode >= 300 { //nolint:bodyclose // the body is conn
-			err = newEngineError(resp)
+			err = newDockerAPIError(resp)
 		}
 	}
 	if !unwatch() {

@@ -61,7 +61,7 @@ func (c *Client) Close() { c.nodes.close() }
 
 // callError adds the operation to err. Errors from a node already include it.
 func callError(err error, op string, args ...any) error {
-	if f, ok := errors.AsType[*nodeError](err); ok && err == error(f) { //nolint:errorlint // a wrapped one still needs the prefix
+	if f, ok := errors.AsType[*serverError](err); ok && err == error(f) { //nolint:errorlint // a wrapped one still needs the prefix
 		return err
 	}
 	return fmt.Errorf("remote: %s: %w", fmt.Sprintf(op, args...), err)
@@ -73,7 +73,7 @@ func (c *Client) ownsHandler(ctx context.Context) bool {
 	if x == nil {
 		return false
 	}
-	h, remote := x.Host().(handlerClient)
+	h, remote := x.Host().(workerSchedulerClient)
 	return remote && h.Client == c
 }
 

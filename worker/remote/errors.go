@@ -61,7 +61,7 @@ func statusOf(err error) error {
 		}
 
 		detail := &pb.Fault{Name: k.name}
-		if held, ok := errors.AsType[*node.HeldError](err); ok {
+		if held, ok := errors.AsType[*node.RunConflictError](err); ok {
 			detail.Key, detail.Run = held.Key, held.Holder[:]
 		}
 		if busy, ok := errors.AsType[*node.OverloadedError](err); ok {
@@ -82,16 +82,16 @@ func statusOf(err error) error {
 	return status.Error(codes.Unknown, err.Error())
 }
 
-// A nodeError is a scheduler error decoded from a node's response.
-type nodeError struct {
+// A serverError is a scheduler error decoded from a node's response.
+type serverError struct {
 	text  string
 	cause error
 	name  string
 	code  codes.Code
 }
 
-func (f *nodeError) Error() string { return f.text }
-func (f *nodeError) Unwrap() error { return f.cause }
+func (f *serverError) Error() string { return f.text }
+func (f *serverError) Unwrap() error { return f.cause }
 
 // errorOf converts a gRPC status from a node back to the scheduler error that
 // statusOf encoded. It converts a proxy's HTTP 413 response to errProxyLimit. Other
@@ -110,7 +110,7 @@ func errorOf(err error) error {
 			if k.name != d.Name {
 				continue
 			}
-			f := &nodeError{text: st.Message(), cause: k.err, name: k.name, code: k.code}
+			f := &serverError{text: st.Message(), cause: k.err, name: k.name, code: k.code}
 			switch {
 			case d.Name == formatLevel:
 				low := &scheduler.LevelError{Feature: d.What}
@@ -166,14 +166,14 @@ func overloaded(err error) bool {
 // transientFailure reports whether a call failed for a reason unrelated to its
 // content, such as a disk error or an expired token.
 func transientFailure(err error) bool {
-	_, known := errors.AsType[*nodeError](err)
+	_, known := errors.AsType[*serverError](err)
 	code := status.Code(err)
 	return !known && (code == codes.Unknown || code == codes.Unauthenticated)
 }
 
 // shouldFailOver reports whether the call may succeed on another node.
 func shouldFailOver(err error) bool {
-	if f, ok := errors.AsType[*nodeError](err); ok {
+	if f, ok := errors.AsType[*serverError](err); ok {
 		return f.code == codes.Unavailable
 	}
 	switch status.Code(err) {

@@ -207,7 +207,7 @@ func (n *failoverConn) invoke(ctx context.Context, limit time.Duration, method s
 	if shouldFailOver(err) && ctx.Err() == nil {
 		n.failOver(conn)
 	}
-	if f, ok := errors.AsType[*nodeError](err); ok {
+	if f, ok := errors.AsType[*serverError](err); ok {
 		return f.name == unknownOutcome, err
 	}
 	return reached.Addr != nil && inconclusive(err), err

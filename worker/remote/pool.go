@@ -21,7 +21,7 @@ import (
 // poolConfig configures the worker pool as on a node, but with writes sent over RPC.
 func (w *Worker) poolConfig(maxPayload int) worker.Config {
 	set := w.opts
-	set.Host, set.MaxPayload = handlerClient{w.client, w, maxPayload}, maxPayload
+	set.Host, set.MaxPayload = workerSchedulerClient{w.client, w, maxPayload}, maxPayload
 
 	cfg := set.Pool(w.tel)
 	cfg.Report, cfg.Checkpoint, cfg.Yield, cfg.Log = w.report, w.checkpoint, w.yield, w.logs

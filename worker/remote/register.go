@@ -39,7 +39,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	}
 	pb.RegisterWorkersServer(to, workersServer{service: svc})
 	pb.RegisterRunsServer(to, runsServer{service: svc})
-	pb.RegisterRunUpdatesServer(to, runUpdatesServer{service: svc})
+	pb.RegisterRunUpdatesServer(to, rescheduleServer{service: svc})
 }
 
 // A ServerOption configures access control for [Register].

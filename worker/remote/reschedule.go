@@ -35,12 +35,12 @@ func (c *Client) Reschedule(ctx context.Context, id scheduler.RunID, opts ...sch
 	return nil
 }
 
-type runUpdatesServer struct {
+type rescheduleServer struct {
 	pb.UnimplementedRunUpdatesServer
 	*service
 }
 
-func (r runUpdatesServer) Reschedule(ctx context.Context, q *pb.RescheduleRequest) (*pb.RescheduleResponse, error) {
+func (r rescheduleServer) Reschedule(ctx context.Context, q *pb.RescheduleRequest) (*pb.RescheduleResponse, error) {
 	if err := r.admit(ctx, ""); err != nil {
 		return nil, statusOf(err)
 	}

@@ -17,16 +17,16 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A handlerClient gives handlers access to the scheduler and their workflow steps.
-type handlerClient struct {
+// A workerSchedulerClient gives handlers access to the scheduler and their workflow steps.
+type workerSchedulerClient struct {
 	*Client
 	w          *Worker
 	maxPayload int
 }
 
-func (h handlerClient) MaxPayload() int { return h.maxPayload }
+func (h workerSchedulerClient) MaxPayload() int { return h.maxPayload }
 
-func (h handlerClient) StepLog(x *worker.Execution) workflow.StepLog {
+func (h workerSchedulerClient) StepLog(x *worker.Execution) workflow.StepLog {
 	return workflowStepClient{h.w, x.ID(), x.Fence()}
 }
 

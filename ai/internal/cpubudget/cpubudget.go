@@ -39,16 +39,16 @@ type Budget struct {
 // Context returns a context that throttles the work that uses it: its Err method
 // sleeps as needed to stay within the CPU budget. Each goroutine needs its own context.
 func (b *Budget) Context(ctx context.Context) context.Context {
-	return &meteredContext{Context: ctx, budget: b, start: time.Now(), slice: minSlice}
+	return &throttledContext{Context: ctx, budget: b, start: time.Now(), slice: minSlice}
 }
 
 // IsMetered reports whether ctx was returned by [Budget.Context].
 func IsMetered(ctx context.Context) bool {
-	_, ok := ctx.(*meteredContext)
+	_, ok := ctx.(*throttledContext)
 	return ok
 }
 
-type meteredContext struct {
+type throttledContext struct {
 	context.Context //nolint:containedctx // this type is a context
 	budget          *Budget
 
@@ -58,7 +58,7 @@ type meteredContext struct {
 }
 
 // Err sleeps if the current time slice is used up, then returns the parent context's error.
-func (c *meteredContext) Err() error {
+func (c *throttledContext) Err() error {
 	if err := c.Context.Err(); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (c *meteredContext) Err() error {
 
 // charge deducts the current time slice from the CPU budget and returns how long to
 // pause. It returns zero if the slice is not used up.
-func (c *meteredContext) charge() time.Duration {
+func (c *throttledContext) charge() time.Duration {
 	b, now := c.budget, time.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -89,7 +89,7 @@ func (c *meteredContext) charge() time.Duration {
 // pause sleeps for d and then starts a new time slice, the period for which work
 // may run before pausing again. If the sleep took longer than d, as on a busy
 // machine, the slice is lengthened to compensate.
-func (c *meteredContext) pause(d time.Duration) {
+func (c *throttledContext) pause(d time.Duration) {
 	end := time.Now().Add(d)
 	sleep, cancel := context.WithDeadline(c.Context, end)
 	defer cancel()

@@ -17,17 +17,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A backupStream lists the snapshots and log chunks uploaded in one leader term.
-type backupStream struct {
+// A leaderTermBackup lists the snapshots and log chunks uploaded in one leader term.
+type leaderTermBackup struct {
 	id, lineage string
 	started     int64 // Unix ns
 
 	streamManifest
 	manifestErr error // the stream's own snapshots are usable even without a manifest
 
-	parent    *backupStream    // nil if there is none or it was pruned
-	snapshots []snapshotObject // oldest first
-	head      logPosition      // end of the newest chunk, or Start
+	parent    *leaderTermBackup // nil if there is none or it was pruned
+	snapshots []snapshotObject  // oldest first
+	head      logPosition       // end of the newest chunk, or Start
 
 	restorable bool // it or an ancestor has a snapshot
 	superseded bool
@@ -37,7 +37,7 @@ type backupStream struct {
 var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)
 
 // load reads a backup stream's manifest and finds its snapshots and log end.
-func (s *backupStream) load(ctx context.Context, b Bucket) error {
+func (s *leaderTermBackup) load(ctx context.Context, b Bucket) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := s.loadManifest(ctx, b); err != nil {
@@ -62,7 +62,7 @@ func (s *backupStream) load(ctx context.Context, b Bucket) error {
 	return nil
 }
 
-func (s *backupStream) loadManifest(ctx context.Context, b Bucket) error {
+func (s *leaderTermBackup) loadManifest(ctx context.Context, b Bucket) error {
 	key := s.id + manifestName
 	data, err := download(ctx, b, key)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -83,7 +83,7 @@ func (s *backupStream) loadManifest(ctx context.Context, b Bucket) error {
 
 // chunks yields the uploaded Raft log chunks that end at or before index last,
 // newest first.
-func (s *backupStream) chunks(ctx context.Context, b Bucket, last uint64, pageSize int) iter.Seq2[logChunk, error] {
+func (s *leaderTermBackup) chunks(ctx context.Context, b Bucket, last uint64, pageSize int) iter.Seq2[logChunk, error] {
 	return func(yield func(logChunk, error) bool) {
 		for o, err := range b.List(ctx, s.id+chunksDir, chunkKeyPrefix(s.id, last), pageSize) {
 			c, ok := parseChunk(s.id, o)
@@ -97,8 +97,8 @@ func (s *backupStream) chunks(ctx context.Context, b Bucket, last uint64, pageSi
 // ancestry yields s, then the backup stream that s continues, and so on. With each
 // stream it yields the log index at which its successor took over, or
 // math.MaxUint64 for s itself.
-func (s *backupStream) ancestry() iter.Seq2[*backupStream, uint64] {
-	return func(yield func(*backupStream, uint64) bool) {
+func (s *leaderTermBackup) ancestry() iter.Seq2[*leaderTermBackup, uint64] {
+	return func(yield func(*leaderTermBackup, uint64) bool) {
 		for a, last := s, uint64(math.MaxUint64); a != nil && yield(a, last); {
 			a, last = a.parent, a.Start.Index
 		}
@@ -106,7 +106,7 @@ func (s *backupStream) ancestry() iter.Seq2[*backupStream, uint64] {
 }
 
 // bases returns the snapshots from which a restore of s can start, newest first.
-func (s *backupStream) bases() (list []snapshotObject) {
+func (s *leaderTermBackup) bases() (list []snapshotObject) {
 	for a, last := range s.ancestry() {
 		for _, snap := range slices.Backward(a.snapshots) {
 			if snap.Index <= last {
@@ -118,7 +118,7 @@ func (s *backupStream) bases() (list []snapshotObject) {
 }
 
 // lastWrite returns the time of the newest data backed up in s, in Unix ns.
-func (s *backupStream) lastWrite() int64 {
+func (s *leaderTermBackup) lastWrite() int64 {
 	if n := len(s.snapshots); n > 0 {
 		return max(s.started, s.head.Wall, s.snapshots[n-1].created)
 	}
@@ -131,7 +131,7 @@ func (s *backupStream) lastWrite() int64 {
 // It is normally the time of the second-newest snapshot in s, or the start of s if
 // there is none. Even an idle scheduler takes snapshots, so a scheduler that wrote
 // nothing for a whole snapshot interval must have stopped.
-func (s *backupStream) takeover() int64 {
+func (s *leaderTermBackup) takeover() int64 {
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back
 	}
@@ -139,7 +139,7 @@ func (s *backupStream) takeover() int64 {
 }
 
 // A backupCatalog lists a bucket's backups, grouped by leader term, oldest first.
-type backupCatalog []*backupStream
+type backupCatalog []*leaderTermBackup
 
 func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
 	streams, err := listStreams(ctx, b)
@@ -147,7 +147,7 @@ func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
 		return nil, err
 	}
 
-	load := func(ctx context.Context, s *backupStream) (*backupStream, error) { return s, s.load(ctx, b) }
+	load := func(ctx context.Context, s *leaderTermBackup) (*leaderTermBackup, error) { return s, s.load(ctx, b) }
 	takeovers := make(map[string]int64) // the latest of each lineage
 	for s, err := range backup.Prefetch(ctx, streams, maxDownloads, load) {
 		if err != nil {
@@ -169,7 +169,7 @@ func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
 	return c, nil
 }
 
-func listStreams(ctx context.Context, b Bucket) (streams []*backupStream, err error) {
+func listStreams(ctx context.Context, b Bucket) (streams []*leaderTermBackup, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	keys := make(map[string]bool)
@@ -180,18 +180,18 @@ func listStreams(ctx context.Context, b Bucket) (streams []*backupStream, err er
 		keys[o.Key] = true
 		if m := streamDirPattern.FindStringSubmatch(o.Key); m != nil {
 			started, _ := strconv.ParseInt(m[3], 10, 64) // saturates on overflow
-			streams = append(streams, &backupStream{id: m[1], lineage: m[2], started: started})
+			streams = append(streams, &leaderTermBackup{id: m[1], lineage: m[2], started: started})
 		}
 	}
 
 	for _, s := range streams {
 		s.held = keys[s.holdKey()]
 	}
-	slices.SortStableFunc(streams, func(a, b *backupStream) int { return cmp.Compare(a.started, b.started) })
+	slices.SortStableFunc(streams, func(a, b *leaderTermBackup) int { return cmp.Compare(a.started, b.started) })
 	return streams, nil
 }
 
-func (c backupCatalog) find(id string) *backupStream {
+func (c backupCatalog) find(id string) *leaderTermBackup {
 	for _, s := range slices.Backward(c) {
 		if s.id == id {
 			return s
@@ -201,12 +201,12 @@ func (c backupCatalog) find(id string) *backupStream {
 }
 
 func (c backupCatalog) ofLineage(lineage string) backupCatalog {
-	return slices.DeleteFunc(slices.Clone(c), func(s *backupStream) bool { return s.lineage != lineage })
+	return slices.DeleteFunc(slices.Clone(c), func(s *leaderTermBackup) bool { return s.lineage != lineage })
 }
 
 // current returns the restorable backup streams that no later one supersedes.
 func (c backupCatalog) current() backupCatalog {
-	return slices.DeleteFunc(slices.Clone(c), func(s *backupStream) bool { return s.superseded || !s.restorable })
+	return slices.DeleteFunc(slices.Clone(c), func(s *leaderTermBackup) bool { return s.superseded || !s.restorable })
 }
 
 // checkVersion returns [store.ErrNewer] if a newer build wrote any of the backups.

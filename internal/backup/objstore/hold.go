@@ -16,14 +16,14 @@ const holdText = "Delete this object to let the backup history of the same name 
 // holdKey returns the key of the marker object that protects s from pruning. The
 // marker is stored next to the stream's directory, so that one listing finds both
 // streams and markers.
-func (s *backupStream) holdKey() string { return s.id + ".hold" }
+func (s *leaderTermBackup) holdKey() string { return s.id + ".hold" }
 
 // holdDivergedStreams prevents data loss when a node starts from an outdated data
 // directory. It checks the current backup streams in lineage for changes that this
 // node lacks, and marks such streams so that they are not pruned.
 func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
 	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
-		first := slices.IndexFunc(lineage, func(s *backupStream) bool { return s.Cluster == meta.Cluster })
+		first := slices.IndexFunc(lineage, func(s *leaderTermBackup) bool { return s.Cluster == meta.Cluster })
 		if first < 0 {
 			return nil
 		}

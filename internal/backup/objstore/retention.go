@@ -36,8 +36,8 @@ func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error 
 
 // oldestNeeded maps each backup stream that must be retained to its oldest needed
 // snapshot. A zero snapshot means that the whole stream is needed.
-func (c backupCatalog) oldestNeeded(cutoff int64) map[*backupStream]snapshotObject {
-	needed := make(map[*backupStream]snapshotObject)
+func (c backupCatalog) oldestNeeded(cutoff int64) map[*leaderTermBackup]snapshotObject {
+	needed := make(map[*leaderTermBackup]snapshotObject)
 	for _, s := range c {
 		if s.superseded && !s.held && s.lastWrite() < cutoff {
 			continue
@@ -64,7 +64,7 @@ func (c backupCatalog) oldestNeeded(cutoff int64) map[*backupStream]snapshotObje
 
 // deleteBefore deletes the snapshots and chunks that precede base. Snapshots go
 // first, so that an interruption leaves none without its log.
-func (s *backupStream) deleteBefore(ctx context.Context, b Bucket, base snapshotObject) error {
+func (s *leaderTermBackup) deleteBefore(ctx context.Context, b Bucket, base snapshotObject) error {
 	if base.Index == 0 {
 		return nil
 	}

@@ -37,7 +37,7 @@ func (src RestoreSource) Histories(ctx context.Context) ([]backup.RestoreTimelin
 
 func (c backupCatalog) histories() (list []backup.RestoreTimeline) {
 	for _, s := range c {
-		continues := func(child *backupStream) bool {
+		continues := func(child *leaderTermBackup) bool {
 			return child.parent == s && (child.Start == s.head || child.started > s.lastWrite())
 		}
 		if !s.superseded || s.held || !slices.ContainsFunc(c, continues) {
@@ -47,7 +47,7 @@ func (c backupCatalog) histories() (list []backup.RestoreTimeline) {
 	return list
 }
 
-func (s *backupStream) history() backup.RestoreTimeline {
+func (s *leaderTermBackup) history() backup.RestoreTimeline {
 	h := backup.RestoreTimeline{ID: s.id, Current: s.restorable && !s.superseded}
 	bases := s.bases()
 	for _, b := range slices.Backward(bases) {
@@ -115,7 +115,7 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 
 // choose returns the backup stream to restore: the one named id or, if id is empty,
 // the only one not superseded.
-func (c backupCatalog) choose(id string) (*backupStream, error) {
+func (c backupCatalog) choose(id string) (*leaderTermBackup, error) {
 	current := c.current()
 	switch s := c.find(id); {
 	case len(current) == 0:
@@ -160,7 +160,7 @@ func (c backupCatalog) issuedIDs() (ids backup.IDHighWaterMarks) {
 
 // entries downloads and yields the Raft log entries of s that follow the given
 // position. It stops before the first entry with a timestamp later than "until" (Unix ns).
-func (src RestoreSource) entries(ctx context.Context, s *backupStream, at logPosition, until int64) iter.Seq2[store.Entry, error] {
+func (src RestoreSource) entries(ctx context.Context, s *leaderTermBackup, at logPosition, until int64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		fail := func(err error) {
 			if errors.Is(err, store.ErrCorrupt) {
@@ -196,7 +196,7 @@ func (src RestoreSource) entries(ctx context.Context, s *backupStream, at logPos
 
 // chunksAfter returns the chunks that continue the log of s from an index, oldest
 // first. At a gap, it returns the preceding chunks and [store.ErrCorrupt].
-func (src RestoreSource) chunksAfter(ctx context.Context, s *backupStream, index uint64) (chunks []logChunk, err error) {
+func (src RestoreSource) chunksAfter(ctx context.Context, s *leaderTermBackup, index uint64) (chunks []logChunk, err error) {
 	for a, last := range s.ancestry() {
 		if last <= index {
 			break

@@ -85,8 +85,8 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 
 // newStream prepares this leader term's backup, as a continuation of an earlier
 // term's if possible.
-func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *backupStream {
-	s := &backupStream{
+func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *leaderTermBackup {
+	s := &leaderTermBackup{
 		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),
 		streamManifest: streamManifest{Version: formatVersion, Cluster: meta.Cluster, Start: logPosition{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
 	}

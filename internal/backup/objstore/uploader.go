@@ -158,7 +158,7 @@ func (u *Uploader) report(ctx context.Context, a backupOperationKind, err error)
 
 // reportOtherWriters records a health message for each other backup in the bucket
 // that is protected from pruning or would make a restore ambiguous.
-func (u *Uploader) reportOtherWriters(c backupCatalog, own *backupStream) {
+func (u *Uploader) reportOtherWriters(c backupCatalog, own *leaderTermBackup) {
 	lineageStart := append(c.ofLineage(own.lineage), own)[0].started
 	problems := c.ofLineage(own.lineage).describeHolds(u.Bucket)
 	for _, s := range c.current() {

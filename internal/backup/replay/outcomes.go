@@ -75,10 +75,10 @@ func startOf(now *store.Meta, r *store.Run) int64 {
 	return max(due, now.Elapsed)
 }
 
-// A wallTimeConverter converts elapsed time to wall time, using the offset at the start of a trace.
-type wallTimeConverter struct{ wall, elapsed int64 }
+// An elapsedToWallConverter converts elapsed time to wall time, using the offset at the start of a trace.
+type elapsedToWallConverter struct{ wall, elapsed int64 }
 
-func (t wallTimeConverter) of(elapsed int64) time.Time {
+func (t elapsedToWallConverter) of(elapsed int64) time.Time {
 	return time.Unix(0, t.wall+elapsed-t.elapsed).UTC()
 }
 

@@ -10,18 +10,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A TargetScheduler is an offline scheduler whose clocks advance only through Set.
-type TargetScheduler struct {
+// A SimulatedScheduler is an offline scheduler whose clocks advance only through Set.
+type SimulatedScheduler struct {
 	Dispatcher *dispatch.Dispatcher
 	Set        func(wall int64)                                        // sets the wall clock in ns; the elapsed clock follows
 	Enter      func(commands ...store.Command) ([]store.Result, error) // synchronously applies the commands and the dispatcher's decisions
 	View       func(func(*store.State))
 }
 
-// A TracePlayer replays a [Trace] on a [TargetScheduler]. It is not safe for concurrent use.
+// A TracePlayer replays a [Trace] on a [SimulatedScheduler]. It is not safe for concurrent use.
 type TracePlayer struct {
 	trace           *Trace
-	target          TargetScheduler
+	target          SimulatedScheduler
 	tasks           []string // handled by the current program; added to every worker
 	initialSessions []store.Session
 
@@ -94,7 +94,7 @@ func declared(c *store.Command) string {
 const minEntryGap = 20_000
 
 // Play replays the whole recording. check is called after each log entry and can abort it.
-func (p *TracePlayer) Play(target TargetScheduler, check func(*store.State) error) error {
+func (p *TracePlayer) Play(target SimulatedScheduler, check func(*store.State) error) error {
 	p.target = target
 	for _, ses := range p.initialSessions {
 		p.attach(ses.ID, ses.Tasks, ses.Slots)

@@ -14,7 +14,7 @@ import (
 type Trace struct {
 	Recorded *OutcomeCollector
 
-	start          wallTimeConverter
+	start          elapsedToWallConverter
 	end            int64                              // ns elapsed
 	gaps           []store.Span                       // leaderless periods, ns elapsed
 	inputs         []recordedInputEvent               // in time order
@@ -50,7 +50,7 @@ type recordedWorkerCommand struct {
 func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time.Time, lostAfter time.Duration, check func(*store.State) error) (*Trace, error) {
 	m := state.Meta()
 	s := &Trace{
-		Recorded: newOutcomeCollector(), start: wallTimeConverter{m.Wall, m.Elapsed}, attempts: make(map[store.RunID][]*recordedAttempt), medianDuration: make(map[string]int64),
+		Recorded: newOutcomeCollector(), start: elapsedToWallConverter{m.Wall, m.Elapsed}, attempts: make(map[store.RunID][]*recordedAttempt), medianDuration: make(map[string]int64),
 		tickRuns: make(map[tickKey]store.RunID),
 	}
 	s.end = m.Elapsed + to.UnixNano() - m.Wall

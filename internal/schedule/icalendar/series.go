@@ -12,14 +12,14 @@ type eventSeries struct {
 	*event
 	included bool
 	first    eventOccurrence
-	removed  map[int64]dateTime      // excluded and overridden starts, by Unix time
-	ruledOut map[int64]bool          // starts that an EXRULE excludes, by Unix time
-	shifts   []thisAndFutureOverride // sorted by from
+	removed  map[int64]dateTime          // excluded and overridden starts, by Unix time
+	ruledOut map[int64]bool              // starts that an EXRULE excludes, by Unix time
+	shifts   []futureOccurrencesOverride // sorted by from
 }
 
-// A thisAndFutureOverride is an override with RANGE=THISANDFUTURE. It moves or cancels the
+// A futureOccurrencesOverride is an override with RANGE=THISANDFUTURE. It moves or cancels the
 // occurrence at from and all later ones.
-type thisAndFutureOverride struct {
+type futureOccurrencesOverride struct {
 	from     dateTime
 	to       eventOccurrence
 	included bool
@@ -83,7 +83,7 @@ func (m *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 		}
 		s.removed[from.Unix()] = from
 
-		change := thisAndFutureOverride{from: from, included: m.includes(o, s.event)}
+		change := futureOccurrencesOverride{from: from, included: m.includes(o, s.event)}
 		if change.included {
 			if change.to, err = m.firstPeriod(o); err != nil {
 				return err
@@ -94,7 +94,7 @@ func (m *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 			s.shifts = append(s.shifts, change)
 		}
 	}
-	slices.SortStableFunc(s.shifts, func(a, b thisAndFutureOverride) int { return a.from.Compare(b.from.Time) })
+	slices.SortStableFunc(s.shifts, func(a, b futureOccurrencesOverride) int { return a.from.Compare(b.from.Time) })
 	return nil
 }
 

@@ -136,8 +136,8 @@ func (c *Config) step(written *schedfile.WorkflowStep) (*WorkflowStep, error) {
 	return s, nil
 }
 
-// stepFields is a workflow step in a schedule file, without its run options.
-type stepFields struct {
+// stepJSONFields is a workflow step in a schedule file, without its run options.
+type stepJSONFields struct {
 	Name     string   `json:"name"`
 	From     string   `json:"from,omitempty"`
 	Needs    []string `json:"needs,omitempty"`
@@ -163,7 +163,7 @@ func (s *WorkflowDefinition) encode(written []*schedfile.WorkflowStep) ([]byte, 
 	var input workflowInput
 	for _, w := range written {
 		step := all[w.Name]
-		f := stepFields{
+		f := stepJSONFields{
 			Name: step.Name, From: step.From, Needs: step.Needs, Optional: step.Optional,
 			KeepDependents: step.KeepDependents, RepeatWithNeeds: step.RepeatWithNeeds,
 			Undo: step.When == store.StepUndo, Finally: step.When == store.StepFinally,

@@ -158,14 +158,14 @@ func setDefaultZone(t *store.Trigger, id, zone string) {
 // stubEnv allows validation without a scheduler. Every calendar and custom trigger
 // exists in it, and is empty.
 func stubEnv(id string) trigger.CompileEnv {
-	return trigger.CompileEnv{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return emptySchedule{}, nil }}
+	return trigger.CompileEnv{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return neverFiringSchedule{}, nil }}
 }
 
 func anyCalendar(name string) *store.Calendar { return &store.Calendar{Name: name} }
 
-type emptySchedule struct{}
+type neverFiringSchedule struct{}
 
-func (emptySchedule) Next(time.Time) time.Time { return time.Time{} }
+func (neverFiringSchedule) Next(time.Time) time.Time { return time.Time{} }
 
 // instant converts Unix nanoseconds to UTC, and 0 to the zero Time.
 func instant(ns int64) time.Time {
