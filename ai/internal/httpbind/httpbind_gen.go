@@ -347,8 +347,9 @@ func (c *bodyChecker) checkValue(t reflect.Type) error {
 	return checkLeaf(c.consumedSince(start), t)
 }
 
-// rewriteTime converts the time that was read since offset to RFC 3339, the only
-// format that encoding/json accepts.
+// rewriteTime replaces a time in the request body with its RFC 3339 form, the only
+// one that encoding/json accepts. text is the string just read, and offset is the
+// decoder's position before reading it.
 func (c *bodyChecker) rewriteTime(text string, offset int64) error {
 	t, err := textparse.Time(text)
 	if err != nil {

@@ -100,8 +100,8 @@ func UTF8(data []byte) ([]byte, error) {
 	return data, nil
 }
 
-// decodeUTF16 decodes code units whose high byte is at index high. Unlike
-// [utf16.Decode], it rejects unpaired surrogates.
+// decodeUTF16 converts UTF-16 to UTF-8. high is 0 for big-endian data and 1 for
+// little-endian. Unlike [utf16.Decode], it rejects unpaired surrogates.
 func decodeUTF16(data []byte, high int) ([]byte, error) {
 	unit := func(i int) rune { return rune(data[i+high])<<8 | rune(data[i+1-high]) }
 	text := make([]byte, 0, len(data)/2)
