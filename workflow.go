@@ -274,7 +274,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 //
 // Errors: [ErrInvalid].
 func Version(ctx context.Context, change string, latest int) (version int, err error) {
-	defer annotate(&err, "version of %q", change)
+	defer annotate(&err, "get workflow version for change %q", change)
 	f, err := flowOf(ctx)
 	if err := cmp.Or(err, runspec.CheckName("change name", change)); err != nil {
 		return 0, err

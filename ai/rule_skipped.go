@@ -203,7 +203,7 @@ func (s *scheduleAnalysisInput) draftOverlapFix(sc *scheduler.Schedule, week wee
 	with.Overlap, with.Queue = "queue", 1
 	if o := stat.Replay(week.ticks, with); helps(as, o) {
 		d.Set = scheduleOrQueuePatch{"overlap": "queue(1)"}.json()
-		d.Why = "a tick that overlaps briefly can be queued instead of skipped"
+		d.Why = "if the previous run has not finished, the next one can wait for it instead of being skipped"
 		return d
 	}
 	return nil

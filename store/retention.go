@@ -36,9 +36,9 @@ func (s *State) Pinned(key SegmentKey) bool {
 	return steps > 0 && 2*steps >= seg.Rows
 }
 
-// dropSegment removes a pruned history segment's runs and ticks from the pending
-// writes in f, because writing them would recreate the segment. Workflow steps for
-// which keep.Has is true are written to the segment keep.To instead.
+// dropSegment discards f's pending writes to a pruned history segment, because they
+// would recreate it. Workflow steps that are still needed (see [Keep]) are written
+// to the segment keep.To instead.
 func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 	for i := range f.Runs {
 		c := &f.Runs[i]

@@ -22,18 +22,18 @@ type Batch[In, Out any] struct {
 	wait time.Duration
 	call func(ctx context.Context, in []In) ([]Out, []error)
 
-	open map[attemptBatchKey]*attemptBatch[In, Out] // groups accepting members; guarded by the pool's mu
+	open map[batchGroupingKey]*attemptBatch[In, Out] // groups accepting members; guarded by the pool's mu
 }
 
 // NewBatch returns a batch that collects up to size attempts for at most wait. call
 // returns a result and an error per input, or one error for all. A Batch must be
 // used with a single pool.
 func NewBatch[In, Out any](size int, wait time.Duration, call func(ctx context.Context, in []In) ([]Out, []error)) *Batch[In, Out] {
-	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[attemptBatchKey]*attemptBatch[In, Out])}
+	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[batchGroupingKey]*attemptBatch[In, Out])}
 }
 
-// attemptBatchKey holds the properties that attempts must share to be batched.
-type attemptBatchKey struct {
+// batchGroupingKey holds the properties that attempts must share to be batched.
+type batchGroupingKey struct {
 	class     store.Priority
 	timeout   int64
 	exclusive bool
@@ -42,7 +42,7 @@ type attemptBatchKey struct {
 // An attemptBatch is the set of attempts in one call of a batch handler. The pool's
 // mu guards it.
 type attemptBatch[In, Out any] struct {
-	like    attemptBatchKey
+	like    batchGroupingKey
 	members []*batchedExecution[In, Out] // in arrival order; fixed once begun
 	begun   bool
 	ended   int // members canceled during the call
@@ -101,7 +101,7 @@ func (b *Batch[In, Out]) join(m *batchedExecution[In, Out]) *attemptBatch[In, Ou
 	}
 
 	timeout, _ := x.run.Timeout()
-	like, alone := attemptBatchKey{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
+	like, alone := batchGroupingKey{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
 	g := b.open[like]
 	if g != nil && !alone {
 		p.yieldSlotLocked(x, now)

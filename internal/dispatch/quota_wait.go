@@ -8,18 +8,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// quotaPollInterval is how often (ns) a [BlockedTick] is reconsidered.
+// quotaPollInterval is how often (ns) a [QuotaBlockedTick] is reconsidered.
 const quotaPollInterval = int64(10 * time.Second)
 
-// A BlockedTick is a queued tick whose queue or tenant has reached MaxWaiting.
-type BlockedTick struct {
+// A QuotaBlockedTick is a queued tick whose queue or tenant has reached MaxWaiting.
+type QuotaBlockedTick struct {
 	Schedule string
 	Queue    store.Queue // effective configuration of the full queue or tenant
 }
 
 // BlockedTicks returns each schedule's first tick that MaxWaiting blocks, in no
 // order. It is empty on a follower.
-func (d *Dispatcher) BlockedTicks() []BlockedTick {
+func (d *Dispatcher) BlockedTicks() []QuotaBlockedTick {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Collect(maps.Values(d.timers.overQuota))
@@ -32,7 +32,7 @@ func (a *timerQueue) deferOverQuota(e *logEntryBuilder, sc *store.Schedule) bool
 	queue, blocked := e.st.BlockingQuota(sc, store.Moment{Wall: e.wall, Elapsed: e.elapsed})
 	if blocked {
 		a.armWait(sc, e.elapsed+quotaPollInterval+releaseAhead-gather)
-		a.overQuota[sc.Number] = BlockedTick{sc.ID, e.st.Bounds(queue)}
+		a.overQuota[sc.Number] = QuotaBlockedTick{sc.ID, e.st.Bounds(queue)}
 	}
 	return blocked
 }

@@ -25,10 +25,10 @@ type timerQueue struct {
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
 	schedules   scheduleTable
-	waits       map[uint64]int64       // timer of the first pending start (elapsed ns), by schedule number
-	overQuota   map[uint64]BlockedTick // by schedule number; a subset of waits
-	held        []deferredTick         // ticks that must not be decided early
-	toRecompute []uint64               // schedule numbers whose next tick must be recomputed
+	waits       map[uint64]int64            // timer of the first pending start (elapsed ns), by schedule number
+	overQuota   map[uint64]QuotaBlockedTick // by schedule number; a subset of waits
+	held        []deferredTick              // ticks that must not be decided early
+	toRecompute []uint64                    // schedule numbers whose next tick must be recomputed
 	triggers    triggerCache
 	queries     triggerQueryTracker
 
@@ -74,7 +74,7 @@ func (a *timerQueue) reset() {
 		expiries:  make(map[store.RunID]engine.Handle),
 		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
-		overQuota: make(map[uint64]BlockedTick),
+		overQuota: make(map[uint64]QuotaBlockedTick),
 		triggers:  triggerCache{cfg: a.cfg, rules: make(map[uint64]triggerCacheEntry)},
 		queries:   triggerQueryTracker{cfg: a.cfg, pending: make(map[triggerQueryKey]*pendingTriggerQuery), retryAt: math.MaxInt64},
 	}

@@ -141,10 +141,10 @@ func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 // canceledHandlerWait limits how long Cancel waits for a handler to return.
 const canceledHandlerWait = 2 * time.Second
 
-// awaitCanceledHandler waits briefly for a canceled run to finish. Some runs finish
-// only once their handler has returned; see [store.Waits].Inline and
-// [store.State.BlocksKey]. Callers of Cancel nevertheless expect the run to be
-// finished and its unique key free. It does not wait for runs with cleanup steps.
+// awaitCanceledHandler waits briefly for a canceled run to finish, because callers
+// of Cancel expect it to be finished and its unique key free. A run stays
+// unfinished until its handler returns if it is debounced, has a key in an ordered
+// queue, or uses inline steps. Runs with cleanup steps are not waited for.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	stopping := false
 	r.replica.View(func(st *store.State) {

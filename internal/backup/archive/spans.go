@@ -96,8 +96,8 @@ func (a *Archive) lineageSpans(spans func(*Archive) []TimeRange) (list []TimeRan
 	return list
 }
 
-// describeSpans lists the newest time ranges for an error message. It rounds
-// inward, so that every time shown is valid.
+// describeSpans lists the newest time ranges for an error message. It rounds start
+// times up and end times down, so that every time shown lies within its range.
 func describeSpans(list []TimeRange, what string) string {
 	const most = 5
 	var parts []string

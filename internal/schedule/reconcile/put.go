@@ -73,8 +73,8 @@ func (r *Reconciler) checkStepTasks(d *ScheduleDefinition) (err error) {
 }
 
 // checkStepLevel returns an error if a workflow step uses an option that some nodes
-// do not support yet. The usual compatibility check on commands misses the steps,
-// because they are encoded in the schedule's input.
+// do not support yet. Steps need their own check because they are encoded in the
+// schedule's input, which [store.Command.RequiredLevel] does not inspect.
 func (r *Reconciler) checkStepLevel(ctx context.Context, d *ScheduleDefinition) error {
 	if d.steps == nil {
 		return nil

@@ -50,7 +50,7 @@ func Checkers() []InvariantChecker {
 		{"ledger", checkLedger},
 		{"windows", checkWindows},
 		{"early starts", checkEarly},
-		{"true time", checkTrueTime},
+		{"safety under clock errors", checkTrueTime},
 		{"handlers", checkHandlers},
 		{"digests", checkDigests},
 		{"historical views", checkHistoricalViews},

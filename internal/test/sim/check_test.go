@@ -394,11 +394,11 @@ func mutations() []mutation {
 				s.HandlerEvents[i].At = s.HandlerEvents[i].At.Add(-time.Second)
 			}
 		}},
-		{"true time", "early according to", func(s *sim.Trace) {
+		{"safety under clock errors", "early according to", func(s *sim.Trace) {
 			i, _ := event(s, store.EventEnqueued, 0)
 			s.Applied[i].Batch.Commands[0].Enqueue.Runs[0].Due = int64(time.Hour)
 		}},
-		{"true time", "before their retention expired", func(s *sim.Trace) {
+		{"safety under clock errors", "before their retention expired", func(s *sim.Trace) {
 			b := s.Applied[0].Batch
 			b.Commands = append(b.Commands, store.Command{Kind: store.KindPrune, Prune: &store.Prune{Segments: make([]store.SegmentKey, 1)}})
 		}},
