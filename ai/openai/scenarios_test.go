@@ -116,7 +116,7 @@ const (
 	stepAnswer     = "answer Each two minutes."
 	stepModelError = "note model request failed: openai:"
 	stepFallback   = "note the model did not"
-	stepNoFindings = "answer The rules found no"
+	stepNoFindings = "answer The built-in checks found"
 )
 
 // In every scenario, Ask must reply within two minutes and change nothing.
