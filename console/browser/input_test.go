@@ -24,15 +24,19 @@ func TestBackfill_RejectsImpossibleTimes(t *testing.T) {
 }
 
 func TestRuns_FilterAcceptsKeySpellings(t *testing.T) {
-	_, address := serve(t, console.Config{})
+	s, address := serve(t, console.Config{}, scheduler.WithTasks("job"))
+
+	// Without any run, an introduction replaces the filter once the list has loaded.
+	if _, err := scheduler.NewTask[int, int]("job").Enqueue(t.Context(), s, 1); err != nil {
+		t.Fatal(err)
+	}
 	p := open(t, address)
 	for typed, query := range map[string]string{
 		"state：failed": "state=failed", "State : Failed": "state=failed", "Meta.Order:A": "meta.Order=A", "constructor:x": "text=constructor%3Ax",
 	} {
 		p.visit("runs")
-		p.fill("Filter", typed)
-		eval[any](p, "document.getElementById('filter').focus()")
-		p.typeKeys("\r")
+		p.waitForRuns(1)
+		p.addFilter(typed)
 		p.waitFor(fmt.Sprintf("location.href.endsWith(%q)", query), query)
 	}
 }
