@@ -76,10 +76,14 @@ test: ## test the public modules
 # These packages start no goroutines and are slow under the race detector.
 RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/test/archtest
 
+# These long scenarios take minutes under the race detector, so CI runs them only
+# without it. RACE_SKIP= includes them.
+RACE_SKIP ?= ^Test(Sim_(Admission|MembershipChanges)|Findings_Detect.*|Propose_SimulatesNewestTicks|Reject_SuppressesRepeatProposal|Failures_Correlate.*|Evaluation)$$
+
 .PHONY: race
 race: ## run the tests under the race detector
-	ESCAPEMENT_THOROUGH=once $(GO) test -race $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
-	ESCAPEMENT_THOROUGH=once $(GO) -C ai test -race .
+	ESCAPEMENT_THOROUGH=once $(GO) test -race -skip '$(RACE_SKIP)' $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
+	ESCAPEMENT_THOROUGH=once $(GO) -C ai test -race -skip '$(RACE_SKIP)' .
 
 .PHONY: modules
 modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if installed
