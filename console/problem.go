@@ -92,11 +92,11 @@ var problemKinds = []struct {
 	{"no-leader", http.StatusServiceUnavailable, message.TitleNoLeader, scheduler.ErrNoLeader},
 	{"trigger-unavailable", http.StatusServiceUnavailable, message.TitleTriggerUnavailable, scheduler.ErrTriggerUnavailable},
 	{"overloaded", http.StatusServiceUnavailable, message.TitleOverloaded, scheduler.ErrOverloaded},
-	{"damaged", http.StatusInternalServerError, message.TitleCorrupt, scheduler.ErrCorrupt}, // may also be ErrStorage
 	{"storage", http.StatusServiceUnavailable, message.TitleStorage, scheduler.ErrStorage},
 	{"parked", http.StatusServiceUnavailable, message.TitleParked, scheduler.ErrParked},
 	{"closed", http.StatusServiceUnavailable, message.TitleClosed, scheduler.ErrClosed},
 	{"slow", http.StatusServiceUnavailable, message.TitleSlow, context.DeadlineExceeded},
+	{"damaged", http.StatusInternalServerError, message.TitleCorrupt, scheduler.ErrCorrupt},
 }
 
 func problemOf(err error) *Problem {

@@ -8,10 +8,12 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A 503 would make clients retry, although corruption needs an operator.
-func TestProblem_CorruptionTakesPrecedenceOverStorageFailure(t *testing.T) {
-	p := problemOf(errors.Join(scheduler.ErrStorage, scheduler.ErrCorrupt))
-	if p.Status != http.StatusInternalServerError || !errors.Is(p, scheduler.ErrCorrupt) {
-		t.Errorf("got %d %s, want ErrCorrupt with status 500", p.Status, p.Type)
+// Clients retry a 503, which can succeed after a repair or on another node.
+func TestProblem_CorruptNodeStaysRetryable(t *testing.T) {
+	for _, unavailable := range []error{scheduler.ErrStorage, scheduler.ErrParked} {
+		p := problemOf(errors.Join(unavailable, scheduler.ErrCorrupt))
+		if p.Status != http.StatusServiceUnavailable || !errors.Is(p, unavailable) {
+			t.Errorf("got %d %s, want %q with status 503", p.Status, p.Type, unavailable)
+		}
 	}
 }
