@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -112,13 +113,13 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		approval := scheduler.NewSignal[scheduler.Approval]("go-live")
 		publish := scheduler.NewTask[string, string]("publish")
-		calls, built := 0, 0
+		var calls, built atomic.Int32
 		dir := t.TempDir()
 		options := []scheduler.Option{
 			scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
 			scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
-				calls++
-				if _, err := scheduler.Step(ctx, "build", func(context.Context) (int, error) { built++; return built, nil }); err != nil {
+				calls.Add(1)
+				if _, err := scheduler.Step(ctx, "build", func(context.Context) (int32, error) { return built.Add(1), nil }); err != nil {
 					return "", err
 				}
 				answer, err := approval.Next(ctx, scheduler.ExpireAfter(6*time.Hour)).Wait(ctx)
@@ -173,8 +174,8 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 			}
 			wantExplanation(t, s, r.ID, `timed out waiting for signal "go-live"`)
 		}
-		if built != 2 || calls > 8 {
-			t.Errorf("built %d times in %d calls, want 2 times", built, calls)
+		if built.Load() != 2 || calls.Load() > 8 {
+			t.Errorf("built %d times in %d calls, want 2 times", built.Load(), calls.Load())
 		}
 	})
 }
