@@ -169,18 +169,18 @@ type LineRecorder struct {
 	Lines []string
 }
 
-func (j *LineRecorder) Add(format string, args ...any) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.Lines = append(j.Lines, fmt.Sprintf(format, args...))
+func (r *LineRecorder) Add(format string, args ...any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.Lines = append(r.Lines, fmt.Sprintf(format, args...))
 }
 
 // Take returns and clears the recorded lines.
-func (j *LineRecorder) Take() []string {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	lines := j.Lines
-	j.Lines = nil
+func (r *LineRecorder) Take() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	lines := r.Lines
+	r.Lines = nil
 	return lines
 }
 

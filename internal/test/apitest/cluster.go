@@ -80,8 +80,8 @@ func StartDiskCluster(t *testing.T, opts func(id string) []scheduler.Option) *Di
 }
 
 // Start creates and starts a node. The caller adds it to Nodes.
-func (c *DiskCluster) Start(id string, more ...scheduler.Option) *scheduler.Scheduler {
-	s := c.NewNode(id, more...)
+func (c *DiskCluster) Start(id string, extra ...scheduler.Option) *scheduler.Scheduler {
+	s := c.NewNode(id, extra...)
 	if s == nil {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (c *DiskCluster) Start(id string, more ...scheduler.Option) *scheduler.Sche
 }
 
 // NewNode creates a node on its existing data directory without starting it.
-func (c *DiskCluster) NewNode(id string, more ...scheduler.Option) *scheduler.Scheduler {
+func (c *DiskCluster) NewNode(id string, extra ...scheduler.Option) *scheduler.Scheduler {
 	cfg := cluster.Config{ID: id, Peers: c.Peers, Secret: Secret}
 	for _, p := range c.Peers {
 		if p.ID == id {
@@ -103,7 +103,7 @@ func (c *DiskCluster) NewNode(id string, more ...scheduler.Option) *scheduler.Sc
 		cfg.Network = c.Net.Host(id)
 	}
 	opts := append([]scheduler.Option{Quiet}, c.opts(id)...)
-	s, err := scheduler.New(append(append(opts, more...), scheduler.WithDataDir(c.Dirs[id]), scheduler.WithCluster(cfg))...)
+	s, err := scheduler.New(append(append(opts, extra...), scheduler.WithDataDir(c.Dirs[id]), scheduler.WithCluster(cfg))...)
 	if err != nil {
 		c.T.Errorf("create node %s: %v", id, err)
 		return nil

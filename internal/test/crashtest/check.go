@@ -48,7 +48,7 @@ func (c *historyChecker) checkAcks() {
 		case a.Op == OpCancel && r.State != scheduler.Canceled:
 			c.failf("run %v is %v, but its cancellation was acknowledged in round %d", a.Run, r.State, a.Round)
 		case a.Op == OpEnqueue:
-			if w, err := decodeWork(&r); err != nil || w != a.Work {
+			if w, err := decodeInput(&r); err != nil || w != a.Work {
 				c.failf("run %v has input %s, want %+v", a.Run, r.Input, a.Work)
 			}
 		}
@@ -68,14 +68,14 @@ const crashBudget = 3
 // result of the attempt that held the lease.
 func (c *historyChecker) checkResults() {
 	ended := make(map[scheduler.RunID][]uint64)
-	for _, f := range c.h.Events {
-		if f.Kind == Ended {
-			ended[f.Run] = append(ended[f.Run], f.Fence)
+	for _, e := range c.h.Events {
+		if e.Kind == Ended {
+			ended[e.Run] = append(ended[e.Run], e.Fence)
 		}
 	}
 
 	for id, r := range c.h.Runs {
-		w, err := decodeWork(&r)
+		w, err := decodeInput(&r)
 		if err != nil {
 			c.failf("run %v: decode input: %v", id, err)
 			continue
@@ -83,7 +83,7 @@ func (c *historyChecker) checkResults() {
 
 		lost := r.State == scheduler.Failed && r.Crashes >= crashBudget
 		switch {
-		case r.State == scheduler.Succeeded && w.Kind != Doomed:
+		case r.State == scheduler.Succeeded && w.Kind != Failing:
 			var d RunResult
 			if err := json.Unmarshal(r.Result, &d); err != nil {
 				c.failf("run %v: decode result: %v", id, err)
@@ -93,7 +93,7 @@ func (c *historyChecker) checkResults() {
 			if !slices.Contains(ended[id], r.Fence) {
 				c.failf("run %v succeeded, but its handler never returned with fence %d", id, r.Fence)
 			}
-		case r.State == scheduler.Failed && w.Kind == Doomed, lost, w.Kind == Victim && r.State == scheduler.Canceled:
+		case r.State == scheduler.Failed && w.Kind == Failing, lost, w.Kind == Cancelable && r.State == scheduler.Canceled:
 		case r.State.Final():
 			c.failf("run %v of kind %s has unexpected state %v: %s (%d failures, %d crashes)", id, w.Kind, r.State, r.Error, r.Failures, r.Crashes)
 		}
@@ -103,15 +103,15 @@ func (c *historyChecker) checkResults() {
 // checkFinalStates verifies that a finished run never changes.
 func (c *historyChecker) checkFinalStates() {
 	for i := range c.h.Seen {
-		was := &c.h.Seen[i]
-		is, ok := c.h.Runs[was.ID]
+		before := &c.h.Seen[i]
+		after, ok := c.h.Runs[before.ID]
 		switch {
 		case !ok:
-			c.failf("run %v is lost: it was observed in state %v", was.ID, was.State)
-		case is.State != was.State || is.Fence != was.Fence || !bytes.Equal(is.Result, was.Result) ||
-			is.Error != was.Error || !is.Finished.Equal(was.Finished):
-			c.failf("run %v changed from %v (fence %d, result %s, at %v) to %v (fence %d, result %s, at %v)", was.ID,
-				was.State, was.Fence, was.Result, was.Finished, is.State, is.Fence, is.Result, is.Finished)
+			c.failf("run %v is lost: it was observed in state %v", before.ID, before.State)
+		case after.State != before.State || after.Fence != before.Fence || !bytes.Equal(after.Result, before.Result) ||
+			after.Error != before.Error || !after.Finished.Equal(before.Finished):
+			c.failf("run %v changed from %v (fence %d, result %s, at %v) to %v (fence %d, result %s, at %v)", before.ID,
+				before.State, before.Fence, before.Result, before.Finished, after.State, after.Fence, after.Result, after.Finished)
 		}
 	}
 }
@@ -121,23 +121,23 @@ func (c *historyChecker) checkFinalStates() {
 func (c *historyChecker) checkFences() {
 	last := make(map[scheduler.RunID]HandlerEvent)
 	owner := make(map[uint64]scheduler.RunID)
-	for _, f := range c.h.Events {
-		if f.Kind != Began {
+	for _, e := range c.h.Events {
+		if e.Kind != Started {
 			continue
 		}
-		if o, taken := owner[f.Fence]; taken && o != f.Run {
-			c.failf("runs %v and %v both started with fence %d", o, f.Run, f.Fence)
+		if o, taken := owner[e.Fence]; taken && o != e.Run {
+			c.failf("runs %v and %v both started with fence %d", o, e.Run, e.Fence)
 		}
-		owner[f.Fence] = f.Run
-		if l, again := last[f.Run]; again && (f.Fence <= l.Fence || f.Attempt <= l.Attempt) {
+		owner[e.Fence] = e.Run
+		if l, again := last[e.Run]; again && (e.Fence <= l.Fence || e.Attempt <= l.Attempt) {
 			c.failf("run %v: attempt %d with fence %d started after attempt %d with fence %d",
-				f.Run, f.Attempt, f.Fence, l.Attempt, l.Fence)
+				e.Run, e.Attempt, e.Fence, l.Attempt, l.Fence)
 		}
-		last[f.Run] = f
-		if r, ok := c.h.Runs[f.Run]; !ok {
-			c.failf("run %v started but is lost", f.Run)
-		} else if f.Fence > r.Fence {
-			c.failf("run %v started with fence %d but finished with fence %d", f.Run, f.Fence, r.Fence)
+		last[e.Run] = e
+		if r, ok := c.h.Runs[e.Run]; !ok {
+			c.failf("run %v started but is lost", e.Run)
+		} else if e.Fence > r.Fence {
+			c.failf("run %v started with fence %d but finished with fence %d", e.Run, e.Fence, r.Fence)
 		}
 	}
 }
@@ -160,7 +160,7 @@ func (c *historyChecker) checkLedger(l *TickHistory) {
 		c.failf("schedule %q: first tick is %v, but it was created at %v", l.Schedule, first, l.Created)
 	}
 
-	made := make(map[scheduler.RunID]bool)
+	tickRuns := make(map[scheduler.RunID]bool)
 	for _, t := range l.Ticks {
 		switch {
 		case t.Nominal.Before(want):
@@ -171,7 +171,7 @@ func (c *historyChecker) checkLedger(l *TickHistory) {
 		}
 
 		if t.Outcome == scheduler.TickRan {
-			c.checkTickRun(l, &t, made)
+			c.checkTickRun(l, &t, tickRuns)
 		}
 
 		last := t.Nominal
@@ -186,23 +186,23 @@ func (c *historyChecker) checkLedger(l *TickHistory) {
 	}
 
 	for id, r := range c.h.Runs {
-		if r.Schedule == l.Schedule && !made[id] {
+		if r.Schedule == l.Schedule && !tickRuns[id] {
 			c.failf("schedule %q: run %v for %v has no tick", l.Schedule, id, r.Nominal)
 		}
 	}
 }
 
-func (c *historyChecker) checkTickRun(l *TickHistory, t *scheduler.Tick, made map[scheduler.RunID]bool) {
+func (c *historyChecker) checkTickRun(l *TickHistory, t *scheduler.Tick, tickRuns map[scheduler.RunID]bool) {
 	r, ok := c.h.Runs[t.Run]
 	switch {
 	case !ok:
 		c.failf("schedule %q: run %v of tick %v is lost", l.Schedule, t.Run, t.Nominal)
 	case r.Schedule != l.Schedule || !r.Nominal.Equal(t.Nominal):
 		c.failf("schedule %q: tick %v created run %v, which belongs to %q at %v", l.Schedule, t.Nominal, t.Run, r.Schedule, r.Nominal)
-	case made[t.Run]:
+	case tickRuns[t.Run]:
 		c.failf("schedule %q: run %v belongs to two ticks; the second is %v", l.Schedule, t.Run, t.Nominal)
 	}
-	made[t.Run] = true
+	tickRuns[t.Run] = true
 }
 
 // checkUniqueKeys verifies that runs with the same unique key are never live together.
@@ -231,29 +231,29 @@ func (c *historyChecker) checkUniqueKeys() {
 func (c *historyChecker) checkLimits() {
 	busy := make(map[string]map[scheduler.RunID]bool)
 	generation := 0
-	for _, f := range c.h.Events {
-		if f.Generation != generation { // handlers die with their process
-			generation = f.Generation
+	for _, e := range c.h.Events {
+		if e.Generation != generation { // handlers die with their process
+			generation = e.Generation
 			clear(busy)
 		}
 
-		limit := c.h.Limits[f.Queue]
+		limit := c.h.Limits[e.Queue]
 		if limit == 0 {
 			continue
 		}
 
-		switch f.Kind {
-		case Began:
-			if busy[f.Queue] == nil {
-				busy[f.Queue] = make(map[scheduler.RunID]bool)
+		switch e.Kind {
+		case Started:
+			if busy[e.Queue] == nil {
+				busy[e.Queue] = make(map[scheduler.RunID]bool)
 			}
-			busy[f.Queue][f.Run] = true
-			if n := len(busy[f.Queue]); n > limit {
-				c.failf("queue %q executed %d runs concurrently; its limit is %d", f.Queue, n, limit)
+			busy[e.Queue][e.Run] = true
+			if n := len(busy[e.Queue]); n > limit {
+				c.failf("queue %q executed %d runs concurrently; its limit is %d", e.Queue, n, limit)
 			}
 		case Ended, Failed:
-			delete(busy[f.Queue], f.Run)
-		case Saved, Nothing:
+			delete(busy[e.Queue], e.Run)
+		case Saved, NoEvent:
 		}
 	}
 }
@@ -262,15 +262,15 @@ func (c *historyChecker) checkLimits() {
 // checkpoint or a later one.
 func (c *historyChecker) checkCheckpoints() {
 	saved := make(map[scheduler.RunID]int)
-	for _, f := range c.h.Events {
-		switch f.Kind {
-		case Began:
-			if f.Step < saved[f.Run] {
-				c.failf("run %v: attempt %d resumed from step %d, but step %d was saved", f.Run, f.Attempt, f.Step, saved[f.Run])
+	for _, e := range c.h.Events {
+		switch e.Kind {
+		case Started:
+			if e.Step < saved[e.Run] {
+				c.failf("run %v: attempt %d resumed from step %d, but step %d was saved", e.Run, e.Attempt, e.Step, saved[e.Run])
 			}
 		case Saved:
-			saved[f.Run] = f.Step
-		case Ended, Failed, Nothing:
+			saved[e.Run] = e.Step
+		case Ended, Failed, NoEvent:
 		}
 	}
 }
@@ -284,16 +284,16 @@ func (c *historyChecker) checkDueTimes() {
 	due := make(map[scheduler.RunID]int64)
 	for _, a := range c.h.Acks {
 		if a.Op == OpEnqueue && a.Delay > 0 {
-			due[a.Run] = a.Begun + int64(a.Delay)
+			due[a.Run] = a.CalledAt + int64(a.Delay)
 		}
 	}
-	for _, f := range c.h.Events {
-		if f.Kind != Began {
+	for _, e := range c.h.Events {
+		if e.Kind != Started {
 			continue
 		}
-		for _, at := range [...]int64{due[f.Run], f.Due} {
-			if at != 0 && f.At < at-int64(earlyTolerance) {
-				c.failf("run %v started %v before it was due", f.Run, time.Duration(at-f.At))
+		for _, at := range [...]int64{due[e.Run], e.Due} {
+			if at != 0 && e.At < at-int64(earlyTolerance) {
+				c.failf("run %v started %v before it was due", e.Run, time.Duration(at-e.At))
 			}
 		}
 	}

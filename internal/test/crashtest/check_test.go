@@ -44,20 +44,20 @@ func validHistory() *crashtest.History {
 	b := scheduler.Run{
 		ID: runB, Task: "t", Queue: "narrow", State: scheduler.Failed, Fence: 2, Attempt: 1, Schedule: "each",
 		Nominal: noon.Add(time.Second), Created: noon.Add(4 * time.Second), Finished: noon.Add(5 * time.Second), UniqueKey: "k",
-		Input: mustJSON(crashtest.RunInput{Kind: crashtest.Doomed}), Error: "no",
+		Input: mustJSON(crashtest.RunInput{Kind: crashtest.Failing}), Error: "no",
 	}
 	at := func(d time.Duration) int64 { return noon.Add(d).UnixNano() }
 	return &crashtest.History{
 		Acks: []crashtest.AckedCall{
 			{Op: crashtest.OpStarted},
-			{Op: crashtest.OpEnqueue, Run: runA, Work: plain, Begun: at(0), Delay: time.Second, Key: "k", Queue: "narrow"},
+			{Op: crashtest.OpEnqueue, Run: runA, Work: plain, CalledAt: at(0), Delay: time.Second, Key: "k", Queue: "narrow"},
 		},
 		Events: []crashtest.HandlerEvent{
-			{Kind: crashtest.Began, Run: runA, Attempt: 1, Fence: 1, Queue: "narrow", Generation: 1, At: at(time.Second)},
+			{Kind: crashtest.Started, Run: runA, Attempt: 1, Fence: 1, Queue: "narrow", Generation: 1, At: at(time.Second)},
 			{Kind: crashtest.Saved, Run: runA, Attempt: 1, Fence: 1, Queue: "narrow", Generation: 1, Step: 1},
-			{Kind: crashtest.Began, Run: runB, Attempt: 1, Fence: 2, Queue: "narrow", Generation: 2, At: at(4 * time.Second), Due: at(time.Second)},
+			{Kind: crashtest.Started, Run: runB, Attempt: 1, Fence: 2, Queue: "narrow", Generation: 2, At: at(4 * time.Second), Due: at(time.Second)},
 			{Kind: crashtest.Failed, Run: runB, Attempt: 1, Fence: 2, Queue: "narrow", Generation: 2},
-			{Kind: crashtest.Began, Run: runA, Attempt: 2, Fence: 3, Queue: "narrow", Generation: 2, Step: 1, At: at(2 * time.Second)},
+			{Kind: crashtest.Started, Run: runA, Attempt: 2, Fence: 3, Queue: "narrow", Generation: 2, Step: 1, At: at(2 * time.Second)},
 			{Kind: crashtest.Ended, Run: runA, Attempt: 2, Fence: 3, Queue: "narrow", Generation: 2},
 		},
 		Seen: []scheduler.Run{a},
@@ -124,7 +124,7 @@ func TestCheck_ReportsViolations(t *testing.T) {
 		{"repeated attempt number", "started after", func(h *crashtest.History) { h.Events[4].Attempt = 1 }},
 		{"shared fence", "both started with", func(h *crashtest.History) { h.Events[2].Fence = 1 }},
 		{"start after the end", "but finished with", func(h *crashtest.History) {
-			h.Events = append(h.Events, crashtest.HandlerEvent{Kind: crashtest.Began, Run: runA, Attempt: 3, Fence: 4, Step: 1, Generation: 2})
+			h.Events = append(h.Events, crashtest.HandlerEvent{Kind: crashtest.Started, Run: runA, Attempt: 3, Fence: 4, Step: 1, Generation: 2})
 		}},
 		{"duplicate tick", "two outcomes", func(h *crashtest.History) {
 			*ticks(h) = append(*ticks(h), (*ticks(h))[2])

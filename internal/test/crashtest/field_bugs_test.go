@@ -193,7 +193,7 @@ func eventually(t *testing.T, what string, ok func(ctx context.Context) bool) {
 func countStarts(t *testing.T, a scenarioArgs, id scheduler.RunID) (n int) {
 	t.Helper()
 	for _, f := range readEvents(t, a.EventLog) {
-		if f.Run == id && f.Kind == crashtest.Began {
+		if f.Run == id && f.Kind == crashtest.Started {
 			n++
 		}
 	}
@@ -465,7 +465,7 @@ func poisonRole(c *harness.ParentProcessConn) error {
 		scheduler.WithHandler(echo, echoHandler),
 		scheduler.WithFunc(poison, func(ctx context.Context, _ string) error {
 			x := scheduler.Current(ctx)
-			w.add(crashtest.HandlerEvent{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: a.Generation})
+			w.add(crashtest.HandlerEvent{Kind: crashtest.Started, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: a.Generation})
 			os.Exit(3)
 			return nil
 		}),

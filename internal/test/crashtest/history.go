@@ -19,14 +19,14 @@ type History struct {
 
 // An AckedCall is a scheduler API call that returned without an error.
 type AckedCall struct {
-	Op    AckedOperation  `json:"op"`
-	Round int             `json:"round"`
-	Run   scheduler.RunID `json:"run,omitzero"`
-	Work  RunInput        `json:"work,omitzero"`
-	Begun int64           `json:"begun,omitempty"` // Unix nanoseconds before the call
-	Delay time.Duration   `json:"delay,omitempty"`
-	Key   string          `json:"key,omitempty"` // unique key
-	Queue string          `json:"queue,omitempty"`
+	Op       AckedOperation  `json:"op"`
+	Round    int             `json:"round"`
+	Run      scheduler.RunID `json:"run,omitzero"`
+	Work     RunInput        `json:"work,omitzero"`
+	CalledAt int64           `json:"begun,omitempty"` // Unix nanoseconds before the call
+	Delay    time.Duration   `json:"delay,omitempty"`
+	Key      string          `json:"key,omitempty"` // unique key
+	Queue    string          `json:"queue,omitempty"`
 
 	Ended *scheduler.Run `json:"ended,omitempty"` // set for OpEnded
 }
@@ -54,13 +54,13 @@ type HandlerBehavior string
 
 // Handler behaviors.
 const (
-	Plain  HandlerBehavior = "plain"  // succeeds
-	Flaky  HandlerBehavior = "flaky"  // fails twice, then succeeds
-	Doomed HandlerBehavior = "doomed" // fails permanently
-	Slow   HandlerBehavior = "slow"   // succeeds after a delay
-	Steps  HandlerBehavior = "steps"  // saves checkpoints
-	Victim HandlerBehavior = "victim" // may be canceled
-	Held   HandlerBehavior = "held"   // succeeds when released
+	Plain      HandlerBehavior = "plain"  // succeeds
+	Flaky      HandlerBehavior = "flaky"  // fails twice, then succeeds
+	Failing    HandlerBehavior = "doomed" // fails permanently
+	Slow       HandlerBehavior = "slow"   // succeeds after a delay
+	Steps      HandlerBehavior = "steps"  // saves checkpoints
+	Cancelable HandlerBehavior = "victim" // may be canceled
+	Held       HandlerBehavior = "held"   // succeeds when released
 )
 
 // RunResult is a handler's output: its input number and its attempt's fencing token.
@@ -71,13 +71,13 @@ type RunResult struct {
 
 // A HandlerEvent records that a handler started, saved a checkpoint or returned.
 type HandlerEvent struct {
-	Kind       EventKind       `json:"what"`
+	Kind       EventKind       `json:"kind"`
 	Run        scheduler.RunID `json:"run,omitzero"`
 	Attempt    int             `json:"attempt"`
 	Fence      uint64          `json:"fence"`
 	Queue      string          `json:"queue,omitempty"`
-	Generation int             `json:"life"` // identifies the process that wrote it
-	At         int64           `json:"at"`   // Unix nanoseconds
+	Generation int             `json:"generation"` // identifies the process that wrote it
+	At         int64           `json:"at"`         // Unix nanoseconds
 	Step       int             `json:"step,omitempty"`
 	Due        int64           `json:"due,omitempty"` // Unix nanoseconds
 }
@@ -87,11 +87,11 @@ type EventKind string
 
 // Handler actions.
 const (
-	Began   EventKind = "began"  // resumed from checkpoint Step
+	Started EventKind = "began"  // resumed from checkpoint Step
 	Saved   EventKind = "saved"  // saved checkpoint Step
 	Ended   EventKind = "ended"  // about to return a result
 	Failed  EventKind = "failed" // about to return an error
-	Nothing EventKind = ""
+	NoEvent EventKind = ""
 )
 
 // A TickHistory holds a schedule's recorded ticks.
@@ -102,7 +102,7 @@ type TickHistory struct {
 	Next     func(after time.Time) time.Time `json:"-"`
 }
 
-func decodeWork(r *scheduler.Run) (w RunInput, err error) {
+func decodeInput(r *scheduler.Run) (w RunInput, err error) {
 	err = json.Unmarshal(r.Input, &w)
 	return w, err
 }

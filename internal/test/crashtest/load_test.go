@@ -130,7 +130,7 @@ func tickOf(k crashtest.HandlerBehavior, n int) scheduler.Call {
 func (l *load) handle(ctx context.Context, w crashtest.RunInput) (crashtest.RunResult, error) {
 	x := scheduler.Current(ctx)
 	f := crashtest.HandlerEvent{
-		Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Queue: x.Run().Queue,
+		Kind: crashtest.Started, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Queue: x.Run().Queue,
 		Generation: l.Generation, At: time.Now().UnixNano(), Due: x.Run().Due.UnixNano(),
 	}
 	if !x.Resume(&f.Step) {
@@ -153,7 +153,7 @@ func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 		if x.Attempt() <= 2 {
 			return errors.New("not yet")
 		}
-	case crashtest.Doomed:
+	case crashtest.Failing:
 		return scheduler.Permanent(errors.New("never"))
 	case crashtest.Slow:
 		return pause(ctx, time.Duration(20+10*(w.N%9))*time.Millisecond)
@@ -163,7 +163,7 @@ func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 		case <-l.release:
 		}
 		<-l.release
-	case crashtest.Victim:
+	case crashtest.Cancelable:
 		return pause(ctx, time.Second)
 	case crashtest.Steps:
 		for f.Step++; f.Step <= 5; f.Step++ {
@@ -273,7 +273,7 @@ func (l *load) enqueue(ctx context.Context, w crashtest.RunInput, delay time.Dur
 		l.expect(ctx, err)
 		return f.ID(), false
 	}
-	l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, Begun: begun, Delay: delay, Key: key, Queue: queue})
+	l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, CalledAt: begun, Delay: delay, Key: key, Queue: queue})
 	return f.ID(), true
 }
 
@@ -294,7 +294,7 @@ func (l *load) expect(ctx context.Context, err error, also ...error) {
 }
 
 func (l *load) single(ctx context.Context, rnd *rand.Rand, n int) {
-	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
+	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Failing, crashtest.Slow, crashtest.Steps}
 	w := crashtest.RunInput{N: n, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	if rnd.IntN(3) == 0 {
@@ -341,7 +341,7 @@ func (l *load) canceled(ctx context.Context, rnd *rand.Rand, n int) {
 	if rnd.IntN(2) == 0 {
 		delay = time.Second
 	}
-	id, ok := l.enqueue(ctx, crashtest.RunInput{N: n, Kind: crashtest.Victim}, delay, "", "")
+	id, ok := l.enqueue(ctx, crashtest.RunInput{N: n, Kind: crashtest.Cancelable}, delay, "", "")
 	if !ok {
 		return
 	}

@@ -21,7 +21,7 @@ var payment = scheduler.NewJob[int]("payment", scheduler.Retry(scheduler.Backoff
 func paymentHandler(w *eventLog, generation int) scheduler.Option {
 	return scheduler.WithFunc(payment, func(ctx context.Context, _ int) error {
 		x := scheduler.Current(ctx)
-		w.add(crashtest.HandlerEvent{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: generation})
+		w.add(crashtest.HandlerEvent{Kind: crashtest.Started, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: generation})
 		return nil
 	})
 }

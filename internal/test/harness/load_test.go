@@ -234,7 +234,7 @@ func (n *node) record(f crashtest.HandlerEvent) {
 
 func (n *node) handle(ctx context.Context, w crashtest.RunInput) (crashtest.RunResult, error) {
 	x := scheduler.Current(ctx)
-	f := crashtest.HandlerEvent{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: n.Generation}
+	f := crashtest.HandlerEvent{Kind: crashtest.Started, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: n.Generation}
 	if !x.Resume(&f.Step) {
 		f.Step = 0
 	}
@@ -254,7 +254,7 @@ func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 		if x.Attempt() <= 2 {
 			return errors.New("not yet")
 		}
-	case crashtest.Doomed:
+	case crashtest.Failing:
 		return scheduler.Permanent(errors.New("never"))
 	case crashtest.Slow:
 		return pause(ctx, time.Duration(20+10*(w.N%9))*time.Millisecond)
@@ -313,11 +313,11 @@ func (n *node) reportError(call string, err error) {
 }
 
 func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.RunInput, begun int64, delay time.Duration) {
-	n.child.Report(nodeReport{Ack: &crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, Begun: begun, Delay: delay}})
+	n.child.Report(nodeReport{Ack: &crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, CalledAt: begun, Delay: delay}})
 }
 
 func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
-	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Flaky, crashtest.Doomed, crashtest.Slow, crashtest.Steps}
+	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Flaky, crashtest.Failing, crashtest.Slow, crashtest.Steps}
 	w := crashtest.RunInput{N: number, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	var opts []scheduler.RunOption

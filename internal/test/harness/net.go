@@ -14,21 +14,21 @@ import (
 // A ProxyNetwork routes traffic between nodes through one TCP proxy per ordered pair, so
 // that tests can partition them. It is safe for concurrent use.
 type ProxyNetwork struct {
-	ids   []string
-	links map[nodePair]*tcpProxy       // by dialer and target
-	gates map[nodePair]*trafficBlocker // by direction of traffic
+	ids      []string
+	links    map[nodePair]*tcpProxy       // by dialer and target
+	blockers map[nodePair]*trafficBlocker // by direction of traffic
 }
 
 type nodePair struct{ from, to string }
 
 // NewProxyNetwork starts the proxies. The caller must close it.
 func NewProxyNetwork(ids ...string) (*ProxyNetwork, error) {
-	n := &ProxyNetwork{ids: ids, links: make(map[nodePair]*tcpProxy), gates: make(map[nodePair]*trafficBlocker)}
+	n := &ProxyNetwork{ids: ids, links: make(map[nodePair]*tcpProxy), blockers: make(map[nodePair]*trafficBlocker)}
 	for p := range n.pairs() {
-		n.gates[p] = newTrafficBlocker()
+		n.blockers[p] = newTrafficBlocker()
 	}
 	for p := range n.pairs() {
-		l, err := newTCPProxy(n.gates[p], n.gates[nodePair{p.to, p.from}])
+		l, err := newTCPProxy(n.blockers[p], n.blockers[nodePair{p.to, p.from}])
 		if err != nil {
 			return nil, errors.Join(err, n.Close())
 		}
@@ -64,13 +64,13 @@ func (n *ProxyNetwork) SetAddress(id, address string) {
 }
 
 // Cut delays all traffic in one direction until [ProxyNetwork.Heal]. No bytes are lost.
-func (n *ProxyNetwork) Cut(from, to string) { n.gates[nodePair{from, to}].shut() }
+func (n *ProxyNetwork) Cut(from, to string) { n.blockers[nodePair{from, to}].block() }
 
 // Isolate partitions a node in both directions.
 func (n *ProxyNetwork) Isolate(id string) {
-	for p, g := range n.gates {
+	for p, g := range n.blockers {
 		if p.from == id || p.to == id {
-			g.shut()
+			g.block()
 		}
 	}
 }
@@ -86,55 +86,55 @@ func (n *ProxyNetwork) Reset(id string) {
 
 // Heal ends all partitions.
 func (n *ProxyNetwork) Heal() {
-	for _, g := range n.gates {
-		g.open()
+	for _, g := range n.blockers {
+		g.unblock()
 	}
 }
 
 // Close stops the proxies and waits for their goroutines.
 func (n *ProxyNetwork) Close() error {
-	var faults []error
+	var errs []error
 	for _, l := range n.links {
-		faults = append(faults, l.close())
+		errs = append(errs, l.close())
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // A trafficBlocker blocks one direction of traffic during a partition.
 type trafficBlocker struct {
-	mu   sync.Mutex
-	way  chan struct{}
-	free bool // way is closed
+	mu        sync.Mutex
+	unblocked chan struct{}
+	isOpen    bool // the unblocked channel is closed
 }
 
 func newTrafficBlocker() *trafficBlocker {
-	g := &trafficBlocker{way: make(chan struct{})}
-	g.open()
+	g := &trafficBlocker{unblocked: make(chan struct{})}
+	g.unblock()
 	return g
 }
 
-func (g *trafficBlocker) shut() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.free {
-		g.way, g.free = make(chan struct{}), false
+func (b *trafficBlocker) block() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.isOpen {
+		b.unblocked, b.isOpen = make(chan struct{}), false
 	}
 }
 
-func (g *trafficBlocker) open() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if !g.free {
-		close(g.way)
-		g.free = true
+func (b *trafficBlocker) unblock() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.isOpen {
+		close(b.unblocked)
+		b.isOpen = true
 	}
 }
 
-// pass returns a channel that is closed once traffic may flow.
-func (g *trafficBlocker) pass() <-chan struct{} {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.way
+// ready returns a channel that is closed once traffic may flow.
+func (b *trafficBlocker) ready() <-chan struct{} {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.unblocked
 }
 
 // A tcpProxy carries one node's connections to another.
@@ -142,7 +142,7 @@ type tcpProxy struct {
 	ln            net.Listener
 	forward, back *trafficBlocker // to and from the target
 
-	work sync.WaitGroup
+	wg sync.WaitGroup
 
 	mu     sync.Mutex
 	target string // "" until the node has an address
@@ -150,55 +150,55 @@ type tcpProxy struct {
 	closed bool
 }
 
-func newTCPProxy(there, back *trafficBlocker) (*tcpProxy, error) {
+func newTCPProxy(forward, back *trafficBlocker) (*tcpProxy, error) {
 	ln, err := net.Listen("tcp", FreeAddress()) //nolint:noctx // does not block
 	if err != nil {
 		return nil, fmt.Errorf("harness: start proxy listener: %w", err)
 	}
-	l := &tcpProxy{ln: ln, forward: there, back: back, conns: make(map[*proxiedConn]bool)}
-	l.work.Go(func() { // exits with the listener
+	l := &tcpProxy{ln: ln, forward: forward, back: back, conns: make(map[*proxiedConn]bool)}
+	l.wg.Go(func() { // exits with the listener
 		for {
 			conn, err := ln.Accept()
 			if err != nil {
 				return
 			}
-			l.work.Go(func() { l.serve(conn) })
+			l.wg.Go(func() { l.serve(conn) })
 		}
 	})
 	return l, nil
 }
 
-func (l *tcpProxy) setTarget(address string) {
-	l.mu.Lock()
-	l.target = address
-	l.mu.Unlock()
-	l.reset()
+func (p *tcpProxy) setTarget(address string) {
+	p.mu.Lock()
+	p.target = address
+	p.mu.Unlock()
+	p.reset()
 }
 
-func (l *tcpProxy) reset() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for r := range l.conns {
-		r.end()
+func (p *tcpProxy) reset() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for r := range p.conns {
+		r.close()
 	}
 }
 
-func (l *tcpProxy) close() error {
-	l.mu.Lock()
-	l.closed = true
-	l.mu.Unlock()
-	err := l.ln.Close()
-	l.reset()
-	l.work.Wait()
+func (p *tcpProxy) close() error {
+	p.mu.Lock()
+	p.closed = true
+	p.mu.Unlock()
+	err := p.ln.Close()
+	p.reset()
+	p.wg.Wait()
 	return err
 }
 
 type proxiedConn struct {
-	over chan struct{} // closed when either side has ended
+	done chan struct{} // closed when either side has ended
 
-	mu    sync.Mutex
-	sides []net.Conn
-	ended bool
+	mu     sync.Mutex
+	sides  []net.Conn
+	closed bool
 }
 
 // add registers c to be closed with the proxy. If that is already closed, add
@@ -206,7 +206,7 @@ type proxiedConn struct {
 func (r *proxiedConn) add(c net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.ended {
+	if r.closed {
 		_ = c.Close()
 		return false
 	}
@@ -214,35 +214,35 @@ func (r *proxiedConn) add(c net.Conn) bool {
 	return true
 }
 
-func (r *proxiedConn) end() {
+func (r *proxiedConn) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.ended {
+	if r.closed {
 		return
 	}
-	r.ended = true
-	close(r.over)
+	r.closed = true
+	close(r.done)
 	for _, c := range r.sides {
 		_ = c.Close()
 	}
 }
 
-func (l *tcpProxy) serve(conn net.Conn) {
-	r := &proxiedConn{over: make(chan struct{})}
+func (p *tcpProxy) serve(conn net.Conn) {
+	r := &proxiedConn{done: make(chan struct{})}
 	r.add(conn)
-	defer r.end()
+	defer r.close()
 
-	l.mu.Lock()
-	target, closed := l.target, l.closed
-	l.conns[r] = true
-	l.mu.Unlock()
+	p.mu.Lock()
+	target, closed := p.target, p.closed
+	p.conns[r] = true
+	p.mu.Unlock()
 	defer func() {
-		l.mu.Lock()
-		delete(l.conns, r)
-		l.mu.Unlock()
+		p.mu.Lock()
+		delete(p.conns, r)
+		p.mu.Unlock()
 	}()
 
-	if closed || target == "" || !r.wait(l.forward) {
+	if closed || target == "" || !r.wait(p.forward) {
 		return
 	}
 	to, err := net.Dial("tcp", target) //nolint:noctx // loopback does not block
@@ -251,17 +251,17 @@ func (l *tcpProxy) serve(conn net.Conn) {
 	}
 
 	var back sync.WaitGroup
-	back.Go(func() { r.copy(conn, to, l.back) })
-	r.copy(to, conn, l.forward)
+	back.Go(func() { r.copy(conn, to, p.back) })
+	r.copy(to, conn, p.forward)
 	back.Wait()
 }
 
 // wait blocks until g lets traffic pass, or returns false if the proxy closes.
 func (r *proxiedConn) wait(g *trafficBlocker) bool {
 	select {
-	case <-g.pass():
+	case <-g.ready():
 		return true
-	case <-r.over:
+	case <-r.done:
 		return false
 	}
 }
@@ -276,12 +276,12 @@ func (r *proxiedConn) copy(to io.Writer, from io.Reader, g *trafficBlocker) {
 		}
 		if n > 0 {
 			if _, err := to.Write(buf[:n]); err != nil {
-				r.end()
+				r.close()
 				return
 			}
 		}
 		if err != nil {
-			r.end()
+			r.close()
 			return
 		}
 	}

@@ -31,15 +31,15 @@ func (a *NodeArgs) Config() cluster.Config {
 type ProcessCluster struct {
 	*ProxyNetwork
 	ids       []string
-	fixed     map[string]string // addresses used without a ProxyNetwork
+	addresses map[string]string // addresses used without a ProxyNetwork
 	dir, role string
 	extra     json.RawMessage
 	onReport  func(id string, generation int, line []byte)
 
-	mu      sync.Mutex
-	program string // "" for the current binary
-	started int
-	alive   map[string]*Process
+	mu        sync.Mutex
+	program   string // "" for the current binary
+	started   int
+	processes map[string]*Process
 }
 
 // NewProcessCluster creates a cluster without starting it. onReport is called on one
@@ -49,81 +49,81 @@ func NewProcessCluster(dir, role string, extra any, onReport func(id string, gen
 	if err != nil {
 		return nil, err
 	}
-	n := &ProcessCluster{ids: ids, dir: dir, role: role, extra: raw, onReport: onReport, alive: make(map[string]*Process)}
-	n.fixed = make(map[string]string, len(ids))
+	n := &ProcessCluster{ids: ids, dir: dir, role: role, extra: raw, onReport: onReport, processes: make(map[string]*Process)}
+	n.addresses = make(map[string]string, len(ids))
 	for _, id := range ids {
-		n.fixed[id] = FreeAddress()
+		n.addresses[id] = FreeAddress()
 	}
 	return n, nil
 }
 
 // InsertProxies routes traffic through a new ProxyNetwork, replacing any previous one. All
 // addresses change, so no node may be running.
-func (n *ProcessCluster) InsertProxies() error {
-	if n.ProxyNetwork != nil {
-		if err := n.ProxyNetwork.Close(); err != nil {
+func (c *ProcessCluster) InsertProxies() error {
+	if c.ProxyNetwork != nil {
+		if err := c.ProxyNetwork.Close(); err != nil {
 			return err
 		}
 	}
-	between, err := NewProxyNetwork(n.ids...)
-	n.ProxyNetwork = between
+	proxies, err := NewProxyNetwork(c.ids...)
+	c.ProxyNetwork = proxies
 	return err
 }
 
 // Use sets the binary for nodes started later; "" selects the current one.
-func (n *ProcessCluster) Use(program string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.program = program
+func (c *ProcessCluster) Use(program string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.program = program
 }
 
 // Start starts a node. Behind a proxy network ([ProxyNetwork]) it gets a new port.
-func (n *ProcessCluster) Start(id string) (*Process, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.started++
-	generation := n.started
+func (c *ProcessCluster) Start(id string) (*Process, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.started++
+	generation := c.started
 
-	args := NodeArgs{ID: id, Dir: filepath.Join(n.dir, id), Generation: generation, Bind: n.fixed[id], Extra: n.extra}
-	if n.ProxyNetwork != nil {
+	args := NodeArgs{ID: id, Dir: filepath.Join(c.dir, id), Generation: generation, Bind: c.addresses[id], Extra: c.extra}
+	if c.ProxyNetwork != nil {
 		args.Bind = FreeAddress()
-		n.SetAddress(id, args.Bind)
+		c.SetAddress(id, args.Bind)
 	}
 
-	for _, peer := range n.ids {
-		address := n.fixed[peer]
+	for _, peer := range c.ids {
+		address := c.addresses[peer]
 		if peer == id {
 			address = args.Bind
-		} else if n.ProxyNetwork != nil {
-			address = n.Address(id, peer)
+		} else if c.ProxyNetwork != nil {
+			address = c.Address(id, peer)
 		}
 		args.Peers = append(args.Peers, cluster.Peer{ID: peer, Address: address})
 	}
 
-	p, err := Spawn(n.program, n.role, args, func(line []byte) { n.onReport(id, generation, line) })
+	p, err := Spawn(c.program, c.role, args, func(line []byte) { c.onReport(id, generation, line) })
 	if err != nil {
 		return nil, fmt.Errorf("harness: node %s: %w", id, err)
 	}
-	n.alive[id] = p
+	c.processes[id] = p
 	return p, nil
 }
 
 // Process returns the latest process of a node, nil if it was never started.
-func (n *ProcessCluster) Process(id string) *Process {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.alive[id]
+func (c *ProcessCluster) Process(id string) *Process {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.processes[id]
 }
 
 // Close kills all nodes and closes the ProxyNetwork.
-func (n *ProcessCluster) Close() error {
-	for _, id := range n.ids {
-		if p := n.Process(id); p != nil {
+func (c *ProcessCluster) Close() error {
+	for _, id := range c.ids {
+		if p := c.Process(id); p != nil {
 			p.Kill()
 		}
 	}
-	if n.ProxyNetwork == nil {
+	if c.ProxyNetwork == nil {
 		return nil
 	}
-	return n.ProxyNetwork.Close()
+	return c.ProxyNetwork.Close()
 }

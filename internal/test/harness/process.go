@@ -27,7 +27,7 @@ func Main(roles map[string]SubprocessMainFunc) {
 	if name == "" {
 		return
 	}
-	c := &ParentProcessConn{args: []byte(os.Getenv(roleVar + "_ARGS")), in: bufio.NewScanner(os.Stdin), out: os.NewFile(3, "words")}
+	c := &ParentProcessConn{args: []byte(os.Getenv(roleVar + "_ARGS")), in: bufio.NewScanner(os.Stdin), out: os.NewFile(3, "reports")}
 	if err := roles[name](c); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -109,11 +109,11 @@ func Spawn(program, role string, args any, onReport func(line []byte)) (*Process
 		return nil, fmt.Errorf("harness: start %s: %w", role, err)
 	}
 
-	go p.listen(r, onReport) // exits with the child
+	go p.readReports(r, onReport) // exits with the child
 	return p, nil
 }
 
-func (p *Process) listen(r *os.File, onReport func([]byte)) {
+func (p *Process) readReports(r *os.File, onReport func([]byte)) {
 	defer close(p.done)
 	for in := bufio.NewReader(r); ; {
 		line, err := in.ReadBytes('\n')
@@ -173,8 +173,8 @@ func (p *Process) Panicked() bool {
 }
 
 type tailBuffer struct {
-	mu   sync.Mutex
-	kept []byte
+	mu  sync.Mutex
+	buf []byte
 }
 
 const maxLogBytes = 256 << 10
@@ -182,8 +182,8 @@ const maxLogBytes = 256 << 10
 func (t *tailBuffer) Write(b []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.kept = append(t.kept, b...); len(t.kept) > 2*maxLogBytes {
-		t.kept = append(t.kept[:0], t.kept[len(t.kept)-maxLogBytes:]...)
+	if t.buf = append(t.buf, b...); len(t.buf) > 2*maxLogBytes {
+		t.buf = append(t.buf[:0], t.buf[len(t.buf)-maxLogBytes:]...)
 	}
 	return len(b), nil
 }
@@ -191,5 +191,5 @@ func (t *tailBuffer) Write(b []byte) (int, error) {
 func (t *tailBuffer) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return string(t.kept)
+	return string(t.buf)
 }

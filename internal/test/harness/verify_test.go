@@ -214,7 +214,7 @@ func (c *testCluster) finishRound(p *nodeDump, h *crashtest.History, began time.
 		}
 	}
 	for _, f := range h.Events {
-		if f.Kind == crashtest.Began {
+		if f.Kind == crashtest.Started {
 			c.attempts++
 		}
 	}
