@@ -209,7 +209,7 @@ type EventFilter struct {
 func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, error] {
 	wrong := cmp.Or(s.checkReadable(), f.check())
 	if wrong == nil && f.Follow && f.After == 0 {
-		f.After = componentsOf(s).node.Replica.Raft().Applied()
+		componentsOf(s).node.Replica.View(func(st *store.State) { f.After = st.Meta().Index })
 	}
 	return func(yield func(Event, error) bool) {
 		if wrong != nil {

@@ -315,3 +315,42 @@ func TestOpen_ReportsAllValidationErrors(t *testing.T) {
 		t.Errorf("open: got %v, want four errors", err)
 	}
 }
+
+// OnApply wakes callers, who may flush or read before the hook returns.
+func TestOnApply_EntryIsIncludedInFlushAndRead(t *testing.T) {
+	for name, call := range map[string]func(*cluster.Node, context.Context) error{
+		"Flush":     (*cluster.Node).Flush,
+		"Confirmed": (*cluster.Node).Confirmed,
+	} {
+		t.Run(name, func(t *testing.T) {
+			woken, release := make(chan struct{}), make(chan struct{})
+			n := open(t, cluster.Setup{
+				OnApply: func(_ *store.State, _ uint64, b *store.Batch, _ []store.Result, _ []store.Event) {
+					if len(b.Commands) > 0 && b.Commands[0].Kind == store.KindEnqueue {
+						close(woken)
+						<-release
+					}
+				},
+			})
+			callSequencer(t, n)
+			if err := n.Flush(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			var proposing sync.WaitGroup
+			defer proposing.Wait()
+			defer close(release)
+			proposing.Go(func() {
+				if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
+					t.Error(err)
+				}
+			})
+
+			<-woken
+			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+			defer cancel()
+			if err := call(n, ctx); !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("got %v, want it to wait for the entry", err)
+			}
+		})
+	}
+}

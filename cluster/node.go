@@ -262,7 +262,8 @@ func (n *Node) View(fn func(st *store.State)) {
 	fn(n.replica.state)
 }
 
-// Applied returns the last applied log index. It takes no lock.
+// Applied returns the last applied log index. It takes no lock. An entry counts once
+// its OnApply hook has returned.
 func (n *Node) Applied() uint64 { return n.replica.applied.Load() }
 
 // Now returns the node's wall time and the cluster's monotonic time, in ns. On a
@@ -290,7 +291,9 @@ func (n *Node) Kick() { n.batcher.kick() }
 
 // Flush writes all applied changes to Storage. It returns [ErrStorage], [ErrParked]
 // or the error of ctx on failure.
-func (n *Node) Flush(ctx context.Context) error { return n.flusher.flushThrough(ctx, n.Applied()) }
+func (n *Node) Flush(ctx context.Context) error {
+	return n.flusher.flushThrough(ctx, n.replica.visibleIndex())
+}
 
 // Parked returns a channel that is closed when the node permanently stops applying
 // entries. [Node.Status] reports the cause.

@@ -97,7 +97,7 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 		return 0, ErrNotLeader
 	}
 
-	index, since := n.Applied(), time.Now()
+	index, since := n.replica.visibleIndex(), time.Now()
 	for {
 		if err := inst.await(ctx, inst.raft.VerifyLeader); err != nil {
 			return 0, cmp.Or(ctx.Err(), ErrNotLeader)

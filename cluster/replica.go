@@ -47,6 +47,10 @@ func (r *replica) meta() *store.Meta {
 	return new(r.lastMeta)
 }
 
+// visibleIndex returns the last log index whose effects a caller may have observed.
+// It is ahead of the applied index while the OnApply hook is waking waiters.
+func (r *replica) visibleIndex() uint64 { return r.meta().Index }
+
 func (r *replica) publishMetaLocked() {
 	r.metaMu.Lock()
 	defer r.metaMu.Unlock()
