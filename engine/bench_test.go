@@ -189,8 +189,8 @@ func BenchmarkMemory(b *testing.B) {
 // BenchmarkPop pops a million timers due within one second, including
 // cascading, in 1 ms steps.
 func BenchmarkPop(b *testing.B) {
-	b.Run("wheel8", handOut[uint64])
-	b.Run("wheel16", handOut[payload16])
+	b.Run("wheel8", popDue[uint64])
+	b.Run("wheel16", popDue[payload16])
 	b.Run("heap", func(b *testing.B) {
 		size := million()
 		rng := rand.New(rand.NewPCG(1, 2))
@@ -210,7 +210,7 @@ func BenchmarkPop(b *testing.B) {
 	})
 }
 
-func handOut[P any](b *testing.B) {
+func popDue[P any](b *testing.B) {
 	size := million()
 	var zero P
 	w := engine.New[P](0)

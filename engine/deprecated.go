@@ -8,14 +8,14 @@ import "iter"
 //
 // Deprecated: Use [Wheel.Cancel] and [Wheel.Set].
 func (w *Wheel[P]) Move(h Handle, due int64) bool {
-	if !w.live(h) {
+	if !w.isPending(h) {
 		return false
 	}
 	w.detach(h.index)
 	w.seq++
 	e := w.entry(h.index)
 	e.due, e.seq = due, w.seq
-	w.file(h.index)
+	w.insert(h.index)
 	w.compact()
 	return true
 }
@@ -25,7 +25,7 @@ func (w *Wheel[P]) Move(h Handle, due int64) bool {
 //
 // Deprecated: Store the payload and due time alongside the handle.
 func (w *Wheel[P]) Lookup(h Handle) (p P, due int64, ok bool) {
-	if !w.live(h) {
+	if !w.isPending(h) {
 		return p, 0, false
 	}
 	e := w.entry(h.index)
@@ -39,8 +39,8 @@ func (w *Wheel[P]) Lookup(h Handle) (p P, due int64, ok bool) {
 // Deprecated: Track the handles returned by [Wheel.Set].
 func (w *Wheel[P]) All() iter.Seq2[Handle, P] {
 	return func(yield func(Handle, P) bool) {
-		for i := uint32(firstIndex); i < w.fresh; i++ {
-			w.collect() // The loop body may have popped timers.
+		for i := uint32(firstIndex); i < w.firstUnused; i++ {
+			w.flushReleases() // The loop body may have popped timers.
 			if l := w.link(i); l.prev != isFree && !yield(Handle{index: i, gen: l.gen}, w.entry(i).payload) {
 				return
 			}
@@ -54,11 +54,11 @@ func (w *Wheel[P]) All() iter.Seq2[Handle, P] {
 //
 // Deprecated: Use [Wheel.Reset] and set the timers again.
 func (w *Wheel[P]) Rebase(now int64) {
-	w.place(now)
-	w.collect()
-	for i := uint32(firstIndex); i < w.fresh; i++ {
+	w.resetSlots(now)
+	w.flushReleases()
+	for i := uint32(firstIndex); i < w.firstUnused; i++ {
 		if w.link(i).prev != isFree {
-			w.file(i)
+			w.insert(i)
 		}
 	}
 }

@@ -19,9 +19,9 @@ func Check[P any](w *Wheel[P]) error {
 		if w.edge[l] <= w.tick || w.edge[l] > w.tick+2*width {
 			return fmt.Errorf("level %d: edge %d with the clock at tick %d", l, w.edge[l], w.tick)
 		}
-		first, count := headsUp+(l-1)*slotsUp, slotsUp
+		first, count := firstUpperHead+(l-1)*upperLevelSlots, upperLevelSlots
 		if l == 0 {
-			first, count = 0, slots0
+			first, count = 0, level0Slots
 		}
 		if l+1 < levelCount && w.edge[l+1] > low && (w.edge[l+1]-low)/width > uint64(count) {
 			return fmt.Errorf("level %d: %d to %d is more than %d slots", l, low, w.edge[l+1], count)
@@ -34,13 +34,13 @@ func Check[P any](w *Wheel[P]) error {
 			listed += n
 		}
 	}
-	if w.safe != safe {
-		return fmt.Errorf("safe: got %d, want %d", w.safe, safe)
+	if w.cascadedUntil != safe {
+		return fmt.Errorf("safe: got %d, want %d", w.cascadedUntil, safe)
 	}
 	live := 0
-	for i := frontTop; i < w.front.end; i++ {
+	for i := heapRoot; i < w.front.end; i++ {
 		it := w.front.at(i)
-		if i > frontTop && it.before(w.front.at(i/4+2)) {
+		if i > heapRoot && it.before(w.front.at(i/4+2)) {
 			return fmt.Errorf("front heap: item %d is before its parent", i)
 		}
 		if !w.isStale(it) {
@@ -61,10 +61,10 @@ func checkList[P any](w *Wheel[P], l int, head uint32, low uint64) (n int, err e
 	last := head
 	for i := w.link(head).next; i != head; i = w.link(i).next {
 		if w.link(i).prev != last {
-			return 0, fmt.Errorf("list %d: timer %d does not lead back to %d", head, i, last)
+			return 0, fmt.Errorf("list %d: timer %d does not link back to %d", head, i, last)
 		}
 		tick := tickOf(w.entry(i).due)
-		if headOf(l, slotNumber(l, tick)) != head || tick < low {
+		if slotListHead(l, slotNumber(l, tick)) != head || tick < low {
 			return 0, fmt.Errorf("list %d: timer %d, of tick %d, is in the wrong list", head, i, tick)
 		}
 		if l+1 < levelCount && tick >= w.edge[l+1] {

@@ -1,13 +1,13 @@
 package engine
 
 const (
-	frontBits  = 9
-	frontChunk = 1 << frontBits
-	frontMask  = frontChunk - 1
+	heapChunkBits = 9
+	heapChunkSize = 1 << heapChunkBits
+	heapChunkMask = heapChunkSize - 1
 
-	// frontTop is the index of the heap's root, chosen so that each node's four
+	// heapRoot is the index of the heap's root, chosen so that each node's four
 	// children are aligned within a chunk and cache line.
-	frontTop = 3
+	heapRoot = 3
 )
 
 // A heapItem is a timer in the heap of those due soonest. It copies the timer's
@@ -27,78 +27,79 @@ func (a *heapItem[P]) before(b *heapItem[P]) bool {
 // 4-ary heap, stored in chunks so that growing it never copies. Canceled timers
 // leave stale items, because tracking positions would cost a cache miss per swap.
 type dueSoonTimerHeap[P any] struct {
-	chunks []*[frontChunk]heapItem[P]
-	end    int // the items are at [frontTop, end)
+	chunks []*[heapChunkSize]heapItem[P]
+	end    int // the items are at [heapRoot, end)
 	stale  int // items whose timer was canceled or rescheduled
 }
 
-func (f *dueSoonTimerHeap[P]) clear() { f.end, f.stale = frontTop, 0 }
+func (h *dueSoonTimerHeap[P]) clear() { h.end, h.stale = heapRoot, 0 }
 
-func (f *dueSoonTimerHeap[P]) len() int { return f.end - frontTop }
+func (h *dueSoonTimerHeap[P]) len() int { return h.end - heapRoot }
 
-func (f *dueSoonTimerHeap[P]) at(i int) *heapItem[P] { return &f.chunks[i>>frontBits][i&frontMask] }
+func (h *dueSoonTimerHeap[P]) at(i int) *heapItem[P] {
+	return &h.chunks[i>>heapChunkBits][i&heapChunkMask]
+}
 
-func (f *dueSoonTimerHeap[P]) first() *heapItem[P] { return f.at(frontTop) }
+func (h *dueSoonTimerHeap[P]) first() *heapItem[P] { return h.at(heapRoot) }
 
 // push adds a timer in O(log n), or O(1) on average if it is due later than most.
-func (f *dueSoonTimerHeap[P]) push(it heapItem[P]) {
-	if f.end>>frontBits >= len(f.chunks) {
-		f.chunks = append(f.chunks, new([frontChunk]heapItem[P]))
+func (h *dueSoonTimerHeap[P]) push(it heapItem[P]) {
+	if h.end>>heapChunkBits >= len(h.chunks) {
+		h.chunks = append(h.chunks, new([heapChunkSize]heapItem[P]))
 	}
-	i := f.end
-	f.end++
-	for i > frontTop {
-		parent := f.at(i/4 + 2)
+	i := h.end
+	h.end++
+	for i > heapRoot {
+		parent := h.at(i/4 + 2)
 		if !it.before(parent) {
 			break
 		}
-		*f.at(i) = *parent
+		*h.at(i) = *parent
 		i = i/4 + 2
 	}
-	*f.at(i) = it
+	*h.at(i) = it
 }
 
 // pop removes the earliest timer. The heap must not be empty.
-func (f *dueSoonTimerHeap[P]) pop() heapItem[P] {
-	top := *f.first()
-	f.end--
-	if f.end > frontTop {
-		f.down(frontTop, *f.at(f.end))
+func (h *dueSoonTimerHeap[P]) pop() heapItem[P] {
+	top := *h.first()
+	h.end--
+	if h.end > heapRoot {
+		h.siftDown(heapRoot, *h.at(h.end))
 	}
 	return top
 }
 
-// down places an item in the heap by sifting down from the vacant index i.
-func (f *dueSoonTimerHeap[P]) down(i int, it heapItem[P]) {
-	hole := f.at(i)
+func (h *dueSoonTimerHeap[P]) siftDown(i int, it heapItem[P]) {
+	hole := h.at(i)
 	for {
 		i = 4 * (i - 2)
-		if i >= f.end {
+		if i >= h.end {
 			break
 		}
-		four := (*[4]heapItem[P])(f.chunks[i>>frontBits][i&frontMask:])
+		children := (*[4]heapItem[P])(h.chunks[i>>heapChunkBits][i&heapChunkMask:])
 		least := 0
-		for c := 1; c < min(4, f.end-i); c++ {
-			if four[c].before(&four[least]) {
+		for c := 1; c < min(4, h.end-i); c++ {
+			if children[c].before(&children[least]) {
 				least = c
 			}
 		}
-		if !four[least].before(&it) {
+		if !children[least].before(&it) {
 			break
 		}
-		*hole = four[least]
-		hole = &four[least]
+		*hole = children[least]
+		hole = &children[least]
 		i += least
 	}
 	*hole = it
 }
 
-func (f *dueSoonTimerHeap[P]) build() {
-	if f.len() < 2 {
+func (h *dueSoonTimerHeap[P]) heapify() {
+	if h.len() < 2 {
 		return
 	}
-	for i := (f.end-1)/4 + 2; i >= frontTop; i-- {
-		f.down(i, *f.at(i))
+	for i := (h.end-1)/4 + 2; i >= heapRoot; i-- {
+		h.siftDown(i, *h.at(i))
 	}
 }
 
@@ -122,13 +123,13 @@ func (w *Wheel[P]) compact() {
 	if f.stale <= 64 || f.stale <= f.len()/2 {
 		return
 	}
-	end := frontTop
-	for i := frontTop; i < f.end; i++ {
+	end := heapRoot
+	for i := heapRoot; i < f.end; i++ {
 		if it := f.at(i); !w.isStale(it) {
 			*f.at(end) = *it
 			end++
 		}
 	}
 	f.end, f.stale = end, 0
-	f.build()
+	f.heapify()
 }

@@ -11,20 +11,20 @@ import (
 // Each level spans at least three slots of the next, so a slot can cascade
 // incrementally while the previous one is still current.
 const (
-	tickNanos  = 100_000_000
-	levelCount = 6
-	slots0     = 600
-	slotsUp    = 256 // slots of each level above 0
-	ratio0     = 200 // ticks per level-1 slot
-	ratioBits  = 6   // log2 of the slot width ratio of adjacent levels, from level 1 up
+	tickNanos       = 100_000_000
+	levelCount      = 6
+	level0Slots     = 600
+	upperLevelSlots = 256
+	level1SlotTicks = 200
+	ratioBits       = 6 // log2 of the slot width ratio of adjacent levels, from level 1 up
 
-	// headsUp is the index of level 1's first list head. Level 0's start at 0.
-	headsUp   = 640
-	headCount = headsUp + (levelCount-1)*slotsUp
+	// firstUpperHead is the index of level 1's first list head. Level 0's start at 0.
+	firstUpperHead = 640
+	headCount      = firstUpperHead + (levelCount-1)*upperLevelSlots
 
-	// Ticks are counted from before the smallest int64, so that they are never negative; time 0 is the
-	// beginning of a slot at every level.
-	tickBias = 28 * (ratio0 << ((levelCount - 2) * ratioBits))
+	// tickBias is added to tick numbers so that they are never negative. It keeps
+	// time 0 at the start of a slot on every level.
+	tickBias = 28 * (level1SlotTicks << ((levelCount - 2) * ratioBits))
 )
 
 var _ [chunkSize - headCount]struct{} // the heads fit in the first chunk
@@ -33,19 +33,19 @@ var _ [chunkSize - headCount]struct{} // the heads fit in the first chunk
 // timers due in [edge[l], edge[l+1]), and the front heap those due before edge[0].
 // When an edge advances past a slot, the slot's timers move to lower levels.
 type timingWheelLevels struct {
-	edge     [levelCount]uint64 // in ticks
-	draining [levelCount]bool   // the slot just below edge may still hold timers
-	safe     uint64             // everything due before this tick is in the front heap
+	edge          [levelCount]uint64 // in ticks
+	draining      [levelCount]bool   // the slot just below edge may still hold timers
+	cascadedUntil uint64             // everything due before this tick is in the front heap
 
 	occupied [headCount / 64]uint64 // bitmap of non-empty lists
 }
 
-func (v *timingWheelLevels) init(tick uint64) {
-	*v = timingWheelLevels{}
+func (lv *timingWheelLevels) init(tick uint64) {
+	*lv = timingWheelLevels{}
 	for l := range levelCount {
-		v.edge[l] = (slotNumber(l, tick) + 2) * slotTicks(l)
+		lv.edge[l] = (slotNumber(l, tick) + 2) * slotTicks(l)
 	}
-	v.setSafe()
+	lv.updateCascadedUntil()
 }
 
 // tickOf converts ns to ticks, the timing wheel's unit of resolution.
@@ -71,7 +71,7 @@ func slotTicks(l int) uint64 {
 	if l == 0 {
 		return 1
 	}
-	return ratio0 << ((l - 1) * ratioBits)
+	return level1SlotTicks << ((l - 1) * ratioBits)
 }
 
 // slotNumber returns the slot of wheel level l that covers tick, counting from tick 0.
@@ -79,38 +79,37 @@ func slotNumber(l int, tick uint64) uint64 {
 	if l == 0 {
 		return tick
 	}
-	return tick / ratio0 >> ((l - 1) * ratioBits)
+	return tick / level1SlotTicks >> ((l - 1) * ratioBits)
 }
 
-// headOf returns the head of the timer list for a slot of wheel level l.
-func headOf(l int, slot uint64) uint32 {
+func slotListHead(l int, slot uint64) uint32 {
 	if l == 0 {
-		return uint32(slot % slots0)
+		return uint32(slot % level0Slots)
 	}
-	return uint32(headsUp + (l-1)*slotsUp + int(slot%slotsUp))
+	return uint32(firstUpperHead + (l-1)*upperLevelSlots + int(slot%upperLevelSlots))
 }
 
 // firstOccupied returns the number of the earliest non-empty slot of wheel level l.
-func (v *timingWheelLevels) firstOccupied(l int) (slot uint64, ok bool) {
-	slot = slotNumber(l, v.edge[l])
-	first, count := headsUp+(l-1)*slotsUp, slotsUp
+func (lv *timingWheelLevels) firstOccupied(l int) (slot uint64, ok bool) {
+	slot = slotNumber(l, lv.edge[l])
+	first, count := firstUpperHead+(l-1)*upperLevelSlots, upperLevelSlots
 	if l == 0 {
-		first, count = 0, slots0
+		first, count = 0, level0Slots
 	}
-	at := int(headOf(l, slot))
-	if i := v.firstBit(at, first+count); i >= 0 {
+	at := int(slotListHead(l, slot))
+	if i := lv.firstBit(at, first+count); i >= 0 {
 		return slot + uint64(i-at), true
 	}
-	if i := v.firstBit(first, at); i >= 0 {
+	if i := lv.firstBit(first, at); i >= 0 {
 		return slot + uint64(i-at+count), true
 	}
 	return 0, false
 }
 
 // firstBit returns the index of the first non-empty wheel slot in [from, to), or -1.
-func (v *timingWheelLevels) firstBit(from, to int) int {
+func (lv *timingWheelLevels) firstBit(from, to int) int {
 	for i := from &^ 63; i < to; i += 64 {
-		word := v.occupied[i/64]
+		word := lv.occupied[i/64]
 		if i < from {
 			word &= ^uint64(0) << (from - i)
 		}
@@ -124,12 +123,12 @@ func (v *timingWheelLevels) firstBit(from, to int) int {
 	return -1
 }
 
-// nextMove returns the next time at which timers must cascade to a lower level,
+// nextCascade returns the next time at which timers must cascade to a lower level,
 // which is one slot width before their slot begins.
-func (v *timingWheelLevels) nextMove() (at int64, ok bool) {
+func (lv *timingWheelLevels) nextCascade() (at int64, ok bool) {
 	first := uint64(math.MaxUint64)
 	for l := range levelCount {
-		if slot, ok := v.firstOccupied(l); ok {
+		if slot, ok := lv.firstOccupied(l); ok {
 			first = min(first, (slot-1)*slotTicks(l))
 		}
 	}
@@ -139,25 +138,25 @@ func (v *timingWheelLevels) nextMove() (at int64, ok bool) {
 	return nanosOf(first), true
 }
 
-func (v *timingWheelLevels) setSafe() {
-	v.safe = math.MaxUint64
+func (lv *timingWheelLevels) updateCascadedUntil() {
+	lv.cascadedUntil = math.MaxUint64
 	for l := range levelCount {
-		edge := v.edge[l]
-		if v.draining[l] {
+		edge := lv.edge[l]
+		if lv.draining[l] {
 			edge -= slotTicks(l)
 		}
-		v.safe = min(v.safe, edge)
+		lv.cascadedUntil = min(lv.cascadedUntil, edge)
 	}
 }
 
-// advance cascades timers to finer wheel levels as their due time approaches. On
+// cascade cascades timers to finer wheel levels as their due time approaches. On
 // each level, it empties the slots before slotNumber(level, tick)+ahead. It starts
 // with the finest level, to make room for timers from the coarser ones.
 //
-// steps limits the number of timers moved; negative means no limit. advance reports
+// steps limits the number of timers moved; negative means no limit. cascade reports
 // whether it finished within that limit.
-func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
-	defer w.setSafe()
+func (w *Wheel[P]) cascade(tick, ahead uint64, steps int) bool {
+	defer w.updateCascadedUntil()
 	for l := range levelCount {
 		goal := slotNumber(l, tick) + ahead
 		for {
@@ -166,7 +165,7 @@ func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 				if slot >= goal {
 					break // draining early, so the rest can wait
 				}
-				if steps = w.drain(headOf(l, slot), steps); steps == 0 {
+				if steps = w.drain(slotListHead(l, slot), steps); steps == 0 {
 					return false
 				}
 				w.draining[l] = false
@@ -193,9 +192,9 @@ func (w *Wheel[P]) drain(head uint32, steps int) int {
 		if steps > 0 {
 			limit = min(limit, steps)
 		}
-		n := w.take(head, batch[:limit])
+		n := w.unlinkBatch(head, batch[:limit])
 		for _, i := range batch[:n] {
-			w.file(i)
+			w.insert(i)
 		}
 		steps -= n
 		if w.link(head).next == head {
@@ -206,8 +205,8 @@ func (w *Wheel[P]) drain(head uint32, steps int) int {
 	return steps
 }
 
-// file inserts an unlinked timer into the wheel slot for its due time.
-func (w *Wheel[P]) file(i uint32) {
+// insert inserts an unlinked timer into the wheel slot for its due time.
+func (w *Wheel[P]) insert(i uint32) {
 	e := w.entry(i)
 	tick := tickOf(e.due)
 	node := w.link(i)
@@ -220,7 +219,7 @@ func (w *Wheel[P]) file(i uint32) {
 	for l < levelCount-1 && tick >= w.edge[l+1] {
 		l++
 	}
-	head := headOf(l, slotNumber(l, tick))
+	head := slotListHead(l, slotNumber(l, tick))
 	w.occupied[head/64] |= 1 << (head % 64)
 	h := w.link(head)
 	node.next, node.prev = h.next, head

@@ -39,8 +39,8 @@ func TestWheel_Advance(t *testing.T) {
 		if got := w.filed() - before; got > stepsWhileIdle {
 			t.Errorf("one Pop filed %d timers, want at most %d", got, stepsWhileIdle)
 		}
-		if w.safe <= w.tick {
-			t.Errorf("safe: got tick %d, want one after %d", w.safe, w.tick)
+		if w.cascadedUntil <= w.tick {
+			t.Errorf("safe: got tick %d, want one after %d", w.cascadedUntil, w.tick)
 		}
 	})
 	t.Run("continues while timers are popped", func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestWheel_Advance(t *testing.T) {
 			}
 		}
 		if got, want := w.filed(), 20_000; got != want {
-			t.Errorf("timers moved out of level 1 with %d handed out: got %d, want %d", n, got, want)
+			t.Errorf("timers moved out of level 1 with %d returned: got %d, want %d", n, got, want)
 		}
 	})
 }
@@ -76,7 +76,7 @@ func fullSlot(t *testing.T) *Wheel[uint64] {
 
 // filed returns how many timers wait for tick 500 in level 0.
 func (w *Wheel[P]) filed() (n int) {
-	head := headOf(0, tickOf(500*tickNanos))
+	head := slotListHead(0, tickOf(500*tickNanos))
 	for i := w.link(head).next; i != head; i = w.link(i).next {
 		n++
 	}
@@ -124,7 +124,7 @@ func TestSlab(t *testing.T) {
 				w.Cancel(h)
 			}
 		}
-		if got, want := w.fresh-firstIndex, uint32(5000); got != want {
+		if got, want := w.firstUnused-firstIndex, uint32(5000); got != want {
 			t.Errorf("places: got %d, want %d", got, want)
 		}
 	})
@@ -132,7 +132,7 @@ func TestSlab(t *testing.T) {
 		a, b := New[uint64](0), New[uint64](0)
 		h := a.Set(1, 0)
 		if b.Cancel(h) {
-			t.Errorf("a wheel without timers: got true for a foreign handle")
+			t.Errorf("an empty wheel accepted another wheel's handle")
 		}
 		b.Cancel(b.Set(1, 0))
 		b.Cancel(Handle{index: firstIndex, gen: 2}) // free, with the gen that comes next

@@ -37,20 +37,20 @@ type timerEntry[P any] struct {
 
 // A timerSlab stores timers in pointer-free chunks, addressed by index.
 type timerSlab[P any] struct {
-	links   []*[chunkSize]timerListNode
-	entries []*[chunkSize]timerEntry[P] // entries[0] is nil: list heads have no payload
-	free    uint32                      // head of the free list, or 0
-	fresh   uint32                      // the first index that was never used
+	links       []*[chunkSize]timerListNode
+	entries     []*[chunkSize]timerEntry[P] // entries[0] is nil: list heads have no payload
+	freeHead    uint32                      // 0 if the free list is empty
+	firstUnused uint32
 
 	// Popped timers are freed in batches, so that their cache misses overlap.
-	spent  [64]uint32
-	nSpent int
+	popped    [64]uint32
+	numPopped int
 }
 
 func (s *timerSlab[P]) init() {
 	s.links = append(s.links, new([chunkSize]timerListNode))
 	s.entries = append(s.entries, nil)
-	s.fresh = firstIndex
+	s.firstUnused = firstIndex
 	heads := s.links[0]
 	for i := range heads {
 		heads[i].gen = 1 // no handle matches: only the zero Handle has an index this low
@@ -68,10 +68,10 @@ func (s *timerSlab[P]) link(i uint32) *timerListNode { return &s.links[i>>chunkB
 
 func (s *timerSlab[P]) entry(i uint32) *timerEntry[P] { return &s.entries[i>>chunkBits][i&chunkMask] }
 
-// take unlinks up to len(into) timers from the list at head, writes their indexes
+// unlinkBatch unlinks up to len(into) timers from the list at head, writes their indexes
 // to the slice and returns the count. It walks the list from both ends, so that the
 // CPU can overlap the cache misses.
-func (s *timerSlab[P]) take(head uint32, into []uint32) (n int) {
+func (s *timerSlab[P]) unlinkBatch(head uint32, into []uint32) (n int) {
 	h := s.link(head)
 	a, b := h.next, h.prev
 	for n < len(into) && a != head {
@@ -101,10 +101,10 @@ func (s *timerSlab[P]) take(head uint32, into []uint32) (n int) {
 	return n
 }
 
-// live reports whether h refers to a pending timer. Foreign handles do not panic.
-func (s *timerSlab[P]) live(h Handle) bool {
-	s.collect()
-	if h.index >= s.fresh {
+// isPending reports whether h refers to a pending timer. Foreign handles do not panic.
+func (s *timerSlab[P]) isPending(h Handle) bool {
+	s.flushReleases()
+	if h.index >= s.firstUnused {
 		return false
 	}
 	l := s.link(h.index)
@@ -112,22 +112,22 @@ func (s *timerSlab[P]) live(h Handle) bool {
 }
 
 func (s *timerSlab[P]) alloc() uint32 {
-	s.collect()
-	if i := s.free; i != 0 {
-		s.free = s.link(i).next
+	s.flushReleases()
+	if i := s.freeHead; i != 0 {
+		s.freeHead = s.link(i).next
 		return i
 	}
-	i := s.fresh
+	i := s.firstUnused
 	if i&chunkMask == 0 {
 		s.grow()
 	}
-	s.fresh++
+	s.firstUnused++
 	s.link(i).gen = 1
 	return i
 }
 
 func (s *timerSlab[P]) grow() {
-	if s.fresh >= maxIndex&^chunkMask {
+	if s.firstUnused >= maxIndex&^chunkMask {
 		panic("engine: too many timers")
 	}
 	s.links = append(s.links, new([chunkSize]timerListNode))
@@ -138,29 +138,29 @@ func (s *timerSlab[P]) grow() {
 func (s *timerSlab[P]) release(i uint32) {
 	l := s.link(i)
 	l.gen++
-	l.next, l.prev = s.free, isFree
-	s.free = i
+	l.next, l.prev = s.freeHead, isFree
+	s.freeHead = i
 }
 
-// spend marks an expired timer's storage for release, which happens in batches.
-func (s *timerSlab[P]) spend(i uint32) {
-	if s.nSpent == len(s.spent) {
-		s.collect()
+func (s *timerSlab[P]) releaseLater(i uint32) {
+	if s.numPopped == len(s.popped) {
+		s.flushReleases()
 	}
-	s.spent[s.nSpent] = i
-	s.nSpent++
+	s.popped[s.numPopped] = i
+	s.numPopped++
 }
 
-// collect frees the storage of the expired timers that spend has marked.
-func (s *timerSlab[P]) collect() {
-	if s.nSpent > 0 {
-		s.releaseSpent()
+// flushReleases releases the timers passed to releaseLater. It is small enough to
+// inline.
+func (s *timerSlab[P]) flushReleases() {
+	if s.numPopped > 0 {
+		s.releasePopped()
 	}
 }
 
-func (s *timerSlab[P]) releaseSpent() {
-	for _, i := range s.spent[:s.nSpent] {
+func (s *timerSlab[P]) releasePopped() {
+	for _, i := range s.popped[:s.numPopped] {
 		s.release(i)
 	}
-	s.nSpent = 0
+	s.numPopped = 0
 }

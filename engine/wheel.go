@@ -21,8 +21,8 @@ type Wheel[P any] struct {
 	seq   uint64 // sequence number of the last timer set; breaks ties in due time
 	n     int    // pending timers
 
-	tick   uint64 // the tick of the latest time that Pop has seen
-	behind bool   // cascading has not caught up with tick
+	tick           uint64 // the tick of the latest time that Pop has seen
+	cascadePending bool   // cascading has not caught up with tick
 
 	stepsBusy, stepsIdle int // stepsWhileBusy and stepsWhileIdle, except in tests
 }
@@ -32,16 +32,16 @@ type Wheel[P any] struct {
 func New[P any](now int64) *Wheel[P] {
 	w := &Wheel[P]{stepsBusy: stepsWhileBusy, stepsIdle: stepsWhileIdle}
 	w.timerSlab.init()
-	w.place(now)
+	w.resetSlots(now)
 	return w
 }
 
-// place empties the wheel's slots and heap, and sets its current time to now.
-func (w *Wheel[P]) place(now int64) {
+// resetSlots empties the wheel's slots and heap, and sets its current time to now.
+func (w *Wheel[P]) resetSlots(now int64) {
 	w.clearLists()
 	w.tick = tickOf(now)
 	w.timingWheelLevels.init(w.tick)
-	w.behind = false
+	w.cascadePending = false
 	w.front.clear()
 }
 
@@ -55,14 +55,14 @@ func (w *Wheel[P]) Set(due int64, p P) Handle {
 	w.seq++
 	*w.entry(i) = timerEntry[P]{due: due, seq: w.seq, payload: p}
 	w.n++
-	w.file(i)
+	w.insert(i)
 	return Handle{index: i, gen: w.link(i).gen}
 }
 
 // Cancel removes a timer and reports whether it was pending. Stale handles are
 // harmless. It is amortized O(1).
 func (w *Wheel[P]) Cancel(h Handle) bool {
-	if !w.live(h) {
+	if !w.isPending(h) {
 		return false
 	}
 	w.detach(h.index)
@@ -80,23 +80,23 @@ func (w *Wheel[P]) Cancel(h Handle) bool {
 // timers set in the revisited range cost O(log n) until Reset.
 func (w *Wheel[P]) Pop(now int64) (p P, due int64, ok bool) {
 	if t := tickOf(now); t > w.tick {
-		w.tick, w.behind = t, true
-		if t >= w.safe {
-			w.advance(t, 1, -1)
+		w.tick, w.cascadePending = t, true
+		if t >= w.cascadedUntil {
+			w.cascade(t, 1, -1)
 		}
 	}
 	w.dropStale()
 	if w.front.len() == 0 || w.front.first().due > now {
-		if w.behind {
-			w.behind = !w.advance(w.tick, 2, w.stepsIdle)
+		if w.cascadePending {
+			w.cascadePending = !w.cascade(w.tick, 2, w.stepsIdle)
 		}
 		return p, 0, false
 	}
 	it := w.front.pop()
-	w.spend(it.index)
+	w.releaseLater(it.index)
 	w.n--
-	if w.behind {
-		w.behind = !w.advance(w.tick, 2, w.stepsBusy)
+	if w.cascadePending {
+		w.cascadePending = !w.cascade(w.tick, 2, w.stepsBusy)
 	}
 	return it.payload, it.due, true
 }
@@ -109,10 +109,10 @@ func (w *Wheel[P]) Next() (at int64, ok bool) {
 		return 0, false
 	}
 	w.dropStale()
-	if w.behind {
+	if w.cascadePending {
 		at, ok = nanosOf(w.tick), true
 	} else {
-		at, ok = w.nextMove()
+		at, ok = w.nextCascade()
 	}
 	if w.front.len() > 0 && (!ok || w.front.first().due < at) {
 		at, ok = w.front.first().due, true
@@ -123,9 +123,9 @@ func (w *Wheel[P]) Next() (at int64, ok bool) {
 // Reset removes all timers and repositions the Wheel at now, invalidating all
 // handles but retaining memory. It is O(high-water mark of Len).
 func (w *Wheel[P]) Reset(now int64) {
-	w.place(now)
-	w.collect()
-	for i := uint32(firstIndex); i < w.fresh; i++ {
+	w.resetSlots(now)
+	w.flushReleases()
+	for i := uint32(firstIndex); i < w.firstUnused; i++ {
 		if w.link(i).prev != isFree {
 			w.release(i)
 		}

@@ -24,10 +24,10 @@ func drain(t *testing.T, w *engine.Wheel[uint64], now int64) (n int) {
 			return n
 		}
 		if due > now {
-			t.Fatalf("Pop(%d) handed out a timer due at %d: early", now, due)
+			t.Fatalf("Pop(%d) returned a timer due at %d: early", now, due)
 		}
 		if due < last {
-			t.Fatalf("Pop handed out %d after %d", due, last)
+			t.Fatalf("Pop returned %d after %d", due, last)
 		}
 		last = due
 		n++
@@ -43,7 +43,7 @@ func TestWheel_Pop(t *testing.T) {
 			w.Set(60*second+rng.Int64N(100*millisecond), 0)
 		}
 		if got, want := drain(t, w, 61*second), n; got != want {
-			t.Errorf("handed out: got %d, want %d", got, want)
+			t.Errorf("returned: got %d, want %d", got, want)
 		}
 	})
 	t.Run("a leap of fifty years passes over all levels", func(t *testing.T) {
@@ -56,7 +56,7 @@ func TestWheel_Pop(t *testing.T) {
 		got := drain(t, w, 50*year)
 		got += drain(t, w, 100*year)
 		if want := n; got != want {
-			t.Errorf("handed out: got %d, want %d", got, want)
+			t.Errorf("returned: got %d, want %d", got, want)
 		}
 	})
 	t.Run("one at a time as the clock advances", func(t *testing.T) {
@@ -79,7 +79,7 @@ func TestWheel_Pop(t *testing.T) {
 			got++
 		}
 		if want := n; got != want {
-			t.Errorf("handed out: got %d, want %d", got, want)
+			t.Errorf("returned: got %d, want %d", got, want)
 		}
 	})
 }
@@ -99,7 +99,7 @@ func TestWheel_Cancel(t *testing.T) {
 			}
 		}
 		if got, want := drain(t, w, second), n/10; got != want {
-			t.Errorf("handed out: got %d, want %d", got, want)
+			t.Errorf("returned: got %d, want %d", got, want)
 		}
 		for i, h := range handles {
 			if w.Cancel(h) {
@@ -136,10 +136,10 @@ func TestWheel_Cancel(t *testing.T) {
 			}
 		}
 		if got, want := drain(t, w, 30*second), n/3; got != want {
-			t.Errorf("handed out at 30 s: got %d, want %d", got, want)
+			t.Errorf("returned at 30 s: got %d, want %d", got, want)
 		}
 		if got, want := drain(t, w, 31*second), n/3; got != want {
-			t.Errorf("handed out at 31 s: got %d, want %d", got, want)
+			t.Errorf("returned at 31 s: got %d, want %d", got, want)
 		}
 	})
 }

@@ -1,6 +1,9 @@
 package cron
 
-import "time"
+import (
+	"iter"
+	"time"
+)
 
 // AST is the syntax tree of an expression. Weekdays are normalized to Sunday = 0 in
 // every dialect; 7 appears only as the end of a range.
@@ -18,6 +21,17 @@ type AST struct {
 	Year       Node // nil if omitted
 
 	Both bool // the weekday field starts with +, so both day fields must match
+}
+
+// fields yields the fields that are present, in expression order.
+func (a *AST) fields() iter.Seq2[Field, Node] {
+	return func(yield func(Field, Node) bool) {
+		for i, n := range [...]Node{a.Second, a.Minute, a.Hour, a.DayOfMonth, a.Month, a.DayOfWeek, a.Year} {
+			if n != nil && !yield(FieldSecond+Field(i), n) {
+				return
+			}
+		}
+	}
 }
 
 // Node is one of Wildcard, Value, Range, Step, List, Last, NearestWeekday,
@@ -83,8 +97,8 @@ func (NearestWeekday) node() {}
 func (NthWeekday) node()     {}
 func (Hash) node()           {}
 
-// items returns the elements of a comma-separated cron field, or n alone.
-func items(n Node) []Node {
+// listItems returns the elements of a comma-separated cron field, or n alone.
+func listItems(n Node) []Node {
 	if l, ok := n.(List); ok {
 		return l.Items
 	}

@@ -18,8 +18,8 @@ var monthStart = [2][14]uint16{
 	{0, 0, 31, 60, 91, 121, 152, 182, 213, 244, 274, 305, 335, 366},
 }
 
-// leap returns 1 for leap years and 0 for others.
-func leap(y int) int {
+// leapDays returns 1 for leap years and 0 for others.
+func leapDays(y int) int {
 	if y%4 == 0 && (y%100 != 0 || y%400 == 0) {
 		return 1
 	}
@@ -32,10 +32,10 @@ func yearStart(y int) int {
 	return 365*(y-minYear) + p/4 - p/100 + p/400 - 477
 }
 
-// civil converts days since the epoch to a date. It is Howard Hinnant's
+// civilDate converts days since the epoch to a date. It is Howard Hinnant's
 // civil_from_days (https://howardhinnant.github.io/date_algorithms.html),
 // restricted to non-negative days.
-func civil(day int) (y, m, d int) {
+func civilDate(day int) (y, m, d int) {
 	// The calendar repeats every 400-year era. Years start in March so that the
 	// leap day comes last.
 	z := uint32(day) + 719468

@@ -6,39 +6,38 @@ func (e *Expr) compile(ast *AST) {
 		return
 	}
 
-	e.elapsed = isPeriodic(ast.Minute) || isPeriodic(ast.Hour)
+	e.ignoresDSTPolicy = isPeriodic(ast.Minute) || isPeriodic(ast.Hour)
 
 	key := e.opts.HashKey
-	c := &e.matcher
+	tm := &e.matcher
 
 	// Omitted fields default to second 0 and every year.
-	c.second = 1
+	tm.second = 1
 	if ast.Second != nil {
-		c.second = mask(ast.Second, FieldSecond, key)
+		tm.second = fieldMask(ast.Second, FieldSecond, key)
 	}
 
-	c.minute = mask(ast.Minute, FieldMinute, key)
-	c.hour = uint32(mask(ast.Hour, FieldHour, key))
-	c.month = uint16(mask(ast.Month, FieldMonth, key))
+	tm.minute = fieldMask(ast.Minute, FieldMinute, key)
+	tm.hour = uint32(fieldMask(ast.Hour, FieldHour, key))
+	tm.month = uint16(fieldMask(ast.Month, FieldMonth, key))
 
-	c.days.anyDOM, c.days.anyDOW = isWildcard(ast.DayOfMonth), isWildcard(ast.DayOfWeek)
-	c.days.both = ast.Both || e.opts.Dialect.Has(And)
-	c.days.addDays(ast.DayOfMonth, key)
-	c.days.addWeekdays(ast.DayOfWeek, key)
+	tm.days.anyDOM, tm.days.anyDOW = isWildcard(ast.DayOfMonth), isWildcard(ast.DayOfWeek)
+	tm.days.both = ast.Both || e.opts.Dialect.Has(And)
+	tm.days.addDays(ast.DayOfMonth, key)
+	tm.days.addWeekdays(ast.DayOfWeek, key)
 
-	c.years = [4]uint64{^uint64(0), ^uint64(0), ^uint64(0), ^uint64(0)}
+	tm.years = [4]uint64{^uint64(0), ^uint64(0), ^uint64(0), ^uint64(0)}
 	if ast.Year != nil && !isWildcard(ast.Year) {
-		c.years = [4]uint64{}
-		for _, n := range items(ast.Year) {
-			expand(n, FieldYear, key, func(y int) { c.years[(y-minYear)>>6] |= 1 << ((y - minYear) & 63) })
+		tm.years = [4]uint64{}
+		for _, n := range listItems(ast.Year) {
+			forEachValue(n, FieldYear, key, func(y int) { tm.years[(y-minYear)>>6] |= 1 << ((y - minYear) & 63) })
 		}
 	}
 
-	c.precompute()
+	tm.precompute()
 }
 
-// mask returns the values that a cron field matches, as a bit mask.
-func mask(n Node, f Field, key string) (set uint64) {
+func fieldMask(n Node, f Field, key string) (set uint64) {
 	lo, hi := f.bounds()
 	if isWildcard(n) {
 		return (1<<(hi-lo+1) - 1) << lo
@@ -46,48 +45,48 @@ func mask(n Node, f Field, key string) (set uint64) {
 	if v, ok := n.(Value); ok {
 		return 1 << v.N
 	}
-	for _, item := range items(n) {
-		expand(item, f, key, func(v int) { set |= 1 << v })
+	for _, item := range listItems(n) {
+		forEachValue(item, f, key, func(v int) { set |= 1 << v })
 	}
 	return set
 }
 
-func (s *dayMatcher) addDays(n Node, key string) {
-	if s.anyDOM {
+func (dm *dayMatcher) addDays(n Node, key string) {
+	if dm.anyDOM {
 		return
 	}
 
-	for _, n := range items(n) {
+	for _, n := range listItems(n) {
 		switch n := n.(type) {
 		case Last:
-			s.last |= 1 << n.Before
+			dm.last |= 1 << n.Before
 		case NearestWeekday:
-			s.nearest, s.nearestKind = uint8(n.Day), nearestToDay
+			dm.nearest, dm.nearestKind = uint8(n.Day), nearestToDay
 			if n.Last {
-				s.nearestKind = nearestToLast
+				dm.nearestKind = nearestToLast
 			}
 		default:
-			expand(n, FieldDayOfMonth, key, func(d int) { s.dom |= 1 << d })
+			forEachValue(n, FieldDayOfMonth, key, func(d int) { dm.dom |= 1 << d })
 		}
 	}
 }
 
-func (s *dayMatcher) addWeekdays(n Node, key string) {
-	if s.anyDOW {
+func (dm *dayMatcher) addWeekdays(n Node, key string) {
+	if dm.anyDOW {
 		return
 	}
-	for _, n := range items(n) {
+	for _, n := range listItems(n) {
 		if n, ok := n.(NthWeekday); ok {
-			s.hasNth = true
-			s.nth[max(n.N, 0)] |= 1 << n.Weekday
+			dm.hasNth = true
+			dm.nth[max(n.N, 0)] |= 1 << n.Weekday
 			continue
 		}
-		expand(n, FieldDayOfWeek, key, func(w int) { s.dow |= 1 << (w % 7) })
+		forEachValue(n, FieldDayOfWeek, key, func(w int) { dm.dow |= 1 << (w % 7) })
 	}
 }
 
-// expand calls yield with each value of a cron list element without L, W or #.
-func expand(n Node, f Field, key string, yield func(int)) {
+// forEachValue calls yield with each value of a cron list element without L, W or #.
+func forEachValue(n Node, f Field, key string, yield func(int)) {
 	lo, hi := f.bounds()
 
 	step := 1

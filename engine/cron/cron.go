@@ -9,12 +9,12 @@ import (
 //
 // It implements [Schedule] and the Schedule interface of github.com/robfig/cron/v3.
 type Expr struct {
-	src     string
-	opts    Options
-	zone    *zoneOffsetTable
-	every   time.Duration // interval of "@every d", or zero
-	elapsed bool          // minute or hour is * or */n: follows elapsed time
-	matcher timeMatcher
+	src              string
+	opts             Options
+	zone             *zoneOffsetTable
+	every            time.Duration // interval of "@every d", or zero
+	ignoresDSTPolicy bool          // minute or hour is * or */n, so the DST policy does not apply
+	matcher          timeMatcher
 }
 
 // MaxLength is the maximum length in bytes of an expression and of its canonical
@@ -75,9 +75,9 @@ func (o Options) Parse(expr string) (*Expr, error) {
 // allocate, and a distant firing is about as cheap to find as a near one.
 func (e *Expr) Next(after time.Time) time.Time {
 	if e.every > 0 {
-		return e.everyFrom(after, e.every)
+		return e.addInterval(after, e.every)
 	}
-	return e.time(e.nextUnix(after.Unix() + 1))
+	return e.toTime(e.nextUnix(after.Unix() + 1))
 }
 
 // Prev returns the last firing strictly before the given instant, in the
@@ -85,13 +85,13 @@ func (e *Expr) Next(after time.Time) time.Time {
 // it subtracts d.
 func (e *Expr) Prev(before time.Time) time.Time {
 	if e.every > 0 {
-		return e.everyFrom(before, -e.every)
+		return e.addInterval(before, -e.every)
 	}
 	t := before.Unix()
 	if before.Nanosecond() == 0 {
 		t--
 	}
-	return e.time(e.prevUnix(t))
+	return e.toTime(e.prevUnix(t))
 }
 
 // NextN returns up to n firings strictly after the given instant.
@@ -120,16 +120,16 @@ func (e *Expr) AST() AST {
 	return ast
 }
 
-// time converts Unix seconds to the expression's zone, or to the zero Time if !ok.
-func (e *Expr) time(unix int64, ok bool) time.Time {
+// toTime converts Unix seconds to the expression's zone, or to the zero Time if !ok.
+func (e *Expr) toTime(unix int64, ok bool) time.Time {
 	if !ok {
 		return time.Time{}
 	}
 	return time.Unix(unix, 0).In(e.zone.loc)
 }
 
-// everyFrom returns t+d, or the zero Time outside the supported years.
-func (e *Expr) everyFrom(t time.Time, d time.Duration) time.Time {
+// addInterval returns t+d, or the zero Time outside the supported years.
+func (e *Expr) addInterval(t time.Time, d time.Duration) time.Time {
 	if t.Unix() >= unixEnd || t.Unix() < unixStart {
 		return time.Time{}
 	}

@@ -31,32 +31,32 @@ const (
 
 // inMonth returns the matching days of a month as a bit mask, with bit d set for
 // day d. first is the weekday of the 1st, and size is the number of days in the month.
-func (s *dayMatcher) inMonth(first, size int) uint32 {
+func (dm *dayMatcher) inMonth(first, size int) uint32 {
 	month := uint32(1)<<(size+1) - 2
 	switch {
-	case s.anyDOM && s.anyDOW:
+	case dm.anyDOM && dm.anyDOW:
 		return month
-	case s.anyDOM:
-		return s.weekdays(first, size) & month
-	case s.anyDOW:
-		return s.monthDays(first, size) & month
-	case s.both:
-		return s.monthDays(first, size) & s.weekdays(first, size) & month
+	case dm.anyDOM:
+		return dm.weekdays(first, size) & month
+	case dm.anyDOW:
+		return dm.monthDays(first, size) & month
+	case dm.both:
+		return dm.monthDays(first, size) & dm.weekdays(first, size) & month
 	default:
-		return (s.monthDays(first, size) | s.weekdays(first, size)) & month
+		return (dm.monthDays(first, size) | dm.weekdays(first, size)) & month
 	}
 }
 
-func (s *dayMatcher) monthDays(first, size int) uint32 {
-	set := s.dom
-	if s.last != 0 {
-		set |= bits.Reverse32(s.last) >> (31 - size)
+func (dm *dayMatcher) monthDays(first, size int) uint32 {
+	set := dm.dom
+	if dm.last != 0 {
+		set |= bits.Reverse32(dm.last) >> (31 - size)
 	}
-	switch s.nearestKind {
+	switch dm.nearestKind {
 	case nearestToDay:
-		set |= nearestWeekday(int(s.nearest), first, size)
+		set |= nearestWeekday(int(dm.nearest), first, size)
 	case nearestToLast:
-		set |= nearestWeekday(size-int(s.nearest), first, size)
+		set |= nearestWeekday(size-int(dm.nearest), first, size)
 	}
 	return set
 }
@@ -89,35 +89,35 @@ func nearestWeekday(day, first, size int) uint32 {
 	return 1 << day
 }
 
-func (s *dayMatcher) weekdays(first, size int) uint32 {
-	set := spread(s.dow, first)
-	if !s.hasNth {
+func (dm *dayMatcher) weekdays(first, size int) uint32 {
+	set := weekdaysToDays(dm.dow, first)
+	if !dm.hasNth {
 		return set
 	}
 	for n := 1; n <= 5; n++ {
 		week := uint32(0xfe) << (7 * (n - 1)) // days 7n-6 to 7n
-		set |= spread(s.nth[n], first) & week
+		set |= weekdaysToDays(dm.nth[n], first) & week
 	}
 	lastWeek := uint32(0x7f) << (size - 6)
-	return set | spread(s.nth[0], first)&lastWeek
+	return set | weekdaysToDays(dm.nth[0], first)&lastWeek
 }
 
-// spread converts a bit mask of weekdays to a bit mask of days of the month, given
+// weekdaysToDays converts a bit mask of weekdays to a bit mask of days of the month, given
 // the weekday of the 1st.
-func spread(dow uint8, first int) uint32 {
+func weekdaysToDays(dow uint8, first int) uint32 {
 	const weeks = 1 | 1<<7 | 1<<14 | 1<<21 | 1<<28 | 1<<35
 	return uint32(uint64(dow)*weeks>>first) << 1
 }
 
 // matchesEveryMonth reports whether every month has a matching day. It may return
 // false negatives.
-func (s *dayMatcher) matchesEveryMonth() bool {
-	const always = 1<<29 - 2 // days 1 to 28
-	dom := s.anyDOM || s.dom&always != 0 || s.last&(1<<28-1) != 0 ||
-		s.nearestKind == nearestToDay && s.nearest <= 28 || s.nearestKind == nearestToLast && s.nearest <= 27
-	dow := s.anyDOW || s.dow != 0 || s.nth[0]|s.nth[1]|s.nth[2]|s.nth[3]|s.nth[4] != 0
-	if s.anyDOM || s.anyDOW {
+func (dm *dayMatcher) matchesEveryMonth() bool {
+	const inEveryMonth = 1<<29 - 2 // days 1 to 28
+	dom := dm.anyDOM || dm.dom&inEveryMonth != 0 || dm.last&(1<<28-1) != 0 ||
+		dm.nearestKind == nearestToDay && dm.nearest <= 28 || dm.nearestKind == nearestToLast && dm.nearest <= 27
+	dow := dm.anyDOW || dm.dow != 0 || dm.nth[0]|dm.nth[1]|dm.nth[2]|dm.nth[3]|dm.nth[4] != 0
+	if dm.anyDOM || dm.anyDOW {
 		return dom && dow
 	}
-	return !s.both && (dom || dow)
+	return !dm.both && (dom || dow)
 }

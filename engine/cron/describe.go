@@ -3,6 +3,7 @@ package cron
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 	"strings"
 	"time"
 )
@@ -28,20 +29,20 @@ func (l Lang) Duration(d time.Duration) string {
 // Describe returns a human-readable description: "at 09:00 on weekdays", "工作日
 // 09:00". H appears as its resolved value. Unknown languages fall back to English.
 func (e *Expr) Describe(lang Lang) string {
-	var w interface {
+	var describer interface {
 		interval(every string) string
 		sentence(*timeMatcher) string
 	} = englishDescriber{}
 	if lang == Chinese {
-		w = chineseDescriber{}
+		describer = chineseDescriber{}
 	}
 	if e.every > 0 {
-		return w.interval(lang.Duration(e.every))
+		return describer.interval(lang.Duration(e.every))
 	}
-	return w.sentence(&e.matcher)
+	return describer.sentence(&e.matcher)
 }
 
-func values(mask uint64) []int {
+func setBits(mask uint64) []int {
 	vs := make([]int, 0, bits.OnesCount64(mask))
 	for ; mask != 0; mask &= mask - 1 {
 		vs = append(vs, bits.TrailingZeros64(mask))
@@ -92,47 +93,47 @@ const (
 type timeDescriptionStyle uint8
 
 const (
-	formTimes    timeDescriptionStyle = iota // a few times of day
-	formSeconds                              // some or all seconds of some minutes
-	formMinutes                              // some or all minutes of some hours
-	formHourly                               // one minute of every hour
-	formEvery                                // one minute every few hours, evenly
-	formHourSpan                             // one minute of each hour in a range
-	formHours                                // one minute of many hours
+	styleTimes     timeDescriptionStyle = iota // a few times of day
+	styleSeconds                               // some or all seconds of some minutes
+	styleMinutes                               // some or all minutes of some hours
+	styleHourly                                // one minute of every hour
+	styleHourStep                              // one minute every few hours, evenly
+	styleHourRange                             // one minute of each hour in a range
+	styleHourList                              // one minute of many hours
 )
 
-func (c *timeMatcher) form() timeDescriptionStyle {
-	times := bits.OnesCount64(c.minute) * bits.OnesCount32(c.hour)
-	_, _, even := evenlySpaced(uint64(c.hour), 24)
-	_, _, isRange := contiguous(uint64(c.hour), 24)
-	oneMinute := c.minute&(c.minute-1) == 0
-	oneSecond := c.second&(c.second-1) == 0
+func (tm *timeMatcher) descriptionStyle() timeDescriptionStyle {
+	times := bits.OnesCount64(tm.minute) * bits.OnesCount32(tm.hour)
+	_, _, even := evenlySpaced(uint64(tm.hour), 24)
+	_, _, isRange := contiguous(uint64(tm.hour), 24)
+	oneMinute := tm.minute&(tm.minute-1) == 0
+	oneSecond := tm.second&(tm.second-1) == 0
 
 	switch {
 	case oneSecond && (times <= 3 || times <= 6 && oneMinute && !even && !isRange):
-		return formTimes
-	case c.second != 1:
-		return formSeconds
+		return styleTimes
+	case tm.second != 1:
+		return styleSeconds
 	case !oneMinute:
-		return formMinutes
-	case c.hour == allHours:
-		return formHourly
+		return styleMinutes
+	case tm.hour == allHours:
+		return styleHourly
 	case even:
-		return formEvery
+		return styleHourStep
 	case isRange:
-		return formHourSpan
+		return styleHourRange
 	default:
-		return formHours
+		return styleHourList
 	}
 }
 
 // times returns the matching times of day, as 09:00 or 09:00:30.
-func (c *timeMatcher) times() []string {
+func (tm *timeMatcher) times() []string {
 	var ts []string
-	for _, h := range values(uint64(c.hour)) {
-		for _, m := range values(c.minute) {
+	for _, h := range setBits(uint64(tm.hour)) {
+		for _, m := range setBits(tm.minute) {
 			t := fmt.Sprintf("%02d:%02d", h, m)
-			if s := bits.TrailingZeros64(c.second); s > 0 {
+			if s := bits.TrailingZeros64(tm.second); s > 0 {
 				t += fmt.Sprintf(":%02d", s)
 			}
 			ts = append(ts, t)
@@ -141,16 +142,16 @@ func (c *timeMatcher) times() []string {
 	return ts
 }
 
-// yearsOf returns the years as ranges and single years; nil if there is no restriction.
-func (c *timeMatcher) yearsOf() []string {
+// yearRanges returns the years as ranges and single years; nil if there is no restriction.
+func (tm *timeMatcher) yearRanges() []string {
 	var ys []string
 	for y := minYear; y <= maxYear; y++ {
-		if !c.hasYear(y) {
+		if !tm.hasYear(y) {
 			continue
 		}
 
 		from := y
-		for y < maxYear && c.hasYear(y+1) {
+		for y < maxYear && tm.hasYear(y+1) {
 			y++
 		}
 
@@ -175,20 +176,14 @@ func joinList(items []string, comma, and string) string {
 	return strings.Join(items[:last], comma) + and + items[last]
 }
 
-func formatEach(vs []int, word func(int) string) []string {
+func formatEach(vs []int, format func(int) string) []string {
 	ws := make([]string, len(vs))
 	for i, v := range vs {
-		ws[i] = word(v)
+		ws[i] = format(v)
 	}
 	return ws
 }
 
-func phrase(parts ...string) string {
-	kept := parts[:0]
-	for _, p := range parts {
-		if p != "" {
-			kept = append(kept, p)
-		}
-	}
-	return strings.Join(kept, " ")
+func joinNonEmpty(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), " ")
 }

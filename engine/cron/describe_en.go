@@ -23,44 +23,43 @@ func (englishDescriber) duration(d time.Duration) string {
 	return s
 }
 
-func (w englishDescriber) sentence(c *timeMatcher) string {
-	clock, days := w.clock(c), w.days(c)
-	if days == "" && c.form() == formTimes {
+func (en englishDescriber) sentence(tm *timeMatcher) string {
+	timeOfDay, days := en.timeOfDay(tm), en.days(tm)
+	if days == "" && tm.descriptionStyle() == styleTimes {
 		days = "every day"
 	}
-	return phrase(clock, days, w.years(c))
+	return joinNonEmpty(timeOfDay, days, en.years(tm))
 }
 
-func (w englishDescriber) clock(c *timeMatcher) string {
-	minute, hours := bits.TrailingZeros64(c.minute), uint64(c.hour)
-	switch c.form() {
-	case formTimes:
-		return "at " + w.list(c.times())
-	case formSeconds:
-		return phrase(w.ticks(c.second, "second"), w.within(c))
-	case formMinutes:
-		return phrase(w.ticks(c.minute, "minute"), w.hours(c))
-	case formHourly:
+func (en englishDescriber) timeOfDay(tm *timeMatcher) string {
+	minute, hours := bits.TrailingZeros64(tm.minute), uint64(tm.hour)
+	switch tm.descriptionStyle() {
+	case styleTimes:
+		return "at " + en.list(tm.times())
+	case styleSeconds:
+		return joinNonEmpty(en.secondsOrMinutes(tm.second, "second"), en.enclosingMinutes(tm))
+	case styleMinutes:
+		return joinNonEmpty(en.secondsOrMinutes(tm.minute, "minute"), en.hours(tm))
+	case styleHourly:
 		if minute == 0 {
 			return "every hour"
 		}
 		return fmt.Sprintf("at minute %d of every hour", minute)
-	case formEvery:
+	case styleHourStep:
 		start, step, _ := evenlySpaced(hours, 24)
 		if start == 0 && minute == 0 {
 			return fmt.Sprintf("every %d hours", step)
 		}
 		return fmt.Sprintf("every %d hours from %02d:%02d", step, start, minute)
-	case formHourSpan:
+	case styleHourRange:
 		from, to, _ := contiguous(hours, 24)
 		return fmt.Sprintf("every hour from %02d:%02d to %02d:%02d", from, minute, to, minute)
 	default:
-		return fmt.Sprintf("at minute %d of %s", minute, w.hourList(hours))
+		return fmt.Sprintf("at minute %d of %s", minute, en.hourList(hours))
 	}
 }
 
-// ticks describes the matching seconds or minutes.
-func (w englishDescriber) ticks(mask uint64, unit string) string {
+func (en englishDescriber) secondsOrMinutes(mask uint64, unit string) string {
 	start, step, even := evenlySpaced(mask, 60)
 	from, to, isRange := contiguous(mask, 60)
 	switch {
@@ -75,54 +74,54 @@ func (w englishDescriber) ticks(mask uint64, unit string) string {
 	case mask&(mask-1) == 0:
 		return fmt.Sprintf("at %s %d", unit, from)
 	default:
-		return fmt.Sprintf("at %ss %s", unit, w.list(formatEach(values(mask), strconv.Itoa)))
+		return fmt.Sprintf("at %ss %s", unit, en.list(formatEach(setBits(mask), strconv.Itoa)))
 	}
 }
 
-// within describes the minutes and hours in which an expression's seconds match,
+// enclosingMinutes describes the minutes and hours in which an expression's seconds match,
 // such as "of every minute".
-func (w englishDescriber) within(c *timeMatcher) string {
-	if c.minute == allSixty {
-		if c.second == allSixty || c.hour != allHours {
-			return w.hours(c)
+func (en englishDescriber) enclosingMinutes(tm *timeMatcher) string {
+	if tm.minute == allSixty {
+		if tm.second == allSixty || tm.hour != allHours {
+			return en.hours(tm)
 		}
-		if _, _, even := evenlySpaced(c.second, 60); even {
+		if _, _, even := evenlySpaced(tm.second, 60); even {
 			return ""
 		}
 		return "of every minute"
 	}
-	if c.hour == allHours {
-		return "of " + strings.TrimPrefix(w.ticks(c.minute, "minute"), "at ")
+	if tm.hour == allHours {
+		return "of " + strings.TrimPrefix(en.secondsOrMinutes(tm.minute, "minute"), "at ")
 	}
-	return phrase("of "+strings.TrimPrefix(w.ticks(c.minute, "minute"), "at "), w.hours(c))
+	return joinNonEmpty("of "+strings.TrimPrefix(en.secondsOrMinutes(tm.minute, "minute"), "at "), en.hours(tm))
 }
 
 // hours describes the matching hours, such as "from 09:00 to 17:59".
-func (w englishDescriber) hours(c *timeMatcher) string {
-	from, to, isRange := contiguous(uint64(c.hour), 24)
+func (en englishDescriber) hours(tm *timeMatcher) string {
+	from, to, isRange := contiguous(uint64(tm.hour), 24)
 	switch {
-	case c.hour != allHours && isRange:
+	case tm.hour != allHours && isRange:
 		return fmt.Sprintf("from %02d:00 to %02d:59", from, to)
-	case c.hour != allHours:
-		return "in " + w.hourList(uint64(c.hour))
+	case tm.hour != allHours:
+		return "in " + en.hourList(uint64(tm.hour))
 	}
-	if _, _, even := evenlySpaced(c.minute, 60); even {
+	if _, _, even := evenlySpaced(tm.minute, 60); even {
 		return ""
 	}
 	return "of every hour"
 }
 
-func (w englishDescriber) hourList(hours uint64) string {
+func (en englishDescriber) hourList(hours uint64) string {
 	if start, step, even := evenlySpaced(hours, 24); even && start == 0 {
 		return "every " + ordinal(step) + " hour"
 	}
-	return "the hours " + w.list(formatEach(values(hours), func(h int) string { return fmt.Sprintf("%02d", h) }))
+	return "the hours " + en.list(formatEach(setBits(hours), func(h int) string { return fmt.Sprintf("%02d", h) }))
 }
 
 // days describes the days and months, or returns "" for every day.
-func (w englishDescriber) days(c *timeMatcher) string {
-	s := &c.days
-	months := w.months(c)
+func (en englishDescriber) days(tm *timeMatcher) string {
+	s := &tm.days
+	months := en.months(tm)
 	inMonths := ""
 	if months != "" {
 		inMonths = "in " + months
@@ -130,38 +129,38 @@ func (w englishDescriber) days(c *timeMatcher) string {
 		months = "every month"
 	}
 
-	dow := w.weekdays(s, months)
+	dow := en.weekdays(s, months)
 
 	switch {
 	case s.anyDOM && s.anyDOW:
-		if inMonths != "" && c.form() == formTimes {
+		if inMonths != "" && tm.descriptionStyle() == styleTimes {
 			inMonths = "every day " + inMonths
 		}
 		return inMonths
 	case s.anyDOM && s.hasNth:
 		return dow
 	case s.anyDOM:
-		return phrase(dow, inMonths)
+		return joinNonEmpty(dow, inMonths)
 	case s.anyDOW:
-		return w.monthDays(s, months)
+		return en.monthDays(s, months)
 	case s.both:
-		return w.monthDays(s, months) + " if it is " + w.oneOf(s)
+		return en.monthDays(s, months) + " if it is " + en.weekdayAlternatives(s)
 	default:
-		return w.monthDays(s, months) + ", and also " + phrase(dow, inMonths)
+		return en.monthDays(s, months) + ", and also " + joinNonEmpty(dow, inMonths)
 	}
 }
 
-func (w englishDescriber) monthDays(s *dayMatcher, months string) string {
+func (en englishDescriber) monthDays(s *dayMatcher, months string) string {
 	var parts []string
 	if from, to, ok := contiguous(uint64(s.dom>>1), 31); ok && to-from >= 2 {
 		parts = append(parts, fmt.Sprintf("days %d to %d", from+1, to+1))
 	} else if bits.OnesCount32(s.dom) > 6 {
-		parts = append(parts, "days "+w.list(formatEach(values(uint64(s.dom)), strconv.Itoa)))
+		parts = append(parts, "days "+en.list(formatEach(setBits(uint64(s.dom)), strconv.Itoa)))
 	} else if s.dom != 0 {
-		parts = append(parts, "the "+w.list(formatEach(values(uint64(s.dom)), ordinal)))
+		parts = append(parts, "the "+en.list(formatEach(setBits(uint64(s.dom)), ordinal)))
 	}
 
-	for _, n := range values(uint64(s.last)) {
+	for _, n := range setBits(uint64(s.last)) {
 		switch n {
 		case 0:
 			parts = append(parts, "the last day")
@@ -181,11 +180,11 @@ func (w englishDescriber) monthDays(s *dayMatcher, months string) string {
 		parts = append(parts, fmt.Sprintf("the working day nearest to %d days before the last day", s.nearest))
 	}
 
-	return "on " + w.list(parts) + " of " + months
+	return "on " + en.list(parts) + " of " + months
 }
 
 // weekdays describes recurring weekdays: "on Mondays and Fridays".
-func (w englishDescriber) weekdays(s *dayMatcher, months string) string {
+func (en englishDescriber) weekdays(s *dayMatcher, months string) string {
 	var parts []string
 	switch from, to, isRange := contiguous(uint64(s.dow), 7); {
 	case s.dow == workingDays:
@@ -197,18 +196,18 @@ func (w englishDescriber) weekdays(s *dayMatcher, months string) string {
 	case isRange && bits.OnesCount8(s.dow) > 3:
 		parts = append(parts, fmt.Sprintf("%ss to %ss", time.Weekday(from), time.Weekday(to)))
 	default:
-		parts = formatEach(values(uint64(s.dow)), func(d int) string { return time.Weekday(d).String() + "s" })
+		parts = formatEach(setBits(uint64(s.dow)), func(d int) string { return time.Weekday(d).String() + "s" })
 	}
 
 	if s.hasNth {
-		parts = append(parts, w.list(w.nths(s))+" of "+months)
+		parts = append(parts, en.list(en.nthWeekdays(s))+" of "+months)
 	}
 
-	return "on " + w.list(parts)
+	return "on " + en.list(parts)
 }
 
-// oneOf describes weekdays as alternatives: "a Monday or a Friday".
-func (w englishDescriber) oneOf(s *dayMatcher) string {
+// weekdayAlternatives describes weekdays as alternatives: "a Monday or a Friday".
+func (en englishDescriber) weekdayAlternatives(s *dayMatcher) string {
 	var parts []string
 	switch s.dow {
 	case workingDays:
@@ -216,17 +215,17 @@ func (w englishDescriber) oneOf(s *dayMatcher) string {
 	case weekend:
 		parts = append(parts, "on a weekend")
 	default:
-		parts = formatEach(values(uint64(s.dow)), func(d int) string { return "a " + time.Weekday(d).String() })
+		parts = formatEach(setBits(uint64(s.dow)), func(d int) string { return "a " + time.Weekday(d).String() })
 	}
-	return joinList(append(parts, w.nths(s)...), ", ", " or ")
+	return joinList(append(parts, en.nthWeekdays(s)...), ", ", " or ")
 }
 
-// nths describes numbered weekdays: "the second Friday".
-func (w englishDescriber) nths(s *dayMatcher) []string {
+// nthWeekdays describes numbered weekdays: "the second Friday".
+func (en englishDescriber) nthWeekdays(s *dayMatcher) []string {
 	words := [...]string{"last", "first", "second", "third", "fourth", "fifth"}
 	var parts []string
 	for _, n := range [...]int{1, 2, 3, 4, 5, 0} {
-		for _, d := range values(uint64(s.nth[n])) {
+		for _, d := range setBits(uint64(s.nth[n])) {
 			parts = append(parts, "the "+words[n]+" "+time.Weekday(d).String())
 		}
 	}
@@ -234,19 +233,19 @@ func (w englishDescriber) nths(s *dayMatcher) []string {
 }
 
 // months lists the matching months by name, or returns "" if all match.
-func (w englishDescriber) months(c *timeMatcher) string {
-	if c.month == allMonths {
+func (en englishDescriber) months(tm *timeMatcher) string {
+	if tm.month == allMonths {
 		return ""
 	}
-	return w.list(formatEach(values(uint64(c.month)), func(m int) string { return time.Month(m).String() }))
+	return en.list(formatEach(setBits(uint64(tm.month)), func(m int) string { return time.Month(m).String() }))
 }
 
-func (w englishDescriber) years(c *timeMatcher) string {
-	ys := c.yearsOf()
+func (en englishDescriber) years(tm *timeMatcher) string {
+	ys := tm.yearRanges()
 	if ys == nil {
 		return ""
 	}
-	return "in " + w.list(ys)
+	return "in " + en.list(ys)
 }
 
 func (englishDescriber) list(items []string) string { return joinList(items, ", ", " and ") }

@@ -33,49 +33,49 @@ func (chineseDescriber) duration(d time.Duration) string {
 	return strings.Join(parts, " ")
 }
 
-func (w chineseDescriber) sentence(c *timeMatcher) string {
-	days := w.days(c)
-	if days == "" && c.form() == formTimes {
+func (zh chineseDescriber) sentence(tm *timeMatcher) string {
+	days := zh.days(tm)
+	if days == "" && tm.descriptionStyle() == styleTimes {
 		days = "每天"
 	}
-	years := w.years(c)
-	if years == "" && c.month != allMonths {
+	years := zh.years(tm)
+	if years == "" && tm.month != allMonths {
 		years = "每年"
 	}
-	return phrase(years, days, w.clock(c))
+	return joinNonEmpty(years, days, zh.timeOfDay(tm))
 }
 
-func (w chineseDescriber) clock(c *timeMatcher) string {
-	minute, hours := bits.TrailingZeros64(c.minute), uint64(c.hour)
-	switch c.form() {
-	case formTimes:
-		return w.list(c.times())
-	case formSeconds:
-		return phrase(w.hours(c), w.within(c)+w.ticks(c.second, "秒", "秒"))
-	case formMinutes:
-		return phrase(w.hours(c), w.perHour(c)+w.ticks(c.minute, "分钟", "分"))
-	case formHourly:
+func (zh chineseDescriber) timeOfDay(tm *timeMatcher) string {
+	minute, hours := bits.TrailingZeros64(tm.minute), uint64(tm.hour)
+	switch tm.descriptionStyle() {
+	case styleTimes:
+		return zh.list(tm.times())
+	case styleSeconds:
+		return joinNonEmpty(zh.hours(tm), zh.enclosingMinutes(tm)+zh.secondsOrMinutes(tm.second, "秒", "秒"))
+	case styleMinutes:
+		return joinNonEmpty(zh.hours(tm), zh.perHour(tm)+zh.secondsOrMinutes(tm.minute, "分钟", "分"))
+	case styleHourly:
 		if minute == 0 {
 			return "每小时整点"
 		}
 		return fmt.Sprintf("每小时第 %d 分", minute)
-	case formEvery:
+	case styleHourStep:
 		start, step, _ := evenlySpaced(hours, 24)
 		if start == 0 && minute == 0 {
 			return fmt.Sprintf("每 %d 小时", step)
 		}
 		return fmt.Sprintf("从 %02d:%02d 起每 %d 小时", start, minute, step)
-	case formHourSpan:
+	case styleHourRange:
 		from, to, _ := contiguous(hours, 24)
 		return fmt.Sprintf("%02d:%02d 至 %02d:%02d 每小时", from, minute, to, minute)
 	default:
-		return fmt.Sprintf("%s第 %d 分", w.hourList(hours), minute)
+		return fmt.Sprintf("%s第 %d 分", zh.hourList(hours), minute)
 	}
 }
 
-// ticks describes the matching seconds or minutes. unit is the word for a duration
+// secondsOrMinutes describes the matching seconds or minutes. unit is the word for a duration
 // (分钟), and name the word for a clock position (分).
-func (w chineseDescriber) ticks(mask uint64, unit, name string) string {
+func (zh chineseDescriber) secondsOrMinutes(mask uint64, unit, name string) string {
 	start, step, even := evenlySpaced(mask, 60)
 	from, to, isRange := contiguous(mask, 60)
 	switch {
@@ -88,54 +88,54 @@ func (w chineseDescriber) ticks(mask uint64, unit, name string) string {
 	case isRange && from < to && to-from >= 2:
 		return fmt.Sprintf("第 %d 至 %d %s", from, to, name)
 	default:
-		return fmt.Sprintf("第 %s %s", w.list(formatEach(values(mask), strconv.Itoa)), name)
+		return fmt.Sprintf("第 %s %s", zh.list(formatEach(setBits(mask), strconv.Itoa)), name)
 	}
 }
 
 // perHour returns the "every hour" prefix for unevenly spaced minutes.
-func (w chineseDescriber) perHour(c *timeMatcher) string {
-	if _, _, even := evenlySpaced(c.minute, 60); even || c.hour != allHours {
+func (zh chineseDescriber) perHour(tm *timeMatcher) string {
+	if _, _, even := evenlySpaced(tm.minute, 60); even || tm.hour != allHours {
 		return ""
 	}
 	return "每小时"
 }
 
-func (w chineseDescriber) within(c *timeMatcher) string {
-	_, _, even := evenlySpaced(c.second, 60)
+func (zh chineseDescriber) enclosingMinutes(tm *timeMatcher) string {
+	_, _, even := evenlySpaced(tm.second, 60)
 	switch {
-	case c.minute == allSixty && even:
+	case tm.minute == allSixty && even:
 		return ""
-	case c.minute == allSixty:
+	case tm.minute == allSixty:
 		return "每分钟"
 	default:
-		return w.perHour(c) + w.ticks(c.minute, "分钟", "分") + "的"
+		return zh.perHour(tm) + zh.secondsOrMinutes(tm.minute, "分钟", "分") + "的"
 	}
 }
 
-func (w chineseDescriber) hours(c *timeMatcher) string {
-	from, to, isRange := contiguous(uint64(c.hour), 24)
+func (zh chineseDescriber) hours(tm *timeMatcher) string {
+	from, to, isRange := contiguous(uint64(tm.hour), 24)
 	switch {
-	case c.hour == allHours:
+	case tm.hour == allHours:
 		return ""
 	case isRange:
 		return fmt.Sprintf("%02d:00 至 %02d:59", from, to)
 	default:
-		return w.hourList(uint64(c.hour))
+		return zh.hourList(uint64(tm.hour))
 	}
 }
 
-func (w chineseDescriber) hourList(hours uint64) string {
-	return w.list(formatEach(values(hours), strconv.Itoa)) + " 时"
+func (zh chineseDescriber) hourList(hours uint64) string {
+	return zh.list(formatEach(setBits(hours), strconv.Itoa)) + " 时"
 }
 
-func (w chineseDescriber) days(c *timeMatcher) string {
-	s := &c.days
-	months := w.months(c)
-	dow := w.weekdays(s, months == "")
+func (zh chineseDescriber) days(tm *timeMatcher) string {
+	s := &tm.days
+	months := zh.months(tm)
+	dow := zh.weekdays(s, months == "")
 
 	switch {
 	case s.anyDOM && s.anyDOW:
-		if months != "" && c.form() == formTimes {
+		if months != "" && tm.descriptionStyle() == styleTimes {
 			return months + "每天"
 		}
 		return months
@@ -145,7 +145,7 @@ func (w chineseDescriber) days(c *timeMatcher) string {
 		return months + "的" + dow
 	}
 
-	dom := months + w.monthDays(s)
+	dom := months + zh.monthDays(s)
 	if months == "" {
 		dom = "每月" + dom
 	}
@@ -154,21 +154,21 @@ func (w chineseDescriber) days(c *timeMatcher) string {
 	case s.anyDOW:
 		return dom
 	case s.both:
-		return dom + "且为" + w.oneOf(s)
+		return dom + "且为" + zh.weekdayAlternatives(s)
 	default:
 		return dom + "以及" + dow
 	}
 }
 
-func (w chineseDescriber) monthDays(s *dayMatcher) string {
+func (zh chineseDescriber) monthDays(s *dayMatcher) string {
 	var parts []string
 	if from, to, ok := contiguous(uint64(s.dom>>1), 31); ok && to-from >= 2 {
 		parts = append(parts, fmt.Sprintf(" %d 至 %d 日", from+1, to+1))
 	} else if s.dom != 0 {
-		parts = append(parts, " "+w.list(formatEach(values(uint64(s.dom)), strconv.Itoa))+" 日")
+		parts = append(parts, " "+zh.list(formatEach(setBits(uint64(s.dom)), strconv.Itoa))+" 日")
 	}
 
-	for _, n := range values(uint64(s.last)) {
+	for _, n := range setBits(uint64(s.last)) {
 		if n == 0 {
 			parts = append(parts, "最后一天")
 		} else {
@@ -185,10 +185,10 @@ func (w chineseDescriber) monthDays(s *dayMatcher) string {
 		parts = append(parts, fmt.Sprintf("离倒数第 %d 天最近的工作日", s.nearest+1))
 	}
 
-	return w.list(parts)
+	return zh.list(parts)
 }
 
-func (w chineseDescriber) weekdays(s *dayMatcher, everyMonth bool) string {
+func (zh chineseDescriber) weekdays(s *dayMatcher, everyMonth bool) string {
 	var parts []string
 	switch {
 	case s.dow == workingDays:
@@ -198,19 +198,19 @@ func (w chineseDescriber) weekdays(s *dayMatcher, everyMonth bool) string {
 	case s.dow == 1<<7-1:
 		parts = append(parts, "每周每天")
 	case s.dow != 0:
-		parts = append(parts, "每周"+w.list(w.numerals(s.dow)))
+		parts = append(parts, "每周"+zh.list(zh.numerals(s.dow)))
 	}
 
 	if s.hasNth && everyMonth {
-		parts = append(parts, "每月"+w.list(w.nths(s)))
+		parts = append(parts, "每月"+zh.list(zh.nthWeekdays(s)))
 	} else if s.hasNth {
-		parts = append(parts, w.list(w.nths(s)))
+		parts = append(parts, zh.list(zh.nthWeekdays(s)))
 	}
 
 	return strings.Join(parts, "以及")
 }
 
-func (w chineseDescriber) oneOf(s *dayMatcher) string {
+func (zh chineseDescriber) weekdayAlternatives(s *dayMatcher) string {
 	var parts []string
 	switch {
 	case s.dow == workingDays:
@@ -218,16 +218,16 @@ func (w chineseDescriber) oneOf(s *dayMatcher) string {
 	case s.dow == weekend:
 		parts = append(parts, "周末")
 	case s.dow != 0:
-		parts = append(parts, "星期"+w.list(w.numerals(s.dow)))
+		parts = append(parts, "星期"+zh.list(zh.numerals(s.dow)))
 	}
-	return strings.Join(append(parts, w.nths(s)...), "或")
+	return strings.Join(append(parts, zh.nthWeekdays(s)...), "或")
 }
 
-func (w chineseDescriber) nths(s *dayMatcher) []string {
+func (zh chineseDescriber) nthWeekdays(s *dayMatcher) []string {
 	words := [...]string{"最后一个", "第一个", "第二个", "第三个", "第四个", "第五个"}
 	var parts []string
 	for _, n := range [...]int{1, 2, 3, 4, 5, 0} {
-		for _, d := range w.numerals(s.nth[n]) {
+		for _, d := range zh.numerals(s.nth[n]) {
 			parts = append(parts, words[n]+"星期"+d)
 		}
 	}
@@ -235,7 +235,7 @@ func (w chineseDescriber) nths(s *dayMatcher) []string {
 }
 
 // numerals returns the Chinese weekday numerals, Monday first.
-func (w chineseDescriber) numerals(dow uint8) []string {
+func (zh chineseDescriber) numerals(dow uint8) []string {
 	var ds []string
 	names := [...]string{"一", "二", "三", "四", "五", "六", "日"}
 	if from, to, ok := contiguous(uint64(dow), 7); ok && bits.OnesCount8(dow) > 3 {
@@ -249,19 +249,19 @@ func (w chineseDescriber) numerals(dow uint8) []string {
 	return ds
 }
 
-func (w chineseDescriber) months(c *timeMatcher) string {
-	if c.month == allMonths {
+func (zh chineseDescriber) months(tm *timeMatcher) string {
+	if tm.month == allMonths {
 		return ""
 	}
-	return w.list(formatEach(values(uint64(c.month)), strconv.Itoa)) + " 月"
+	return zh.list(formatEach(setBits(uint64(tm.month)), strconv.Itoa)) + " 月"
 }
 
-func (w chineseDescriber) years(c *timeMatcher) string {
-	ys := c.yearsOf()
+func (zh chineseDescriber) years(tm *timeMatcher) string {
+	ys := tm.yearRanges()
 	if ys == nil {
 		return ""
 	}
-	return w.list(ys) + " 年"
+	return zh.list(ys) + " 年"
 }
 
 func (chineseDescriber) list(items []string) string { return strings.Join(items, "、") }

@@ -179,7 +179,7 @@ func checkRobfig(t *testing.T, expr, zone string, at time.Time) {
 		a, b := skip.Next(at), both.Next(at)
 		if want.IsZero() {
 			if limit := at.AddDate(5, 0, 0); !a.IsZero() && a.Year() < limit.Year() {
-				t.Errorf("%q %s: Next(%v) = %v, theirs is never", expr, zone, at, a)
+				t.Errorf("%q %s: Next(%v) = %v, but the reference never fires", expr, zone, at, a)
 			}
 			return
 		}

@@ -15,12 +15,12 @@ func (e *Expr) nextUnix(t int64) (int64, bool) {
 
 	t = max(t, unixStart)
 	switch {
-	case e.elapsed:
+	case e.ignoresDSTPolicy:
 		return e.nextElapsed(t, false)
 	case e.opts.DST == Both:
 		return e.nextElapsed(t, true)
 	case e.opts.DST == Shift:
-		return e.nextShift(t)
+		return e.nextWithShift(t)
 	default:
 		return e.nextFixed(t, e.opts.DST == RunOnce)
 	}
@@ -34,12 +34,12 @@ func (e *Expr) prevUnix(t int64) (int64, bool) {
 
 	t = min(t, unixEnd)
 	switch {
-	case e.elapsed:
+	case e.ignoresDSTPolicy:
 		return e.prevElapsed(t, false)
 	case e.opts.DST == Both:
 		return e.prevElapsed(t, true)
 	case e.opts.DST == Shift:
-		return e.prevShift(t)
+		return e.prevWithShift(t)
 	default:
 		return e.prevFixed(t, e.opts.DST == RunOnce)
 	}
@@ -49,75 +49,75 @@ func (e *Expr) prevUnix(t int64) (int64, bool) {
 // repeats fires only once. If fireSkipped is set, a local time that DST skips fires
 // right after the clocks move forward.
 func (e *Expr) nextFixed(t int64, fireSkipped bool) (int64, bool) {
-	s := &e.zone.periods[e.zone.at(t)]
-	l := max(t+s.offset, s.frontier)
+	s := &e.zone.periods[e.zone.periodAt(t)]
+	local := max(t+s.offset, s.prevEnd)
 	if t == s.start && fireSkipped {
-		l = s.frontier // include the gap that ends at t
+		local = s.prevEnd // include the gap that ends at t
 	}
 
 	for {
-		r, ok := e.matcher.next(l)
+		match, ok := e.matcher.next(local)
 		if !ok {
 			return 0, false
 		}
-		s = &e.zone.periods[e.zone.atLocal(r)]
+		s = &e.zone.periods[e.zone.periodAtLocal(match)]
 
 		switch {
-		case r >= s.startLocal():
-			return r - s.offset, true
+		case match >= s.startLocal():
+			return match - s.offset, true
 		case fireSkipped:
 			return s.start, true
 		}
 
-		l = s.startLocal()
+		local = s.startLocal()
 	}
 }
 
 func (e *Expr) prevFixed(t int64, fireSkipped bool) (int64, bool) {
-	s := &e.zone.periods[e.zone.at(t)]
-	l := t + s.offset
-	if l < s.frontier {
-		l = s.frontier - 1 // t is in a repeated hour, whose first pass is over
+	s := &e.zone.periods[e.zone.periodAt(t)]
+	local := t + s.offset
+	if local < s.prevEnd {
+		local = s.prevEnd - 1 // t is in a repeated hour, whose first pass is over
 	}
 
 	for {
-		r, ok := e.matcher.prev(l)
+		match, ok := e.matcher.prev(local)
 		if !ok {
 			return 0, false
 		}
-		s = &e.zone.periods[e.zone.atLocal(r)]
+		s = &e.zone.periods[e.zone.periodAtLocal(match)]
 
 		switch {
-		case r >= s.startLocal():
-			return r - s.offset, true
+		case match >= s.startLocal():
+			return match - s.offset, true
 		case fireSkipped:
 			return s.start, true
 		}
 
-		l = s.frontier - 1
+		local = s.prevEnd - 1
 	}
 }
 
-// nextShift returns the first firing at or after Unix time t under the [Shift]
+// nextWithShift returns the first firing at or after Unix time t under the [Shift]
 // policy. That policy delays a time skipped by DST by the length of the gap, so
 // 02:30 becomes 03:30. A regular firing at 03:15 would then come first, so both
 // kinds are searched.
-func (e *Expr) nextShift(t int64) (int64, bool) {
-	s := &e.zone.periods[e.zone.at(t)]
-	best, found := e.nextShifted(s, t)
+func (e *Expr) nextWithShift(t int64) (int64, bool) {
+	s := &e.zone.periods[e.zone.periodAt(t)]
+	best, found := e.nextFromGap(s, t)
 
-	r, ok := e.matcher.next(max(t+s.offset, s.frontier))
+	match, ok := e.matcher.next(max(t+s.offset, s.prevEnd))
 	if !ok {
 		return best, found
 	}
 
-	s = &e.zone.periods[e.zone.atLocal(r)]
-	next := r - s.offset
-	if r < s.startLocal() {
-		next = r - s.frontier + s.start
+	s = &e.zone.periods[e.zone.periodAtLocal(match)]
+	next := match - s.offset
+	if match < s.startLocal() {
+		next = match - s.prevEnd + s.start
 		// A regular match just after the gap may fire earlier.
-		if r, ok = e.matcher.next(s.startLocal()); ok {
-			next = min(next, r-s.offset)
+		if match, ok = e.matcher.next(s.startLocal()); ok {
+			next = min(next, match-s.offset)
 		}
 	}
 
@@ -127,50 +127,50 @@ func (e *Expr) nextShift(t int64) (int64, bool) {
 	return next, true
 }
 
-// nextShifted is like nextShift, but considers only the local times that were
+// nextFromGap is like nextWithShift, but considers only the local times that were
 // skipped when the clocks moved forward at the start of s.
-func (e *Expr) nextShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
-	if t-s.start >= s.startLocal()-s.frontier {
+func (e *Expr) nextFromGap(s *zoneOffsetPeriod, t int64) (int64, bool) {
+	if t-s.start >= s.startLocal()-s.prevEnd {
 		return 0, false
 	}
-	r, ok := e.matcher.next(t - s.start + s.frontier)
-	return r - s.frontier + s.start, ok && r < s.startLocal()
+	match, ok := e.matcher.next(t - s.start + s.prevEnd)
+	return match - s.prevEnd + s.start, ok && match < s.startLocal()
 }
 
-func (e *Expr) prevShift(t int64) (int64, bool) {
-	s := &e.zone.periods[e.zone.at(t)]
-	l := t + s.offset
-	if l < s.frontier {
-		l = s.frontier - 1
+func (e *Expr) prevWithShift(t int64) (int64, bool) {
+	s := &e.zone.periods[e.zone.periodAt(t)]
+	local := t + s.offset
+	if local < s.prevEnd {
+		local = s.prevEnd - 1
 	}
 
 	for {
-		r, ok := e.matcher.prev(l)
+		match, ok := e.matcher.prev(local)
 		if !ok {
 			return 0, false
 		}
-		s = &e.zone.periods[e.zone.atLocal(r)]
+		s = &e.zone.periods[e.zone.periodAtLocal(match)]
 
-		best, found := e.prevShifted(s, t)
-		if r >= s.startLocal() && (!found || r-s.offset > best) {
-			return r - s.offset, true
+		best, found := e.prevFromGap(s, t)
+		if match >= s.startLocal() && (!found || match-s.offset > best) {
+			return match - s.offset, true
 		}
 
 		if found {
 			return best, true
 		}
 
-		l = s.frontier - 1
+		local = s.prevEnd - 1
 	}
 }
 
-// prevShifted is like nextShifted, but returns the last firing at or before t.
-func (e *Expr) prevShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
-	if s.startLocal() <= s.frontier {
+// prevFromGap is like nextFromGap, but returns the last firing at or before t.
+func (e *Expr) prevFromGap(s *zoneOffsetPeriod, t int64) (int64, bool) {
+	if s.startLocal() <= s.prevEnd {
 		return 0, false
 	}
-	r, ok := e.matcher.prev(min(t-s.start+s.frontier, s.startLocal()-1))
-	return r - s.frontier + s.start, ok && r >= s.frontier
+	match, ok := e.matcher.prev(min(t-s.start+s.prevEnd, s.startLocal()-1))
+	return match - s.prevEnd + s.start, ok && match >= s.prevEnd
 }
 
 // nextElapsed returns the first firing at or after Unix time t. A local time that
@@ -178,17 +178,17 @@ func (e *Expr) prevShifted(s *zoneOffsetPeriod, t int64) (int64, bool) {
 // right after the clocks move forward.
 func (e *Expr) nextElapsed(t int64, fireSkipped bool) (int64, bool) {
 	z := e.zone
-	k := z.at(t)
+	k := z.periodAt(t)
 	s := &z.periods[k]
-	l := t + s.offset
+	local := t + s.offset
 	if fireSkipped && t == s.start {
-		l = min(l, s.frontier)
+		local = min(local, s.prevEnd)
 	}
 
 	for {
-		r, ok := e.matcher.next(l)
-		if ok && r < z.endLocal(k) {
-			return max(r-s.offset, s.start), true
+		match, ok := e.matcher.next(local)
+		if ok && match < z.endLocal(k) {
+			return max(match-s.offset, s.start), true
 		}
 
 		// No match in this period; continue in the next.
@@ -198,35 +198,35 @@ func (e *Expr) nextElapsed(t int64, fireSkipped bool) (int64, bool) {
 		}
 		s = &z.periods[k]
 
-		if s.startLocal() >= l {
+		if s.startLocal() >= local {
 			// This transition repeats no local time from l on. Neither do later
 			// ones, since periods are longer than overlaps, so jump to r.
 			if !ok {
 				return 0, false
 			}
-			k = max(k, z.atLocal(r))
+			k = max(k, z.periodAtLocal(match))
 			s = &z.periods[k]
-			l = r
+			local = match
 		} else {
-			l = s.startLocal()
+			local = s.startLocal()
 		}
 
 		if !fireSkipped {
-			l = max(l, s.startLocal())
+			local = max(local, s.startLocal())
 		}
 	}
 }
 
 func (e *Expr) prevElapsed(t int64, fireSkipped bool) (int64, bool) {
 	z := e.zone
-	k := z.at(t)
+	k := z.periodAt(t)
 	s := &z.periods[k]
-	l := t + s.offset
+	local := t + s.offset
 
 	for {
-		r, ok := e.matcher.prev(l)
-		if ok && (r >= s.startLocal() || fireSkipped && r >= s.frontier) {
-			return max(r-s.offset, s.start), true
+		match, ok := e.matcher.prev(local)
+		if ok && (match >= s.startLocal() || fireSkipped && match >= s.prevEnd) {
+			return max(match-s.offset, s.start), true
 		}
 
 		k--
@@ -235,19 +235,19 @@ func (e *Expr) prevElapsed(t int64, fireSkipped bool) (int64, bool) {
 		}
 
 		end := z.endLocal(k) - 1
-		if end > l {
-			l = end // search the first pass of the repeated times
+		if end > local {
+			local = end // search the first pass of the repeated times
 		} else {
 			if !ok {
 				return 0, false
 			}
 			// Nothing matches between r and l. If r repeats, use its second pass.
-			j := z.atLocal(r)
-			if j < k && z.periods[j+1].startLocal() <= r {
+			j := z.periodAtLocal(match)
+			if j < k && z.periods[j+1].startLocal() <= match {
 				j++
 			}
 			k = min(k, j)
-			l = min(r, z.endLocal(k)-1)
+			local = min(match, z.endLocal(k)-1)
 		}
 
 		s = &z.periods[k]

@@ -10,12 +10,12 @@ import (
 // same schedule and the same string.
 func (e *Expr) String() string {
 	a := e.AST()
-	return a.text(e.opts.Dialect)
+	return a.format(e.opts.Dialect)
 }
 
-func (a *AST) text(d Dialect) string {
+func (a *AST) format(d Dialect) string {
 	p := exprPrinter{dialect: d}
-	p.ast(a)
+	p.writeAST(a)
 	return string(p.buf)
 }
 
@@ -25,131 +25,116 @@ type exprPrinter struct {
 	field   Field
 }
 
-func (p *exprPrinter) text(s string) { p.buf = append(p.buf, s...) }
+func (p *exprPrinter) write(s string) { p.buf = append(p.buf, s...) }
 
-func (p *exprPrinter) ast(a *AST) {
+func (p *exprPrinter) writeAST(a *AST) {
 	if a.Zone != "" {
-		p.text("CRON_TZ=" + a.Zone + " ")
+		p.write("CRON_TZ=" + a.Zone + " ")
 	}
 
 	switch {
 	case a.Every > 0:
-		p.text("@every " + a.Every.String())
+		p.write("@every " + a.Every.String())
 		return
 	case a.Macro != "":
-		p.text(a.Macro)
+		p.write(a.Macro)
 		return
 	}
 
-	for _, f := range [...]struct {
-		field Field
-		node  Node
-	}{
-		{FieldSecond, a.Second},
-		{FieldMinute, a.Minute},
-		{FieldHour, a.Hour},
-		{FieldDayOfMonth, a.DayOfMonth},
-		{FieldMonth, a.Month},
-		{FieldDayOfWeek, a.DayOfWeek},
-		{FieldYear, a.Year},
-	} {
-		if f.node == nil {
-			continue
-		}
-
+	for field, node := range a.fields() {
 		if n := len(p.buf); n > 0 && p.buf[n-1] != ' ' {
-			p.text(" ")
+			p.write(" ")
 		}
-		if f.field == FieldDayOfWeek && a.Both {
-			p.text("+")
+		if field == FieldDayOfWeek && a.Both {
+			p.write("+")
 		}
 
-		p.field = f.field
-		p.node(f.node)
+		p.field = field
+		p.writeNode(node)
 	}
 }
 
-func (p *exprPrinter) node(n Node) {
+func (p *exprPrinter) writeNode(n Node) {
 	switch n := n.(type) {
 	case Wildcard:
 		if n.Question && p.dialect.Has(quartzDays) {
-			p.text("?")
+			p.write("?")
 		} else {
-			p.text("*")
+			p.write("*")
 		}
 	case Value:
-		p.value(n.N)
+		p.writeValue(n.N)
 	case Range:
-		p.span(n)
+		p.writeRange(n)
 	case Step:
-		p.node(n.Of)
-		p.text("/" + strconv.Itoa(n.N))
+		p.writeNode(n.Of)
+		p.write("/" + strconv.Itoa(n.N))
 	case List:
 		for i, item := range n.Items {
 			if i > 0 {
-				p.text(",")
+				p.write(",")
 			}
-			p.node(item)
+			p.writeNode(item)
 		}
 	case Last:
-		p.fromLast(n.Before)
+		p.writeLastDay(n.Before)
 	case NearestWeekday:
 		if n.Last {
-			p.fromLast(n.Day)
+			p.writeLastDay(n.Day)
 		} else {
-			p.text(strconv.Itoa(n.Day))
+			p.write(strconv.Itoa(n.Day))
 		}
-		p.text("W")
+		p.write("W")
 	case NthWeekday:
-		p.value(int(n.Weekday))
+		p.writeValue(int(n.Weekday))
 		if n.N == LastWeek {
-			p.text("#L")
+			p.write("#L")
 		} else {
-			p.text("#" + strconv.Itoa(n.N))
+			p.write("#" + strconv.Itoa(n.N))
 		}
 	case Hash:
-		p.text("H")
+		p.write("H")
 		if !n.Bare {
-			p.text("(")
-			p.span(Range{n.From, n.To})
-			p.text(")")
+			p.write("(")
+			p.writeRange(Range{n.From, n.To})
+			p.write(")")
 		}
 	}
 }
 
-// value writes one number of a cron field, or its name if it is a weekday.
-func (p *exprPrinter) value(n int) {
+// writeValue writes one number of a cron field, or its name if it is a weekday.
+func (p *exprPrinter) writeValue(n int) {
 	if p.field == FieldDayOfWeek {
-		p.text(dayName(time.Weekday(n % 7)))
+		p.write(dayName(time.Weekday(n % 7)))
 		return
 	}
-	p.text(strconv.Itoa(n))
+	p.write(strconv.Itoa(n))
 }
 
-// span writes a range such as "MON-FRI". The weekday range "0-7" covers the whole
+// writeRange writes a range such as "MON-FRI". The weekday range "0-7" covers the whole
 // week and stays numeric, because "SUN-SUN" would mean one day. That range never
 // occurs in the Quartz dialect, where 7 is Saturday.
-func (p *exprPrinter) span(r Range) {
+func (p *exprPrinter) writeRange(r Range) {
 	if p.field == FieldDayOfWeek && r.From == 0 && r.To == 7 {
-		p.text("0-7")
+		p.write("0-7")
 		return
 	}
-	p.value(r.From)
-	p.text("-")
-	p.value(r.To)
+	p.writeValue(r.From)
+	p.write("-")
+	p.writeValue(r.To)
 }
 
-func (p *exprPrinter) fromLast(before int) {
-	p.text("L")
+func (p *exprPrinter) writeLastDay(before int) {
+	p.write("L")
 	if before > 0 {
-		p.text("-" + strconv.Itoa(before))
+		p.write("-" + strconv.Itoa(before))
 	}
 }
 
 func dayName(w time.Weekday) string { return dayNames[3*w : 3*w+3] }
 
-func (f Field) text(d Dialect, n Node) string {
+func (f Field) format(d Dialect, n Node) string {
 	p := exprPrinter{dialect: d, field: f}
-	p.node(n)
+	p.writeNode(n)
 	return string(p.buf)
 }

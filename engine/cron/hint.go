@@ -12,10 +12,10 @@ import (
 // This file suggests fixes for syntax errors. Following a hint must not change
 // when the author meant the expression to fire.
 
-func (p *parser) countHint(n int, words []token) string {
+func (p *parser) fieldCountHint(n int, words []token) string {
 	switch {
 	case n == 3 && words[0].text == "every" && strings.HasPrefix(words[2].text, "minute"):
-		if step, _ := number(words[1].text); step == 0 || 60%step != 0 { // a step restarts every hour
+		if step, _ := parseDigits(words[1].text); step == 0 || 60%step != 0 { // a step restarts every hour
 			return fmt.Sprintf(message.HintDidYouMean, "@every "+words[1].text+"m")
 		}
 		return fmt.Sprintf(message.HintDidYouMean, "*/"+words[1].text+" * * * *")
@@ -57,11 +57,11 @@ func macroHint(name string) string {
 }
 
 func durationHint(arg string) string {
-	if _, digits := number(arg); digits {
+	if _, digits := parseDigits(arg); digits {
 		return fmt.Sprintf(message.HintDidYouMean, arg+"s")
 	}
 	if n, ok := strings.CutSuffix(arg, "d"); ok {
-		if v, digits := number(n); digits && v < 10000 {
+		if v, digits := parseDigits(n); digits && v < 10000 {
 			return fmt.Sprintf(message.HintDaysAsHours, v*24)
 		}
 	}
@@ -98,7 +98,7 @@ func charHint(c rune) string {
 // starHint returns an error hint that suggests */n for the typo *n.
 func starHint(text string) string {
 	if n := strings.Trim(text, "*"); n != text {
-		if _, digits := number(n); digits && strings.Count(text, "*") == 1 {
+		if _, digits := parseDigits(n); digits && strings.Count(text, "*") == 1 {
 			return fmt.Sprintf(message.HintDidYouMean, "*/"+n)
 		}
 	}
@@ -127,7 +127,7 @@ func (p *parser) rangeHint(n int) string {
 }
 
 func (p *parser) nameHint(s string) string {
-	up := strings.ToUpper(s)
+	upper := strings.ToUpper(s)
 	names, other, wrongFieldHint := "", "", ""
 	switch p.field {
 	case FieldMonth:
@@ -135,25 +135,25 @@ func (p *parser) nameHint(s string) string {
 	case FieldDayOfWeek:
 		names, other, wrongFieldHint = dayNames, monthNames, message.HintIsMonth
 	case FieldDayOfMonth:
-		if up == "L" || strings.TrimLeft(up, "0123456789") == "W" {
+		if upper == "L" || strings.TrimLeft(upper, "0123456789") == "W" {
 			return message.HintUppercase
 		}
 	default:
 	}
 
-	if up == "H" {
+	if upper == "H" {
 		return message.HintRequiresHashed
 	}
 	if nameIndex(other, s) >= 0 {
-		return fmt.Sprintf(wrongFieldHint, up)
+		return fmt.Sprintf(wrongFieldHint, upper)
 	}
 
 	if len(s) > 3 && nameIndex(names, s[:3]) >= 0 {
-		return fmt.Sprintf(message.HintDidYouMean, up[:3])
+		return fmt.Sprintf(message.HintDidYouMean, upper[:3])
 	}
 
 	for i := 0; i < len(names); i += 3 {
-		if suggest.Near(up, names[i:i+3]) {
+		if suggest.Near(upper, names[i:i+3]) {
 			return fmt.Sprintf(message.HintDidYouMean, names[i:i+3])
 		}
 	}

@@ -50,7 +50,7 @@ func (p *parser) explainForeignSyntax(pos int) {
 	_, wrapped := cutAWSWrapper(text)
 	switch rate := awsRate.FindStringSubmatch(text); {
 	case rate != nil:
-		count, _ := number(rate[1])
+		count, _ := parseDigits(rate[1])
 		if rate[2] == "day" {
 			count, rate[2] = 24*count, "hour"
 		}

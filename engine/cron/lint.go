@@ -67,72 +67,72 @@ func (f Finding) String() string { return fmt.Sprintf("%s: %s: %s", f.Severity, 
 func (e *Expr) Lint(from, to time.Time) []Finding {
 	l := linter{e: e, ast: e.AST(), from: from, to: to}
 	if e.every > 0 {
-		l.everyDays()
-		return l.found
+		l.checkIntervalDrift()
+		return l.findings
 	}
 
-	if l.firings() {
-		l.dayFields()
-		l.starMinute()
-		l.weekdays()
-		l.everyField()
-		l.years()
-		l.months()
-		l.transitions()
+	if l.checkFirings() {
+		l.checkDayFields()
+		l.checkWildcardMinute()
+		l.checkWeekdayNumbers()
+		l.checkFieldItems()
+		l.checkSkippedYears()
+		l.checkSkippedMonths()
+		l.checkTransitions()
 	}
 
-	slices.SortStableFunc(l.found, func(a, b Finding) int { return int(b.Severity) - int(a.Severity) })
-	return l.found
+	slices.SortStableFunc(l.findings, func(a, b Finding) int { return int(b.Severity) - int(a.Severity) })
+	return l.findings
 }
 
 type linter struct {
 	e        *Expr
 	ast      AST
 	from, to time.Time
-	found    []Finding
+	findings []Finding
 }
 
 func (l *linter) add(s Severity, r Rule, f Field, times []time.Time, format string, args ...any) {
-	l.found = append(l.found, Finding{s, r, f, fmt.Sprintf(format, args...), times})
+	l.findings = append(l.findings, Finding{s, r, f, fmt.Sprintf(format, args...), times})
 }
 
-// firings adds a finding if the expression does not fire in the checked period, and
+// checkFirings adds a finding if the expression does not fire in the checked period, and
 // reports whether it ever fires again.
-func (l *linter) firings() bool {
+func (l *linter) checkFirings() bool {
 	next := l.e.Next(l.from.Add(-1))
 	switch {
 	case !next.IsZero() && next.Before(l.to):
 		return true
 	case !next.IsZero():
-		l.add(Note, RuleQuiet, FieldExpression, []time.Time{next}, message.CronQuiet, date(next))
+		l.add(Note, RuleQuiet, FieldExpression, []time.Time{next}, message.CronQuiet, formatDate(next))
 		return true
 	}
 
 	if last := l.e.Prev(l.from); !last.IsZero() {
-		l.add(Fault, RuleOver, FieldExpression, []time.Time{last}, message.CronOver, date(last))
+		l.add(Fault, RuleOver, FieldExpression, []time.Time{last}, message.CronOver, formatDate(last))
 		return false
 	}
 
 	text := message.CronNoSuchDate
-	if l.ast.DayOfMonth != nil && !isWildcard(l.ast.DayOfMonth) && !isWildcard(l.ast.DayOfWeek) {
+	if !isWildcard(l.ast.DayOfMonth) && !isWildcard(l.ast.DayOfWeek) {
 		text = message.CronDaysDisjoint
 	}
 	l.add(Fault, RuleNever, FieldExpression, nil, "%s", text)
 	return false
 }
 
-// everyDays warns that "@every 24h" drifts across DST transitions.
-func (l *linter) everyDays() {
+// checkIntervalDrift warns that "@every 24h" drifts across DST transitions.
+func (l *linter) checkIntervalDrift() {
 	if l.e.every%(24*time.Hour) != 0 {
 		return
 	}
 	for _, s := range l.e.zone.periods[1:] {
 		if at := time.Unix(s.start, 0).In(l.e.zone.loc); !at.Before(l.from) && at.Before(l.to) {
 			l.add(Note, RuleEveryDay, FieldExpression, []time.Time{at},
-				message.CronEveryDrifts, l.e.every, date(at))
+				message.CronEveryDrifts, l.e.every, formatDate(at))
 			return
 		}
 	}
 }
 
-func date(t time.Time) string { return t.Format(time.DateOnly) }
+func formatDate(t time.Time) string { return t.Format(time.DateOnly) }

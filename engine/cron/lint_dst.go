@@ -7,9 +7,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// transitions reports how UTC offset changes in the checked period affect firings.
-func (l *linter) transitions() {
-	z, c := l.e.zone, &l.e.matcher
+// checkTransitions reports how UTC offset changes in the checked period affect firings.
+func (l *linter) checkTransitions() {
+	if isWildcard(l.ast.Hour) {
+		return // the elapsed time between firings is unchanged
+	}
+
+	z, tm := l.e.zone, &l.e.matcher
 	var gaps, overlaps []zoneTransition
 	for _, s := range z.periods[1:] {
 		at := time.Unix(s.start, 0)
@@ -18,21 +22,21 @@ func (l *linter) transitions() {
 		}
 
 		// The transition skips or repeats the local times in [lo, hi).
-		lo, hi := min(s.frontier, s.startLocal()), max(s.frontier, s.startLocal())
-		r, ok := c.next(lo)
+		lo, hi := min(s.prevEnd, s.startLocal()), max(s.prevEnd, s.startLocal())
+		r, ok := tm.next(lo)
 		if !ok || r >= hi {
 			continue
 		}
 
-		if s.frontier < s.startLocal() {
+		if s.prevEnd < s.startLocal() {
 			gaps = append(gaps, zoneTransition{at.In(z.loc), r})
 		} else {
 			overlaps = append(overlaps, zoneTransition{at.In(z.loc), r})
 		}
 	}
 
-	l.gaps(gaps)
-	l.overlaps(overlaps)
+	l.reportSkippedTimes(gaps)
+	l.reportRepeatedTimes(overlaps)
 }
 
 // A zoneTransition is a UTC offset change and the first firing that it skips or repeats.
@@ -41,20 +45,14 @@ type zoneTransition struct {
 	local int64
 }
 
-// wall converts local seconds to a UTC Time with the same date and clock.
-func wall(local int64) time.Time { return time.Unix(local, 0).UTC() }
-
-// gaps adds a lint finding for firings at local times that DST skips.
-func (l *linter) gaps(gaps []zoneTransition) {
+func (l *linter) reportSkippedTimes(gaps []zoneTransition) {
 	if len(gaps) == 0 {
 		return
 	}
 
 	severity, outcome := Warning, ""
 	switch {
-	case l.e.elapsed && l.ast.hourly():
-		return // the elapsed time between firings is unchanged
-	case l.e.elapsed:
+	case l.e.ignoresDSTPolicy:
 		outcome = message.CronGapElapsed
 	case l.e.opts.DST == Skip:
 		outcome = message.CronGapSkipped
@@ -68,17 +66,14 @@ func (l *linter) gaps(gaps []zoneTransition) {
 	l.addTransitions(severity, RuleGap, gaps, message.CronDSTGap, outcome)
 }
 
-// overlaps adds a lint finding for firings at local times that DST repeats.
-func (l *linter) overlaps(overlaps []zoneTransition) {
+func (l *linter) reportRepeatedTimes(overlaps []zoneTransition) {
 	if len(overlaps) == 0 {
 		return
 	}
 
 	severity, outcome := Warning, ""
 	switch {
-	case l.e.elapsed && l.ast.hourly():
-		return
-	case l.e.elapsed:
+	case l.e.ignoresDSTPolicy:
 		outcome = message.CronOverlapElapsed
 	case l.e.opts.DST == Both:
 		outcome = message.CronOverlapBoth
@@ -90,18 +85,15 @@ func (l *linter) overlaps(overlaps []zoneTransition) {
 	l.addTransitions(severity, RuleOverlap, overlaps, message.CronDSTOverlap, outcome)
 }
 
-func (l *linter) addTransitions(severity Severity, r Rule, shifts []zoneTransition, format, outcome string) {
+func (l *linter) addTransitions(severity Severity, r Rule, transitions []zoneTransition, format, outcome string) {
 	var times []time.Time
-	for _, s := range shifts {
+	for _, s := range transitions {
 		times = append(times, s.at)
 	}
-	first := wall(shifts[0].local)
-	dates := date(first)
-	if n := len(shifts) - 1; n > 0 {
+	first := time.Unix(transitions[0].local, 0).UTC() // has the local date and clock
+	dates := formatDate(first)
+	if n := len(transitions) - 1; n > 0 {
 		dates = fmt.Sprintf(message.CronDSTMoreDates, dates, pluralize(n, "more time"))
 	}
 	l.add(severity, r, FieldHour, times, format, first.Format("15:04"), l.e.zone.loc, dates, outcome)
 }
-
-// hourly reports whether the hour field is *.
-func (a *AST) hourly() bool { return isWildcard(a.Hour) }

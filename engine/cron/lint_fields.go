@@ -9,32 +9,32 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// dayFields warns that two restricted day fields are ORed.
-func (l *linter) dayFields() {
+// checkDayFields warns that two restricted day fields are ORed.
+func (l *linter) checkDayFields() {
 	s := &l.e.matcher.days
 	if s.both || s.anyDOM || s.anyDOW {
 		return
 	}
 
-	dow := FieldDayOfWeek.text(l.e.opts.Dialect, l.ast.DayOfWeek)
-	w := englishDescriber{}
+	dow := FieldDayOfWeek.format(l.e.opts.Dialect, l.ast.DayOfWeek)
+	en := englishDescriber{}
 	switch {
 	case s.dow == 1<<7-1 || s.dom == 1<<32-2:
 		l.add(Warning, RuleEitherDay, FieldDayOfWeek, nil,
 			message.CronEitherDayAll, dow)
 	case s.dom == 0xfe && bits.OnesCount8(s.dow) == 1 && !s.hasNth:
 		l.add(Warning, RuleEitherDay, FieldDayOfWeek, nil,
-			message.CronEitherDayFirstWeek, w.weekdays(s, ""), dayName(time.Weekday(bits.TrailingZeros8(s.dow))))
+			message.CronEitherDayFirstWeek, en.weekdays(s, ""), dayName(time.Weekday(bits.TrailingZeros8(s.dow))))
 	default:
 		l.add(Warning, RuleEitherDay, FieldDayOfWeek, nil,
-			message.CronEitherDay, w.monthDays(s, "the month"), w.weekdays(s, "the month"), dow)
+			message.CronEitherDay, en.monthDays(s, "the month"), en.weekdays(s, "the month"), dow)
 	}
 }
 
-// starMinute warns about expressions such as "* 9 * * *", which fires 60 times.
-func (l *linter) starMinute() {
+// checkWildcardMinute warns about expressions such as "* 9 * * *", which fires 60 times.
+func (l *linter) checkWildcardMinute() {
 	fixed := func(n Node) bool {
-		for _, item := range items(n) {
+		for _, item := range listItems(n) {
 			if _, ok := item.(Value); !ok {
 				return false
 			}
@@ -43,17 +43,17 @@ func (l *linter) starMinute() {
 	}
 
 	switch {
-	case l.ast.Second != nil && isWildcard(l.ast.Second) && fixed(l.ast.Minute):
+	case isWildcard(l.ast.Second) && fixed(l.ast.Minute):
 		l.add(Warning, RuleStarMinute, FieldSecond, nil, message.CronStarSecond)
 	case isWildcard(l.ast.Minute) && fixed(l.ast.Hour):
 		l.add(Warning, RuleStarMinute, FieldMinute, nil, message.CronStarMinute)
 	}
 }
 
-// weekdays adds a lint finding for weekday numbers that are easy to misread: 1 is
+// checkWeekdayNumbers adds a lint finding for weekday numbers that are easy to misread: 1 is
 // Monday in standard cron, but Sunday in Quartz and AWS. It checks expressions in
 // those two dialects, and expressions whose "?" suggests that they were copied from there.
-func (l *linter) weekdays() {
+func (l *linter) checkWeekdayNumbers() {
 	severity, text := Note, message.CronWeekdayNumbers
 	if !l.e.opts.Dialect.Has(quartzDays) {
 		if dom, _ := l.ast.DayOfMonth.(Wildcard); !dom.Question || l.ast.Second == nil && l.ast.Year == nil {
@@ -76,38 +76,24 @@ func (l *linter) weekdays() {
 		day, _, _ := strings.Cut(item, "/")
 		day, _, _ = strings.Cut(day, "#")
 		if strings.ContainsAny(day, "1234567") && !strings.HasPrefix(day, "H") {
-			l.add(severity, RuleWeekday, FieldDayOfWeek, nil, text, FieldDayOfWeek.text(l.e.opts.Dialect, l.ast.DayOfWeek))
+			l.add(severity, RuleWeekday, FieldDayOfWeek, nil, text, FieldDayOfWeek.format(l.e.opts.Dialect, l.ast.DayOfWeek))
 			return
 		}
 	}
 }
 
-func (l *linter) everyField() {
-	for _, f := range [...]struct {
-		field Field
-		node  Node
-	}{
-		{FieldSecond, l.ast.Second},
-		{FieldMinute, l.ast.Minute},
-		{FieldHour, l.ast.Hour},
-		{FieldDayOfMonth, l.ast.DayOfMonth},
-		{FieldMonth, l.ast.Month},
-		{FieldDayOfWeek, l.ast.DayOfWeek},
-		{FieldYear, l.ast.Year},
-	} {
-		if f.node == nil {
-			continue
+func (l *linter) checkFieldItems() {
+	for field, node := range l.ast.fields() {
+		for _, item := range listItems(node) {
+			l.checkStep(field, item)
+			l.checkWraparound(field, item)
 		}
-		for _, item := range items(f.node) {
-			l.step(f.field, item)
-			l.wrap(f.field, item)
-		}
-		l.duplicates(f.field, f.node)
+		l.checkDuplicates(field, node)
 	}
 }
 
-// step warns about a step value, as in */7, that does not give a constant interval.
-func (l *linter) step(f Field, n Node) {
+// checkStep warns about a step value, as in */7, that does not give a constant interval.
+func (l *linter) checkStep(f Field, n Node) {
 	s, ok := n.(Step)
 	if !ok || !isWildcard(s.Of) || f == FieldYear {
 		return
@@ -141,17 +127,16 @@ func pluralize(n int, unit string) string {
 	return fmt.Sprintf("%d %s", n, unit)
 }
 
-// wrap warns about a range that wraps around, such as 22-2.
-func (l *linter) wrap(f Field, n Node) {
+func (l *linter) checkWraparound(f Field, n Node) {
 	if s, ok := n.(Step); ok {
 		n = s.Of
 	}
 	if r, ok := n.(Range); ok && r.From > r.To {
-		l.add(Note, RuleWrap, f, nil, message.CronWraps, f.text(l.e.opts.Dialect, r))
+		l.add(Note, RuleWrap, f, nil, message.CronWraps, f.format(l.e.opts.Dialect, r))
 	}
 }
 
-func (l *linter) duplicates(f Field, n Node) {
+func (l *linter) checkDuplicates(f Field, n Node) {
 	list, ok := n.(List)
 	if !ok || f == FieldYear {
 		return
@@ -164,7 +149,7 @@ func (l *linter) duplicates(f Field, n Node) {
 			continue
 		}
 
-		m := mask(List{[]Node{item}}, f, l.e.opts.HashKey)
+		m := fieldMask(List{[]Node{item}}, f, l.e.opts.HashKey)
 		if f == FieldDayOfWeek {
 			m = m&0x7f | m>>7
 		}
@@ -173,17 +158,17 @@ func (l *linter) duplicates(f Field, n Node) {
 	}
 
 	if twice != 0 {
-		l.add(Note, RuleDuplicate, f, nil, message.CronDuplicate, englishDescriber{}.list(formatEach(values(twice), func(v int) string { return f.text(l.e.opts.Dialect, Value{v}) })))
+		l.add(Note, RuleDuplicate, f, nil, message.CronDuplicate, englishDescriber{}.list(formatEach(setBits(twice), func(v int) string { return f.format(l.e.opts.Dialect, Value{v}) })))
 	}
 }
 
-// years flags an expression that does not fire every year.
-func (l *linter) years() {
-	const common = 1<<7 - 1
-	c := &l.e.matcher
+// checkSkippedYears flags an expression that does not fire every year.
+func (l *linter) checkSkippedYears() {
+	const nonLeapLayouts = 1<<7 - 1
+	tm := &l.e.matcher
 	switch {
-	case c.kinds == allKinds:
-	case c.kinds&common == 0:
+	case tm.yearLayouts == allYearLayouts:
+	case tm.yearLayouts&nonLeapLayouts == 0:
 		l.add(Warning, RuleLeapYears, FieldDayOfMonth, l.e.NextN(l.from, 3), message.CronLeapYears)
 	default:
 		times := l.e.NextN(l.from, 3)
@@ -195,19 +180,19 @@ func (l *linter) years() {
 	}
 }
 
-// months flags selected months that lack a matching day, such as the 31st.
-func (l *linter) months() {
-	c := &l.e.matcher
-	if c.days.matchesEveryMonth() || c.kinds != allKinds {
+// checkSkippedMonths flags selected months that lack a matching day, such as the 31st.
+func (l *linter) checkSkippedMonths() {
+	tm := &l.e.matcher
+	if tm.days.matchesEveryMonth() || tm.yearLayouts != allYearLayouts {
 		return
 	}
 
 	var never, sometimes []string
-	for _, m := range values(uint64(c.month)) {
-		switch fits := c.yearKindsForMonth(m); {
-		case fits == 0:
+	for _, m := range setBits(uint64(tm.month)) {
+		switch layouts := tm.matchingLayouts(1 << m); {
+		case layouts == 0:
 			never = append(never, time.Month(m).String())
-		case fits != allKinds:
+		case layouts != allYearLayouts:
 			sometimes = append(sometimes, time.Month(m).String())
 		}
 	}
@@ -227,18 +212,4 @@ func (l *linter) months() {
 	if len(parts) > 0 {
 		l.add(Warning, RuleMissingDays, FieldDayOfMonth, nil, message.CronMissingDays, strings.Join(parts, ", and "))
 	}
-}
-
-// yearKindsForMonth returns, as a bit mask, the kinds of year in which month m has
-// a matching day. There are 14 kinds: a year starts on one of seven weekdays, and
-// is a leap year or not.
-func (c *timeMatcher) yearKindsForMonth(m int) (kinds uint16) {
-	one := *c
-	one.month = 1 << m
-	for kind := range 14 {
-		if one.matchesYearKind(kind/7, kind%7) {
-			kinds |= 1 << kind
-		}
-	}
-	return kinds
 }

@@ -131,19 +131,19 @@ func ParseDialect(text string) (Dialect, error) {
 
 // String returns the version and the flags, for messages: "v1 seconds|wrap".
 func (d Dialect) String() string {
-	var on []string
+	var names []string
 	if d.isAWS() { // naming its flags would select the quartz preset
-		on, d = append(on, "aws"), d&^AWS
+		names, d = append(names, "aws"), d&^AWS
 	}
 	for i, name := range flagNames {
 		if d.Has(1 << i) {
-			on = append(on, name)
+			names = append(names, name)
 		}
 	}
-	if len(on) == 0 {
-		on = append(on, "plain")
+	if len(names) == 0 {
+		names = append(names, "plain")
 	}
-	return fmt.Sprintf("v%d %s", d.Version(), strings.Join(on, "|"))
+	return fmt.Sprintf("v%d %s", d.Version(), strings.Join(names, "|"))
 }
 
 // DSTPolicy controls local times that a UTC offset change skips (a gap) or repeats

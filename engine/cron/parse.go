@@ -13,7 +13,7 @@ import (
 type parser struct {
 	expr    string
 	dialect Dialect
-	key     string
+	hashKey string
 	field   Field            // current field
 	zone    *zoneOffsetTable // from the TZ= prefix
 	err     error
@@ -22,13 +22,13 @@ type parser struct {
 // parse returns the syntax tree and the zone of the TZ= prefix, if any. The error
 // is a *SyntaxError or *ZoneError.
 func parse(expr string, o Options) (ast AST, z *zoneOffsetTable, err error) {
-	p := parser{expr: expr, dialect: o.Dialect, key: o.HashKey}
+	p := parser{expr: expr, dialect: o.Dialect, hashKey: o.HashKey}
 	if len(expr) > MaxLength {
 		p.expr = expr[:MaxLength]
 		p.fail(KindTooLong, MaxLength, fmt.Sprintf(message.CronTooLong, len(expr), MaxLength), "")
 		return AST{}, nil, p.err
 	}
-	if !p.expression(&ast) || !p.checkCanonicalLength(&ast) {
+	if !p.parseExpression(&ast) || !p.checkCanonicalLength(&ast) {
 		return AST{}, nil, p.err
 	}
 	return ast, p.zone, nil
@@ -40,7 +40,7 @@ func (p *parser) checkCanonicalLength(ast *AST) bool {
 	if len(p.expr) < MaxLength/3 { // names at most double the length, plus a few bytes
 		return true
 	}
-	if n := len(ast.text(p.dialect)); n > MaxLength {
+	if n := len(ast.format(p.dialect)); n > MaxLength {
 		p.field = FieldExpression
 		return p.fail(KindTooLong, 0, fmt.Sprintf(message.CronTooLongExpanded, n, MaxLength), "")
 	}
@@ -55,9 +55,9 @@ func (p *parser) fail(kind Kind, pos int, msg, hint string) bool {
 	return false
 }
 
-// expression parses an optional TZ= prefix, followed by a macro or fields.
-func (p *parser) expression(ast *AST) bool {
-	pos, ok := p.prefix(ast, p.skipBlanks(0))
+// parseExpression parses an optional TZ= prefix, followed by a macro or fields.
+func (p *parser) parseExpression(ast *AST) bool {
+	pos, ok := p.parseZonePrefix(ast, p.skipBlanks(0))
 	if !ok {
 		return false
 	}
@@ -69,19 +69,19 @@ func (p *parser) expression(ast *AST) bool {
 	case pos == len(p.expr):
 		return p.fail(KindEmpty, 0, message.CronEmpty, message.HintEveryMinute)
 	case p.expr[pos] == '@':
-		return p.macro(ast, pos)
+		return p.parseMacro(ast, pos)
 	}
-	if !p.fields(ast, pos) {
+	if !p.parseFields(ast, pos) {
 		p.explainForeignSyntax(pos)
 		return false
 	}
 	return true
 }
 
-// prefix parses an optional TZ= or CRON_TZ= prefix and returns the offset after it.
+// parseZonePrefix parses an optional TZ= or CRON_TZ= prefix and returns the offset after it.
 // It loads the zone before the fields are parsed. A missing space, as in "TZ=UTC0 9
 // * * *", is then reported as a bad zone name rather than a missing field.
-func (p *parser) prefix(ast *AST, pos int) (end int, ok bool) {
+func (p *parser) parseZonePrefix(ast *AST, pos int) (end int, ok bool) {
 	rest := p.expr[pos:]
 	if !strings.HasPrefix(rest, "TZ=") && !strings.HasPrefix(rest, "CRON_TZ=") {
 		return pos, true
@@ -93,7 +93,7 @@ func (p *parser) prefix(ast *AST, pos int) (end int, ok bool) {
 		return pos, p.fail(KindBadChar, at-1, fmt.Sprintf(message.CronBadCharacter, '='), message.HintZonePrefix)
 	}
 
-	for end = at; end < len(p.expr) && !blank(p.expr[end]); {
+	for end = at; end < len(p.expr) && !isBlank(p.expr[end]); {
 		end++
 	}
 	if end == at {
@@ -106,20 +106,20 @@ func (p *parser) prefix(ast *AST, pos int) (end int, ok bool) {
 }
 
 func (p *parser) skipBlanks(pos int) int {
-	for pos < len(p.expr) && blank(p.expr[pos]) {
+	for pos < len(p.expr) && isBlank(p.expr[pos]) {
 		pos++
 	}
 	return pos
 }
 
-func blank(c byte) bool { return c == ' ' || c == '\t' }
+func isBlank(c byte) bool { return c == ' ' || c == '\t' }
 
 type token struct {
 	text string
 	pos  int
 }
 
-func (p *parser) fields(ast *AST, pos int) bool {
+func (p *parser) parseFields(ast *AST, pos int) bool {
 	var words [7]token
 	n, end := 0, len(p.expr)
 	if p.dialect.isAWS() {
@@ -130,7 +130,7 @@ func (p *parser) fields(ast *AST, pos int) bool {
 	}
 	for pos < end {
 		start := pos
-		for pos < end && !blank(p.expr[pos]) {
+		for pos < end && !isBlank(p.expr[pos]) {
 			pos++
 		}
 		if n < len(words) {
@@ -141,12 +141,8 @@ func (p *parser) fields(ast *AST, pos int) bool {
 	}
 
 	minCount, maxCount := p.dialect.fieldCounts()
-	if n < minCount || n > maxCount {
-		want := maxCount
-		if n < minCount {
-			want = minCount
-		}
-		return p.fail(KindFieldCount, words[0].pos, fmt.Sprintf(message.CronFieldCount, n, want), p.countHint(n, words[:min(n, 7)]))
+	if want := min(max(n, minCount), maxCount); n != want {
+		return p.fail(KindFieldCount, words[0].pos, fmt.Sprintf(message.CronFieldCount, n, want), p.fieldCountHint(n, words[:min(n, 7)]))
 	}
 
 	in := words[:n]
@@ -161,7 +157,7 @@ func (p *parser) fields(ast *AST, pos int) bool {
 		p.parseField(FieldHour, in[1], &ast.Hour) &&
 		p.parseField(FieldDayOfMonth, in[2], &ast.DayOfMonth) &&
 		p.parseField(FieldMonth, in[3], &ast.Month) &&
-		p.weekdays(in[4], ast)
+		p.parseWeekdayField(in[4], ast)
 
 	if ok && len(in) > 5 {
 		ok = p.parseField(FieldYear, in[5], &ast.Year)
@@ -169,13 +165,13 @@ func (p *parser) fields(ast *AST, pos int) bool {
 	return ok && p.checkQuestionMarks(ast, in[4].pos)
 }
 
-// weekdays parses the weekday field and its optional + prefix.
-func (p *parser) weekdays(w token, ast *AST) bool {
-	if len(w.text) > 1 && w.text[0] == '+' {
+// parseWeekdayField parses the weekday field and its optional + prefix.
+func (p *parser) parseWeekdayField(tok token, ast *AST) bool {
+	if len(tok.text) > 1 && tok.text[0] == '+' {
 		ast.Both = true
-		w.text, w.pos = w.text[1:], w.pos+1
+		tok.text, tok.pos = tok.text[1:], tok.pos+1
 	}
-	return p.parseField(FieldDayOfWeek, w, &ast.DayOfWeek)
+	return p.parseField(FieldDayOfWeek, tok, &ast.DayOfWeek)
 }
 
 // checkQuestionMarks enforces Quartz's rule that exactly one day field is ?.
@@ -205,10 +201,10 @@ func macro(name string, minute, hour, dom, month, dow Node) AST {
 	return AST{Macro: name, Minute: minute, Hour: hour, DayOfMonth: dom, Month: month, DayOfWeek: dow}
 }
 
-func (p *parser) macro(ast *AST, pos int) bool {
+func (p *parser) parseMacro(ast *AST, pos int) bool {
 	name := strings.TrimRight(p.expr[pos:], " \t")
 	if strings.HasPrefix(name, "@every") {
-		return p.every(ast, pos, name)
+		return p.parseEvery(ast, pos, name)
 	}
 
 	m, ok := macros[name]
@@ -227,7 +223,7 @@ func (p *parser) macro(ast *AST, pos int) bool {
 // minEvery is the shortest @every interval. Anything less is a busy loop.
 const minEvery = time.Millisecond
 
-func (p *parser) every(ast *AST, pos int, text string) bool {
+func (p *parser) parseEvery(ast *AST, pos int, text string) bool {
 	if !p.dialect.Has(Every) {
 		return p.fail(KindUnsupportedMacro, pos, message.CronRequiresEvery, "")
 	}

@@ -27,31 +27,31 @@ func (f Field) bounds() (lo, hi int) {
 
 func (f Field) isDay() bool { return f == FieldDayOfMonth || f == FieldDayOfWeek }
 
-func (p *parser) parseField(f Field, w token, node *Node) bool {
+func (p *parser) parseField(f Field, tok token, node *Node) bool {
 	p.field = f
-	if w.text == "*" {
+	if tok.text == "*" {
 		*node = Wildcard{}
 		return true
 	}
 
-	if !p.checkChars(w) {
+	if !p.checkChars(tok) {
 		return false
 	}
-	if w.text == "?" {
+	if tok.text == "?" {
 		*node = Wildcard{Question: true}
 		return true
 	}
 
-	first, rest, list := strings.Cut(w.text, ",")
+	first, rest, list := strings.Cut(tok.text, ",")
 	if !list {
-		n, ok := p.item(token{first, w.pos}, false)
+		n, ok := p.parseItem(token{first, tok.pos}, false)
 		*node = n
 		return ok
 	}
 
 	items := make([]Node, 0, 2+strings.Count(rest, ","))
-	for text, pos := first, w.pos; ; {
-		n, ok := p.item(token{text, pos}, true)
+	for text, pos := first, tok.pos; ; {
+		n, ok := p.parseItem(token{text, pos}, true)
 		if !ok {
 			return false
 		}
@@ -65,15 +65,15 @@ func (p *parser) parseField(f Field, w token, node *Node) bool {
 	}
 }
 
-func (p *parser) checkChars(w token) bool {
-	for i, c := range w.text {
-		at := w.pos + i
+func (p *parser) checkChars(tok token) bool {
+	for i, c := range tok.text {
+		at := tok.pos + i
 		switch {
 		case c >= '0' && c <= '9', c >= 'A' && c <= 'Z', c >= 'a' && c <= 'z', c == '*', c == ',', c == '-', c == '/':
 		case (c == '(' || c == ')') && p.dialect.Has(Hashed):
 		case c == '?' && !p.field.isDay():
 			return p.fail(KindBadQuestion, at, message.CronQuestionField, message.HintFieldOrder)
-		case c == '?' && w.text != "?":
+		case c == '?' && tok.text != "?":
 			return p.fail(KindBadQuestion, at, message.CronQuestionAlone, "")
 		case c == '?':
 		case (c == '#' || c == '+') && p.field != FieldDayOfWeek:
@@ -88,10 +88,10 @@ func (p *parser) checkChars(w token) bool {
 	return true
 }
 
-// item parses one comma-separated element of a field.
-func (p *parser) item(w token, inList bool) (Node, bool) {
-	if w.text == "" {
-		return nil, p.fail(KindShape, w.pos, message.CronEmptyItem, message.HintExtraComma)
+// parseItem parses one comma-separated element of a field.
+func (p *parser) parseItem(tok token, inList bool) (Node, bool) {
+	if tok.text == "" {
+		return nil, p.fail(KindShape, tok.pos, message.CronEmptyItem, message.HintExtraComma)
 	}
 
 	// L, W and # are specific to the day fields.
@@ -99,25 +99,25 @@ func (p *parser) item(w token, inList bool) (Node, bool) {
 	var done, ok bool
 	switch p.field {
 	case FieldDayOfMonth:
-		n, done, ok = p.specialDay(w, inList)
+		n, done, ok = p.parseDayModifier(tok, inList)
 	case FieldDayOfWeek:
-		n, done, ok = p.specialWeekday(w, inList)
+		n, done, ok = p.parseWeekdayModifier(tok, inList)
 	default:
-		done, ok = p.rejectModifiers(w)
+		done, ok = p.rejectModifiers(tok)
 	}
 	if done {
 		return n, ok
 	}
 
-	base, step, hasStep := strings.Cut(w.text, "/")
-	n, ok = p.base(token{base, w.pos})
+	base, step, hasStep := strings.Cut(tok.text, "/")
+	n, ok = p.parseBase(token{base, tok.pos})
 	if !ok {
 		return nil, false
 	}
 
 	every := 1
 	if hasStep {
-		if every, ok = p.step(token{step, w.pos + len(base) + 1}, n); !ok {
+		if every, ok = p.parseStep(token{step, tok.pos + len(base) + 1}, n); !ok {
 			return nil, false
 		}
 	}
@@ -132,40 +132,40 @@ func (p *parser) item(w token, inList bool) (Node, bool) {
 	return Step{Of: n, N: every}, true
 }
 
-// base parses the part of a list item before any "/step": *, H, a range or a value.
-func (p *parser) base(w token) (Node, bool) {
+// parseBase parses the part of a list item before any "/step": *, H, a range or a value.
+func (p *parser) parseBase(tok token) (Node, bool) {
 	switch {
-	case w.text == "*":
+	case tok.text == "*":
 		return Wildcard{}, true
-	case w.text == "":
-		return nil, p.fail(KindBadStep, w.pos, message.CronStepNoBase, fmt.Sprintf(message.HintUse, "*/n"))
-	case strings.Contains(w.text, "*"):
-		return nil, p.fail(KindShape, w.pos, message.CronStarMixed, starHint(w.text))
-	case p.dialect.Has(Hashed) && (w.text == "H" || strings.ContainsAny(w.text, "()")):
-		return p.hash(w)
-	case strings.Contains(w.text, "-"):
-		r, ok := p.parseRange(w)
+	case tok.text == "":
+		return nil, p.fail(KindBadStep, tok.pos, message.CronStepNoBase, fmt.Sprintf(message.HintUse, "*/n"))
+	case strings.Contains(tok.text, "*"):
+		return nil, p.fail(KindShape, tok.pos, message.CronStarMixed, starHint(tok.text))
+	case p.dialect.Has(Hashed) && (tok.text == "H" || strings.ContainsAny(tok.text, "()")):
+		return p.parseHash(tok)
+	case strings.Contains(tok.text, "-"):
+		r, ok := p.parseRange(tok)
 		return r, ok
 	}
 
-	v, ok := p.value(w)
+	v, ok := p.parseValue(tok)
 	if ok && p.field == FieldDayOfWeek {
 		v %= 7
 	}
 	return Value{v}, ok
 }
 
-func (p *parser) parseRange(w token) (Range, bool) {
-	from, to, _ := strings.Cut(w.text, "-")
+func (p *parser) parseRange(tok token) (Range, bool) {
+	from, to, _ := strings.Cut(tok.text, "-")
 	if from == "" || to == "" || strings.Contains(to, "-") {
-		return Range{}, p.fail(KindBadRange, w.pos, message.CronRangeEnds, fmt.Sprintf(message.HintUse, "from-to"))
+		return Range{}, p.fail(KindBadRange, tok.pos, message.CronRangeEnds, fmt.Sprintf(message.HintUse, "from-to"))
 	}
 
-	a, ok := p.value(token{from, w.pos})
+	a, ok := p.parseValue(token{from, tok.pos})
 	if !ok {
 		return Range{}, false
 	}
-	b, ok := p.value(token{to, w.pos + len(from) + 1})
+	b, ok := p.parseValue(token{to, tok.pos + len(from) + 1})
 	if !ok {
 		return Range{}, false
 	}
@@ -179,7 +179,7 @@ func (p *parser) parseRange(w token) (Range, bool) {
 		if p.field == FieldYear {
 			hint = fmt.Sprintf(message.HintDidYouMean, to+"-"+from)
 		}
-		return Range{}, p.fail(KindBadRange, w.pos, message.CronRangeReversed, hint)
+		return Range{}, p.fail(KindBadRange, tok.pos, message.CronRangeReversed, hint)
 	}
 	if p.field == FieldDayOfWeek && a == 7 { // 7-2 is 0-2, 7-7 is 0
 		a, b = 0, b%7
@@ -191,57 +191,57 @@ func (p *parser) parseRange(w token) (Range, bool) {
 // maxStep exceeds the size of every field.
 const maxStep = 9999
 
-// step parses the number after a slash. n is the item before it.
-func (p *parser) step(w token, n Node) (int, bool) {
-	if strings.Contains(w.text, "/") {
-		return 0, p.fail(KindBadStep, w.pos, message.CronTwoSlashes, "")
+// parseStep parses the number after a slash. n is the item before it.
+func (p *parser) parseStep(tok token, n Node) (int, bool) {
+	if strings.Contains(tok.text, "/") {
+		return 0, p.fail(KindBadStep, tok.pos, message.CronTwoSlashes, "")
 	}
 
-	v, digits := number(w.text)
+	v, digits := parseDigits(tok.text)
 	switch {
 	case !digits:
-		return 0, p.fail(KindBadStep, w.pos, fmt.Sprintf(message.CronStepNotInteger, w.text), "")
+		return 0, p.fail(KindBadStep, tok.pos, fmt.Sprintf(message.CronStepNotInteger, tok.text), "")
 	case v == 0:
-		return 0, p.fail(KindBadStep, w.pos, message.CronStepZero, "")
+		return 0, p.fail(KindBadStep, tok.pos, message.CronStepZero, "")
 	case v > maxStep:
-		return 0, p.fail(KindBadStep, w.pos, message.CronStepTooLarge, "")
+		return 0, p.fail(KindBadStep, tok.pos, message.CronStepTooLarge, "")
 	}
 
 	if b, single := n.(Value); single && !p.dialect.Has(NStep) {
 		_, hi := p.field.bounds()
-		return 0, p.fail(KindBadStep, w.pos-1, message.CronStepOnValue,
-			fmt.Sprintf(message.HintDidYouMean, p.field.text(p.dialect, Step{Range{b.N, hi}, v})))
+		return 0, p.fail(KindBadStep, tok.pos-1, message.CronStepOnValue,
+			fmt.Sprintf(message.HintDidYouMean, p.field.format(p.dialect, Step{Range{b.N, hi}, v})))
 	}
 
 	return v, true
 }
 
-// hash parses H or H(a-b), which stand for a value derived from the hash key.
-func (p *parser) hash(w token) (Node, bool) {
+// parseHash parses H or H(a-b), which stand for a value derived from the hash key.
+func (p *parser) parseHash(tok token) (Node, bool) {
 	lo, hi := p.field.bounds()
 	switch {
 	case p.field == FieldYear:
-		return nil, p.fail(KindBadHash, w.pos, message.CronHashInYear, "")
-	case p.key == "":
-		return nil, p.fail(KindBadHash, w.pos, message.CronHashNoKey, "")
-	case w.text == "H":
+		return nil, p.fail(KindBadHash, tok.pos, message.CronHashInYear, "")
+	case p.hashKey == "":
+		return nil, p.fail(KindBadHash, tok.pos, message.CronHashNoKey, "")
+	case tok.text == "H":
 		if p.field == FieldDayOfMonth {
 			hi = 28 // a day that every month has
 		}
 		return Hash{From: lo, To: hi, Bare: true}, true
 	}
 
-	inner, opened := strings.CutPrefix(w.text, "H(")
+	inner, opened := strings.CutPrefix(tok.text, "H(")
 	inner, closed := strings.CutSuffix(inner, ")")
 	if !opened || !closed || strings.ContainsAny(inner, "()") || !strings.Contains(inner, "-") {
-		return nil, p.fail(KindBadHash, w.pos, fmt.Sprintf(message.CronHashSyntax, w.text), message.HintHashSyntax)
+		return nil, p.fail(KindBadHash, tok.pos, fmt.Sprintf(message.CronHashSyntax, tok.text), message.HintHashSyntax)
 	}
-	r, ok := p.parseRange(token{inner, w.pos + 2})
+	r, ok := p.parseRange(token{inner, tok.pos + 2})
 	switch {
 	case !ok:
 		return nil, false
 	case r.From > r.To:
-		return nil, p.fail(KindBadHash, w.pos, message.CronHashReversed, "")
+		return nil, p.fail(KindBadHash, tok.pos, message.CronHashReversed, "")
 	}
 	return Hash{From: r.From, To: r.To}, true
 }

@@ -12,51 +12,46 @@ const (
 	dayNames   = "SUNMONTUEWEDTHUFRISAT"                // from 0
 )
 
-// number parses a decimal number, saturating at 1e9.
-func number(s string) (n int, digits bool) {
-	if s == "" {
-		return 0, false
-	}
+// parseDigits parses a decimal number, saturating at 1e9.
+func parseDigits(s string) (n int, digits bool) {
 	for i := range len(s) {
 		c := s[i]
 		if c < '0' || c > '9' {
 			return 0, false
 		}
-		if n = n*10 + int(c-'0'); n > 1e9 {
-			n = 1e9
-		}
+		n = min(n*10+int(c-'0'), 1e9)
 	}
-	return n, true
+	return n, s != ""
 }
 
-// value parses and range-checks a number or name. Weekdays are returned as 0 to 7.
-func (p *parser) value(w token) (int, bool) {
-	if n, digits := number(w.text); digits {
-		return p.inRange(w, n)
+// parseValue parses and range-checks a number or name. Weekdays are returned as 0 to 7.
+func (p *parser) parseValue(tok token) (int, bool) {
+	if n, digits := parseDigits(tok.text); digits {
+		return p.checkRange(tok, n)
 	}
 
-	for i := range len(w.text) {
-		if c := w.text[i] | 0x20; c < 'a' || c > 'z' {
-			return 0, p.fail(KindShape, w.pos, fmt.Sprintf(message.CronBadValue, w.text), p.nameHint(w.text))
+	for i := range len(tok.text) {
+		if c := tok.text[i] | 0x20; c < 'a' || c > 'z' {
+			return 0, p.fail(KindShape, tok.pos, fmt.Sprintf(message.CronBadValue, tok.text), p.nameHint(tok.text))
 		}
 	}
 
 	if p.field == FieldMonth {
-		if i := nameIndex(monthNames, w.text); i >= 0 {
+		if i := nameIndex(monthNames, tok.text); i >= 0 {
 			return i + 1, true
 		}
 	}
 	if p.field == FieldDayOfWeek {
-		if i := nameIndex(dayNames, w.text); i >= 0 {
+		if i := nameIndex(dayNames, tok.text); i >= 0 {
 			return i, true
 		}
 	}
 
-	return 0, p.fail(KindBadName, w.pos, fmt.Sprintf(message.CronBadName, w.text), p.nameHint(w.text))
+	return 0, p.fail(KindBadName, tok.pos, fmt.Sprintf(message.CronBadName, tok.text), p.nameHint(tok.text))
 }
 
-// inRange range-checks n and normalizes the dialect's weekday numbering.
-func (p *parser) inRange(w token, n int) (int, bool) {
+// checkRange range-checks n and normalizes the dialect's weekday numbering.
+func (p *parser) checkRange(tok token, n int) (int, bool) {
 	lo, hi := p.field.bounds()
 	shift := 0
 	if p.field == FieldDayOfWeek {
@@ -66,7 +61,7 @@ func (p *parser) inRange(w token, n int) (int, bool) {
 		}
 	}
 	if n < lo || n > hi {
-		return 0, p.fail(KindOutOfRange, w.pos, fmt.Sprintf(message.CronOutOfRange, w.text, lo, hi), p.rangeHint(n))
+		return 0, p.fail(KindOutOfRange, tok.pos, fmt.Sprintf(message.CronOutOfRange, tok.text, lo, hi), p.rangeHint(n))
 	}
 	return n - shift, true
 }

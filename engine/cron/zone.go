@@ -21,14 +21,14 @@ type zoneOffsetTable struct {
 
 // A zoneOffsetPeriod is a span of time in which a zone's UTC offset is constant. It
 // ends where the next period starts. At its start, the clocks moved forward (a gap)
-// or back (an overlap) from the local time in the frontier field:
+// or back (an overlap) from the local time prevEnd:
 //
-//	gap:      local times [frontier, start+offset) are skipped
-//	overlap:  local times [start+offset, frontier) are repeated
+//	gap:      local times [prevEnd, start+offset) are skipped
+//	overlap:  local times [start+offset, prevEnd) are repeated
 type zoneOffsetPeriod struct {
-	start    int64 // Unix seconds; longAgo for the first period
-	frontier int64 // highest local time reached before start, exclusive
-	offset   int64 // seconds east of UTC
+	start   int64 // Unix seconds; distantPast for the first period
+	prevEnd int64 // highest local time reached before start, exclusive
+	offset  int64 // seconds east of UTC
 }
 
 const (
@@ -36,12 +36,12 @@ const (
 	unixStart = -2 * daySeconds
 	unixEnd   = localEnd + 2*daySeconds
 
-	longAgo = math.MinInt64 / 4
-	forever = math.MaxInt64 / 4
+	distantPast   = math.MinInt64 / 4
+	distantFuture = math.MaxInt64 / 4
 )
 
-// at returns the index of the UTC offset period that contains Unix time t.
-func (z *zoneOffsetTable) at(t int64) int {
+// periodAt returns the index of the UTC offset period that contains Unix time t.
+func (z *zoneOffsetTable) periodAt(t int64) int {
 	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
 		mid := int(uint(lo+hi) >> 1)
@@ -54,14 +54,14 @@ func (z *zoneOffsetTable) at(t int64) int {
 	return lo
 }
 
-// atLocal returns the index of the UTC offset period that contains local time l. If
+// periodAtLocal returns the index of the UTC offset period that contains local time l. If
 // DST repeats l, it returns the earlier period. If DST skips l, it returns the
 // period after the gap.
-func (z *zoneOffsetTable) atLocal(l int64) int {
+func (z *zoneOffsetTable) periodAtLocal(l int64) int {
 	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
 		mid := int(uint(lo+hi) >> 1)
-		if z.periods[mid].frontier <= l {
+		if z.periods[mid].prevEnd <= l {
 			lo = mid
 		} else {
 			hi = mid
@@ -73,29 +73,29 @@ func (z *zoneOffsetTable) atLocal(l int64) int {
 // endLocal returns the local time at which the kth UTC offset period ends, exclusive.
 func (z *zoneOffsetTable) endLocal(k int) int64 {
 	if k+1 == len(z.periods) {
-		return forever
+		return distantFuture
 	}
 	return z.periods[k+1].start + z.periods[k].offset
 }
 
-func (s zoneOffsetPeriod) startLocal() int64 { return s.start + s.offset }
+func (p zoneOffsetPeriod) startLocal() int64 { return p.start + p.offset }
 
-// newZone builds the table of loc's UTC offsets, using a few hundred lookups.
-func newZone(loc *time.Location) *zoneOffsetTable {
+// newZoneOffsetTable builds the table of loc's UTC offsets, using a few hundred lookups.
+func newZoneOffsetTable(loc *time.Location) *zoneOffsetTable {
 	z := &zoneOffsetTable{loc: loc}
 	t := time.Unix(unixStart, 0).In(loc)
 	_, offset := t.Zone()
-	start, frontier := int64(longAgo), int64(longAgo)
+	start, prevEnd := int64(distantPast), int64(distantPast)
 
 	for {
-		z.periods = append(z.periods, zoneOffsetPeriod{start: start, frontier: frontier, offset: int64(offset)})
+		z.periods = append(z.periods, zoneOffsetPeriod{start: start, prevEnd: prevEnd, offset: int64(offset)})
 		end, next, ok := offsetEnd(t, offset)
 		if !ok {
 			return z
 		}
 
 		start = end.Unix()
-		frontier = max(frontier, start+int64(offset))
+		prevEnd = max(prevEnd, start+int64(offset))
 		t, offset = end, next
 	}
 }
@@ -124,7 +124,7 @@ func offsetEnd(t time.Time, off int) (end time.Time, next int, ok bool) {
 
 		if _, next := end.Zone(); next != off {
 			if probe {
-				end = bisect(t, end, off)
+				end = findOffsetChange(t, end, off)
 			}
 			return end, next, true
 		}
@@ -133,8 +133,8 @@ func offsetEnd(t time.Time, off int) (end time.Time, next int, ok bool) {
 	}
 }
 
-// bisect returns the first whole second in (lo, hi] whose offset is not off.
-func bisect(lo, hi time.Time, off int) time.Time {
+// findOffsetChange returns the first whole second in (lo, hi] whose offset is not off.
+func findOffsetChange(lo, hi time.Time, off int) time.Time {
 	for hi.Sub(lo) > time.Second {
 		mid := lo.Add(hi.Sub(lo) / 2).Truncate(time.Second)
 		if _, o := mid.Zone(); o == off {
@@ -147,21 +147,20 @@ func bisect(lo, hi time.Time, off int) time.Time {
 }
 
 var (
-	utc = newZone(time.UTC)
+	utc = newZoneOffsetTable(time.UTC)
 
-	// zones caches tables, which are expensive to build. It holds only valid names,
+	// zoneCache caches tables, which are expensive to build. It holds only valid names,
 	// so the zone database bounds its size.
-	zones sync.Map // name → *zoneOffsetTable
+	zoneCache sync.Map // name → *zoneOffsetTable
 )
 
 // loadZone returns the named zone, or a *ZoneError with the given position.
 func loadZone(name string, pos int) (*zoneOffsetTable, error) {
-	switch name {
-	case "", "UTC":
+	if name == "" || name == "UTC" {
 		return utc, nil
 	}
 
-	if z, ok := zones.Load(name); ok {
+	if z, ok := zoneCache.Load(name); ok {
 		return z.(*zoneOffsetTable), nil
 	}
 	if msg, hint := checkZoneName(name); msg != "" {
@@ -173,16 +172,15 @@ func loadZone(name string, pos int) (*zoneOffsetTable, error) {
 		return nil, &ZoneError{Zone: name, Pos: pos, Msg: message.ZoneUnknown, Hint: zoneHint(name)}
 	}
 
-	z, _ := zones.LoadOrStore(name, newZone(loc))
+	z, _ := zoneCache.LoadOrStore(name, newZoneOffsetTable(loc))
 	return z.(*zoneOffsetTable), nil
 }
 
 // checkZoneName returns a message if name is malformed or machine-dependent.
 func checkZoneName(name string) (msg, hint string) {
-	const placeHint = message.HintZoneName
 	switch name {
 	case "Local", "localtime", "posixrules", "Factory":
-		return message.ZoneMachineDependent, placeHint
+		return message.ZoneMachineDependent, message.HintZoneName
 	}
 	if strings.HasPrefix(name, "right/") || strings.HasPrefix(name, "posix/") {
 		return message.ZoneNotPortable, fmt.Sprintf(message.HintRemove, name[:6])
@@ -205,13 +203,13 @@ func invalidZoneChar(r rune) bool {
 
 func zoneHint(name string) string {
 	rest := strings.TrimPrefix(strings.TrimPrefix(strings.ToUpper(name), "UTC"), "GMT")
-	switch meant := respellZone(name); {
+	switch suggestion := respellZone(name); {
 	case rest == "" || rest == "Z":
 		return fmt.Sprintf(message.HintUse, "UTC")
 	case rest[0] == '+' || rest[0] == '-' || rest[0] >= '0' && rest[0] <= '9':
 		return message.HintZoneOffset
-	case meant != "":
-		return fmt.Sprintf(message.HintUse, meant)
+	case suggestion != "":
+		return fmt.Sprintf(message.HintUse, suggestion)
 	default:
 		return message.HintZoneName
 	}

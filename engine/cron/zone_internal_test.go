@@ -23,8 +23,8 @@ func TestZoneTable_Invariants(t *testing.T) {
 			if jump == 0 || b.start-a.start <= jump {
 				t.Errorf("%s: period at %v is shorter than the following offset change of %ds", name, time.Unix(a.start, 0).UTC(), jump)
 			}
-			if b.frontier <= a.frontier {
-				t.Errorf("%s: frontier decreases at %v", name, time.Unix(b.start, 0).UTC())
+			if b.prevEnd <= a.prevEnd {
+				t.Errorf("%s: prevEnd decreases at %v", name, time.Unix(b.start, 0).UTC())
 			}
 			if _, before := time.Unix(b.start-1, 0).In(z.loc).Zone(); int64(before) != a.offset {
 				t.Errorf("%s: offset just before %v is %d, want %d", name, time.Unix(b.start, 0).UTC(), a.offset, before)
@@ -32,7 +32,7 @@ func TestZoneTable_Invariants(t *testing.T) {
 		}
 		for at := int64(unixStart); at < unixEnd; at += 37 * 3600 {
 			_, want := time.Unix(at, 0).In(z.loc).Zone()
-			if got := z.periods[z.at(at)].offset; got != int64(want) {
+			if got := z.periods[z.periodAt(at)].offset; got != int64(want) {
 				t.Fatalf("%s: offset at %v is %d, want %d", name, time.Unix(at, 0).UTC(), got, want)
 			}
 		}
@@ -46,6 +46,6 @@ func BenchmarkZone_FirstUse(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		newZone(loc)
+		newZoneOffsetTable(loc)
 	}
 }
