@@ -21,11 +21,11 @@ var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, sch
 
 // A Box is an outbox table in your database. It is safe for concurrent use.
 type Box struct {
-	database Database
-	table    string
-	notify   bool
-	seal     func(context.Context, *store.Enqueue) error // encodes inputs; nil without a codec
-	err      error                                       // configuration error, returned by every call
+	database     Database
+	table        string
+	notify       bool
+	encodeInputs func(context.Context, *store.Enqueue) error // encodes inputs; nil without a codec
+	err          error                                       // configuration error, returned by every call
 
 	ids       node.IDGenerator
 	onceCalls idempotencyKeyTracker
@@ -57,12 +57,12 @@ func Codec(c scheduler.Codec) Option {
 			return
 		}
 		codec := root.Codec(scheduler.WithCodec(c))
-		b.seal = func(ctx context.Context, e *store.Enqueue) error { return node.EncodeInputs(ctx, codec, e, maxPayload) }
+		b.encodeInputs = func(ctx context.Context, e *store.Enqueue) error { return node.EncodeInputs(ctx, codec, e, maxPayload) }
 	}
 }
 
-// plainName matches an unquoted, optionally schema-qualified table name.
-var plainName = regexp.MustCompile(`^([A-Za-z_][A-Za-z0-9_]*\.)?[A-Za-z_][A-Za-z0-9_]{0,50}$`)
+// validTableName matches an unquoted, optionally schema-qualified table name.
+var validTableName = regexp.MustCompile(`^([A-Za-z_][A-Za-z0-9_]*\.)?[A-Za-z_][A-Za-z0-9_]{0,50}$`)
 
 // New creates a Box without accessing the database. If an option is invalid, calls
 // that use the Box return [scheduler.ErrInvalid].
@@ -75,7 +75,7 @@ func New(database Database, opts ...Option) *Box {
 	switch {
 	case database < Postgres || database > SQLite:
 		b.err = fmt.Errorf("outbox: database must be Postgres, MySQL or SQLite, got %d: %w", database, scheduler.ErrInvalid)
-	case !plainName.MatchString(b.table):
+	case !validTableName.MatchString(b.table):
 		b.err = fmt.Errorf("outbox: table name %q must be an identifier of at most 51 letters, digits and underscores: %w", b.table, scheduler.ErrInvalid)
 	case b.notify && database != Postgres:
 		b.err = fmt.Errorf("outbox: Notify requires Postgres: %w", scheduler.ErrInvalid)
@@ -121,8 +121,8 @@ func (b *Box) Enqueue(ctx context.Context, tx Tx, call scheduler.Call) (schedule
 }
 
 const (
-	maxPayload = 1 << 20 // upper bound; the scheduler enforces its own limit
-	maxInsert  = 128     // rows in one statement
+	maxPayload       = 1 << 20 // upper bound; the scheduler enforces its own limit
+	maxRowsPerInsert = 128
 )
 
 // EnqueueMany is like [Box.Enqueue] for several calls, and returns their IDs in
@@ -135,8 +135,8 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 	if err != nil {
 		return nil, fmt.Errorf("outbox: %w", err)
 	}
-	if b.seal != nil {
-		if err := b.seal(ctx, e); err != nil {
+	if b.encodeInputs != nil {
+		if err := b.encodeInputs(ctx, e); err != nil {
 			return nil, fmt.Errorf("outbox: enqueue %q: %w", calls[0].Task(), err)
 		}
 	}
@@ -152,7 +152,7 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 		if at := now.UnixNano(); run.Clock == store.Elapsed && run.Due > 0 && run.Due < math.MaxInt64-at {
 			run.Clock, run.Due = store.Wall, at+run.Due
 		}
-		body, err := encode(e.Specs[run.Spec], *run)
+		body, err := encodeBody(e.Specs[run.Spec], *run)
 		if err != nil {
 			return nil, fmt.Errorf("outbox: enqueue %q: %w", calls[i].Task(), err)
 		}
@@ -165,17 +165,17 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 
 	for len(args) > 0 {
 		n := 0
-		for size := 0; n < len(args) && n < 3*maxInsert && size < maxBytes; n += 3 {
+		for size := 0; n < len(args) && n < 3*maxRowsPerInsert && size < maxBatchBytes; n += 3 {
 			size += len(args[n+2].([]byte))
 		}
-		some, rows := args[:n], strings.Join(tuples[:n/3], ", ")
+		batchArgs, rows := args[:n], strings.Join(tuples[:n/3], ", ")
 		args, tuples = args[n:], tuples[n/3:]
-		if _, err := tx.ExecContext(ctx, b.sql("INSERT INTO {box} (id, task, body) VALUES "+rows), some...); err != nil {
+		if _, err := tx.ExecContext(ctx, b.expandSQL("INSERT INTO {box} (id, task, body) VALUES "+rows), batchArgs...); err != nil {
 			return nil, fmt.Errorf("outbox: enqueue %q: %w", calls[0].Task(), err)
 		}
 	}
 	if b.notify {
-		if _, err := tx.ExecContext(ctx, b.sql("SELECT pg_notify(?, '')"), b.table); err != nil {
+		if _, err := tx.ExecContext(ctx, b.expandSQL("SELECT pg_notify(?, '')"), b.table); err != nil {
 			return nil, fmt.Errorf("outbox: notify: %w", err)
 		}
 	}
@@ -192,30 +192,29 @@ func (b *Box) Wake() {
 	}
 }
 
-// encode returns an outbox row's body, in the format that remote clients also use.
-func encode(spec []byte, run store.NewRun) ([]byte, error) {
+// encodeBody returns an outbox row's body, in the format that remote clients also use.
+func encodeBody(spec []byte, run store.NewRun) ([]byte, error) {
 	run.Spec = 0
 	return store.EncodeCommand(store.Command{
 		Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec}, Runs: []store.NewRun{run}},
 	})
 }
 
-// decode parses an outbox row's body. unique is the call's scoped
-// [scheduler.Unique] key, if any.
-func (row *claimedRow) decode(body []byte, specs *store.Specs) (call scheduler.Call, unique string, err error) {
+// decode sets the row's call and unique key from its body column.
+func (row *claimedRow) decode(body []byte, specs *store.Specs) error {
 	body, written, claimed := splitTimestamps(body)
 	b, err := store.DecodeBatch(body)
 	if err != nil {
-		return scheduler.Call{}, "", err
+		return err
 	}
 	if len(b.Commands) != 1 || b.Commands[0].Enqueue == nil || len(b.Commands[0].Enqueue.Specs) != 1 || len(b.Commands[0].Enqueue.Runs) != 1 {
-		return scheduler.Call{}, "", fmt.Errorf("%w: outbox row must contain exactly one enqueue request", store.ErrFormat)
+		return fmt.Errorf("%w: outbox row must contain exactly one enqueue request", store.ErrFormat)
 	}
 
 	e := b.Commands[0].Enqueue
 	spec, err := specs.Intern(e.Specs[0])
 	if err != nil {
-		return scheduler.Call{}, "", err
+		return err
 	}
 	run := &e.Runs[0]
 	run.Tried = earliestDelivery(row.tried)
@@ -224,5 +223,6 @@ func (row *claimedRow) decode(body []byte, specs *store.Specs) (call scheduler.C
 		d.Written, d.Committed = written, claimed
 		row.needsTimestamp = claimed == 0
 	}
-	return root.Call(spec, run), spec.ScopeUnique(run.Unique), nil
+	row.call, row.unique = root.Call(spec, run), spec.ScopeUnique(run.Unique)
+	return nil
 }

@@ -62,7 +62,7 @@ func TestEnqueue_InheritsTenant(t *testing.T) {
 		t.Fatal(err)
 	}
 	if body, ok := tx.args[0][2].([]byte); !ok || !strings.Contains(string(body), "acme") {
-		t.Errorf("the row names no tenant: %q", body)
+		t.Errorf("row has no tenant: %q", body)
 	}
 }
 

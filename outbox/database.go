@@ -25,7 +25,7 @@ const (
 //
 //	id     run ID
 //	body   encoded call, followed by timestamps if it is debounced
-//	due    when a relay may next claim it; never if it was set aside
+//	due    when a relay may next claim it; neverDue once retries are exhausted
 //	tried  first delivery that may have created the run; 0 if none
 //	tries  number of rejections
 //	reason last rejection
@@ -106,7 +106,7 @@ func (b *Box) Schema() string {
 	}
 	var text strings.Builder
 	for _, statement := range schemas[b.database] {
-		text.WriteString(b.sql(statement) + ";\n")
+		text.WriteString(b.expandSQL(statement) + ";\n")
 	}
 	return text.String()
 }
@@ -117,9 +117,9 @@ func (b *Box) Migrate(ctx context.Context, db *sql.DB) error {
 		return b.err
 	}
 	for _, statement := range schemas[b.database] {
-		_, err := db.ExecContext(ctx, b.sql(statement))
+		_, err := db.ExecContext(ctx, b.expandSQL(statement))
 		if err != nil { // PostgreSQL fails if another process is creating the same table
-			_, err = db.ExecContext(ctx, b.sql(statement))
+			_, err = db.ExecContext(ctx, b.expandSQL(statement))
 		}
 		if err != nil {
 			return fmt.Errorf("outbox: migrate: %w", err)
@@ -128,8 +128,8 @@ func (b *Box) Migrate(ctx context.Context, db *sql.DB) error {
 	return nil
 }
 
-// clock returns a SQL expression for the database's time in Unix milliseconds.
-func (b *Box) clock() string {
+// nowExpr returns a SQL expression for the database's time in Unix milliseconds.
+func (b *Box) nowExpr() string {
 	switch b.database {
 	case Postgres:
 		return "CAST(extract(epoch FROM now()) * 1000 AS bigint)"
@@ -140,9 +140,9 @@ func (b *Box) clock() string {
 	}
 }
 
-// sql expands table names and {now}, and converts placeholders to the dialect.
-func (b *Box) sql(statement string) string {
-	statement = strings.NewReplacer("{box}", b.table, "{name}", b.table[strings.LastIndexByte(b.table, '.')+1:], "{now}", b.clock()).Replace(statement)
+// expandSQL expands table names and {now}, and converts placeholders to the dialect.
+func (b *Box) expandSQL(statement string) string {
+	statement = strings.NewReplacer("{box}", b.table, "{name}", b.table[strings.LastIndexByte(b.table, '.')+1:], "{now}", b.nowExpr()).Replace(statement)
 	if b.database != Postgres {
 		return statement
 	}
@@ -159,8 +159,7 @@ func (b *Box) sql(statement string) string {
 	}
 }
 
-// claim begins a transaction for claiming outbox rows exclusively.
-func (b *Box) claim(ctx context.Context, db *sql.DB) (*sql.Tx, error) {
+func (b *Box) beginClaimTx(ctx context.Context, db *sql.DB) (*sql.Tx, error) {
 	opts := &sql.TxOptions{Isolation: sql.LevelReadCommitted} // stricter levels take MySQL gap locks, which block inserts
 	if b.database == SQLite {
 		opts = nil
@@ -188,7 +187,7 @@ func (b *Box) begin(ctx context.Context, db *sql.DB, opts *sql.TxOptions) (*sql.
 	}
 
 	// Take SQLite's write lock now: upgrading from a read fails after a concurrent write.
-	if _, err = tx.ExecContext(ctx, b.sql("UPDATE {box} SET due = due WHERE id = ''")); err != nil {
+	if _, err = tx.ExecContext(ctx, b.expandSQL("UPDATE {box} SET due = due WHERE id = ''")); err != nil {
 		_ = tx.Rollback() // report the original error
 		return nil, err
 	}

@@ -10,8 +10,9 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
+// A sqlQuerier is a [*sql.DB] or [*sql.Tx].
 type sqlQuerier interface {
-	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
 // Once applies a handler's database writes exactly once across all attempts of a
@@ -37,25 +38,25 @@ func Once[T any](ctx context.Context, b *Box, db *sql.DB, name string, f func(ct
 }
 
 func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f func(ctx context.Context, tx *sql.Tx) (T, error)) (T, error) {
-	var out, none T
+	var out, zero T
 	if b.err != nil {
 		return out, b.err
 	}
-	failed := func(err error) error { return fmt.Errorf("outbox: once %q: %w", name, err) }
+	wrap := func(err error) error { return fmt.Errorf("outbox: once %q: %w", name, err) }
 	if scheduler.CurrentBatch(ctx) != nil {
-		return none, failed(fmt.Errorf("outbox.Once is not supported in a batch handler; use WithHandler: %w", scheduler.ErrInvalid))
+		return zero, wrap(fmt.Errorf("outbox.Once is not supported in a batch handler; use WithHandler: %w", scheduler.ErrInvalid))
 	}
 
 	tx, err := b.begin(ctx, db, nil)
 	if err != nil {
-		return none, failed(err)
+		return zero, wrap(err)
 	}
 	defer tx.Rollback() //nolint:errcheck // returns ErrTxDone after Commit
 
 	x := scheduler.Current(ctx)
 	if x != nil {
-		known, err := b.loadResult(ctx, tx, x.IdempotencyKey(), name, &out)
-		if known || err != nil {
+		found, err := b.loadResult(ctx, tx, x.IdempotencyKey(), name, &out)
+		if found || err != nil {
 			return out, err
 		}
 	}
@@ -78,34 +79,33 @@ func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f
 	if fnErr == nil {
 		queryCtx = context.WithoutCancel(ctx) // the commit may have succeeded
 	}
-	var other T
-	if known, loadErr := b.loadResult(queryCtx, db, x.IdempotencyKey(), name, &other); known && loadErr == nil {
-		return other, nil
+	var stored T
+	if found, loadErr := b.loadResult(queryCtx, db, x.IdempotencyKey(), name, &stored); found && loadErr == nil {
+		return stored, nil
 	}
 	if fnErr != nil {
 		return out, fnErr
 	}
-	return none, failed(err)
+	return zero, wrap(err)
 }
 
 // loadResult decodes a stored [Once] result into out and reports whether one exists.
-func (b *Box) loadResult(ctx context.Context, from sqlQuerier, run scheduler.RunID, name string, out any) (known bool, err error) {
+func (b *Box) loadResult(ctx context.Context, db sqlQuerier, run scheduler.RunID, name string, out any) (found bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	found, err := from.QueryContext(ctx, b.sql("SELECT result FROM {box}_done WHERE run = ? AND name = ?"), run.String(), name)
-	if err != nil {
+
+	var result []byte
+	err = db.QueryRowContext(ctx, b.expandSQL("SELECT result FROM {box}_done WHERE run = ? AND name = ?"), run.String(), name).Scan(&result)
+	switch {
+	case errors.Is(err, sql.ErrNoRows):
+		return false, nil
+	case err != nil:
 		return false, fmt.Errorf("outbox: once %q: %w", name, err)
 	}
-	defer found.Close() //nolint:errcheck // Err reports the error
-
-	for found.Next() {
-		var result []byte
-		if err = errors.Join(found.Scan(&result), json.Unmarshal(result, out)); err != nil {
-			return true, fmt.Errorf("outbox: once %q: decode stored result: %w", name, err)
-		}
-		known = true
+	if err := json.Unmarshal(result, out); err != nil {
+		return true, fmt.Errorf("outbox: once %q: decode stored result: %w", name, err)
 	}
-	return known, found.Err()
+	return true, nil
 }
 
 func (b *Box) storeResult(ctx context.Context, tx *sql.Tx, run scheduler.RunID, name string, out any) error {
@@ -113,7 +113,7 @@ func (b *Box) storeResult(ctx context.Context, tx *sql.Tx, run scheduler.RunID, 
 	if err != nil {
 		return fmt.Errorf("encode result: %w", err)
 	}
-	_, err = tx.ExecContext(ctx, b.sql("INSERT INTO {box}_done (run, name, done, result) VALUES (?, ?, {now}, ?)"),
+	_, err = tx.ExecContext(ctx, b.expandSQL("INSERT INTO {box}_done (run, name, done, result) VALUES (?, ?, {now}, ?)"),
 		run.String(), name, string(result))
 	return err
 }

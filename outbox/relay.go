@@ -21,7 +21,7 @@ const (
 	maxPollInterval = time.Second           // after ten idle seconds or an error
 
 	callTimeout  = 5 * time.Second  // per database or scheduler call
-	claimTimeout = 15 * time.Second // before another relay may reclaim a row; longer than a round
+	claimTimeout = 15 * time.Second // before another relay may reclaim a row; longer than one batch takes
 
 	maintenanceInterval = time.Minute
 	resultRetention     = 30 * 24 * time.Hour // for [Once] results
@@ -29,18 +29,18 @@ const (
 )
 
 type relay struct {
-	box   *Box
-	db    *sql.DB
-	to    scheduler.Client
-	log   *slog.Logger
-	woken chan struct{} // requests an immediate poll
+	box    *Box
+	db     *sql.DB
+	to     scheduler.Client
+	log    *slog.Logger
+	wakeCh chan struct{} // requests an immediate poll
 
 	// Owned by the relay's goroutine.
 	specs           store.Specs
 	duplicates      duplicateRowReporter
 	nextMaintenance time.Time
 	batchSize       int  // rows per claim
-	requeued        bool // set-aside rows were retried at startup
+	requeued        bool // rows that had exhausted their retries got their extra try at startup
 
 	localTime, dbTime time.Time // simultaneous readings of the two clocks
 
@@ -75,14 +75,14 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 		return fmt.Errorf("outbox: relay: the database or the scheduler is nil: %w", scheduler.ErrInvalid)
 	}
 
-	r := &relay{box: b, db: db, to: to, woken: make(chan struct{}, 1), batchSize: maxRows}
+	r := &relay{box: b, db: db, to: to, wakeCh: make(chan struct{}, 1), batchSize: maxBatchRows}
 	if local {
 		r.log = root.Node(s).Logger()
 		r.duplicates.metrics = root.Node(s).Telemetry()
 		if root.Node(s).Dir() == "" {
 			r.log.Warn("outbox is relaying to an in-memory scheduler; runs are lost on exit without WithDataDir")
 		}
-		unregister := root.Node(s).AddHealthCheck(r.reasons)
+		unregister := root.Node(s).AddHealthCheck(r.healthMessages)
 		defer unregister()
 		select {
 		case <-s.Ready():
@@ -107,7 +107,7 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 
 func (r *relay) wake() {
 	select {
-	case r.woken <- struct{}{}:
+	case r.wakeCh <- struct{}{}:
 	default:
 	}
 }
@@ -117,7 +117,7 @@ func (r *relay) now() time.Time { return r.dbTime.Add(time.Since(r.localTime)) }
 
 func (r *relay) syncClock(ctx context.Context) error {
 	var now int64
-	err := r.db.QueryRowContext(ctx, r.box.sql("SELECT {now}")).Scan(&now)
+	err := r.db.QueryRowContext(ctx, r.box.expandSQL("SELECT {now}")).Scan(&now)
 	if err == nil {
 		r.localTime, r.dbTime = time.Now(), time.UnixMilli(now)
 	}
@@ -130,37 +130,37 @@ func (r *relay) run(ctx context.Context) {
 	defer timer.Stop()
 	last := time.Now() // when a row was last found
 	for {
-		n, err := r.round(ctx)
+		n, err := r.relayBatch(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		r.setStatus(err)
 		r.duplicates.flushIfDue()
 
-		pause := maxPollInterval
+		delay := maxPollInterval
 		switch {
 		case err != nil:
 			r.batchSize = max(r.batchSize/2, 1) // an oversized batch could time out on every try
 		case n > 0:
-			r.batchSize = min(r.batchSize+r.batchSize/8+1, maxRows)
+			r.batchSize = min(r.batchSize+r.batchSize/8+1, maxBatchRows)
 			last = time.Now()
 			continue
 		default:
-			pause = min(max(time.Since(last)/10, minPollInterval), maxPollInterval)
+			delay = min(max(time.Since(last)/10, minPollInterval), maxPollInterval)
 		}
 
-		timer.Reset(pause)
+		timer.Reset(delay)
 		select {
 		case <-ctx.Done():
 			return
-		case <-r.woken:
+		case <-r.wakeCh:
 		case <-timer.C:
 		}
 	}
 }
 
-// round claims and delivers one batch of outbox rows, and returns its size.
-func (r *relay) round(ctx context.Context) (int, error) {
+// relayBatch claims and delivers one batch of outbox rows, and returns its size.
+func (r *relay) relayBatch(ctx context.Context) (int, error) {
 	queryCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if !time.Now().Before(r.nextMaintenance) {
@@ -189,32 +189,33 @@ func (r *relay) maintain(ctx context.Context) error {
 	}
 	now := r.now()
 	if !r.requeued {
-		// This release may handle set-aside rows, so requeue those that certainly
-		// never ran, behind new rows. Give up on a timeout rather than stall delivery.
-		_, err := r.db.ExecContext(ctx, r.box.sql("UPDATE {box} SET due = ? WHERE due = ? AND tried = 0"), now.UnixMilli(), int64(never))
+		// A new deployment may accept rows that exhausted their retries. Requeue those
+		// that certainly never ran, behind new rows. Give up on a timeout rather than
+		// stall delivery.
+		_, err := r.db.ExecContext(ctx, r.box.expandSQL("UPDATE {box} SET due = ? WHERE due = ? AND tried = 0"), now.UnixMilli(), int64(neverDue))
 		if r.requeued = err == nil || ctx.Err() != nil; err != nil {
 			return err
 		}
 	}
 
-	found, err := r.db.QueryContext(ctx,
-		r.box.sql("SELECT id, task, tries, reason FROM {box} WHERE due > ? AND reason <> '' ORDER BY due DESC LIMIT 10"), now.UnixMilli())
+	rows, err := r.db.QueryContext(ctx,
+		r.box.expandSQL("SELECT id, task, tries, reason FROM {box} WHERE due > ? AND reason <> '' ORDER BY due DESC LIMIT 10"), now.UnixMilli())
 	if err != nil {
 		return err
 	}
-	defer found.Close() //nolint:errcheck // Err reports the error
+	defer rows.Close() //nolint:errcheck // Err reports the error
 
 	var rejected []string
-	for found.Next() {
+	for rows.Next() {
 		var id, task, reason string
 		var tries int
-		if err := found.Scan(&id, &task, &tries, &reason); err != nil {
+		if err := rows.Scan(&id, &task, &tries, &reason); err != nil {
 			return err
 		}
 		rejected = append(rejected, fmt.Sprintf(message.OutboxRejected,
 			task, tries, reason, id))
 	}
-	if err := found.Err(); err != nil {
+	if err := rows.Err(); err != nil {
 		return err
 	}
 
@@ -237,7 +238,7 @@ func (r *relay) pruneResults(ctx context.Context, before int64) (more bool, err 
 	ctx, cancel := context.WithTimeout(ctx, callTimeout/2)
 	defer cancel()
 	var last int64
-	err = r.db.QueryRowContext(ctx, r.box.sql("SELECT done FROM {box}_done WHERE done < ? ORDER BY done LIMIT 1 OFFSET ?"), before, pruneBatch).Scan(&last)
+	err = r.db.QueryRowContext(ctx, r.box.expandSQL("SELECT done FROM {box}_done WHERE done < ? ORDER BY done LIMIT 1 OFFSET ?"), before, pruneBatch).Scan(&last)
 	switch {
 	case err == nil:
 		more, before = true, last+1
@@ -245,7 +246,7 @@ func (r *relay) pruneResults(ctx context.Context, before int64) (more bool, err 
 		return false, err
 	}
 
-	_, err = r.db.ExecContext(ctx, r.box.sql("DELETE FROM {box}_done WHERE done < ?"), before)
+	_, err = r.db.ExecContext(ctx, r.box.expandSQL("DELETE FROM {box}_done WHERE done < ?"), before)
 	return more && err == nil, err
 }
 
@@ -278,8 +279,7 @@ func (r *relay) setStatus(err error) {
 	}
 }
 
-// reasons returns the relay's health messages.
-func (r *relay) reasons() []string {
+func (r *relay) healthMessages() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.stalled == "" {

@@ -381,10 +381,10 @@ func TestRelay_UsesDatabaseClock(t *testing.T) {
 		err := errors.Join(p.db.QueryRowContext(t.Context(), "SELECT count(*) FROM "+p.table+"_done").Scan(&results),
 			p.db.QueryRowContext(t.Context(), "SELECT due, tries FROM "+p.table).Scan(&due, &tries))
 		if err != nil || results != 1 {
-			t.Errorf("%d results of Once are left, %v: the work will be done twice", results, err)
+			t.Errorf("%d Once results remain, %v: the writes would be repeated", results, err)
 		}
 		if at := time.UnixMilli(due); tries == 0 || time.Until(at) > time.Minute {
-			t.Errorf("after %d tries no other relay takes the call before %v", tries, at)
+			t.Errorf("after %d tries no other relay can claim the row before %v", tries, at)
 		}
 	})
 }

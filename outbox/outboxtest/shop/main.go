@@ -59,8 +59,8 @@ func buy(ctx context.Context, db *sql.DB, item string, pays bool) (id scheduler.
 	return id, nil
 }
 
-// take decrements the stock exactly once per order.
-func take(ctx context.Context, db *sql.DB, o Order) (string, error) {
+// reserveStock decrements the stock exactly once per order.
+func reserveStock(ctx context.Context, db *sql.DB, o Order) (string, error) {
 	return outbox.Once(ctx, Box, db, "take", func(ctx context.Context, tx *sql.Tx) (string, error) {
 		_, err := tx.ExecContext(ctx, "UPDATE stock SET left = left - 1 WHERE item = ?", o.Item)
 		return fmt.Sprintf("order %d: a %s is on its way", o.ID, o.Item), err
@@ -70,7 +70,7 @@ func take(ctx context.Context, db *sql.DB, o Order) (string, error) {
 // ship returns the handler of Ship, which sends its result to shipped.
 func ship(db *sql.DB, shipped chan<- string) func(context.Context, Order) (string, error) {
 	return func(ctx context.Context, o Order) (string, error) {
-		text, err := take(ctx, db, o)
+		text, err := reserveStock(ctx, db, o)
 		if err != nil {
 			return "", err
 		}
@@ -110,15 +110,15 @@ func run(ctx context.Context, dir string, once bool) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	trade(ctx, db, shipped, once)
+	placeOrders(ctx, db, shipped, once)
 
-	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	shutdownCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
-	return s.Shutdown(ending)
+	return s.Shutdown(shutdownCtx)
 }
 
-// trade places orders. Every second payment fails and is rolled back.
-func trade(ctx context.Context, db *sql.DB, shipped <-chan string, once bool) {
+// placeOrders places orders. Every second payment fails and is rolled back.
+func placeOrders(ctx context.Context, db *sql.DB, shipped <-chan string, once bool) {
 	for pays := true; ctx.Err() == nil; pays = !pays {
 		if _, err := buy(ctx, db, "lamp", pays); err != nil {
 			fmt.Println("no order:", err)
@@ -146,16 +146,16 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 
-	where := *dir
-	if where == "" {
+	dataDir := *dir
+	if dataDir == "" {
 		var err error
-		if where, err = os.MkdirTemp("", "shop"); err != nil {
+		if dataDir, err = os.MkdirTemp("", "shop"); err != nil {
 			log.Fatal(err)
 		}
 	}
-	err := run(ctx, where, *once)
+	err := run(ctx, dataDir, *once)
 	if *dir == "" {
-		os.RemoveAll(where)
+		os.RemoveAll(dataDir)
 	}
 	if err != nil && ctx.Err() == nil {
 		log.Fatal(err)
