@@ -10,9 +10,9 @@ import (
 // Go's monotonic clock omits (golang/go#24595). Deadlines shared with other
 // machines must account for it. It returns 0 in a synctest bubble or if unavailable.
 func Asleep() time.Duration {
-	var with, without unix.Timespec
-	if Virtual() || unix.ClockGettime(unix.CLOCK_MONOTONIC, &without) != nil || unix.ClockGettime(unix.CLOCK_BOOTTIME, &with) != nil {
+	var boot, monotonic unix.Timespec
+	if Virtual() || unix.ClockGettime(unix.CLOCK_MONOTONIC, &monotonic) != nil || unix.ClockGettime(unix.CLOCK_BOOTTIME, &boot) != nil {
 		return 0
 	}
-	return time.Duration(with.Nano() - without.Nano())
+	return time.Duration(boot.Nano() - monotonic.Nano())
 }

@@ -53,9 +53,9 @@ func (systemClock) Now() time.Time { return time.Now() }
 
 // SkewedClock is a clock with an adjustable offset, for tests. It is safe for concurrent use.
 type SkewedClock struct {
-	base   Clock
-	offset atomic.Int64
-	adrift atomic.Bool
+	base     Clock
+	offset   atomic.Int64
+	unsynced atomic.Bool
 }
 
 // NewSkewedClock returns a clock that is ahead of base by offset, or behind it if offset is negative.
@@ -76,7 +76,7 @@ func (s *SkewedClock) Offset() time.Duration { return time.Duration(s.offset.Loa
 func (s *SkewedClock) Step(d time.Duration) { s.offset.Add(int64(d)) }
 
 // Synchronised returns the value set by SetSynchronised, initially true.
-func (s *SkewedClock) Synchronised() bool { return !s.adrift.Load() }
+func (s *SkewedClock) Synchronised() bool { return !s.unsynced.Load() }
 
 // SetSynchronised sets the reported NTP status.
-func (s *SkewedClock) SetSynchronised(is bool) { s.adrift.Store(!is) }
+func (s *SkewedClock) SetSynchronised(synced bool) { s.unsynced.Store(!synced) }

@@ -28,7 +28,7 @@ func TestVirtual(t *testing.T) {
 			t.Error("in a bubble: the time is not virtual, or the clock not steady")
 		}
 		if clock.Steady(clock.NewSkewedClock(clock.System, 0)) {
-			t.Error("in a bubble: a clock that can be set is steady")
+			t.Error("in a bubble: Steady(SkewedClock) = true, want false")
 		}
 	})
 }

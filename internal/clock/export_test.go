@@ -1,10 +1,10 @@
 package clock
 
-// Plain returns a stopped Timer that is a time.Timer underneath, outside a bubble too.
-func Plain() *Timer { return &Timer{newPlain()} }
+// Plain returns a stopped Timer that is always backed by a time.Timer.
+func Plain() *Timer { return &Timer{newRuntimeTimer()} }
 
-// Exact reports whether the Timer is better than a time.Timer.
+// Exact reports whether the Timer uses a timerfd.
 func (t *Timer) Exact() bool {
-	_, isPlain := t.source.(*runtimeTimer)
+	_, isPlain := t.backend.(*runtimeTimer)
 	return !isPlain
 }

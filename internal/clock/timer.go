@@ -1,8 +1,6 @@
 package clock
 
-import (
-	"time"
-)
+import "time"
 
 // A Timer fires at most once per Reset, and never early. After Reset or Stop
 // returns, no stale value is received. It is safe for concurrent use and must be closed.
@@ -10,7 +8,7 @@ import (
 // Runtime timers wake on whole milliseconds. On Linux a Timer is instead a timerfd
 // read through the network poller, so it holds no thread (see BenchmarkLateness).
 // Elsewhere it falls back to a time.Timer.
-type Timer struct{ source timerBackend }
+type Timer struct{ backend timerBackend }
 
 // A timerBackend is a timerfd or a time.Timer.
 type timerBackend interface {
@@ -24,23 +22,23 @@ type timerBackend interface {
 // since a timerfd ignores virtual time.
 func NewTimer() *Timer {
 	if !Virtual() {
-		if s := newExact(); s != nil {
+		if s := newPreciseTimer(); s != nil {
 			return &Timer{s}
 		}
 	}
-	return &Timer{newPlain()}
+	return &Timer{newRuntimeTimer()}
 }
 
 // C returns the channel that receives the firing time. The channel is never
 // replaced or closed.
-func (t *Timer) C() <-chan time.Time { return t.source.c() }
+func (t *Timer) C() <-chan time.Time { return t.backend.c() }
 
 // Reset arms the Timer to fire after d, or immediately if d <= 0. It does nothing
 // after Close.
-func (t *Timer) Reset(d time.Duration) { t.source.reset(d) }
+func (t *Timer) Reset(d time.Duration) { t.backend.reset(d) }
 
 // Stop keeps the Timer from firing until the next Reset.
-func (t *Timer) Stop() { t.source.stop() }
+func (t *Timer) Stop() { t.backend.stop() }
 
 // Close stops the Timer permanently and waits for its goroutine. It is idempotent.
-func (t *Timer) Close() { t.source.close() }
+func (t *Timer) Close() { t.backend.close() }

@@ -14,17 +14,17 @@ type fdTimer struct {
 	fires chan time.Time // capacity 1: only an armed timer fires, and arming empties it
 	done  chan struct{}  // closed when run returns
 
-	mu     sync.Mutex // guards the fields below and sends on fires
-	fd     int        // of file; not to be used once closed
-	armed  bool
-	at     time.Time // requested time
-	expiry time.Time // time programmed into the kernel
-	lead   wakeLatencyEstimator
-	closed bool
+	mu       sync.Mutex // guards the fields below and sends on fires
+	fd       int        // of file; not to be used once closed
+	armed    bool
+	deadline time.Time
+	expiry   time.Time // when the timerfd expires, slightly before deadline
+	lead     wakeLatencyEstimator
+	closed   bool
 }
 
-// newExact returns a timerfd-based backend, or nil if timerfd is unavailable.
-func newExact() timerBackend {
+// newPreciseTimer returns a timerfd-based backend, or nil if timerfd is unavailable.
+func newPreciseTimer() timerBackend {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
 		return nil
@@ -34,54 +34,54 @@ func newExact() timerBackend {
 		_ = file.Close() // nothing was written
 		return nil
 	}
-	e := &fdTimer{file: file, fd: fd, fires: make(chan time.Time, 1), done: make(chan struct{})}
-	go e.run() // stopped and awaited by close
-	return e
+	t := &fdTimer{file: file, fd: fd, fires: make(chan time.Time, 1), done: make(chan struct{})}
+	go t.run() // stopped and awaited by close
+	return t
 }
 
-func (e *fdTimer) c() <-chan time.Time { return e.fires }
+func (t *fdTimer) c() <-chan time.Time { return t.fires }
 
-func (e *fdTimer) reset(d time.Duration) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.closed {
+func (t *fdTimer) reset(d time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed {
 		return
 	}
-	e.disarmLocked()
+	t.disarmLocked()
 	now := time.Now()
-	e.armed, e.at = true, now.Add(d)
-	e.setLocked(now, d-e.lead.d)
+	t.armed, t.deadline = true, now.Add(d)
+	t.armLocked(now, d-t.lead.d)
 }
 
-func (e *fdTimer) stop() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.closed {
+func (t *fdTimer) stop() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed {
 		return
 	}
-	e.disarmLocked()
-	e.programLocked(0)
+	t.disarmLocked()
+	t.settimeLocked(0)
 }
 
-func (e *fdTimer) close() {
-	e.mu.Lock()
-	if !e.closed {
-		e.closed = true
-		e.disarmLocked()
-		_ = e.file.Close() // ends the read; nothing was written that could be lost
+func (t *fdTimer) close() {
+	t.mu.Lock()
+	if !t.closed {
+		t.closed = true
+		t.disarmLocked()
+		_ = t.file.Close() // ends the read; nothing was written that could be lost
 	}
-	e.mu.Unlock()
-	<-e.done
+	t.mu.Unlock()
+	<-t.done
 }
 
-func (e *fdTimer) run() {
-	defer close(e.done)
+func (t *fdTimer) run() {
+	defer close(t.done)
 	var count [8]byte
 	for {
-		if _, err := e.file.Read(count[:]); err != nil {
+		if _, err := t.file.Read(count[:]); err != nil {
 			return // closed
 		}
-		e.fire()
+		t.fire()
 	}
 }
 
@@ -89,50 +89,50 @@ func (e *fdTimer) run() {
 // offset wake-up latency, so fire busy-waits until the requested time and then
 // sends on the channel. It rearms the timerfd instead if that wait would exceed
 // maxSpin, or if the expiration predates the last reset.
-func (e *fdTimer) fire() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if !e.armed {
+func (t *fdTimer) fire() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.armed {
 		return
 	}
 	now := time.Now()
-	if now.Before(e.expiry) { // stale
-		e.setLocked(now, e.expiry.Sub(now))
+	if now.Before(t.expiry) { // stale
+		t.armLocked(now, t.expiry.Sub(now))
 		return
 	}
-	e.lead.learn(now.Sub(e.expiry))
-	left := e.at.Sub(now)
-	if left > maxSpin {
-		e.setLocked(now, left)
+	t.lead.observe(now.Sub(t.expiry))
+	remaining := t.deadline.Sub(now)
+	if remaining > maxSpin {
+		t.armLocked(now, remaining)
 		return
 	}
-	for left > 0 {
+	for remaining > 0 {
 		now = time.Now()
-		left = e.at.Sub(now)
+		remaining = t.deadline.Sub(now)
 	}
-	e.armed = false
-	e.fires <- now // cannot block: the channel is empty while armed
+	t.armed = false
+	t.fires <- now // cannot block: the channel is empty while armed
 }
 
 // disarmLocked cancels any pending or undelivered firing.
-func (e *fdTimer) disarmLocked() {
-	e.armed = false
+func (t *fdTimer) disarmLocked() {
+	t.armed = false
 	select {
-	case <-e.fires:
+	case <-t.fires:
 	default:
 	}
 }
 
-// setLocked arms the timerfd for d, but at least 1 ns because zero disarms it.
-func (e *fdTimer) setLocked(now time.Time, d time.Duration) {
+// armLocked arms the timerfd for d, but at least 1 ns because zero disarms it.
+func (t *fdTimer) armLocked(now time.Time, d time.Duration) {
 	d = max(d, 1)
-	e.expiry = now.Add(d)
-	e.programLocked(d)
+	t.expiry = now.Add(d)
+	t.settimeLocked(d)
 }
 
-func (e *fdTimer) programLocked(d time.Duration) {
+func (t *fdTimer) settimeLocked(d time.Duration) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(d))}
-	if err := unix.TimerfdSettime(e.fd, 0, &spec, nil); err != nil {
+	if err := unix.TimerfdSettime(t.fd, 0, &spec, nil); err != nil {
 		panic("clock: timerfd_settime: " + err.Error()) // only for a bad descriptor or argument, and we own both
 	}
 }
@@ -149,15 +149,15 @@ const (
 	leadStep = 2 * time.Microsecond
 )
 
-// learn adds a latency sample. The estimate falls nine times as fast as it rises,
+// observe adds a latency sample. The estimate falls nine times as fast as it rises,
 // so it converges on the tenth percentile.
-func (l *wakeLatencyEstimator) learn(took time.Duration) {
-	if took > l.d {
-		l.d = min(l.d+leadStep/10, maxLead)
-		if took > 4*l.d { // converge faster at first
-			l.d = min(l.d+leadStep, maxLead)
+func (e *wakeLatencyEstimator) observe(latency time.Duration) {
+	if latency > e.d {
+		e.d = min(e.d+leadStep/10, maxLead)
+		if latency > 4*e.d { // converge faster at first
+			e.d = min(e.d+leadStep, maxLead)
 		}
 		return
 	}
-	l.d = max(l.d-leadStep*9/10, 0)
+	e.d = max(e.d-leadStep*9/10, 0)
 }

@@ -2,5 +2,4 @@
 
 package clock
 
-// newExact returns nil because this platform has no high-resolution timer.
-func newExact() timerBackend { return nil }
+func newPreciseTimer() timerBackend { return nil }

@@ -12,27 +12,27 @@ type runtimeTimer struct {
 	closed bool
 }
 
-func newPlain() *runtimeTimer {
+func newRuntimeTimer() *runtimeTimer {
 	t := time.NewTimer(time.Hour)
 	t.Stop()
 	return &runtimeTimer{timer: t}
 }
 
-func (p *runtimeTimer) c() <-chan time.Time { return p.timer.C }
+func (t *runtimeTimer) c() <-chan time.Time { return t.timer.C }
 
-func (p *runtimeTimer) reset(d time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.closed {
-		p.timer.Reset(d)
+func (t *runtimeTimer) reset(d time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.closed {
+		t.timer.Reset(d)
 	}
 }
 
-func (p *runtimeTimer) stop() { p.timer.Stop() }
+func (t *runtimeTimer) stop() { t.timer.Stop() }
 
-func (p *runtimeTimer) close() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.closed = true
-	p.timer.Stop()
+func (t *runtimeTimer) close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closed = true
+	t.timer.Stop()
 }

@@ -14,8 +14,8 @@ import (
 
 func TestMain(m *testing.M) { testmain.Run(m) }
 
-// each runs a test with both kinds of Timer.
-func each(t *testing.T, run func(t *testing.T, timer *clock.Timer)) {
+// forEachBackend runs a test with both kinds of Timer.
+func forEachBackend(t *testing.T, run func(t *testing.T, timer *clock.Timer)) {
 	t.Helper()
 	for name, make := range map[string]func() *clock.Timer{"NewTimer": clock.NewTimer, "Plain": clock.Plain} {
 		t.Run(name, func(t *testing.T) {
@@ -37,14 +37,14 @@ func pending(timer *clock.Timer) bool {
 
 func TestTimer_Reset(t *testing.T) {
 	t.Run("fires once and not early", func(t *testing.T) {
-		each(t, func(t *testing.T, timer *clock.Timer) {
+		forEachBackend(t, func(t *testing.T, timer *clock.Timer) {
 			t.Helper()
 			for _, d := range []time.Duration{-time.Second, 0, 1, time.Microsecond, 3 * time.Millisecond} {
 				start := time.Now()
 				timer.Reset(d)
 				at := <-timer.C()
-				if took := time.Since(start); took < d {
-					t.Errorf("Reset(%v) fired after %v: early", d, took)
+				if elapsed := time.Since(start); elapsed < d {
+					t.Errorf("Reset(%v) fired after %v: early", d, elapsed)
 				}
 				if got := at.Sub(start); got < d {
 					t.Errorf("Reset(%v): the value received is %v after it: early", d, got)
@@ -56,7 +56,7 @@ func TestTimer_Reset(t *testing.T) {
 		})
 	})
 	t.Run("replaces the previous deadline", func(t *testing.T) {
-		each(t, func(t *testing.T, timer *clock.Timer) {
+		forEachBackend(t, func(t *testing.T, timer *clock.Timer) {
 			t.Helper()
 			timer.Reset(time.Hour)
 			timer.Reset(time.Millisecond)
@@ -66,13 +66,13 @@ func TestTimer_Reset(t *testing.T) {
 			start := time.Now()
 			timer.Reset(3 * time.Millisecond)
 			<-timer.C()
-			if took := time.Since(start); took < 3*time.Millisecond {
-				t.Errorf("fired after %v: a stale one", took)
+			if elapsed := time.Since(start); elapsed < 3*time.Millisecond {
+				t.Errorf("fired after %v: stale expiration", elapsed)
 			}
 		})
 	})
 	t.Run("delivers no stale value", func(t *testing.T) {
-		each(t, func(t *testing.T, timer *clock.Timer) {
+		forEachBackend(t, func(t *testing.T, timer *clock.Timer) {
 			t.Helper()
 			for range 5000 {
 				timer.Reset(rand.N(20 * time.Microsecond))
@@ -92,7 +92,7 @@ func TestTimer_Reset(t *testing.T) {
 }
 
 func TestTimer_Stop(t *testing.T) {
-	each(t, func(t *testing.T, timer *clock.Timer) {
+	forEachBackend(t, func(t *testing.T, timer *clock.Timer) {
 		t.Helper()
 		timer.Stop()
 		for range 5000 {
@@ -115,7 +115,7 @@ func TestTimer_Stop(t *testing.T) {
 
 func TestTimer_Close(t *testing.T) {
 	t.Run("is permanent", func(t *testing.T) {
-		each(t, func(t *testing.T, timer *clock.Timer) {
+		forEachBackend(t, func(t *testing.T, timer *clock.Timer) {
 			t.Helper()
 			timer.Reset(0)
 			timer.Close()
@@ -128,7 +128,7 @@ func TestTimer_Close(t *testing.T) {
 		})
 	})
 	t.Run("while others use it", func(t *testing.T) {
-		each(t, func(t *testing.T, timer *clock.Timer) {
+		forEachBackend(t, func(t *testing.T, timer *clock.Timer) {
 			t.Helper()
 			var wg sync.WaitGroup
 			for range 4 {

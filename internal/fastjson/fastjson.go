@@ -17,7 +17,7 @@ func Marshal[T any](v T) ([]byte, error) {
 	case string:
 		data := make([]byte, 0, len(v)+2)
 		data = append(append(append(data, '"'), v...), '"')
-		if unescaped(data[1 : len(data)-1]) {
+		if encodesVerbatim(data[1 : len(data)-1]) {
 			return data, nil
 		}
 	case int:
@@ -36,7 +36,7 @@ func Marshal[T any](v T) ([]byte, error) {
 func Unmarshal[T any](data []byte, v *T) error {
 	switch v := any(v).(type) {
 	case *string:
-		if text, rest, ok := cutText(data); ok && len(rest) == 0 {
+		if text, rest, ok := cutString(data); ok && len(rest) == 0 {
 			*v = string(text)
 			return nil
 		}
@@ -54,40 +54,40 @@ func Unmarshal[T any](data []byte, v *T) error {
 // list of workflow futures. ok is false unless every element encodes as
 // {"key":"value"} without escapes.
 func marshalList(v reflect.Value) (data []byte, ok bool) {
-	if v.Len() == 0 || !v.Type().Elem().Implements(marshaler) {
+	if v.Len() == 0 || !v.Type().Elem().Implements(marshalerType) {
 		return nil, false
 	}
 	for i := range v.Len() {
-		m, is := v.Index(i).Addr().Interface().(json.Marshaler)
-		if !is {
+		m, isMarshaler := v.Index(i).Addr().Interface().(json.Marshaler)
+		if !isMarshaler {
 			return nil, false
 		}
-		one, err := m.MarshalJSON()
+		encoded, err := m.MarshalJSON()
 		if err != nil {
 			return nil, false
 		}
 
-		if name, text, rest, plain := cutObject(one); !plain || len(rest) > 0 || !unescaped(name) || !unescaped(text) {
+		if name, text, rest, plain := cutObject(encoded); !plain || len(rest) > 0 || !encodesVerbatim(name) || !encodesVerbatim(text) {
 			return nil, false
 		}
 
 		if i == 0 {
-			data = append(make([]byte, 0, v.Len()*(len(one)+1)+1), '[')
+			data = append(make([]byte, 0, v.Len()*(len(encoded)+1)+1), '[')
 		} else {
 			data = append(data, ',')
 		}
-		data = append(data, one...)
+		data = append(data, encoded...)
 	}
 	return append(data, ']'), true
 }
 
-var marshaler = reflect.TypeFor[json.Marshaler]()
+var marshalerType = reflect.TypeFor[json.Marshaler]()
 
 // Decoder returns a function equivalent to [json.Unmarshal] into a zero T, which is
 // safe for concurrent use. The function's boolean result is true if it took the
 // fast path, in which case the data has no unknown fields.
 func Decoder[T any]() func(data []byte, v *T) (plain bool, err error) {
-	read := readerOf(reflect.TypeFor[T](), nil)
+	read := newDecoder(reflect.TypeFor[T](), nil)
 	return func(data []byte, v *T) (plain bool, err error) {
 		if read != nil {
 			if rest, ok := read(data, reflect.ValueOf(v).Elem()); ok && len(rest) == 0 {
@@ -99,46 +99,47 @@ func Decoder[T any]() func(data []byte, v *T) (plain bool, err error) {
 	}
 }
 
-const each, high = 0x0101010101010101, 0x8080808080808080
+// The lowest and the highest bit of each byte in a word.
+const lowBits, highBits = 0x0101010101010101, 0x8080808080808080
 
-// unescaped reports whether [json.Marshal] would copy text unchanged, checking
+// encodesVerbatim reports whether [json.Marshal] would copy text unchanged, checking
 // eight bytes at a time.
-func unescaped(text []byte) bool {
+func encodesVerbatim(text []byte) bool {
 	for ; len(text) >= 8; text = text[8:] {
-		if escaped(binary.LittleEndian.Uint64(text)) {
+		if needsEscape(binary.LittleEndian.Uint64(text)) {
 			return false
 		}
 	}
-	return !escaped(lastWord(text))
+	return !needsEscape(paddedWord(text))
 }
 
-// escaped reports whether any byte of w needs JSON escaping. One test covers both
+// needsEscape reports whether any byte of w needs JSON escaping. One test covers both
 // '"' and '&', which differ in a single bit, and another both '<' and '>'.
-func escaped(w uint64) bool {
-	return w&high|below(w, ' ')|below((w|4*each)^'&'*each, 1)|below((w|2*each)^'>'*each, 1)|below(w^'\\'*each, 1) != 0
+func needsEscape(w uint64) bool {
+	return w&highBits|bytesBelow(w, ' ')|bytesBelow((w|4*lowBits)^'&'*lowBits, 1)|bytesBelow((w|2*lowBits)^'>'*lowBits, 1)|bytesBelow(w^'\\'*lowBits, 1) != 0
 }
 
-// below returns a nonzero word if any byte of w is less than n, for n ≤ 128.
-func below(w, n uint64) uint64 { return (w - n*each) &^ w & high }
+// bytesBelow returns a nonzero word if any byte of w is less than n, for n ≤ 128.
+func bytesBelow(w, n uint64) uint64 { return (w - n*lowBits) &^ w & highBits }
 
-// lastWord loads fewer than eight bytes into a uint64, padded with spaces.
-func lastWord(text []byte) uint64 {
+// paddedWord loads fewer than eight bytes into a uint64, padded with spaces.
+func paddedWord(text []byte) uint64 {
 	word := [8]byte([]byte("        "))
 	copy(word[:], text)
 	return binary.LittleEndian.Uint64(word[:])
 }
 
-// verbatim reports whether a JSON string body is valid UTF-8 without escapes or
+// decodesVerbatim reports whether a JSON string body is valid UTF-8 without escapes or
 // control characters.
-func verbatim(text []byte) bool {
+func decodesVerbatim(text []byte) bool {
 	all, rest := uint64(0), text
 	for ; len(rest) >= 8; rest = rest[8:] {
 		w := binary.LittleEndian.Uint64(rest)
-		if below(w, ' ')|below(w^'\\'*each, 1) != 0 {
+		if bytesBelow(w, ' ')|bytesBelow(w^'\\'*lowBits, 1) != 0 {
 			return false
 		}
 		all |= w
 	}
-	w := lastWord(rest)
-	return below(w, ' ')|below(w^'\\'*each, 1) == 0 && ((all|w)&high == 0 || utf8.Valid(text))
+	w := paddedWord(rest)
+	return bytesBelow(w, ' ')|bytesBelow(w^'\\'*lowBits, 1) == 0 && ((all|w)&highBits == 0 || utf8.Valid(text))
 }

@@ -94,7 +94,7 @@ func agree[T any](t *testing.T, data []byte) {
 		t.Errorf("%T of %q, once: got %+v, %v; want %+v, %v", once, data, once, err, want, wantErr)
 	}
 	if plain && fastjson.Unknown[T](data) != nil {
-		t.Errorf("%T of %q is plain and has unknown fields", got, data)
+		t.Errorf("%T of %q took the fast path despite unknown fields", got, data)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestMarshal_Lists(t *testing.T) {
 		}
 	}
 	if got, err := fastjson.Marshal(marks{"a", "b"}); err != nil || string(got) != "2" {
-		t.Errorf("a list that writes itself: got %s, %v", got, err)
+		t.Errorf("slice with MarshalJSON: got %s, %v", got, err)
 	}
 }
 
@@ -239,7 +239,7 @@ func TestUnknown_ListsFields(t *testing.T) {
 		}
 	}
 	if got := fastjson.Unknown[order]([]byte(`{"customer":{"Key":"a","Name":"b"},"lines":[{"sum":1}]}`)); !slices.Equal(got, []string{"Name", "sum"}) {
-		t.Errorf("within fields: got %q", got)
+		t.Errorf("nested fields: got %q", got)
 	}
 	if got := fastjson.Unknown[[]tag]([]byte(`[{"Key":"a"},{"Name":"b"}]`)); !slices.Equal(got, []string{"Name"}) {
 		t.Errorf("within a list: got %q", got)

@@ -16,25 +16,25 @@ import (
 type decodeFunc func(data []byte, v reflect.Value) (rest []byte, ok bool)
 
 var (
-	unmarshaler     = reflect.TypeFor[json.Unmarshaler]()
-	textUnmarshaler = reflect.TypeFor[encoding.TextUnmarshaler]()
-	number          = reflect.TypeFor[json.Number]()
+	unmarshalerType     = reflect.TypeFor[json.Unmarshaler]()
+	textUnmarshalerType = reflect.TypeFor[encoding.TextUnmarshaler]()
+	numberType          = reflect.TypeFor[json.Number]()
 )
 
-// readerOf returns the decoder for t, or nil if t is unsupported. within lists the
-// enclosing types, to detect recursion.
-func readerOf(t reflect.Type, within []reflect.Type) decodeFunc {
-	if slices.Contains(within, t) || t == number {
+// newDecoder returns the decoder for t, or nil if t is unsupported. enclosing lists
+// the types that contain t, to detect recursion.
+func newDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
+	if slices.Contains(enclosing, t) || t == numberType {
 		return nil
 	}
-	within = append(slices.Clip(within), t)
-	if p := reflect.PointerTo(t); t.Kind() != reflect.Pointer && (p.Implements(unmarshaler) || p.Implements(textUnmarshaler)) {
-		return readerByMethod(t)
+	enclosing = append(slices.Clip(enclosing), t)
+	if p := reflect.PointerTo(t); t.Kind() != reflect.Pointer && (p.Implements(unmarshalerType) || p.Implements(textUnmarshalerType)) {
+		return unmarshalerDecoder(t)
 	}
 
 	switch t.Kind() {
 	case reflect.String:
-		return readText
+		return readString
 	case reflect.Bool:
 		return readBool
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
@@ -44,26 +44,26 @@ func readerOf(t reflect.Type, within []reflect.Type) decodeFunc {
 	case reflect.Float32, reflect.Float64:
 		return readFloat
 	case reflect.Pointer:
-		return pointerReader(t, within)
+		return pointerDecoder(t, enclosing)
 	case reflect.Slice:
-		return sliceReader(t, within)
+		return sliceDecoder(t, enclosing)
 	case reflect.Map:
-		return mapReader(t, within)
+		return mapDecoder(t, enclosing)
 	case reflect.Struct:
-		return structReader(t, within)
+		return structDecoder(t, enclosing)
 	default:
 		return nil
 	}
 }
 
-// readerByMethod returns a decoder that calls t's UnmarshalJSON or UnmarshalText
+// unmarshalerDecoder returns a decoder that calls t's UnmarshalJSON or UnmarshalText
 // method. The decoder accepts only a string or {"key":"value"}.
-func readerByMethod(t reflect.Type) decodeFunc {
+func unmarshalerDecoder(t reflect.Type) decodeFunc {
 	if t.Name() == "" {
 		return nil // encoding/json ignores the methods of unnamed types
 	}
 	return func(data []byte, v reflect.Value) ([]byte, bool) {
-		text, rest, ok := cutText(data)
+		text, rest, ok := cutString(data)
 		object := !ok
 		if object {
 			_, _, rest, ok = cutObject(data)
@@ -87,27 +87,27 @@ func cutObject(data []byte) (name, text, rest []byte, ok bool) {
 	if len(data) == 0 || data[0] != '{' {
 		return nil, nil, nil, false
 	}
-	if name, rest, ok = cutText(data[1:]); !ok || len(rest) == 0 || rest[0] != ':' {
+	if name, rest, ok = cutString(data[1:]); !ok || len(rest) == 0 || rest[0] != ':' {
 		return nil, nil, nil, false
 	}
-	if text, rest, ok = cutText(rest[1:]); !ok {
+	if text, rest, ok = cutString(rest[1:]); !ok {
 		return nil, nil, nil, false
 	}
 	rest, ok = bytes.CutPrefix(rest, []byte{'}'})
 	return name, text, rest, ok
 }
 
-// cutText consumes a string without escapes.
-func cutText(data []byte) (text, rest []byte, ok bool) {
+// cutString consumes a JSON string without escapes.
+func cutString(data []byte) (text, rest []byte, ok bool) {
 	if len(data) == 0 || data[0] != '"' {
 		return nil, nil, false
 	}
 	text, rest, ok = bytes.Cut(data[1:], []byte{'"'})
-	return text, rest, ok && verbatim(text)
+	return text, rest, ok && decodesVerbatim(text)
 }
 
-func readText(data []byte, v reflect.Value) ([]byte, bool) {
-	text, rest, ok := cutText(data)
+func readString(data []byte, v reflect.Value) ([]byte, bool) {
+	text, rest, ok := cutString(data)
 	if ok {
 		v.SetString(string(text))
 	}
@@ -125,8 +125,8 @@ func readBool(data []byte, v reflect.Value) ([]byte, bool) {
 // cutNumber consumes a number; num is empty if there is none.
 func cutNumber(data []byte) (num, rest []byte) {
 	i := 0
-	next := func(one string) bool {
-		if i == len(data) || strings.IndexByte(one, data[i]) < 0 {
+	accept := func(chars string) bool {
+		if i == len(data) || strings.IndexByte(chars, data[i]) < 0 {
 			return false
 		}
 		i++
@@ -140,14 +140,14 @@ func cutNumber(data []byte) (num, rest []byte) {
 		return i > from
 	}
 
-	next("-")
-	whole := next("0") || digits() // nothing follows a leading zero
-	if !whole || next(".") && !digits() {
+	accept("-")
+	hasInteger := accept("0") || digits() // nothing follows a leading zero
+	if !hasInteger || accept(".") && !digits() {
 		return nil, nil
 	}
 
-	if next("eE") {
-		next("+-")
+	if accept("eE") {
+		accept("+-")
 		if !digits() {
 			return nil, nil
 		}
@@ -187,23 +187,23 @@ func readFloat(data []byte, v reflect.Value) ([]byte, bool) {
 
 var null = []byte("null")
 
-func pointerReader(t reflect.Type, within []reflect.Type) decodeFunc {
-	read := readerOf(t.Elem(), within)
+func pointerDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
+	read := newDecoder(t.Elem(), enclosing)
 	if read == nil {
 		return nil
 	}
 	return func(data []byte, v reflect.Value) ([]byte, bool) {
-		if rest, none := bytes.CutPrefix(data, null); none {
+		if rest, isNull := bytes.CutPrefix(data, null); isNull {
 			return rest, true
 		}
-		to := reflect.New(t.Elem())
-		v.Set(to)
-		return read(data, to.Elem())
+		ptr := reflect.New(t.Elem())
+		v.Set(ptr)
+		return read(data, ptr.Elem())
 	}
 }
 
 // readList consumes a bracketed, comma-separated list.
-func readList(data []byte, brackets string, one func(data []byte) ([]byte, bool)) (rest []byte, ok bool) {
+func readList(data []byte, brackets string, readItem func(data []byte) ([]byte, bool)) (rest []byte, ok bool) {
 	if len(data) < 2 || data[0] != brackets[0] {
 		return nil, false
 	}
@@ -211,20 +211,20 @@ func readList(data []byte, brackets string, one func(data []byte) ([]byte, bool)
 		return data[2:], true
 	}
 	for more := true; more; more = data[0] == ',' {
-		if data, ok = one(data[1:]); !ok || len(data) == 0 {
+		if data, ok = readItem(data[1:]); !ok || len(data) == 0 {
 			return nil, false
 		}
 	}
 	return data[1:], data[0] == brackets[1]
 }
 
-func sliceReader(t reflect.Type, within []reflect.Type) decodeFunc {
-	read := readerOf(t.Elem(), within)
+func sliceDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
+	read := newDecoder(t.Elem(), enclosing)
 	if read == nil || t.Elem().Kind() == reflect.Uint8 { // []byte is base64
 		return nil
 	}
 	return func(data []byte, v reflect.Value) ([]byte, bool) {
-		if rest, none := bytes.CutPrefix(data, null); none {
+		if rest, isNull := bytes.CutPrefix(data, null); isNull {
 			return rest, true
 		}
 		v.Set(reflect.MakeSlice(t, 0, 0))
@@ -237,18 +237,18 @@ func sliceReader(t reflect.Type, within []reflect.Type) decodeFunc {
 	}
 }
 
-func mapReader(t reflect.Type, within []reflect.Type) decodeFunc {
-	read := readerOf(t.Elem(), within)
-	if read == nil || t.Key().Kind() != reflect.String || reflect.PointerTo(t.Key()).Implements(textUnmarshaler) {
+func mapDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
+	read := newDecoder(t.Elem(), enclosing)
+	if read == nil || t.Key().Kind() != reflect.String || reflect.PointerTo(t.Key()).Implements(textUnmarshalerType) {
 		return nil
 	}
 	return func(data []byte, v reflect.Value) ([]byte, bool) {
-		if rest, none := bytes.CutPrefix(data, null); none {
+		if rest, isNull := bytes.CutPrefix(data, null); isNull {
 			return rest, true
 		}
 		v.Set(reflect.MakeMap(t))
 		return readList(data, "{}", func(data []byte) ([]byte, bool) {
-			name, rest, ok := cutText(data)
+			name, rest, ok := cutString(data)
 			if !ok || len(rest) == 0 || rest[0] != ':' {
 				return nil, false
 			}
@@ -267,8 +267,8 @@ type structField struct {
 	read  decodeFunc
 }
 
-func structReader(t reflect.Type, within []reflect.Type) decodeFunc {
-	fields, ok := fieldsOf(t, within)
+func structDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
+	fields, ok := fieldsOf(t, enclosing)
 	if !ok {
 		return nil
 	}
@@ -279,7 +279,7 @@ func structReader(t reflect.Type, within []reflect.Type) decodeFunc {
 		data = data[1:]
 
 		// Fields may be omitted, but must be in declaration order.
-		comma := 1 // none before the first one
+		comma := 1 // the first field has no leading comma
 		for i := range fields {
 			f := &fields[i]
 			rest, found := bytes.CutPrefix(data, f.name[comma:])
@@ -296,8 +296,8 @@ func structReader(t reflect.Type, within []reflect.Type) decodeFunc {
 }
 
 // fieldsOf returns a struct's fields, or false if any needs encoding/json's special rules.
-func fieldsOf(t reflect.Type, within []reflect.Type) (fields []structField, ok bool) {
-	known := make(map[string]bool)
+func fieldsOf(t reflect.Type, enclosing []reflect.Type) (fields []structField, ok bool) {
+	seen := make(map[string]bool)
 	for i := range t.NumField() {
 		f := t.Field(i)
 		tag := f.Tag.Get("json")
@@ -308,18 +308,17 @@ func fieldsOf(t reflect.Type, within []reflect.Type) (fields []structField, ok b
 		if name == "" {
 			name = f.Name
 		}
-		read := readerOf(f.Type, within)
-		if f.Anonymous || read == nil || known[name] || !simple(name) || strings.Contains(options, "string") {
+		read := newDecoder(f.Type, enclosing)
+		if f.Anonymous || read == nil || seen[name] || !isSimpleFieldName(name) || strings.Contains(options, "string") {
 			return nil, false
 		}
-		known[name] = true
+		seen[name] = true
 		fields = append(fields, structField{[]byte(`,"` + name + `":`), i, read})
 	}
 	return fields, true
 }
 
-// simple reports whether name needs no escaping or validation.
-func simple(name string) bool {
+func isSimpleFieldName(name string) bool {
 	return !strings.ContainsFunc(name, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '_' && r != '-'
 	})

@@ -24,11 +24,11 @@ func Unknown[T any](data []byte) []string {
 	// encoding/json reports only the first unknown field, so test each separately.
 	var names []string
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
-		alone, err := json.Marshal(map[string]json.RawMessage{key: fields[key]})
+		singleField, err := json.Marshal(map[string]json.RawMessage{key: fields[key]})
 		if err != nil {
 			continue
 		}
-		if name := firstUnknown[T](alone); name != "" {
+		if name := firstUnknown[T](singleField); name != "" {
 			names = append(names, name)
 		}
 	}

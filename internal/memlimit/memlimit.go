@@ -22,7 +22,7 @@ func Usage() float64 {
 	if min(soft, hard) == unlimited {
 		return 0
 	}
-	return readFootprint().usage(soft, hard)
+	return readMemoryUsage().fractionOfLimit(soft, hard)
 }
 
 // A memoryUsage is the Go runtime's memory use, in bytes.
@@ -31,7 +31,7 @@ type memoryUsage struct {
 	peak uint64 // total expected just before the next collection
 }
 
-func readFootprint() memoryUsage {
+func readMemoryUsage() memoryUsage {
 	s := []metrics.Sample{
 		{Name: "/gc/heap/live:bytes"},
 		{Name: "/gc/heap/goal:bytes"},
@@ -45,20 +45,20 @@ func readFootprint() memoryUsage {
 	value := func(i int) uint64 { return s[i].Value.Uint64() }
 	live, goal, gogc, total, objects, idle := value(0), value(1), int64(value(2)), value(3), value(4), value(5)+value(6)
 
-	f := memoryUsage{live: live, peak: total - idle}
+	m := memoryUsage{live: live, peak: total - idle}
 	if gogc >= 0 && goal > objects { // GOGC=off has no meaningful goal
-		f.peak += goal - objects
+		m.peak += goal - objects
 	}
-	return f
+	return m
 }
 
-// usage returns memory use as a fraction of the soft limit (GOMEMLIMIT) or the hard
+// fractionOfLimit returns memory use as a fraction of the soft limit (GOMEMLIMIT) or the hard
 // limit (the cgroup's), whichever is lower. For the soft limit it ignores garbage,
 // which the runtime collects to stay below that limit. For the hard limit it uses
 // the peak, since by default the heap grows to twice its live size.
-func (f memoryUsage) usage(soft, hard uint64) float64 {
+func (m memoryUsage) fractionOfLimit(soft, hard uint64) float64 {
 	if soft <= hard {
-		return float64(f.live) / float64(max(soft, 1))
+		return float64(m.live) / float64(max(soft, 1))
 	}
-	return float64(f.peak) / float64(max(hard, 1))
+	return float64(m.peak) / float64(max(hard, 1))
 }

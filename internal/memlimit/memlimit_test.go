@@ -59,7 +59,7 @@ func TestUsage_AnticipatesHeapGrowth(t *testing.T) {
 	} {
 		debug.SetGCPercent(tt.gogc)
 		runtime.GC()
-		if got := readFootprint().usage(tt.soft, tt.hard); got < tt.want || got > tt.want+0.15 {
+		if got := readMemoryUsage().fractionOfLimit(tt.soft, tt.hard); got < tt.want || got > tt.want+0.15 {
 			t.Errorf("%s: got %.2f, want slightly above %.2f", name, got, tt.want)
 		}
 	}

@@ -54,44 +54,44 @@ type RetryLoopMonitor struct {
 }
 
 // Record stores the outcome of a try. A loop that gives up must record nil.
-func (l *RetryLoopMonitor) Record(err error) {
-	t := l.tracker
+func (m *RetryLoopMonitor) Record(err error) {
+	t := m.tracker
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err == nil {
-		delete(t.failing, l)
+		delete(t.failing, m)
 		return
 	}
 
-	s := l.streakLocked()
+	s := m.streakLocked()
 	s.span, s.err, s.blocked = time.Since(s.since), err, false
-	t.failing[l] = s
+	t.failing[m] = s
 }
 
 // Try calls f and records its result. The loop is also considered stalled if f
 // blocks for too long, so f may retry internally. Calls must not overlap.
-func (l *RetryLoopMonitor) Try(f func() error) error {
-	t := l.tracker
+func (m *RetryLoopMonitor) Try(f func() error) error {
+	t := m.tracker
 	t.mu.Lock()
-	s := l.streakLocked()
+	s := m.streakLocked()
 	s.blocked = true
-	t.failing[l] = s
+	t.failing[m] = s
 	t.mu.Unlock()
 
 	err := f()
-	l.Record(err)
+	m.Record(err)
 	return err
 }
 
 var errNoResponse = errors.New("no response")
 
 // streakLocked returns the loop's current failure streak, or a new one.
-func (l *RetryLoopMonitor) streakLocked() failureStreak {
-	t := l.tracker
+func (m *RetryLoopMonitor) streakLocked() failureStreak {
+	t := m.tracker
 	if t.failing == nil {
 		t.failing = make(map[*RetryLoopMonitor]failureStreak)
 	}
-	if s, ok := t.failing[l]; ok {
+	if s, ok := t.failing[m]; ok {
 		return s
 	}
 	return failureStreak{since: time.Now(), err: errNoResponse}

@@ -4,13 +4,13 @@ package suggest
 import "iter"
 
 // Nearest returns the alphabetically first known word that is [Near] word, or "".
-func Nearest(word string, known iter.Seq[string]) (meant string) {
+func Nearest(word string, known iter.Seq[string]) (best string) {
 	for k := range known {
-		if k != word && Near(word, k) && (meant == "" || k < meant) {
-			meant = k
+		if k != word && Near(word, k) && (best == "" || k < best) {
+			best = k
 		}
 	}
-	return meant
+	return best
 }
 
 // Near reports whether a and b differ by at most one insertion, deletion,

@@ -17,9 +17,9 @@ type Schedule struct {
 	Rule    *trigger.CompiledTrigger // nil if this node cannot evaluate the trigger
 	RuleErr error                    // why Rule is nil
 	Where   string                   // file:line:column, if proposed by a schedule file
-	Shift   int64                    // wall clock minus the trigger's clock, ns
+	Shift   int64                    // ns to add to a tick to get wall time; nonzero for intervals
 
-	BlockingStep *store.Run // the step that makes it skip ticks, if any
+	BlockingStep *store.Run // unfinished workflow step that causes skipped ticks, if any
 }
 
 // A PerMinuteLoad counts the schedule ticks expected in one minute.
@@ -31,24 +31,24 @@ type PerMinuteLoad struct {
 
 // Ticks counts the upcoming ticks in [from, to) in one-minute buckets aligned to
 // from. It omits empty buckets, and fails only if ctx is done.
-func Ticks(ctx context.Context, all []Schedule, from, to time.Time) ([]PerMinuteLoad, error) {
-	return countByMinute(ctx, all, (*Schedule).ticks, from, to)
+func Ticks(ctx context.Context, schedules []Schedule, from, to time.Time) ([]PerMinuteLoad, error) {
+	return countByMinute(ctx, schedules, (*Schedule).ticks, from, to)
 }
 
 // countByMinute counts the unpaused schedules' ticks or run starts per minute.
-func countByMinute(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]PerMinuteLoad, error) {
+func countByMinute(ctx context.Context, schedules []Schedule, timesOf func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]PerMinuteLoad, error) {
 	minutes := make([]PerMinuteLoad, (to.Sub(from)+time.Minute-1)/time.Minute)
 	for i := range minutes {
 		minutes[i].Time = from.Add(time.Duration(i) * time.Minute)
 	}
 
 	counted := make([]int, len(minutes)) // 1-based index of the last schedule counted
-	for k := range all {
-		sc := &all[k]
+	for k := range schedules {
+		sc := &schedules[k]
 		if sc.Paused || sc.Rule == nil {
 			continue
 		}
-		for at := range of(sc, from.UnixNano(), to.UnixNano()) {
+		for at := range timesOf(sc, from.UnixNano(), to.UnixNano()) {
 			i := int((at - from.UnixNano()) / int64(time.Minute))
 			minutes[i].Ticks++
 			if counted[i] == k+1 {

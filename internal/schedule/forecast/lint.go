@@ -42,24 +42,24 @@ type RuntimeStats struct {
 
 // Lint reports likely mistakes in the schedules, individually and as a set. It
 // fails only if ctx is done.
-func Lint(ctx context.Context, all []Schedule, now time.Time, history RuntimeStats) (found []LintFinding, err error) {
-	for i := range all {
-		sc := &all[i]
-		sc.lint(now, history.Durations[sc.ID], lintFindingCollector{sc, &found})
+func Lint(ctx context.Context, schedules []Schedule, now time.Time, history RuntimeStats) (findings []LintFinding, err error) {
+	for i := range schedules {
+		sc := &schedules[i]
+		sc.lint(now, history.Durations[sc.ID], lintFindingCollector{sc, &findings})
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 	}
-	hot, err := hotMinutes(ctx, all, now)
+	hot, err := hotMinutes(ctx, schedules, now)
 	if err != nil {
 		return nil, err
 	}
-	found = append(found, hot...)
-	found = append(found, missingUpstreams(all)...)
+	findings = append(findings, hot...)
+	findings = append(findings, missingUpstreams(schedules)...)
 
-	for i := range all {
-		sc := &all[i]
-		out := lintFindingCollector{sc, &found}
+	for i := range schedules {
+		sc := &schedules[i]
+		out := lintFindingCollector{sc, &findings}
 
 		// Custom triggers fail lazily, so check them after all evaluations.
 		if sc.Rule != nil && sc.Rule.Err() != nil {
@@ -69,45 +69,45 @@ func Lint(ctx context.Context, all []Schedule, now time.Time, history RuntimeSta
 			out.report(cron.Warning, RuleForgotten, message.LintUndeclared)
 		}
 	}
-	return found, nil
+	return findings, nil
 }
 
 // missingUpstreams finds AfterAll triggers that refer to nonexistent schedules.
 // This is only a warning, since they may be created later.
-func missingUpstreams(all []Schedule) (found []LintFinding) {
-	exists := make(map[string]bool, len(all))
-	for i := range all {
-		exists[all[i].ID] = true
+func missingUpstreams(schedules []Schedule) (findings []LintFinding) {
+	exists := make(map[string]bool, len(schedules))
+	for i := range schedules {
+		exists[schedules[i].ID] = true
 	}
-	for i := range all {
-		for _, other := range all[i].Trigger.After {
+	for i := range schedules {
+		for _, other := range schedules[i].Trigger.After {
 			if !exists[other] {
-				lintFindingCollector{&all[i], &found}.report(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
+				lintFindingCollector{&schedules[i], &findings}.report(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
 			}
 		}
 	}
-	return found
+	return findings
 }
 
 // Sort orders findings by descending severity.
-func Sort(found []LintFinding) {
-	slices.SortStableFunc(found, func(a, b LintFinding) int { return cmp.Compare(b.Severity, a.Severity) })
+func Sort(findings []LintFinding) {
+	slices.SortStableFunc(findings, func(a, b LintFinding) int { return cmp.Compare(b.Severity, a.Severity) })
 }
 
 type lintFindingCollector struct {
-	sc    *Schedule
-	found *[]LintFinding
+	sc       *Schedule
+	findings *[]LintFinding
 }
 
-func (n lintFindingCollector) add(f cron.Finding) {
-	*n.found = append(*n.found, LintFinding{n.sc.ID, n.sc.Where, f})
+func (c lintFindingCollector) add(f cron.Finding) {
+	*c.findings = append(*c.findings, LintFinding{c.sc.ID, c.sc.Where, f})
 }
 
-func (n lintFindingCollector) report(severity cron.Severity, rule cron.Rule, text string) {
-	n.add(cron.Finding{Severity: severity, Rule: rule, Text: text})
+func (c lintFindingCollector) report(severity cron.Severity, rule cron.Rule, text string) {
+	c.add(cron.Finding{Severity: severity, Rule: rule, Text: text})
 }
 
-func (sc *Schedule) lint(now time.Time, took time.Duration, out lintFindingCollector) {
+func (sc *Schedule) lint(now time.Time, longestRun time.Duration, out lintFindingCollector) {
 	if sc.Rule == nil {
 		out.report(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintBadTrigger, sc.RuleErr.Error()))
 		return
@@ -116,34 +116,34 @@ func (sc *Schedule) lint(now time.Time, took time.Duration, out lintFindingColle
 		out.report(cron.Warning, RuleSilenced, fmt.Sprintf(message.LintSkipping, DescribeSkips(sc.Schedule, sc.BlockingStep)))
 	}
 
-	over := false // the cron linter already reported that no ticks remain
+	exhausted := false // the cron linter already reported that no ticks remain
 	for _, f := range LintTrigger(sc.Rule, now) {
 		out.add(f)
-		over = over || f.Rule == cron.RuleNever || f.Rule == cron.RuleOver
+		exhausted = exhausted || f.Rule == cron.RuleNever || f.Rule == cron.RuleOver
 	}
-	follows := sc.Trigger.Kind == store.TriggerDelay || sc.Trigger.Kind == store.TriggerAfterAll // its next tick depends on runs
-	if sc.Next == 0 && !follows && !over && sc.Rule.Err() == nil {
+	dependsOnRuns := sc.Trigger.Kind == store.TriggerDelay || sc.Trigger.Kind == store.TriggerAfterAll
+	if sc.Next == 0 && !dependsOnRuns && !exhausted && sc.Rule.Err() == nil {
 		out.report(cron.Warning, cron.RuleOver, message.LintNoTicks)
 	}
-	sc.lintDay(now.UnixNano(), took, out)
+	sc.lintNextDay(now.UnixNano(), longestRun, out)
 }
 
 // LintTrigger checks a trigger's expression over the next year, and its iCalendar
 // files. It returns the most severe findings first.
-func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) (found []cron.Finding) {
+func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) (findings []cron.Finding) {
 	if e := rule.Cron(); e != nil {
-		found = e.Lint(now, now.AddDate(1, 0, 0))
+		findings = e.Lint(now, now.AddDate(1, 0, 0))
 	}
 	for _, c := range rule.ExcludedICS() {
 		if c.HasWorkdays {
-			found = append(found, cron.Finding{Severity: cron.Warning, Rule: RuleCalendar, Text: message.LintCalendarWorkdays})
+			findings = append(findings, cron.Finding{Severity: cron.Warning, Rule: RuleCalendar, Text: message.LintCalendarWorkdays})
 		}
 		if c.NeedsImport {
-			found = append(found, cron.Finding{Severity: cron.Warning, Rule: RuleCalendar, Text: message.LintCalendarOutdated})
+			findings = append(findings, cron.Finding{Severity: cron.Warning, Rule: RuleCalendar, Text: message.LintCalendarOutdated})
 		}
 	}
-	slices.SortStableFunc(found, func(a, b cron.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
-	return found
+	slices.SortStableFunc(findings, func(a, b cron.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+	return findings
 }
 
 // DescribeSkips explains that sc is skipping ticks because an earlier run has not
@@ -161,8 +161,8 @@ func DescribeSkips(sc *store.Schedule, step *store.Run) string {
 		sc.Skips, run, run.Time().UTC().Format("2006-01-02 15:04 MST"))
 }
 
-// lintDay checks the next 24 hours for overlapping runs and excessive catch-up.
-func (sc *Schedule) lintDay(now int64, took time.Duration, out lintFindingCollector) {
+// lintNextDay checks the next 24 hours for overlapping runs and excessive catch-up.
+func (sc *Schedule) lintNextDay(now int64, longestRun time.Duration, out lintFindingCollector) {
 	const limit = 2000
 	n, last, gap := 0, int64(0), int64(math.MaxInt64)
 	for at := range sc.ticks(now, now+int64(24*time.Hour)) {
@@ -174,10 +174,10 @@ func (sc *Schedule) lintDay(now int64, took time.Duration, out lintFindingCollec
 		}
 		n++
 	}
-	sc.lintOverlap(time.Duration(gap), took, out)
+	sc.lintOverlap(time.Duration(gap), longestRun, out)
 
-	const storm = 100
-	if sc.CatchUp == store.CatchUpAll && sc.Pace == 0 && n > storm && (sc.MaxCount == 0 || sc.MaxCount > storm) && sc.MaxAge == 0 {
+	const maxBurst = 100
+	if sc.CatchUp == store.CatchUpAll && sc.Pace == 0 && n > maxBurst && (sc.MaxCount == 0 || sc.MaxCount > maxBurst) && sc.MaxAge == 0 {
 		if sc.MaxCount > 0 {
 			n = min(n, int(sc.MaxCount))
 		}
@@ -186,34 +186,34 @@ func (sc *Schedule) lintDay(now int64, took time.Duration, out lintFindingCollec
 }
 
 // lintOverlap warns if a run may outlast gap, the shortest time between ticks.
-func (sc *Schedule) lintOverlap(gap, took time.Duration, out lintFindingCollector) {
+func (sc *Schedule) lintOverlap(gap, longestRun time.Duration, out lintFindingCollector) {
 	jitter := time.Duration(sc.Trigger.Jitter)
-	if sc.Overlap == store.OverlapAllow { // a run that has not started blocks nothing
+	if sc.Overlap == store.OverlapAllow { // jitter alone cannot make runs overlap
 		jitter = 0
 	}
-	if took+jitter <= gap || sc.Trigger.Kind == store.TriggerDelay {
+	if longestRun+jitter <= gap || sc.Trigger.Kind == store.TriggerDelay {
 		return
 	}
 
-	what := map[store.Overlap]string{
+	effect := map[store.Overlap]string{
 		store.OverlapSkip: message.LintOverlapSkips, store.OverlapAllow: message.LintOverlapAllows,
 		store.OverlapQueue: message.LintOverlapQueues, store.OverlapReplace: message.LintOverlapCancels,
 	}[sc.Overlap]
-	var why []string
+	var causes []string
 	if jitter > 0 {
-		why = append(why, fmt.Sprintf(message.LintJitter, jitter))
+		causes = append(causes, fmt.Sprintf(message.LintJitter, jitter))
 	}
-	if took > 0 {
-		why = append(why, fmt.Sprintf(message.LintDuration, took.Round(time.Millisecond)))
+	if longestRun > 0 {
+		causes = append(causes, fmt.Sprintf(message.LintDuration, longestRun.Round(time.Millisecond)))
 	}
-	out.report(cron.Warning, RuleOverlaps, fmt.Sprintf(message.LintOverlap, strings.Join(why, ", "), gap, what))
+	out.report(cron.Warning, RuleOverlaps, fmt.Sprintf(message.LintOverlap, strings.Join(causes, ", "), gap, effect))
 }
 
 // hotMinutes finds minutes in the next week with far more starts than average.
-func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]LintFinding, error) {
-	const week, minSchedules, times = 7 * 24 * 60, 10, 5
+func hotMinutes(ctx context.Context, schedules []Schedule, now time.Time) ([]LintFinding, error) {
+	const week, minSchedules, minRatio = 7 * 24 * 60, 10, 5
 	from := now.Truncate(time.Minute)
-	minutes, err := countByMinute(ctx, all, (*Schedule).starts, from, from.Add(week*time.Minute))
+	minutes, err := countByMinute(ctx, schedules, (*Schedule).starts, from, from.Add(week*time.Minute))
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +224,7 @@ func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]LintFindi
 			hottest = m
 		}
 	}
-	if mean := max(sum/week, 1); hottest.Schedules < minSchedules || hottest.Schedules < times*mean {
+	if mean := max(sum/week, 1); hottest.Schedules < minSchedules || hottest.Schedules < minRatio*mean {
 		return nil, nil
 	}
 

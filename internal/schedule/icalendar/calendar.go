@@ -11,7 +11,7 @@ import (
 // A timeRange is the half-open range [from, to).
 type timeRange struct{ from, to time.Time }
 
-// A Cache shares expanded iCalendar files between rules with the same file and
+// A Cache shares expanded iCalendar files between triggers with the same file and
 // zone. The zero value is ready to use, and a nil Cache disables caching. It is
 // safe for concurrent use.
 type Cache struct {
@@ -37,8 +37,8 @@ func (c *Cache) Load(ics []byte, zone *time.Location) (*Calendar, error) {
 	if c != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if a := c.calendars[cacheKey{string(ics), zone}]; a != nil {
-			return a, nil
+		if cal := c.calendars[cacheKey{string(ics), zone}]; cal != nil {
+			return cal, nil
 		}
 	}
 
@@ -47,7 +47,7 @@ func (c *Cache) Load(ics []byte, zone *time.Location) (*Calendar, error) {
 		return nil, icsErr
 	}
 
-	a := &Calendar{
+	cal := &Calendar{
 		events: events, years: make(map[int][]timeRange),
 		HasWorkdays: workdayLine.Match(ics), NeedsImport: unappliedLine.Match(ics),
 	}
@@ -55,15 +55,16 @@ func (c *Cache) Load(ics []byte, zone *time.Location) (*Calendar, error) {
 		if c.calendars == nil || len(c.calendars) >= maxCachedCalendars {
 			c.calendars = make(map[cacheKey]*Calendar)
 		}
-		c.calendars[cacheKey{string(ics), zone}] = a
+		c.calendars[cacheKey{string(ics), zone}] = cal
 	}
-	return a, nil
+	return cal, nil
 }
 
 // A Calendar expands events into time ranges on demand, one year at a time. It
 // is safe for concurrent use.
 type Calendar struct {
-	// HasWorkdays means that some events look like make-up working days.
+	// HasWorkdays means that some events look like weekend days that are worked
+	// in exchange for a holiday. Excluding them is probably a mistake.
 	HasWorkdays bool
 	// NeedsImport means that the file was stored verbatim by an earlier release, and
 	// has moved or canceled events, which only [Import] applies.
@@ -76,8 +77,8 @@ type Calendar struct {
 }
 
 // Until returns the end of the events that contain t, or the zero Time.
-func (a *Calendar) Until(t time.Time) time.Time {
-	list := a.year(t.UTC().Year())
+func (c *Calendar) Until(t time.Time) time.Time {
+	list := c.rangesInYear(t.UTC().Year())
 	i := sort.Search(len(list), func(i int) bool { return list[i].from.After(t) })
 	if i > 0 && list[i-1].to.After(t) {
 		return list[i-1].to
@@ -86,9 +87,9 @@ func (a *Calendar) Until(t time.Time) time.Time {
 }
 
 // Overlaps reports whether an event overlaps [from, to).
-func (a *Calendar) Overlaps(from, to time.Time) bool {
+func (c *Calendar) Overlaps(from, to time.Time) bool {
 	for y := from.UTC().Year(); y <= to.UTC().Year(); y++ {
-		list := a.year(y)
+		list := c.rangesInYear(y)
 		i := sort.Search(len(list), func(i int) bool { return list[i].to.After(from) })
 		if i < len(list) && list[i].from.Before(to) {
 			return true
@@ -99,25 +100,25 @@ func (a *Calendar) Overlaps(from, to time.Time) bool {
 
 const maxCachedYears = 16
 
-func (a *Calendar) year(y int) []timeRange {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	list, cached := a.years[y]
+func (c *Calendar) rangesInYear(y int) []timeRange {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	list, cached := c.years[y]
 	if !cached {
-		if len(a.years) >= maxCachedYears {
-			clear(a.years)
+		if len(c.years) >= maxCachedYears {
+			clear(c.years)
 		}
-		list = a.expand(y)
-		a.years[y] = list
+		list = c.expand(y)
+		c.years[y] = list
 	}
 	return list
 }
 
-func (a *Calendar) expand(y int) []timeRange {
+func (c *Calendar) expand(y int) []timeRange {
 	low, high := time.Date(y, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(y+1, 1, 1, 0, 0, 0, 0, time.UTC)
 	var all []timeRange
-	for i := range a.events {
-		all = a.events[i].between(all, low, high)
+	for i := range c.events {
+		all = c.events[i].appendOccurrences(all, low, high)
 	}
 	slices.SortFunc(all, func(x, y timeRange) int { return x.from.Compare(y.from) })
 
@@ -154,14 +155,14 @@ func dayStart(midnight time.Time, days int) time.Time {
 	return start
 }
 
-// lastTime is the last date that cron expressions support.
-var lastTime = time.Date(2199, 12, 31, 0, 0, 0, 0, time.UTC)
+// maxDate is the last date that cron expressions support.
+var maxDate = time.Date(2199, 12, 31, 0, 0, 0, 0, time.UTC)
 
-// between appends the event's occurrences that overlap [low, high).
-func (ev *storedEvent) between(all []timeRange, low, high time.Time) []timeRange {
+// appendOccurrences appends the event's occurrences that overlap [low, high).
+func (ev *storedEvent) appendOccurrences(all []timeRange, low, high time.Time) []timeRange {
 	length := ev.to.Sub(ev.from)
 
-	put := func(begin, end time.Time) {
+	addRange := func(begin, end time.Time) {
 		if end.After(low) && begin.Before(high) && end.After(begin) {
 			all = append(all, timeRange{begin, end})
 		}
@@ -171,16 +172,16 @@ func (ev *storedEvent) between(all []timeRange, low, high time.Time) []timeRange
 			return
 		}
 		if ev.days > 0 {
-			put(dayStart(begin, 0), dayStart(begin, ev.days))
+			addRange(dayStart(begin, 0), dayStart(begin, ev.days))
 			return
 		}
-		put(begin, begin.Add(length))
+		addRange(begin, begin.Add(length))
 
 		// Package time picks one pass of a repeated hour. Exclude the other too.
 		_, offset := begin.Zone()
 		for _, d := range [...]time.Duration{-time.Hour, -time.Hour / 2, time.Hour / 2, time.Hour} {
 			if _, other := begin.Add(d).Zone(); time.Duration(offset-other)*time.Second == d {
-				put(begin.Add(d), begin.Add(d+length))
+				addRange(begin.Add(d), begin.Add(d+length))
 			}
 		}
 	}

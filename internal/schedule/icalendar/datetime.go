@@ -41,47 +41,47 @@ func parseDateTime(p property, zone *timeZone) (dateTime, *Error) {
 }
 
 // parse parses a date or time in the zone of its TZID.
-func (s *timeZoneResolver) parse(p property) (dateTime, *Error) {
+func (zr *timeZoneResolver) parse(p property) (dateTime, *Error) {
 	t, err := parseDateTime(p, nil)
 	if err != nil || p.tzid == "" || t.allDay || t.zone != nil {
 		return t, err
 	}
-	zone, err := s.resolve(p)
+	zone, err := zr.resolve(p)
 	if err != nil {
 		return t, err
 	}
 	return parseDateTime(p, zone)
 }
 
-// with returns a copy of t set to the given time, keeping its type and zone.
-func (t dateTime) with(at time.Time) dateTime {
+// withTime returns a copy of t set to the given time, keeping its type and zone.
+func (t dateTime) withTime(at time.Time) dateTime {
 	t.Time = at.In(t.Location())
 	return t
 }
 
-// on returns a copy of t with its date taken from day and its time from clock.
-func (t dateTime) on(day, clock time.Time) dateTime {
-	return t.with(time.Date(day.Year(), day.Month(), day.Day(), clock.Hour(), clock.Minute(), clock.Second(), 0, t.Location()))
+// withDateAndClock returns a copy of t with its date taken from day and its time from clock.
+func (t dateTime) withDateAndClock(day, clock time.Time) dateTime {
+	return t.withTime(time.Date(day.Year(), day.Month(), day.Day(), clock.Hour(), clock.Minute(), clock.Second(), 0, t.Location()))
 }
 
-// like converts t to the same type (date or date-time) as start. t refers to an
+// asTypeOf converts t to the same type (date or date-time) as start. t refers to an
 // occurrence of a recurring event, and start is the event's DTSTART. RFC 5545
 // requires their types to match, but Outlook and others mix them.
-func (t dateTime) like(start dateTime) dateTime {
+func (t dateTime) asTypeOf(start dateTime) dateTime {
 	switch {
 	case start.allDay && t.zone == utcZone: // midnight in a zone from UTC-10 to UTC+13
-		return start.on(t.Add(13*time.Hour), start.Time)
+		return start.withDateAndClock(t.Add(13*time.Hour), start.Time)
 	case start.allDay || t.allDay:
-		return start.on(t.Time, start.Time)
+		return start.withDateAndClock(t.Time, start.Time)
 	case t.zone == nil:
-		return start.on(t.Time, t.Time)
+		return start.withDateAndClock(t.Time, t.Time)
 	}
 	return t
 }
 
-// portable converts t to UTC if its zone is defined only by a VTIMEZONE in the
+// withoutCustomZone converts t to UTC if its zone is defined only by a VTIMEZONE in the
 // file, so that t can be stored without that definition.
-func (t dateTime) portable() dateTime {
+func (t dateTime) withoutCustomZone() dateTime {
 	if t.zone != nil && t.zone.definition != nil {
 		return dateTime{Time: t.UTC(), zone: utcZone}
 	}
@@ -115,9 +115,8 @@ type eventOccurrence struct {
 	exact      bool // the length is elapsed time, even if start is a floating time
 }
 
-func (p eventOccurrence) length() time.Duration { return p.end.Sub(p.start.Time) }
+func (o eventOccurrence) length() time.Duration { return o.end.Sub(o.start.Time) }
 
-// movedTo returns a period of the same length at another start.
-func (p eventOccurrence) movedTo(start dateTime) eventOccurrence {
-	return eventOccurrence{start, start.with(start.Add(p.length())), true}
+func (o eventOccurrence) movedTo(start dateTime) eventOccurrence {
+	return eventOccurrence{start, start.withTime(start.Add(o.length())), true}
 }

@@ -32,37 +32,37 @@ func newEncoder() *encoder {
 	return &encoder{starts: make(map[encodedOccurrenceFields][]string), zones: make(map[*component]bool)}
 }
 
-// addPeriod adds the part of an occurrence that lies in the supported years.
-func (w *encoder) addPeriod(p eventOccurrence, workday bool) {
-	p.start, p.end = p.start.portable(), p.end.portable()
+// addOccurrence adds the part of an occurrence that lies in the supported years.
+func (e *encoder) addOccurrence(p eventOccurrence, workday bool) {
+	p.start, p.end = p.start.withoutCustomZone(), p.end.withoutCustomZone()
 	if epoch := time.Unix(0, 0).UTC(); p.start.Year() < epoch.Year() {
-		p.start = p.start.on(epoch, epoch)
+		p.start = p.start.withDateAndClock(epoch, epoch)
 	}
-	if p.end.After(lastTime) {
-		p.end = p.end.with(lastTime)
+	if p.end.After(maxDate) {
+		p.end = p.end.withTime(maxDate)
 	}
 	if p.length() <= 0 {
 		return
 	}
 
 	end, mergeable := encodeEnd(p)
-	shape, start := encodedOccurrenceFields{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
+	shared, start := encodedOccurrenceFields{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
 	if mergeable {
-		w.starts[shape] = append(w.starts[shape], start)
-		w.size += len(start)
+		e.starts[shared] = append(e.starts[shared], start)
+		e.size += len(start)
 	} else {
-		w.addEvent("DTSTART" + shape.params + start + "\n" + shape.rest)
+		e.addEvent("DTSTART" + shared.params + start + "\n" + shared.rest)
 	}
 }
 
 // addRule adds a recurring event that starts with first.
-func (w *encoder) addRule(s *eventSeries, first eventOccurrence, r *recurrenceRule) {
+func (e *encoder) addRule(s *eventSeries, first eventOccurrence, r *recurrenceRule) {
 	if z := first.start.zone; z != nil && z.definition != nil {
-		w.zones[z.definition] = true
+		e.zones[z.definition] = true
 	}
 	removed := make(map[string][]string) // by parameters
 	for _, t := range s.removed {
-		t = t.portable()
+		t = t.withoutCustomZone()
 		removed[t.params()] = append(removed[t.params()], t.text())
 	}
 
@@ -72,30 +72,30 @@ func (w *encoder) addRule(s *eventSeries, first eventOccurrence, r *recurrenceRu
 	for _, params := range slices.Sorted(maps.Keys(removed)) {
 		b.WriteString(encodeList("EXDATE"+params, sortedSet(removed[params])))
 	}
-	w.addEvent(b.String())
+	e.addEvent(b.String())
 }
 
-func (w *encoder) addEvent(props string) {
-	w.events = append(w.events, props)
-	w.size += len(props)
+func (e *encoder) addEvent(props string) {
+	e.events = append(e.events, props)
+	e.size += len(props)
 }
 
 // bytes returns the encoded calendar. It must be called only once.
-func (w *encoder) bytes() []byte {
-	for shape, starts := range w.starts {
+func (e *encoder) bytes() []byte {
+	for shared, starts := range e.starts {
 		starts = sortedSet(starts)
-		w.addEvent(encodeList("DTSTART"+shape.params, starts[:1]) + shape.rest + encodeList("RDATE"+shape.params, starts[1:]))
+		e.addEvent(encodeList("DTSTART"+shared.params, starts[:1]) + shared.rest + encodeList("RDATE"+shared.params, starts[1:]))
 	}
-	if len(w.events) == 0 {
-		w.addEvent(emptyEvent)
+	if len(e.events) == 0 {
+		e.addEvent(emptyEvent)
 	}
 	var zones []string
-	for c := range w.zones {
+	for c := range e.zones {
 		zones = append(zones, string(appendZone(nil, c)))
 	}
 
 	b := []byte(header + strings.Join(sortedSet(zones), ""))
-	for _, props := range sortedSet(w.events) {
+	for _, props := range sortedSet(e.events) {
 		b = fmt.Appendf(b, "BEGIN:VEVENT\n%sEND:VEVENT\n", props)
 	}
 	return append(b, footer...)
@@ -109,7 +109,7 @@ func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	case p.start.allDay:
 		return fmt.Sprintf("DURATION:P%dD\n", p.length()/oneDay), true
 	case !p.exact && (p.start.zone == nil || p.end.zone == nil):
-		end := p.end.portable()
+		end := p.end.withoutCustomZone()
 		return "DTEND" + end.params() + end.text() + "\n", false
 	}
 	return fmt.Sprintf("DURATION:PT%dS\n", p.length()/time.Second), true

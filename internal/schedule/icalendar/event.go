@@ -24,7 +24,7 @@ type event struct {
 }
 
 // readEvents returns the events of a file, without superseded revisions.
-func (m *importer) readEvents(calendars []*component) (events []*event, err *Error) {
+func (im *importer) readEvents(calendars []*component) (events []*event, err *Error) {
 	// Some feeds reuse one UID for all events, so the UID alone is no identity.
 	type eventKey struct{ uid, id, start string }
 	index := make(map[eventKey]int)
@@ -35,7 +35,7 @@ func (m *importer) readEvents(calendars []*component) (events []*event, err *Err
 			if c.name != "VEVENT" {
 				continue
 			}
-			e, err := m.readEvent(c)
+			e, err := im.readEvent(c)
 			if err != nil {
 				return nil, err
 			}
@@ -47,7 +47,7 @@ func (m *importer) readEvents(calendars []*component) (events []*event, err *Err
 				index[key], events = len(events), append(events, e)
 				continue
 			}
-			if m.corrected = true; e.sequence > events[i].sequence {
+			if im.corrected = true; e.sequence > events[i].sequence {
 				events[i] = e
 			}
 		}
@@ -55,16 +55,16 @@ func (m *importer) readEvents(calendars []*component) (events []*event, err *Err
 	return events, nil
 }
 
-func (m *importer) readEvent(c *component) (e *event, err *Error) {
+func (im *importer) readEvent(c *component) (e *event, err *Error) {
 	e = &event{
 		component: c, uid: c.get("UID").value, id: c.get("RECURRENCE-ID"),
 		canceled:     strings.HasPrefix(strings.ToUpper(c.get("STATUS").value), "CANCEL"),
 		appleWorkday: strings.EqualFold(c.get("X-APPLE-SPECIAL-DAY").value, appleWorkday),
 	}
 	e.sequence, _ = strconv.Atoi(c.get("SEQUENCE").value) // the default is 0
-	e.likelyWorkday = !m.wantsWorkdays && (e.appleWorkday || workdayText.MatchString(c.get("SUMMARY").value))
-	if e.matched, err = m.match.search(c); err == nil {
-		e.skipped, err = m.skip.search(c)
+	e.likelyWorkday = !im.wantsWorkdays && (e.appleWorkday || workdayText.MatchString(c.get("SUMMARY").value))
+	if e.matched, err = im.match.search(c); err == nil {
+		e.skipped, err = im.skip.search(c)
 	}
 	return e, err
 }
@@ -75,8 +75,8 @@ func (e *event) parseCost() int {
 	return len(e.props) + len(e.id.value) + len(e.get("DTSTART").value) + len(e.get("DTEND").value) + len(e.get("DURATION").value)
 }
 
-// firstPeriod parses an event's DTSTART, and its DTEND or DURATION.
-func (m *importer) firstPeriod(e *event) (eventOccurrence, *Error) {
+// firstOccurrence parses an event's DTSTART, and its DTEND or DURATION.
+func (im *importer) firstOccurrence(e *event) (eventOccurrence, *Error) {
 	start, end := e.get("DTSTART"), e.get("DTEND")
 	if start.value == "" {
 		return eventOccurrence{}, &Error{Line: e.line, Msg: "the event has no DTSTART"}
@@ -84,12 +84,12 @@ func (m *importer) firstPeriod(e *event) (eventOccurrence, *Error) {
 	if end.value == "" {
 		end = e.get("DURATION")
 	}
-	return m.parsePeriod(start, end)
+	return im.parsePeriod(start, end)
 }
 
 // parsePeriod parses a start and an end, which is a time, a duration or empty.
-func (m *importer) parsePeriod(start, end property) (p eventOccurrence, err *Error) {
-	if p.start, err = m.zones.parse(start); err != nil {
+func (im *importer) parsePeriod(start, end property) (p eventOccurrence, err *Error) {
+	if p.start, err = im.zones.parse(start); err != nil {
 		return p, err
 	}
 	switch {
@@ -100,9 +100,9 @@ func (m *importer) parsePeriod(start, end property) (p eventOccurrence, err *Err
 		if err != nil {
 			return p, end.invalid("want a duration such as P1D or PT4H")
 		}
-		p.end, p.exact = p.start.with(p.start.Add(d)), true
+		p.end, p.exact = p.start.withTime(p.start.Add(d)), true
 	default:
-		if p.end, err = m.zones.parse(end); err != nil {
+		if p.end, err = im.zones.parse(end); err != nil {
 			return p, err
 		}
 	}
@@ -111,28 +111,28 @@ func (m *importer) parsePeriod(start, end property) (p eventOccurrence, err *Err
 	case p.length() < 0:
 		return p, end.invalid("the event ends before it starts")
 	case p.start.allDay: // some feeds end a one-day event on the day it starts
-		if p.end = p.start.with(p.end.Round(oneDay)); p.length() == 0 {
-			p.end = p.start.with(p.start.Add(oneDay))
+		if p.end = p.start.withTime(p.end.Round(oneDay)); p.length() == 0 {
+			p.end = p.start.withTime(p.start.Add(oneDay))
 		}
 	case p.length() == 0:
-		m.instantLine = start.line
+		im.zeroLengthEventLine = start.line
 	}
 	return p, nil
 }
 
-// parseOccurrence parses an RDATE, EXDATE or RECURRENCE-ID of an event.
-func (m *importer) parseOccurrence(p property, start dateTime) (dateTime, *Error) {
-	t, err := m.zones.parse(p)
-	m.corrected = m.corrected || t.allDay != start.allDay || t.zone == nil && start.zone != nil
-	return t.like(start), err
+// parseOccurrenceStart parses an RDATE, EXDATE or RECURRENCE-ID of an event.
+func (im *importer) parseOccurrenceStart(p property, start dateTime) (dateTime, *Error) {
+	t, err := im.zones.parse(p)
+	im.corrected = im.corrected || t.allDay != start.allDay || t.zone == nil && start.zone != nil
+	return t.asTypeOf(start), err
 }
 
-// parseAdded parses an RDATE item, which may have its own end.
-func (m *importer) parseAdded(p property, first eventOccurrence) (eventOccurrence, *Error) {
+// parseRDate parses an RDATE item, which may have its own end.
+func (im *importer) parseRDate(p property, first eventOccurrence) (eventOccurrence, *Error) {
 	start, end := p, p
 	if start.value, end.value, _ = strings.Cut(p.value, "/"); end.value != "" {
-		return m.parsePeriod(start, end)
+		return im.parsePeriod(start, end)
 	}
-	t, err := m.parseOccurrence(p, first.start)
+	t, err := im.parseOccurrenceStart(p, first.start)
 	return first.movedTo(t), err
 }

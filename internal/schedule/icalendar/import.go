@@ -22,18 +22,18 @@ type ImportResult struct {
 // Import converts the events that pass the filter to their stored form, in time
 // linear in the size of the file. The error is an [*Error].
 func Import(file []byte, filter EventFilter) (ImportResult, error) {
-	m := &importer{out: newEncoder(), wantsWorkdays: slices.ContainsFunc(filter.Match, workdayText.MatchString)}
-	if err := m.read(file, filter); err != nil {
+	im := &importer{out: newEncoder(), wantsWorkdays: slices.ContainsFunc(filter.Match, workdayText.MatchString)}
+	if err := im.read(file, filter); err != nil {
 		return ImportResult{}, err
 	}
-	data := m.out.bytes()
+	data := im.out.bytes()
 	if len(data) > MaxStored {
 		return ImportResult{}, &Error{Msg: fmt.Sprintf("the encoded event times exceed the limit of %d bytes: select fewer events", MaxStored)}
 	}
 	if _, err := parseStored(data, time.UTC); err != nil {
 		return ImportResult{}, err
 	}
-	return ImportResult{Data: data, DefinesZones: len(m.out.zones) > 0, Corrected: m.corrected}, nil
+	return ImportResult{Data: data, DefinesZones: len(im.out.zones) > 0, Corrected: im.corrected}, nil
 }
 
 // maxWork limits the properties, days and output bytes that an import processes.
@@ -46,23 +46,23 @@ type importer struct {
 	zones         *timeZoneResolver
 	out           *encoder
 
-	cost        recurrenceExpansionCost
-	work        int  // see maxWork
-	anySelected bool // an event passed the filter
-	instantLine int  // line of an event without a duration, if any
-	corrected   bool // see [ImportResult]
+	cost                recurrenceExpansionCost
+	work                int  // see maxWork
+	anySelected         bool // an event passed the filter
+	zeroLengthEventLine int  // 0 if every event has a duration
+	corrected           bool // see [ImportResult]
 }
 
-func (m *importer) read(file []byte, filter EventFilter) *Error {
+func (im *importer) read(file []byte, filter EventFilter) *Error {
 	var matchErr, skipErr *Error
-	m.match, matchErr = parsePatterns(filter.Match)
-	m.skip, skipErr = parsePatterns(filter.Skip)
+	im.match, matchErr = parsePatterns(filter.Match)
+	im.skip, skipErr = parsePatterns(filter.Skip)
 	calendars, err := decode(file)
 	if err = cmp.Or(matchErr, skipErr, err); err != nil {
 		return err
 	}
-	m.zones = newTimeZoneResolver(calendars)
-	events, err := m.readEvents(calendars)
+	im.zones = newTimeZoneResolver(calendars)
+	events, err := im.readEvents(calendars)
 	if err != nil {
 		return err
 	}
@@ -79,11 +79,11 @@ func (m *importer) read(file []byte, filter EventFilter) *Error {
 	}
 	for _, e := range events {
 		if e.id.value == "" {
-			err = m.addSeries(e, overrides[e.uid])
+			err = im.addSeries(e, overrides[e.uid])
 		} else if !hasSeries[e.uid] { // such as an invitation to a single occurrence
-			err = m.addSeries(e, nil)
+			err = im.addSeries(e, nil)
 		}
-		if err = cmp.Or(err, m.charge(0)); err != nil {
+		if err = cmp.Or(err, im.addWork(0)); err != nil {
 			return err
 		}
 	}
@@ -91,17 +91,17 @@ func (m *importer) read(file []byte, filter EventFilter) *Error {
 	switch {
 	case len(events) == 0:
 		return &Error{Msg: "no events found"}
-	case !m.anySelected:
+	case !im.anySelected:
 		return &Error{Msg: "the match and skip filters select no event: patterns search SUMMARY unless they name a property, as in DESCRIPTION:holiday"}
-	case m.out.size == 0 && m.instantLine > 0:
-		return &Error{Line: m.instantLine, Msg: "no event has a duration: add DTEND or DURATION"}
+	case im.out.size == 0 && im.zeroLengthEventLine > 0:
+		return &Error{Line: im.zeroLengthEventLine, Msg: "no event has a duration: add DTEND or DURATION"}
 	}
 	return nil
 }
 
-// charge records n units of work, and fails once they exceed maxWork.
-func (m *importer) charge(n int) *Error {
-	if m.work += n; m.work+m.out.size > maxWork {
+// addWork records n units of work, and fails once they exceed maxWork.
+func (im *importer) addWork(n int) *Error {
+	if im.work += n; im.work+im.out.size > maxWork {
 		return &Error{Msg: "too many occurrences, rules and overrides: select fewer events, or end recurrences with UNTIL"}
 	}
 	return nil
@@ -110,13 +110,13 @@ func (m *importer) charge(n int) *Error {
 // includes reports whether e should be imported: it passes the filter and is not
 // canceled. If e overrides an occurrence of a recurring event, series is that
 // event. Otherwise series is e.
-func (m *importer) includes(e, series *event) bool {
-	if len(m.match) > 0 && !m.match.matches(e.matched, series.matched) || m.skip.matches(e.skipped, series.skipped) {
+func (im *importer) includes(e, series *event) bool {
+	if len(im.match) > 0 && !im.match.matches(e.matched, series.matched) || im.skip.matches(e.skipped, series.skipped) {
 		return false
 	}
-	m.anySelected = true
-	if e.canceled || series.canceled || e.appleWorkday && len(m.match) == 0 {
-		m.corrected = true
+	im.anySelected = true
+	if e.canceled || series.canceled || e.appleWorkday && len(im.match) == 0 {
+		im.corrected = true
 		return false
 	}
 	return true

@@ -82,7 +82,7 @@ func ranges(t *testing.T, stored []byte) string {
 		t.Fatal(err)
 	}
 	var list []string
-	for _, r := range c.year(2031) {
+	for _, r := range c.rangesInYear(2031) {
 		list = append(list, fmt.Sprint(strings.TrimSuffix(r.from.UTC().Format("01-02T15"), "T00"), "+", r.to.Sub(r.from).Hours()))
 	}
 	return strings.Join(list, " ")

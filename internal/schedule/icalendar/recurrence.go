@@ -37,7 +37,7 @@ func (d epochDay) weekday() int { return int((d%7 + 10) % 7) }
 const maxInterval = 1 << 20
 
 func newRecurrenceEvaluator(o rrule.ROption, first epochDay) *recurrenceEvaluator {
-	r := &recurrenceEvaluator{ROption: o, first: first, last: dateOf(lastTime)}
+	r := &recurrenceEvaluator{ROption: o, first: first, last: dateOf(maxDate)}
 	r.Interval = min(max(r.Interval, 1), maxInterval)
 	if len(r.Byweekno)+len(r.Byyearday)+len(r.Bymonthday)+len(r.Byweekday) > 0 {
 		return r
@@ -82,14 +82,14 @@ func (r *recurrenceEvaluator) period(n int) (from, to epochDay) {
 // contains d. It requires d >= r.first.
 func (r *recurrenceEvaluator) periodIndex(d epochDay) int {
 	y, m, _ := r.first.utc().Date()
-	now := d.utc()
+	date := d.utc()
 	n := int(d - r.first)
 
 	switch r.Freq {
 	case rrule.YEARLY:
-		n = now.Year() - y
+		n = date.Year() - y
 	case rrule.MONTHLY:
-		n = 12*(now.Year()-y) + int(now.Month()-m)
+		n = 12*(date.Year()-y) + int(date.Month()-m)
 	case rrule.WEEKLY:
 		begin, _ := r.period(0)
 		n = int(d-begin) / 7
@@ -116,7 +116,7 @@ func (r *recurrenceEvaluator) walk(from, to epochDay, visit func(epochDay) bool)
 			begin, end = max(begin, from), min(end, to+1)
 		}
 
-		days = r.days(days[:0], begin, end)
+		days = r.appendMatchingDays(days[:0], begin, end)
 		for i, d := range days {
 			chosen := len(r.Bysetpos) == 0 || slices.Contains(r.Bysetpos, i+1) || slices.Contains(r.Bysetpos, i-len(days))
 			if chosen && d >= from && d <= to && !visit(d) {
@@ -126,13 +126,12 @@ func (r *recurrenceEvaluator) walk(from, to epochDay, visit func(epochDay) bool)
 	}
 }
 
-// days appends the days in [from, to) that match the RRULE.
-func (r *recurrenceEvaluator) days(days []epochDay, from, to epochDay) []epochDay {
+func (r *recurrenceEvaluator) appendMatchingDays(days []epochDay, from, to epochDay) []epochDay {
 	for d := from; d < to; d++ {
 		r.steps++
 		t := d.utc()
 		y, m, day := t.Date()
-		month, year := lengths(y, m)
+		month, year := daysInMonthAndYear(y, m)
 
 		// Most rules match one day of one month, so skip ahead where possible.
 		if len(r.Bymonth) > 0 && !slices.Contains(r.Bymonth, int(m)) || len(r.Bymonthday) == 1 && 0 < r.Bymonthday[0] && r.Bymonthday[0] < day {
@@ -145,15 +144,14 @@ func (r *recurrenceEvaluator) days(days []epochDay, from, to epochDay) []epochDa
 		}
 
 		if matchesOrdinal(r.Bymonthday, day, month) && (len(r.Byyearday) == 0 || matchesOrdinal(r.Byyearday, t.YearDay(), year)) &&
-			(len(r.Byweekno) == 0 || r.inWeek(d)) && (len(r.Byweekday) == 0 || r.onWeekday(d, t, month, year)) {
+			(len(r.Byweekno) == 0 || r.matchesByWeekNo(d)) && (len(r.Byweekday) == 0 || r.matchesByDay(d, t, month, year)) {
 			days = append(days, d)
 		}
 	}
 	return days
 }
 
-// lengths returns how many days a month and its year have.
-func lengths(y int, m time.Month) (month, year int) {
+func daysInMonthAndYear(y int, m time.Month) (month, year int) {
 	leap := 0
 	if y%4 == 0 && (y%100 != 0 || y%400 == 0) {
 		leap = 1
@@ -171,8 +169,7 @@ func matchesOrdinal(list []int, n, total int) bool {
 	return len(list) == 0 || slices.Contains(list, n) || slices.Contains(list, n-total-1)
 }
 
-// onWeekday reports whether d matches BYDAY.
-func (r *recurrenceEvaluator) onWeekday(d epochDay, t time.Time, month, year int) bool {
+func (r *recurrenceEvaluator) matchesByDay(d epochDay, t time.Time, month, year int) bool {
 	n, total := t.Day(), month
 	if r.Freq == rrule.YEARLY && len(r.Bymonth) == 0 {
 		n, total = t.YearDay(), year
@@ -188,9 +185,9 @@ func (r *recurrenceEvaluator) onWeekday(d epochDay, t time.Time, month, year int
 	return false
 }
 
-// inWeek reports whether d matches BYWEEKNO. A week belongs to the year that
+// matchesByWeekNo reports whether d matches BYWEEKNO. A week belongs to the year that
 // contains most of its days.
-func (r *recurrenceEvaluator) inWeek(d epochDay) bool {
+func (r *recurrenceEvaluator) matchesByWeekNo(d epochDay) bool {
 	middle := (d - epochDay((d.weekday()-r.Wkst.Day()+7)%7) + 3).utc()
 	last := dateAt(middle.Year(), 12, 28) // always in the last week
 	last += 3 - epochDay((last.weekday()-r.Wkst.Day()+7)%7)

@@ -13,10 +13,10 @@ const maxRuleLength = 2048
 
 // A recurrenceRule is a validated RRULE of a file that is being imported.
 type recurrenceRule struct {
-	parts []string // such as "FREQ=YEARLY"
-	start dateTime
-	days  *recurrenceEvaluator
-	until time.Time // zero if there is no UNTIL
+	parts     []string // such as "FREQ=YEARLY"
+	start     dateTime
+	evaluator *recurrenceEvaluator
+	until     time.Time // zero if there is no UNTIL
 }
 
 // parseRule parses an RRULE and adds the work of expanding it to cost.
@@ -49,18 +49,18 @@ func parseRule(p property, start dateTime, cost *recurrenceExpansionCost) (*recu
 		err.Line = p.line
 		return nil, err
 	}
-	r.days, r.until = ev.rule, ev.until
+	r.evaluator, r.until = ev.rule, ev.until
 	return r, nil
 }
 
 // String returns the value of the RRULE.
 func (r *recurrenceRule) String() string { return strings.Join(r.parts, ";") }
 
-// from yields the starts of the occurrences on or after the given day.
-func (r *recurrenceRule) from(first epochDay) iter.Seq[dateTime] {
+// startsFrom yields the starts of the occurrences on or after the given day.
+func (r *recurrenceRule) startsFrom(first epochDay) iter.Seq[dateTime] {
 	return func(yield func(dateTime) bool) {
-		r.days.walk(first, r.days.last, func(d epochDay) bool {
-			t := r.start.on(d.utc(), r.start.Time)
+		r.evaluator.walk(first, r.evaluator.last, func(d epochDay) bool {
+			t := r.start.withDateAndClock(d.utc(), r.start.Time)
 			return (r.until.IsZero() || !t.After(r.until)) && yield(t)
 		})
 	}
@@ -69,11 +69,11 @@ func (r *recurrenceRule) from(first epochDay) iter.Seq[dateTime] {
 // skipTo1970 moves the rule's start to its first occurrence in or after 1970, the
 // earliest supported year. It returns false if there is no such occurrence.
 func (r *recurrenceRule) skipTo1970() bool {
-	for t := range r.from(0) {
+	for t := range r.startsFrom(0) {
 		r.start = t
 		for i, part := range r.parts {
 			if strings.HasPrefix(part, "COUNT=") && r.until.IsZero() { // it counted from the old start
-				r.parts[i] = "UNTIL=" + r.days.last.utc().Format(dateLayout) + "T235959"
+				r.parts[i] = "UNTIL=" + r.evaluator.last.utc().Format(dateLayout) + "T235959"
 			}
 		}
 		return true

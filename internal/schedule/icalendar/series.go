@@ -10,11 +10,11 @@ import (
 // An eventSeries is an event together with its exceptions.
 type eventSeries struct {
 	*event
-	included bool
-	first    eventOccurrence
-	removed  map[int64]dateTime          // excluded and overridden starts, by Unix time
-	ruledOut map[int64]bool              // starts that an EXRULE excludes, by Unix time
-	shifts   []futureOccurrencesOverride // sorted by from
+	included        bool
+	first           eventOccurrence
+	removed         map[int64]dateTime          // excluded and overridden starts, by Unix time
+	excludedByRule  map[int64]bool              // by Unix start time
+	futureOverrides []futureOccurrencesOverride // sorted by from
 }
 
 // A futureOccurrencesOverride is an override with RANGE=THISANDFUTURE. It moves or cancels the
@@ -26,38 +26,38 @@ type futureOccurrencesOverride struct {
 }
 
 // addSeries writes all occurrences of an event, with its overrides applied.
-func (m *importer) addSeries(e *event, overrides []*event) (err *Error) {
-	s := &eventSeries{event: e, included: m.includes(e, e), removed: make(map[int64]dateTime)}
-	if !s.included && !slices.ContainsFunc(overrides, func(o *event) bool { return m.includes(o, e) }) {
-		return m.charge(len(overrides))
+func (im *importer) addSeries(e *event, overrides []*event) (err *Error) {
+	s := &eventSeries{event: e, included: im.includes(e, e), removed: make(map[int64]dateTime)}
+	if !s.included && !slices.ContainsFunc(overrides, func(o *event) bool { return im.includes(o, e) }) {
+		return im.addWork(len(overrides))
 	}
-	if s.first, err = m.firstPeriod(e); err != nil {
+	if s.first, err = im.firstOccurrence(e); err != nil {
 		return err
 	}
-	if err := cmp.Or(m.readExceptions(s, overrides), m.readExclusionRules(s)); err != nil {
+	if err := cmp.Or(im.readExceptions(s, overrides), im.readExclusionRules(s)); err != nil {
 		return err
 	}
 
 	for p := range e.items("RDATE") {
-		added, err := m.parseAdded(p, s.first)
-		if err = cmp.Or(err, m.charge(1)); err != nil {
+		added, err := im.parseRDate(p, s.first)
+		if err = cmp.Or(err, im.addWork(1)); err != nil {
 			return err
 		}
-		m.addOccurrence(s, added)
+		im.addOccurrence(s, added)
 	}
 
 	rules := slices.Collect(e.all("RRULE"))
 	if len(rules) == 0 {
-		m.addOccurrence(s, s.first)
+		im.addOccurrence(s, s.first)
 	}
 	for i, p := range rules {
-		r, err := parseRule(p, s.first.start, &m.cost)
+		r, err := parseRule(p, s.first.start, &im.cost)
 		if err != nil {
 			return err
 		}
-		m.corrected = m.corrected || i > 0 || !strings.EqualFold(r.String(), p.value)
-		m.addRule(s, r)
-		if err := m.charge(r.days.steps); err != nil {
+		im.corrected = im.corrected || i > 0 || !strings.EqualFold(r.String(), p.value)
+		im.addRule(s, r)
+		if err := im.addWork(r.evaluator.steps); err != nil {
 			return err
 		}
 	}
@@ -66,9 +66,9 @@ func (m *importer) addSeries(e *event, overrides []*event) (err *Error) {
 
 // readExceptions records a recurring event's canceled and moved occurrences in s,
 // and encodes the moved ones.
-func (m *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
+func (im *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 	for p := range s.items("EXDATE") {
-		t, err := m.parseOccurrence(p, s.first.start)
+		t, err := im.parseOccurrenceStart(p, s.first.start)
 		if err != nil {
 			return err
 		}
@@ -76,42 +76,42 @@ func (m *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 	}
 
 	for _, o := range overrides {
-		m.corrected = true
-		from, err := m.parseOccurrence(o.id, s.first.start)
-		if err = cmp.Or(err, m.charge(o.parseCost())); err != nil {
+		im.corrected = true
+		from, err := im.parseOccurrenceStart(o.id, s.first.start)
+		if err = cmp.Or(err, im.addWork(o.parseCost())); err != nil {
 			return err
 		}
 		s.removed[from.Unix()] = from
 
-		change := futureOccurrencesOverride{from: from, included: m.includes(o, s.event)}
+		change := futureOccurrencesOverride{from: from, included: im.includes(o, s.event)}
 		if change.included {
-			if change.to, err = m.firstPeriod(o); err != nil {
+			if change.to, err = im.firstOccurrence(o); err != nil {
 				return err
 			}
-			m.out.addPeriod(change.to, o.likelyWorkday)
+			im.out.addOccurrence(change.to, o.likelyWorkday)
 		}
 		if o.id.thisAndFuture {
-			s.shifts = append(s.shifts, change)
+			s.futureOverrides = append(s.futureOverrides, change)
 		}
 	}
-	slices.SortStableFunc(s.shifts, func(a, b futureOccurrencesOverride) int { return a.from.Compare(b.from.Time) })
+	slices.SortStableFunc(s.futureOverrides, func(a, b futureOccurrencesOverride) int { return a.from.Compare(b.from.Time) })
 	return nil
 }
 
 // readExclusionRules records the times that the event's EXRULEs exclude. RFC 5545
 // deprecates EXRULE, but older files still use it.
-func (m *importer) readExclusionRules(s *eventSeries) *Error {
-	s.ruledOut = make(map[int64]bool)
+func (im *importer) readExclusionRules(s *eventSeries) *Error {
+	s.excludedByRule = make(map[int64]bool)
 	for p := range s.all("EXRULE") {
-		m.corrected = true
+		im.corrected = true
 		r, err := parseRule(p, s.first.start, new(recurrenceExpansionCost))
 		if err != nil {
 			return err
 		}
-		for t := range r.from(0) {
-			s.ruledOut[t.Unix()] = true
+		for t := range r.startsFrom(0) {
+			s.excludedByRule[t.Unix()] = true
 		}
-		if err := m.charge(r.days.steps); err != nil {
+		if err := im.addWork(r.evaluator.steps); err != nil {
 			return err
 		}
 	}
@@ -119,46 +119,46 @@ func (m *importer) readExclusionRules(s *eventSeries) *Error {
 }
 
 // addRule adds the occurrences of one RRULE to the imported calendar.
-func (m *importer) addRule(s *eventSeries, r *recurrenceRule) {
-	if len(s.ruledOut) > 0 { // the stored form supports only EXDATE
-		for t := range r.from(0) {
-			if s.ruledOut[t.Unix()] {
+func (im *importer) addRule(s *eventSeries, r *recurrenceRule) {
+	if len(s.excludedByRule) > 0 { // the stored form supports only EXDATE
+		for t := range r.startsFrom(0) {
+			if s.excludedByRule[t.Unix()] {
 				s.removed[t.Unix()] = t
 			}
 		}
 	}
 
 	switch {
-	case len(s.shifts) > 0: // a shifted rule is not always an RRULE, so list its occurrences
-		for t := range r.from(0) {
-			m.addOccurrence(s, s.first.movedTo(t))
+	case len(s.futureOverrides) > 0: // a shifted rule is not always an RRULE, so list its occurrences
+		for t := range r.startsFrom(0) {
+			im.addOccurrence(s, s.first.movedTo(t))
 		}
-	case !s.included, s.first.length() == 0, r.start.After(lastTime):
+	case !s.included, s.first.length() == 0, r.start.After(maxDate):
 	case r.start.Year() >= 1970:
-		m.out.addRule(s, s.first, r)
+		im.out.addRule(s, s.first, r)
 	case r.skipTo1970():
-		m.out.addRule(s, s.first.movedTo(r.start), r)
+		im.out.addRule(s, s.first.movedTo(r.start), r)
 	}
 }
 
 // addOccurrence imports one occurrence of an event, applying its exceptions.
-func (m *importer) addOccurrence(s *eventSeries, p eventOccurrence) {
-	if _, removed := s.removed[p.start.Unix()]; removed || s.ruledOut[p.start.Unix()] {
+func (im *importer) addOccurrence(s *eventSeries, p eventOccurrence) {
+	if _, removed := s.removed[p.start.Unix()]; removed || s.excludedByRule[p.start.Unix()] {
 		return
 	}
 	included := s.included
-	if n := sort.Search(len(s.shifts), func(i int) bool { return s.shifts[i].from.After(p.start.Time) }); n > 0 {
+	if n := sort.Search(len(s.futureOverrides), func(i int) bool { return s.futureOverrides[i].from.After(p.start.Time) }); n > 0 {
 		// Shift by local days, so that the new time of day survives DST changes.
-		change := s.shifts[n-1]
+		change := s.futureOverrides[n-1]
 		zone := s.first.start.Location()
 		days := dateOf(p.start.In(zone)) - dateOf(change.from.In(zone))
 		start := change.to.start
 		if start.zone != nil && s.first.start.zone != nil {
-			start = s.first.start.with(start.Time)
+			start = s.first.start.withTime(start.Time)
 		}
-		p, included = change.to.movedTo(start.with(start.AddDate(0, 0, int(days)))), change.included
+		p, included = change.to.movedTo(start.withTime(start.AddDate(0, 0, int(days)))), change.included
 	}
 	if included {
-		m.out.addPeriod(p, s.likelyWorkday)
+		im.out.addOccurrence(p, s.likelyWorkday)
 	}
 }

@@ -17,7 +17,7 @@ import (
 const (
 	MaxStored      = 256 << 10 // bytes
 	maxEvents      = 5000
-	maxOccurrences = 20_000  // occurrences per year
+	maxOccurrences = 20_000  // per year
 	maxYearSteps   = 1 << 18 // days examined to expand one year
 	maxCountSteps  = 1 << 20 // days examined to resolve all COUNT rules
 )
@@ -45,7 +45,7 @@ func parseStored(data []byte, zone *time.Location) (events []storedEvent, icsErr
 		return nil, &Error{Msg: fmt.Sprintf("size of %d bytes exceeds the limit of %d", len(data), MaxStored)}
 	}
 
-	var all recurrenceExpansionCost
+	var cost recurrenceExpansionCost
 	zones := storedZones(data)
 	dec := ical.NewDecoder(bytes.NewReader(data))
 	for {
@@ -58,9 +58,9 @@ func parseStored(data []byte, zone *time.Location) (events []storedEvent, icsErr
 		}
 
 		for _, e := range cal.Events() {
-			ev, icsErr := newEvent(e, zones.takeDefined(e, zone), &all)
+			ev, icsErr := parseStoredEvent(e, zones.extractCustomZone(e, zone), &cost)
 			if icsErr == nil {
-				icsErr = all.check()
+				icsErr = cost.check()
 			}
 			if icsErr != nil {
 				return nil, icsErr
@@ -95,8 +95,8 @@ func (c *recurrenceExpansionCost) check() *Error {
 	return nil
 }
 
-// newEvent parses an event and adds the cost of expanding it to *all.
-func newEvent(e ical.Event, zone *time.Location, all *recurrenceExpansionCost) (ev storedEvent, icsErr *Error) {
+// parseStoredEvent parses an event and adds the cost of expanding it to cost.
+func parseStoredEvent(e ical.Event, zone *time.Location, cost *recurrenceExpansionCost) (ev storedEvent, icsErr *Error) {
 	var err error
 
 	start := e.Props.Get(ical.PropDateTimeStart)
@@ -128,19 +128,19 @@ func newEvent(e ical.Event, zone *time.Location, all *recurrenceExpansionCost) (
 	case ev.from.Year() < 1970 || ev.to.Year() > 2199:
 		return ev, &Error{Msg: "event must be within the years 1970 to 2199"}
 	}
-	if ev.excluded, ev.added, icsErr = otherDates(e, zone); icsErr != nil {
+	if ev.excluded, ev.added, icsErr = parseExDatesAndRDates(e, zone); icsErr != nil {
 		return ev, icsErr
 	}
 
-	all.occurrences += len(ev.added)
+	cost.occurrences += len(ev.added)
 	if rule := e.Props.Get(ical.PropRecurrenceRule); rule != nil {
-		icsErr = ev.setRecurrence(rule.Value, all)
+		icsErr = ev.setRecurrence(rule.Value, cost)
 	}
 	return ev, icsErr
 }
 
-// setRecurrence parses an RRULE and adds the cost of expanding it to *all.
-func (ev *storedEvent) setRecurrence(text string, all *recurrenceExpansionCost) *Error {
+// setRecurrence parses an RRULE and adds the cost of expanding it to cost.
+func (ev *storedEvent) setRecurrence(text string, cost *recurrenceExpansionCost) *Error {
 	if isSubDaily(text) {
 		return &Error{Msg: "recurrences more frequent than daily are not supported", Cause: errors.New(text)}
 	}
@@ -165,29 +165,28 @@ func (ev *storedEvent) setRecurrence(text string, all *recurrenceExpansionCost) 
 	// Estimate the yearly cost from the first year.
 	year := *r
 	year.first, _ = r.period(0)
-	year.walk(year.first, year.first+365, func(epochDay) bool { all.occurrences++; return true })
-	all.yearSteps += year.steps
+	year.walk(year.first, year.first+365, func(epochDay) bool { cost.occurrences++; return true })
+	cost.yearSteps += year.steps
 
-	if left := o.Count; left > 0 {
+	if remaining := o.Count; remaining > 0 {
 		r.walk(r.first, r.last, func(d epochDay) bool {
-			if left--; left == 0 {
+			if remaining--; remaining == 0 {
 				r.last = d
 			}
-			return left > 0 && all.countSteps+r.steps <= maxCountSteps
+			return remaining > 0 && cost.countSteps+r.steps <= maxCountSteps
 		})
-		all.countSteps += r.steps
+		cost.countSteps += r.steps
 	}
 	return nil
 }
 
-// otherDates parses EXDATE and RDATE.
-func otherDates(e ical.Event, zone *time.Location) (excluded []int64, added []time.Time, icsErr *Error) {
+func parseExDatesAndRDates(e ical.Event, zone *time.Location) (excluded []int64, added []time.Time, icsErr *Error) {
 	for _, name := range []string{ical.PropExceptionDates, ical.PropRecurrenceDates} {
 		for _, prop := range e.Props[name] {
 			for value := range strings.SplitSeq(prop.Value, ",") {
-				one := prop
-				one.Value = value
-				at, err := one.DateTime(zone)
+				item := prop
+				item.Value = value
+				at, err := item.DateTime(zone)
 				switch {
 				case err != nil:
 					return nil, nil, &Error{Msg: "invalid " + name, Cause: err}
@@ -207,8 +206,8 @@ func otherDates(e ical.Event, zone *time.Location) (excluded []int64, added []ti
 // isSubDaily reports whether an RRULE uses hours, minutes or seconds.
 func isSubDaily(rule string) bool {
 	for part := range strings.SplitSeq(strings.ToUpper(rule), ";") {
-		switch freq, is := strings.CutPrefix(part, "FREQ="); {
-		case is && (freq == "SECONDLY" || freq == "MINUTELY" || freq == "HOURLY"),
+		switch freq, isFreq := strings.CutPrefix(part, "FREQ="); {
+		case isFreq && (freq == "SECONDLY" || freq == "MINUTELY" || freq == "HOURLY"),
 			strings.HasPrefix(part, "BYHOUR="), strings.HasPrefix(part, "BYMINUTE="), strings.HasPrefix(part, "BYSECOND="):
 			return true
 		}

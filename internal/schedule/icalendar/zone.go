@@ -54,15 +54,15 @@ func storedZones(data []byte) *timeZoneResolver {
 	return newTimeZoneResolver(calendars)
 }
 
-// takeDefined returns the zone of e's DTSTART if that zone is defined by a
+// extractCustomZone returns the zone of e's DTSTART if that zone is defined by a
 // VTIMEZONE in the file, and otherwise fallback. In the first case it also removes
 // the TZID parameter from e, because go-ical would reject the unknown zone name.
-func (s *timeZoneResolver) takeDefined(e ical.Event, fallback *time.Location) *time.Location {
+func (zr *timeZoneResolver) extractCustomZone(e ical.Event, fallback *time.Location) *time.Location {
 	start := e.Props.Get(ical.PropDateTimeStart)
-	if start == nil || len(s.definitions) == 0 {
+	if start == nil || len(zr.definitions) == 0 {
 		return fallback
 	}
-	z, err := s.resolve(property{tzid: start.Params.Get(ical.ParamTimezoneID)})
+	z, err := zr.resolve(property{tzid: start.Params.Get(ical.ParamTimezoneID)})
 	if err != nil || z.definition == nil {
 		return fallback
 	}
@@ -72,8 +72,8 @@ func (s *timeZoneResolver) takeDefined(e ical.Event, fallback *time.Location) *t
 
 // resolve returns the zone of p's TZID. An IANA name takes precedence over the
 // file's definition, which is often abridged or outdated.
-func (s *timeZoneResolver) resolve(p property) (*timeZone, *Error) {
-	if z := s.resolved[p.tzid]; z != nil {
+func (zr *timeZoneResolver) resolve(p property) (*timeZone, *Error) {
+	if z := zr.resolved[p.tzid]; z != nil {
 		return z, nil
 	}
 	if len(p.tzid) > maxTZID {
@@ -81,18 +81,18 @@ func (s *timeZoneResolver) resolve(p property) (*timeZone, *Error) {
 	}
 	z := &timeZone{loc: ianaZone(p.tzid)}
 	if z.loc == nil {
-		if z.definition = s.definitions[p.tzid]; z.definition == nil {
+		if z.definition = zr.definitions[p.tzid]; z.definition == nil {
 			return nil, &Error{
 				Line: p.line, Cause: fmt.Errorf("got %.64q", p.tzid),
 				Msg: "unknown TZID: use an IANA name such as Europe/Berlin, or export the file with its VTIMEZONE",
 			}
 		}
 		var err *Error
-		if z.loc, err = s.build(p.tzid, z.definition); err != nil {
+		if z.loc, err = zr.buildLocation(p.tzid, z.definition); err != nil {
 			return nil, err
 		}
 	}
-	s.resolved[p.tzid] = z
+	zr.resolved[p.tzid] = z
 	return z, nil
 }
 
@@ -116,11 +116,10 @@ type zoneTransition struct {
 	from, to int
 }
 
-// build converts a VTIMEZONE to a location.
-func (s *timeZoneResolver) build(name string, c *component) (*time.Location, *Error) {
+func (zr *timeZoneResolver) buildLocation(name string, c *component) (*time.Location, *Error) {
 	var all []zoneTransition
 	for _, observance := range c.children {
-		list, err := s.expand(observance)
+		list, err := zr.expand(observance)
 		if err != nil {
 			return nil, err
 		}
@@ -135,7 +134,7 @@ func (s *timeZoneResolver) build(name string, c *component) (*time.Location, *Er
 }
 
 // expand returns the transitions of a STANDARD or DAYLIGHT component.
-func (s *timeZoneResolver) expand(c *component) (list []zoneTransition, err *Error) {
+func (zr *timeZoneResolver) expand(c *component) (list []zoneTransition, err *Error) {
 	from, fromErr := parseOffset(c.get("TZOFFSETFROM"))
 	to, toErr := parseOffset(c.get("TZOFFSETTO"))
 	before := &timeZone{loc: time.FixedZone("", from)}
@@ -145,7 +144,7 @@ func (s *timeZoneResolver) expand(c *component) (list []zoneTransition, err *Err
 	}
 	add := func(t dateTime) {
 		list = append(list, zoneTransition{t.Unix(), from, to})
-		s.transitions++
+		zr.transitions++
 	}
 
 	add(start)
@@ -161,10 +160,10 @@ func (s *timeZoneResolver) expand(c *component) (list []zoneTransition, err *Err
 		if err != nil {
 			return nil, err
 		}
-		for t := range r.from(-366) { // a year early, for the offset at the start of 1970
+		for t := range r.startsFrom(-366) { // a year early, for the offset at the start of 1970
 			add(t)
 		}
-		if s.steps += r.days.steps; s.steps > maxCountSteps || s.transitions > maxTransitions {
+		if zr.steps += r.evaluator.steps; zr.steps > maxCountSteps || zr.transitions > maxTransitions {
 			return nil, &Error{Line: p.line, Msg: "the VTIMEZONE rules are too expensive to expand: use IANA zone names"}
 		}
 	}

@@ -60,9 +60,9 @@ func (im *Importer) addCronJob(source string, node *yaml.Node) error {
 
 	job := &Job{
 		Cron: cronJobExpression(spec.Schedule), Zone: cmp.Or(spec.TimeZone, im.Zone), Source: source, Paused: spec.Suspend || run.Suspend,
-		Overlap: overlapPolicies[spec.ConcurrencyPolicy], CatchUpAge: seconds(spec.StartingDeadline),
+		Overlap: overlapPolicies[spec.ConcurrencyPolicy], CatchUpAge: formatSeconds(spec.StartingDeadline),
 		Attempts: min(int64(*cmp.Or(run.BackoffLimit, new(defaultBackoffLimit)))+1, math.MaxInt32), Backoff: "10s", MaxBackoff: "6m",
-		Timeout: cmp.Or(seconds(pod.ActiveDeadline), "none"), TotalTimeout: seconds(run.ActiveDeadline),
+		Timeout: cmp.Or(formatSeconds(pod.ActiveDeadline), "none"), TotalTimeout: formatSeconds(run.ActiveDeadline),
 	}
 	if strings.Contains(job.Cron, "TZ=") || strings.HasPrefix(job.Cron, "@every") {
 		job.Zone = ""
@@ -91,7 +91,7 @@ func cronJobExpression(schedule string) string {
 	return strings.Join(fields, " ")
 }
 
-func seconds(n uint32) string {
+func formatSeconds(n uint32) string {
 	if n == 0 {
 		return ""
 	}
@@ -128,7 +128,7 @@ func (c cronJobConverter) convertPod(pod *podSpec) error {
 
 	c.convertEnv(container)
 	for _, arg := range slices.Concat(container.Command, container.Args) {
-		p.args = append(p.args, c.expand(arg))
+		p.args = append(p.args, c.expandVariables(arg))
 	}
 	if len(container.Command) > 0 {
 		p.path, p.args = p.args[0], p.args[1:]
@@ -175,7 +175,7 @@ func (c cronJobConverter) convertEnv(container *containerSpec) {
 		case len(v.ValueFrom) > 0:
 			c.pausef("the value of %s is not in the manifest; add it to Program.Env", v.Name)
 		default:
-			p.env[v.Name] = c.expand(v.Value)
+			p.env[v.Name] = c.expandVariables(v.Value)
 			delete(p.secrets, v.Name)
 			c.checkSecret(c.job.Source, v.Name)
 		}
@@ -184,8 +184,8 @@ func (c cronJobConverter) convertEnv(container *containerSpec) {
 
 var variableReference = regexp.MustCompile(`\$\$|\$\([^)]*\)`)
 
-// expand replaces $(NAME) and $$ as Kubernetes does. Unknown names are unchanged.
-func (c cronJobConverter) expand(text string) string {
+// expandVariables replaces $(NAME) and $$ as Kubernetes does. Unknown names are unchanged.
+func (c cronJobConverter) expandVariables(text string) string {
 	return variableReference.ReplaceAllStringFunc(text, func(ref string) string {
 		if ref == "$$" {
 			return "$"

@@ -14,13 +14,13 @@ import (
 )
 
 var (
-	assignment  = regexp.MustCompile(`^([A-Za-z_][\w.-]*)\s*=\s*(.*)$`)
-	entry       = regexp.MustCompile(`^-?(@\w+|[\d*~]\S*(?:\s+\S+){4})\s+(.+)$`) // a leading "-" only disables syslog
-	leadingUser = regexp.MustCompile(`^([A-Za-z_][\w.-]*)\s+(.+)$`)
-	logOptions  = regexp.MustCompile(`^(-[nq]\s+)+`) // control only mail and syslog
-	notCommand  = regexp.MustCompile(`^(-|([\d*?][\d*/,-]*|(\d+[hms])+)(\s|$))`)
-	randomItem  = regexp.MustCompile(`^(\d*)~(\d*)$`)
-	fullName    = regexp.MustCompile(`(?i)\b([a-z]{3})[a-z]+`) // of a month or weekday
+	assignmentLine = regexp.MustCompile(`^([A-Za-z_][\w.-]*)\s*=\s*(.*)$`)
+	entryLine      = regexp.MustCompile(`^-?(@\w+|[\d*~]\S*(?:\s+\S+){4})\s+(.+)$`) // a leading "-" only disables syslog
+	leadingUser    = regexp.MustCompile(`^([A-Za-z_][\w.-]*)\s+(.+)$`)
+	logOptions     = regexp.MustCompile(`^(-[nq]\s+)+`) // control only mail and syslog
+	notCommand     = regexp.MustCompile(`^(-|([\d*?][\d*/,-]*|(\d+[hms])+)(\s|$))`)
+	randomItem     = regexp.MustCompile(`^(\d*)~(\d*)$`)
+	fullName       = regexp.MustCompile(`(?i)\b([a-z]{3})[a-z]+`) // of a month or weekday
 )
 
 // systemUsers are common user names, used to recognize a system crontab.
@@ -47,7 +47,7 @@ func (im *Importer) addCrontab(name, text, format string) error {
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		if m := assignment.FindStringSubmatch(line); m != nil {
+		if m := assignmentLine.FindStringSubmatch(line); m != nil {
 			r.assign(source, m[1], unquote(m[2]))
 		} else if err := r.addEntry(source, line); err != nil {
 			im.reportf(source, Skipped, "%v", err)
@@ -91,12 +91,12 @@ func (r *crontabReader) assign(source, name, value string) {
 }
 
 func (r *crontabReader) addEntry(source, line string) error {
-	m := entry.FindStringSubmatch(line)
+	m := entryLine.FindStringSubmatch(line)
 	if m == nil {
 		return errors.New("expected NAME=value, or five time fields and a command")
 	}
-	when, command, user := m[1], m[2], r.User
-	if when == "@reboot" {
+	expr, command, user := m[1], m[2], r.User
+	if expr == "@reboot" {
 		return errors.New("@reboot has no equivalent; run the command when your program starts")
 	}
 	if r.format == SystemCrontab {
@@ -114,7 +114,7 @@ func (r *crontabReader) addEntry(source, line string) error {
 
 	command, stdin := splitInput(command)
 	job := &Job{
-		Cron: crontabExpression(when), Zone: r.zone, Jitter: r.jitter, Source: source,
+		Cron: crontabExpression(expr), Zone: r.zone, Jitter: r.jitter, Source: source,
 		Overlap: "allow", CatchUp: "none", Attempts: 1, Timeout: "none",
 		program: commandSpec{path: r.env["SHELL"], args: []string{"-c", command}, env: maps.Clone(r.env), user: user},
 	}
@@ -151,10 +151,10 @@ func (r *crontabReader) checkAssumptions(name string, jobs []*Job) error {
 }
 
 // crontabExpression rewrites the time fields that cron interprets differently.
-func crontabExpression(when string) string {
-	fields := strings.Fields(when)
+func crontabExpression(expr string) string {
+	fields := strings.Fields(expr)
 	if len(fields) != 5 {
-		return when
+		return expr
 	}
 	for i, bounds := range [][2]string{{"0", "59"}, {"0", "23"}, {"1", "28"}, {"1", "12"}, {"0", "6"}} {
 		fields[i] = fullName.ReplaceAllString(fields[i], "$1")
@@ -180,21 +180,21 @@ func splitInput(text string) (command, stdin string) {
 }
 
 var (
-	separator   = regexp.MustCompile(`&&|[|;]`)
-	preparation = regexp.MustCompile(`^(cd|test|\[+|if|command|sleep|source|\.|export|umask|-e)$`)
-	wrapper     = regexp.MustCompile(`^(then|exec|env|sudo|(io)?nice|nohup|flock|timeout|chronic|(ba)?sh|php|python|perl|ruby|node)[\d.]*$|\.lock$`)
-	programName = regexp.MustCompile(`^([A-Za-z][\w-]{0,60})(\.\w+)*$`)
+	commandSeparator = regexp.MustCompile(`&&|[|;]`)
+	setupCommand     = regexp.MustCompile(`^(cd|test|\[+|if|command|sleep|source|\.|export|umask|-e)$`)
+	wrapperCommand   = regexp.MustCompile(`^(then|exec|env|sudo|(io)?nice|nohup|flock|timeout|chronic|(ba)?sh|php|python|perl|ruby|node)[\d.]*$|\.lock$`)
+	programName      = regexp.MustCompile(`^([A-Za-z][\w-]{0,60})(\.\w+)*$`)
 )
 
 // commandName names a job after the main program of its shell command.
 func commandName(command string) string {
-	for _, part := range separator.Split(command, -1) {
+	for _, part := range commandSeparator.Split(command, -1) {
 		for word := range strings.FieldsSeq(part) {
 			base := path.Base(strings.Trim(word, `"'`))
-			if preparation.MatchString(word) {
+			if setupCommand.MatchString(word) {
 				break
 			}
-			if m := programName.FindStringSubmatch(base); m != nil && !wrapper.MatchString(base) && !strings.ContainsAny(word, "=<>") {
+			if m := programName.FindStringSubmatch(base); m != nil && !wrapperCommand.MatchString(base) && !strings.ContainsAny(word, "=<>") {
 				return m[1]
 			}
 		}

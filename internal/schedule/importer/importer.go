@@ -73,7 +73,7 @@ type commandSpec struct {
 	path, dir, user string
 	args            []string
 	env             map[string]string
-	secrets         map[string]string // the program's variable to the worker's variable
+	secrets         map[string]string // variable name → worker's environment variable with its value
 	memory          int64
 	cpu             float64
 	graceSeconds    uint32

@@ -46,7 +46,7 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 			continue
 		}
 
-		container := field("Image", p.image) + field("Network", p.network) + field("Volumes", p.volumes)
+		container := literalField("Image", p.image) + literalField("Network", p.network) + literalField("Volumes", p.volumes)
 		fmt.Fprintf(&options, "exec.WithContainer(exec.Command(%q), exec.Container{\n%s}, %s),\n", job.Task, container, programLiteral(job))
 		imports["time"] = true
 		if len(p.secrets) > 0 {
@@ -62,27 +62,27 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 func programLiteral(job *Job) string {
 	p := &job.program
 	hasBraces := strings.Contains(strings.Join(p.args, ""), "{")
-	fields := field("Path", p.path) + field("Args", p.args) + field("LiteralArgs", hasBraces) +
-		field("Dir", p.dir) + field("User", p.user) + field("Stdin", job.Input != nil)
+	fields := literalField("Path", p.path) + literalField("Args", p.args) + literalField("LiteralArgs", hasBraces) +
+		literalField("Dir", p.dir) + literalField("User", p.user) + literalField("Stdin", job.Input != nil)
 	if p.graceSeconds > 0 {
 		fields += fmt.Sprintf("Grace: %d * time.Second,\n", p.graceSeconds)
 	}
-	if limits := field("Memory", p.memory) + field("CPU", p.cpu); limits != "" {
+	if limits := literalField("Memory", p.memory) + literalField("CPU", p.cpu); limits != "" {
 		fields += "Limits: exec.Limits{\n" + limits + "},\n"
 	}
 	fields += mapField("Env: map[string]string", "%q", p.env) + mapField("Secrets: map[string]exec.Secret", "secretFromEnv(%q)", p.secrets)
 	return "exec.Program{\n" + fields + "}"
 }
 
-// field returns one line of a struct literal, or "" for a zero value.
-func field(name string, value any) string {
+// literalField returns one line of a struct literal, or "" for a zero value.
+func literalField(name string, value any) string {
 	if reflect.ValueOf(value).IsZero() {
 		return ""
 	}
 	return fmt.Sprintf("%s: %#v,\n", name, value)
 }
 
-// mapField is like field for a map, with one entry per line.
+// mapField is like literalField for a map, with one entry per line.
 func mapField(nameAndType, valueFormat string, m map[string]string) string {
 	if len(m) == 0 {
 		return ""

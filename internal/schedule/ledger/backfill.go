@@ -15,29 +15,29 @@ const (
 // Missing finds the ticks in [from, to) that have neither run nor been queued. It
 // returns a backfill command for them, and their count.
 //
-// sc must have been read before v was opened. Ticks from sc.Next onward are
+// sc must have been read before r was created. Ticks from sc.Next onward are
 // excluded. The pruned callback returns the wall time before which retention may
 // have deleted tick history. It is called after the history is read, so that
 // entries deleted concurrently are not mistaken for missed ticks.
 //
 // It returns [store.ErrInvalid] for an interval trigger or too many ticks.
-func (v *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {
+func (r *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {
 	switch {
-	case v.Rule == nil:
-		return nil, 0, v.RuleErr
+	case r.Rule == nil:
+		return nil, 0, r.RuleErr
 	case sc.Trigger.TickClock() == store.Elapsed:
 		return nil, 0, fmt.Errorf("an interval schedule cannot be backfilled: %w", store.ErrInvalid)
 	case sc.Next != 0:
 		to = min(to, sc.Next)
 	}
-	rule := v.Rule // reading may clear v.Rule if a custom trigger is inconsistent
-	outcomes, err := v.outcomes(from, to)
+	rule := r.Rule // reading may clear r.Rule if a custom trigger is inconsistent
+	outcomes, err := r.outcomes(from, to)
 	if err != nil {
 		return nil, 0, err
 	}
 
-	// Retention deletes ledger rows but not the schedule's decided spans. A decided
-	// tick whose row was deleted may have run.
+	// Retention deletes tick history, but the schedule still lists the time ranges
+	// that it has processed. A tick in such a range may have run.
 	retainedFrom := pruned()
 	mayHaveRun := func(at int64) bool {
 		if outcome, known := outcomes[at]; known || at >= retainedFrom {
@@ -48,18 +48,18 @@ func (v *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() i
 	}
 
 	missing, n := &store.Backfill{Schedule: sc.ID, Version: sc.Version, Before: sc.Backfills}, 0
-	open := false // the last span can be extended
+	extendLastSpan := false
 	for at := rule.Next(from - 1); at != 0 && at < to; at = rule.Next(at) {
 		if mayHaveRun(at) || IsQueued(sc, at) {
-			open = false
+			extendLastSpan = false
 			continue
 		}
-		if n++; open {
+		if n++; extendLastSpan {
 			missing.Spans[len(missing.Spans)-1].To = at
 		} else {
 			missing.Spans = append(missing.Spans, store.Span{From: at, To: at})
 		}
-		open = true
+		extendLastSpan = true
 
 		if n > maxBackfill || len(missing.Spans) > maxBackfillSpans {
 			return nil, 0, fmt.Errorf("a backfill is limited to %d ticks and %d time ranges: %w", maxBackfill, maxBackfillSpans, store.ErrInvalid)
@@ -69,10 +69,10 @@ func (v *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() i
 }
 
 // outcomes maps the scheduled tick times in [from, to) to their recorded outcomes.
-func (v *TickReader) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
+func (r *TickReader) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 	outcomes := make(map[int64]store.TickOutcome)
-	own, _ := v.Schedule.Ledgers()
-	for tick, err := range v.ledger(own, max(from, 1), max(to, 1)) {
+	current, _ := r.Schedule.Ledgers()
+	for tick, err := range r.readHistory(current, max(from, 1), max(to, 1)) {
 		if err != nil {
 			return nil, err
 		}

@@ -17,10 +17,10 @@ type TickReader struct {
 	RuleErr  error                    // why Rule is nil
 	Zone     *time.Location           // for formatting times
 
-	Wall, Elapsed int64 // clock readings when the view was opened
+	Wall, Elapsed int64 // clock readings when the reader was created
 	OverQuota     bool  // MaxWaiting blocks the first queued tick
 
-	// Stored yields a ledger's on-disk rows that overlap [from, to), in order.
+	// Stored yields a tick history's on-disk rows that overlap [from, to), in order.
 	Stored func(ledger uint64, from, to int64) iter.Seq2[*store.Tick, error]
 	// Unflushed rows override stored rows with the same key.
 	Unflushed UnflushedRows
@@ -29,37 +29,37 @@ type TickReader struct {
 }
 
 // Now returns the current wall or elapsed time, whichever the schedule uses.
-func (v *TickReader) Now() int64 {
-	if v.Schedule.Trigger.TickClock() == store.Wall {
-		return v.Wall
+func (r *TickReader) Now() int64 {
+	if r.Schedule.Trigger.TickClock() == store.Wall {
+		return r.Wall
 	}
-	return v.Elapsed
+	return r.Elapsed
 }
 
 // AddUndecided makes [TickReader.Ticks] include overdue ticks that have no recorded
 // outcome yet. Such ticks exist while the schedule is paused or its trigger cannot
 // be evaluated.
-func (v *TickReader) AddUndecided() {
-	sc := v.Schedule
-	if sc.Next == 0 || sc.Next > v.Now() {
+func (r *TickReader) AddUndecided() {
+	sc := r.Schedule
+	if sc.Next == 0 || sc.Next > r.Now() {
 		return
 	}
-	own, _ := sc.Ledgers()
-	t := &store.Tick{Schedule: own, Version: sc.Version, From: sc.Next, To: sc.Next, Decided: v.Wall}
+	current, _ := sc.Ledgers()
+	t := &store.Tick{Schedule: current, Version: sc.Version, From: sc.Next, To: sc.Next, Decided: r.Wall}
 
 	switch {
 	case sc.Paused:
 		t.Outcome, t.Reason = store.TickPaused, message.ScheduleIsPaused
-		if v.Rule != nil {
-			t.To = v.Rule.Last(sc.Next, v.Now())
+		if r.Rule != nil {
+			t.To = r.Rule.Last(sc.Next, r.Now())
 		}
 	case sc.Trigger.Kind == store.TriggerCustom:
-		t.Outcome, t.Reason = store.TickBlocked, v.TriggerFailure()
-	case v.Rule == nil:
-		t.Outcome, t.Reason = store.TickBlocked, v.RuleErr.Error()
+		t.Outcome, t.Reason = store.TickBlocked, r.TriggerFailure()
+	case r.Rule == nil:
+		t.Outcome, t.Reason = store.TickBlocked, r.RuleErr.Error()
 	}
 	if t.Reason != "" {
-		v.Unflushed.Add(t)
+		r.Unflushed.Add(t)
 	}
 }
 
@@ -68,51 +68,51 @@ func (v *TickReader) AddUndecided() {
 //
 // A schedule that switched between cron and interval has a history for each. They
 // are merged, with the current trigger's tick last on a tie.
-func (v *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
-	own, other := v.Schedule.Ledgers()
+func (r *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
+	current, other := r.Schedule.Ledgers()
 	if other == 0 {
-		return v.ledger(own, from, to)
+		return r.readHistory(current, from, to)
 	}
 
 	return func(yield func(store.Tick, error) bool) {
-		next, stop := iter.Pull2(v.ledger(other, from, to))
+		next, stop := iter.Pull2(r.readHistory(other, from, to))
 		defer stop()
-		before, err, more := next()
+		otherTick, err, more := next()
 
-		for tick, tickErr := range v.ledger(own, from, to) {
-			for more && (err != nil || tickErr != nil || before.From <= tick.From) {
-				if !yield(before, err) {
+		for tick, tickErr := range r.readHistory(current, from, to) {
+			for more && (err != nil || tickErr != nil || otherTick.From <= tick.From) {
+				if !yield(otherTick, err) {
 					return
 				}
-				before, err, more = next()
+				otherTick, err, more = next()
 			}
 			if !yield(tick, tickErr) {
 				return
 			}
 		}
 
-		for ; more; before, err, more = next() {
-			if !yield(before, err) {
+		for ; more; otherTick, err, more = next() {
+			if !yield(otherTick, err) {
 				return
 			}
 		}
 	}
 }
 
-// ledger yields the ticks in [from, to) from one of the schedule's tick histories.
+// readHistory yields the ticks in [from, to) from one of the schedule's tick histories.
 // number identifies the history; see [store.Schedule.Ledgers].
-func (v *TickReader) ledger(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
+func (r *TickReader) readHistory(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
-		r := tickRangeExpander{view: v, from: from, to: to, yield: yield}
-		for row, err := range v.Unflushed.merge(v.Stored(number, from, to), number, from, to) {
+		expander := tickRangeExpander{reader: r, from: from, to: to, yield: yield}
+		for row, err := range r.Unflushed.merge(r.Stored(number, from, to), number, from, to) {
 			if err != nil {
 				yield(store.Tick{}, err)
 				return
 			}
-			if !r.row(row) {
+			if !expander.addRow(row) {
 				return
 			}
 		}
-		r.flush(math.MaxInt64)
+		expander.flush(math.MaxInt64)
 	}
 }

@@ -19,14 +19,14 @@ type rowKey struct {
 
 func keyOf(t *store.Tick) rowKey { return rowKey{t.Schedule, t.To, t.Backfill} }
 
-// compare orders tick history entries as on disk, by the time of their last tick.
+// compareKeys orders tick history entries as on disk, by the time of their last tick.
 // On a tie, a backfill sorts after a regular entry.
-func compare(a, v rowKey) int {
-	order := cmp.Compare(a.to, v.to)
+func compareKeys(a, b rowKey) int {
+	order := cmp.Compare(a.to, b.to)
 	switch {
-	case order != 0 || a.backfill == v.backfill:
+	case order != 0 || a.backfill == b.backfill:
 		return order
-	case v.backfill:
+	case b.backfill:
 		return -1
 	}
 	return 1
@@ -43,7 +43,7 @@ func (r UnflushedRows) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, 
 			all = append(all, t)
 		}
 	}
-	slices.SortFunc(all, func(a, v *store.Tick) int { return compare(keyOf(a), keyOf(v)) })
+	slices.SortFunc(all, func(a, b *store.Tick) int { return compareKeys(keyOf(a), keyOf(b)) })
 
 	return func(yield func(*store.Tick, error) bool) {
 		recent := all
@@ -52,7 +52,7 @@ func (r UnflushedRows) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, 
 				yield(nil, err)
 				return
 			}
-			for len(recent) > 0 && compare(keyOf(recent[0]), keyOf(row)) < 0 {
+			for len(recent) > 0 && compareKeys(keyOf(recent[0]), keyOf(row)) < 0 {
 				if !yield(recent[0], nil) {
 					return
 				}

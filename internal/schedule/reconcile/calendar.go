@@ -43,11 +43,7 @@ func Blackout(from, to time.Time) (x store.Exclusion, err error) {
 
 // Window excludes a period of the given length after each firing of expr.
 func Window(expr string, length time.Duration) (store.Exclusion, error) {
-	return checkExclusion(store.Exclusion{Expr: expr, Length: int64(length)})
-}
-
-// checkExclusion returns x and any error from compiling it.
-func checkExclusion(x store.Exclusion) (store.Exclusion, error) {
+	x := store.Exclusion{Expr: expr, Length: int64(length)}
 	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.CompileEnv{})
 	return x, err
 }

@@ -19,8 +19,8 @@ type ScheduleDefinition struct {
 	store.PutSchedule
 
 	At           schedfile.Pos       // zero if not from a file
-	ZoneResolved bool                // from a stored schedule, so an empty zone is UTC regardless of WithZone
-	Invalid      bool                // its option has already reported a validation error
+	ZoneResolved bool                // an empty zone means UTC rather than Config.Zone
+	Invalid      bool                // a validation error was already reported; skip further checks
 	Timeout      time.Duration       // for a custom trigger; 0 means [triggereval.Timeout]
 	ICSFiles     []ICSFile           // the files that the trigger was built from
 	steps        *WorkflowDefinition // set if this definition specifies steps
@@ -49,18 +49,18 @@ func (d *ScheduleDefinition) Check() error {
 	return cmp.Or(checkOverlap(sc), checkCatchUp(sc))
 }
 
-// maxQueue is the largest n in the queue(n) overlap policy.
-const maxQueue = 1000
+// maxOverlapQueue is the largest n in the queue(n) overlap policy.
+const maxOverlapQueue = 1000
 
 func checkOverlap(sc *store.Schedule) error {
 	queues := sc.Overlap == store.OverlapQueue
-	if sc.Overlap > store.OverlapReplace || queues != (sc.QueueMax > 0) || sc.QueueMax > maxQueue {
+	if sc.Overlap > store.OverlapReplace || queues != (sc.QueueMax > 0) || sc.QueueMax > maxOverlapQueue {
 		return fmt.Errorf("overlap policy %v is not supported: %w", OverlapText(sc.Overlap, sc.QueueMax), store.ErrInvalid)
 	}
 	return nil
 }
 
-var overlaps = [...]string{store.OverlapSkip: "skip", store.OverlapAllow: "allow", store.OverlapQueue: "queue", store.OverlapReplace: "replace"}
+var overlapNames = [...]string{store.OverlapSkip: "skip", store.OverlapAllow: "allow", store.OverlapQueue: "queue", store.OverlapReplace: "replace"}
 
 // OverlapText names an overlap policy: "skip", "allow", "queue(3)", "replace".
 func OverlapText(o store.Overlap, queue uint32) string {
@@ -68,7 +68,7 @@ func OverlapText(o store.Overlap, queue uint32) string {
 	case o == store.OverlapQueue:
 		return fmt.Sprintf("queue(%d)", queue)
 	case o <= store.OverlapReplace && queue == 0:
-		return overlaps[o]
+		return overlapNames[o]
 	}
 	return fmt.Sprintf("overlap-policy-%d", uint32(o)|queue<<8)
 }
@@ -76,7 +76,7 @@ func OverlapText(o store.Overlap, queue uint32) string {
 // setOverlap parses the format of [OverlapText] into sc.
 func setOverlap(sc *store.Schedule, text string) error {
 	kind, queue := store.OverlapQueue, uint32(0)
-	if at := slices.Index(overlaps[:], text); at >= 0 {
+	if at := slices.Index(overlapNames[:], text); at >= 0 {
 		kind = store.Overlap(at)
 	} else if n, err := fmt.Sscanf(text, "queue(%d)", &queue); n != 1 || err != nil {
 		kind = 0
@@ -107,10 +107,11 @@ func checkCatchUp(sc *store.Schedule) error {
 	return nil
 }
 
-// Config holds an application's declarations and its defaults for all schedules.
+// Config holds the schedules and calendars that an application declares, and its
+// defaults for all schedules.
 type Config struct {
 	App        string // "" for an unnamed application
-	Generation uint64 // an older generation never overrides a newer one
+	Generation uint64 // application version; an older one never overrides a newer one's schedules
 	Prune      bool   // delete schedules that are no longer declared
 	Zone       string // default for cron expressions; "" is UTC
 	MaxPayload int    // bytes

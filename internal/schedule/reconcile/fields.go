@@ -30,7 +30,7 @@ func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Schedul
 		return nil, fmt.Errorf("paused can only be set on a new schedule: use PauseSchedule or ResumeSchedule: %w", store.ErrInvalid)
 	}
 
-	d, err := c.define(&schedulePatch{Schedule: parsed, old: old, ics: inlineICSWithSource(old)})
+	d, err := c.buildDefinition(&schedulePatch{Schedule: parsed, old: old, ics: inlineICSWithSource(old)})
 	if err != nil {
 		return nil, err
 	}
@@ -62,31 +62,31 @@ type customTriggerFields struct {
 
 // TriggerFieldsOf converts a trigger, without its exclusions.
 func TriggerFieldsOf(t *store.Trigger) TriggerFields {
-	w := TriggerFields{
+	f := TriggerFields{
 		Cron: t.Expr, AfterAll: t.After, Zone: t.Zone, HashKey: t.HashKey,
-		Jitter: duration(t.Jitter), Start: instant(t.From), End: instant(t.Until),
+		Jitter: durationOrEmpty(t.Jitter), Start: timeOrZero(t.From), End: timeOrZero(t.Until),
 	}
-	if t.Kind == store.TriggerCron && cron.Dialect(t.Dialect) != cronDialect {
-		_, w.Dialect, _ = strings.Cut(cron.Dialect(t.Dialect).String(), " ") // drop the version
+	if t.Kind == store.TriggerCron && cron.Dialect(t.Dialect) != defaultCronDialect {
+		_, f.Dialect, _ = strings.Cut(cron.Dialect(t.Dialect).String(), " ") // drop the version
 	}
 	if t.DST != 0 {
-		w.DST = cron.DSTPolicy(t.DST).String()
+		f.DST = cron.DSTPolicy(t.DST).String()
 	}
 
 	switch t.Kind {
 	case store.TriggerEvery:
-		w.Every = duration(t.Every)
+		f.Every = durationOrEmpty(t.Every)
 	case store.TriggerDelay:
-		w.After = duration(t.Every)
+		f.After = durationOrEmpty(t.Every)
 	case store.TriggerCustom:
-		w.Custom = &customTriggerFields{t.Name, t.Params}
+		f.Custom = &customTriggerFields{t.Name, t.Params}
 	default: // other kinds need only the common fields
 	}
 
 	for _, at := range t.Times {
-		w.Times = append(w.Times, instant(at))
+		f.Times = append(f.Times, timeOrZero(at))
 	}
-	return w
+	return f
 }
 
 // scheduleTimingFields are the first fields of a schedule's JSON form: its ID and
@@ -127,7 +127,7 @@ func Fields(sc *store.Schedule) json.RawMessage {
 	f := scheduleTimingFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
 	run := runspec.RunTemplate{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
 	policy := schedulePolicyFields{
-		CatchUpAge: duration(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: duration(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,
+		CatchUpAge: durationOrEmpty(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: durationOrEmpty(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,
 	}
 
 	if expr, err := trigger.Expr(&sc.Trigger, sc.ID); err == nil && expr.AST().Zone == "" {
@@ -185,20 +185,19 @@ func MarshalExclusions(all []store.Exclusion) ([]byte, error) {
 // exclusionFields converts x to the schedule file format, one item per time range.
 func exclusionFields(x *store.Exclusion) (list []calendarExclusionFields) {
 	for _, span := range x.Spans {
-		list = append(list, calendarExclusionFields{From: instant(span.From), To: instant(span.To)})
+		list = append(list, calendarExclusionFields{From: timeOrZero(span.From), To: timeOrZero(span.To)})
 	}
 	if len(list) > 0 {
 		return list
 	}
-	f := calendarExclusionFields{Calendar: x.Calendar, Window: x.Expr, Length: duration(x.Length), ICS: string(icalendar.Source(x.ICS))}
+	f := calendarExclusionFields{Calendar: x.Calendar, Window: x.Expr, Length: durationOrEmpty(x.Length), ICS: string(icalendar.Source(x.ICS))}
 	for _, day := range x.Days {
 		f.Days = append(f.Days, time.Unix(int64(day)*86_400, 0).UTC().Format(time.DateOnly))
 	}
 	return []calendarExclusionFields{f}
 }
 
-// duration formats ns, or returns "" for 0.
-func duration(ns int64) string {
+func durationOrEmpty(ns int64) string {
 	if ns == 0 {
 		return ""
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A DeclaredSchedules holds the schedules that one owner declares in code or in files.
+// DeclaredSchedules holds the schedules that one application defines in code or in
+// files.
 type DeclaredSchedules struct {
 	Owner       string // "" for an unnamed application
 	Generation  uint64
@@ -50,9 +51,9 @@ func (c *Config) ReadFiles(path string, sources ...*cachedScheduleFile) (*Declar
 		f, err := readFile(name)
 		r.add(f, err, r.resolveICS)
 	}
-	for _, v := range sources {
-		if v.changes > 0 {
-			f, err := schedfile.Parse(v.Name, v.data)
+	for _, source := range sources {
+		if source.changes > 0 {
+			f, err := schedfile.Parse(source.Name, source.data)
 			r.add(f, err, inlineICS)
 		}
 	}
@@ -80,38 +81,38 @@ type declaredSchedulesBuilder struct {
 }
 
 // add merges a schedule file or records its error. ics loads its iCalendar files.
-func (r *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsResolver) {
+func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsResolver) {
 	if err != nil {
-		r.errs = append(r.errs, err)
+		b.errs = append(b.errs, err)
 		return
 	}
 
-	set := r.set
+	set := b.set
 	switch {
 	case f.Owner == "":
-	case r.owner.File != "" && f.Owner != set.Owner:
-		r.errs = append(r.errs, &schedfile.Error{
-			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q differs from %q at %v; all schedule files must have the same owner: %w", f.Owner, set.Owner, r.owner, store.ErrConflict),
+	case b.owner.File != "" && f.Owner != set.Owner:
+		b.errs = append(b.errs, &schedfile.Error{
+			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q differs from %q at %v; all schedule files must have the same owner: %w", f.Owner, set.Owner, b.owner, store.ErrConflict),
 		})
 	default:
-		set.Owner, r.owner = f.Owner, f.OwnerAt
+		set.Owner, b.owner = f.Owner, f.OwnerAt
 	}
 	set.Generation = max(f.Generation, set.Generation)
 	set.Prune = set.Prune || f.Prune
 	set.Warnings = append(set.Warnings, f.Warnings...)
 
 	for _, e := range f.Schedules {
-		if at, duplicate := r.positions[e.ID]; duplicate {
-			r.errs = append(r.errs, &schedfile.Error{
+		if at, duplicate := b.positions[e.ID]; duplicate {
+			b.errs = append(b.errs, &schedfile.Error{
 				Pos: e.At("id"), Err: fmt.Errorf("schedule %q: %w: first defined at %v", e.ID, store.ErrDuplicate, at),
 			})
 			continue
 		}
 
-		r.positions[e.ID] = e.At("id")
-		d, err := r.cfg.define(&schedulePatch{Schedule: e, ics: ics})
+		b.positions[e.ID] = e.At("id")
+		d, err := b.cfg.buildDefinition(&schedulePatch{Schedule: e, ics: ics})
 		if err != nil {
-			r.errs = append(r.errs, err)
+			b.errs = append(b.errs, err)
 			continue
 		}
 		set.Definitions = append(set.Definitions, d)
@@ -127,19 +128,19 @@ type icsImportResult struct {
 }
 
 // resolveICS imports each referenced file once per filter; schedules share the result.
-func (r *declaredSchedulesBuilder) resolveICS(x *schedfile.Exclusion) (ICSFile, error) {
+func (b *declaredSchedulesBuilder) resolveICS(x *schedfile.Exclusion) (ICSFile, error) {
 	if x.Inline() {
 		return inlineICS(x)
 	}
 	key := fmt.Sprintf("%q %q %q", x.ICS, x.Match, x.Skip)
-	result, ok := r.ics[key]
+	result, ok := b.ics[key]
 	if !ok {
 		dir := filepath.Dir(x.Pos.File)
 		path := filepath.Join(dir, x.ICS)
-		r.set.icsPaths = append(r.set.icsPaths, path)
-		r.icsFingerprint.WriteString(fileFingerprint(path))
+		b.set.icsPaths = append(b.set.icsPaths, path)
+		b.icsFingerprint.WriteString(fileFingerprint(path))
 		result.file, result.err = readICS(dir, x)
-		r.ics[key] = result
+		b.ics[key] = result
 	}
 	return result.file, result.err
 }
@@ -180,13 +181,13 @@ func scheduleFiles(path string) (names, misnamed []string) {
 
 // fingerprint returns a string that changes when a schedule file, a source or a
 // referenced file does.
-func fingerprint(path string, sources []*cachedScheduleFile, named []string) string {
+func fingerprint(path string, sources []*cachedScheduleFile, icsPaths []string) string {
 	var b strings.Builder
-	for _, v := range sources {
-		fmt.Fprintln(&b, v.changes)
+	for _, source := range sources {
+		fmt.Fprintln(&b, source.changes)
 	}
 	names, misnamed := scheduleFiles(path)
-	for _, name := range slices.Concat(names, misnamed, named) {
+	for _, name := range slices.Concat(names, misnamed, icsPaths) {
 		b.WriteString(fileFingerprint(name))
 	}
 	return b.String()

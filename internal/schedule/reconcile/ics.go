@@ -14,7 +14,7 @@ import (
 // An ICSFile is an imported iCalendar file.
 type ICSFile struct {
 	icalendar.ImportResult
-	verbatim []byte // what earlier releases stored; nil if they could not have
+	verbatim []byte // original text, as earlier releases stored it; nil if filtered or too large
 }
 
 // ImportICS imports the events of an iCalendar file that pass the filter.
@@ -89,7 +89,7 @@ func inlineICSWithSource(old *store.Schedule) icsResolver {
 	}
 }
 
-// replacing returns the schedule to write in place of stored, which may be nil.
+// scheduleToStore returns the schedule to write in place of stored, which may be nil.
 //
 // Earlier releases stored iCalendar files verbatim instead of converting them. If
 // the files are unchanged, the result keeps that form. Without this, an upgrade
@@ -97,7 +97,7 @@ func inlineICSWithSource(old *store.Schedule) icsResolver {
 //
 // Files that those releases misread are converted anyway. The exception is a canary
 // rollout, which is not allowed to change the trigger.
-func (d *ScheduleDefinition) replacing(stored *store.Schedule) store.Schedule {
+func (d *ScheduleDefinition) scheduleToStore(stored *store.Schedule) store.Schedule {
 	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
 		return d.Schedule
 	}

@@ -20,7 +20,7 @@ func TestReplacing_PreservesDeclarationsOfEarlierReleases(t *testing.T) {
 		stored.Declared = store.Sum(&stored, nil)
 		stored.Trigger.Except = nil // a manual edit
 
-		sc := d.replacing(&stored)
+		sc := d.scheduleToStore(&stored)
 		if same := store.Sum(&sc, nil) == stored.Declared; same != wantSame {
 			t.Errorf("%s: same declaration = %v, want %v", status, same, wantSame)
 		}

@@ -28,61 +28,64 @@ type schedulePatch struct {
 	icsFiles []ICSFile // imported so far
 }
 
-// define converts a patch to a schedule definition. Errors include their position.
-func (c *Config) define(e *schedulePatch) (*ScheduleDefinition, error) {
-	d := &ScheduleDefinition{At: e.At("id")}
-	d.Note = e.Note
-	d.Schedule = store.Schedule{ID: e.ID}
-	if e.old != nil {
-		d.Schedule = definitionOf(e.old)
-		d.ZoneResolved = e.old.Trigger.Kind == store.TriggerCron && !(e.Has("zone") && e.Zone == "")
+// buildDefinition converts a patch to a schedule definition. Errors include their position.
+func (c *Config) buildDefinition(p *schedulePatch) (*ScheduleDefinition, error) {
+	d := &ScheduleDefinition{At: p.At("id")}
+	d.Note = p.Note
+	d.Schedule = store.Schedule{ID: p.ID}
+	if p.old != nil {
+		d.Schedule = definitionOf(p.old)
+		d.ZoneResolved = p.old.Trigger.Kind == store.TriggerCron && !(p.Has("zone") && p.Zone == "")
 	}
 	sc := &d.Schedule
-	if err := e.applyTrigger(sc); err != nil {
+	if err := p.applyTrigger(sc); err != nil {
 		return nil, err
 	}
 
-	task, err := c.resolveTask(d, e)
+	task, err := c.resolveTask(d, p)
 	if err != nil {
 		return nil, err
 	}
 	var base *runspec.RunTemplate
-	if e.old != nil {
+	if p.old != nil {
 		base = &runspec.RunTemplate{Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta}
 	}
-	run, err := resolveRun(&e.RunOptionFields, task, c.task(task), base)
-	if err := cmp.Or(err, e.applyPolicies(sc)); err != nil {
+	run, err := resolveRun(&p.RunOptionFields, task, c.taskDefaults(task), base)
+	if err := cmp.Or(err, p.applyPolicies(sc)); err != nil {
 		return nil, err
 	}
 	sc.Spec, sc.Input, sc.Meta = run.Spec, run.Input, run.Meta
 
-	d.Canary, d.ICSFiles = e.canary(), e.icsFiles
+	d.ICSFiles = p.icsFiles
+	if canary := p.Canary; canary != nil {
+		d.Canary = NewCanary(canary.Share, canary.Failures, canary.MaxLatency, canary.Runs)
+	}
 	if err := cmp.Or(d.Check(), c.Finalize(d)); err != nil {
-		return nil, &schedfile.Error{Pos: e.Pos, Err: err}
+		return nil, &schedfile.Error{Pos: p.Pos, Err: err}
 	}
 	return d, nil
 }
 
 // resolveTask returns the schedule's task, which is [StepsTask] for a workflow.
-func (c *Config) resolveTask(d *ScheduleDefinition, e *schedulePatch) (task string, err error) {
-	if len(e.Steps) > 0 {
-		if e.Task != "" || e.Input != nil {
-			return "", e.FieldError("steps", fmt.Errorf("steps cannot be combined with task or input: %w", store.ErrInvalid))
+func (c *Config) resolveTask(d *ScheduleDefinition, p *schedulePatch) (task string, err error) {
+	if len(p.Steps) > 0 {
+		if p.Task != "" || p.Input != nil {
+			return "", p.FieldError("steps", fmt.Errorf("steps cannot be combined with task or input: %w", store.ErrInvalid))
 		}
-		if d.steps, err = c.steps(e.Schedule); err != nil {
+		if d.steps, err = c.buildWorkflow(p.Schedule); err != nil {
 			if cause, ok := errors.AsType[*schedfile.Error](err); ok {
 				cause.Field = "steps" // report the top-level field
 			}
 			return "", err
 		}
-		e.Input, err = d.steps.encode(e.Steps)
-		e.Positions["input"] = e.At("steps")
-		return StepsTask, e.FieldError("steps", err)
+		p.Input, err = d.steps.encode(p.Steps)
+		p.Positions["input"] = p.At("steps")
+		return StepsTask, p.FieldError("steps", err)
 	}
 
-	hadSteps := e.old != nil && e.old.Spec.Task == StepsTask
-	if task = e.Task; task == "" && e.old != nil && !(hadSteps && e.Has("steps")) {
-		task = e.old.Spec.Task
+	hadSteps := p.old != nil && p.old.Spec.Task == StepsTask
+	if task = p.Task; task == "" && p.old != nil && !(hadSteps && p.Has("steps")) {
+		task = p.old.Spec.Task
 	}
 	if hadSteps && task != StepsTask {
 		d.Schedule.Input = nil // no other task can read steps
@@ -126,8 +129,8 @@ func definitionOf(sc *store.Schedule) store.Schedule {
 	}
 }
 
-// task returns a task's defaults, or the global ones if it has no local handler.
-func (c *Config) task(name string) *TaskDefaults {
+// taskDefaults returns a task's defaults, or the global ones if it has no local handler.
+func (c *Config) taskDefaults(name string) *TaskDefaults {
 	if name == StepsTask {
 		return &TaskDefaults{Spec: runspec.Default(name), CheckInput: func(input []byte) error {
 			_, err := ReadSteps(input)
@@ -144,112 +147,111 @@ func (c *Config) task(name string) *TaskDefaults {
 
 func acceptAnyInput([]byte) error { return nil }
 
-func (e *schedulePatch) applyTrigger(sc *store.Schedule) error {
-	t, field, err := e.parseTrigger()
+func (p *schedulePatch) applyTrigger(sc *store.Schedule) error {
+	t, field, err := p.parseTrigger()
 	if err != nil {
 		return err
 	}
 	if field == "" {
 		t = sc.Trigger
 	} else {
-		keepOptions(&t, &sc.Trigger)
+		inheritTriggerOptions(&t, &sc.Trigger)
 	}
 
-	if e.Dialect != "" || e.Has("dialect") && t.Kind == store.TriggerCron {
-		dialect, err := cronDialect, error(nil)
-		if e.Dialect != "" {
-			dialect, err = cron.ParseDialect(e.Dialect)
+	if p.Dialect != "" || p.Has("dialect") && t.Kind == store.TriggerCron {
+		dialect, err := defaultCronDialect, error(nil)
+		if p.Dialect != "" {
+			dialect, err = cron.ParseDialect(p.Dialect)
 		}
 		if err != nil {
-			return e.FieldError("dialect", fmt.Errorf("%w: %w", store.ErrInvalid, err))
+			return p.FieldError("dialect", fmt.Errorf("%w: %w", store.ErrInvalid, err))
 		}
 		if err := SetDialect(&t, dialect); err != nil {
-			return e.FieldError("dialect", err)
+			return p.FieldError("dialect", err)
 		}
 	}
 
-	if e.Has("dst") {
+	if p.Has("dst") {
 		policies := []cron.DSTPolicy{cron.RunOnce, cron.Skip, cron.Shift, cron.Both}
-		p := slices.IndexFunc(policies, func(p cron.DSTPolicy) bool { return p.String() == cmp.Or(e.DST, cron.RunOnce.String()) })
-		if p < 0 {
-			return e.FieldError("dst", fmt.Errorf("unknown DST policy %q: want run-once, skip, shift or both: %w", e.DST, store.ErrInvalid))
+		i := slices.IndexFunc(policies, func(policy cron.DSTPolicy) bool { return policy.String() == cmp.Or(p.DST, cron.RunOnce.String()) })
+		if i < 0 {
+			return p.FieldError("dst", fmt.Errorf("unknown DST policy %q: want run-once, skip, shift or both: %w", p.DST, store.ErrInvalid))
 		}
-		t.DST = uint8(policies[p])
+		t.DST = uint8(policies[i])
 	}
 
 	// [Fields] renders an empty zone as UTC, which must round-trip unchanged.
-	if e.Has("zone") && !(e.Zone == "UTC" && e.old != nil && e.old.Trigger.Zone == "") {
-		t.Zone = e.Zone
+	if p.Has("zone") && !(p.Zone == "UTC" && p.old != nil && p.old.Trigger.Zone == "") {
+		t.Zone = p.Zone
 	}
-	set(e, "hash_key", &t.HashKey, e.HashKey)
-	set(e, "jitter", &t.Jitter, int64(e.Jitter))
-	set(e, "start", &t.From, max(trigger.Nanos(e.Start), 0))
-	set(e, "end", &t.Until, trigger.Nanos(e.End))
-	if err := e.applyExclusions(&t); err != nil {
+	setIfPresent(p, "hash_key", &t.HashKey, p.HashKey)
+	setIfPresent(p, "jitter", &t.Jitter, int64(p.Jitter))
+	setIfPresent(p, "start", &t.From, max(trigger.Nanos(p.Start), 0))
+	setIfPresent(p, "end", &t.Until, trigger.Nanos(p.End))
+	if err := p.applyExclusions(&t); err != nil {
 		return err
 	}
 
 	sc.Trigger = t
-	return e.triggerError(field, CheckTrigger(&t))
+	return p.triggerError(field, CheckTrigger(&t))
 }
 
-// set stores value in *to if the schedule patch specifies field.
-func set[T any](e *schedulePatch, field string, to *T, value T) {
-	if e.Has(field) {
+func setIfPresent[T any](p *schedulePatch, field string, to *T, value T) {
+	if p.Has(field) {
 		*to = value
 	}
 }
 
 // parseTrigger returns the patch's trigger and the field that specifies it. field
 // is "" if the patch keeps the existing trigger.
-func (e *schedulePatch) parseTrigger() (t store.Trigger, field string, err error) {
+func (p *schedulePatch) parseTrigger() (t store.Trigger, field string, err error) {
 	n := 0
 	for name, given := range map[string]bool{
-		"cron": e.Cron != "", "every": e.Every != 0, "after": e.After != 0, "after_all": len(e.AfterAll) > 0,
-		"times": len(e.Times) > 0, "custom": e.Custom != nil,
+		"cron": p.Cron != "", "every": p.Every != 0, "after": p.After != 0, "after_all": len(p.AfterAll) > 0,
+		"times": len(p.Times) > 0, "custom": p.Custom != nil,
 	} {
 		if given {
 			field, n = name, n+1
 		}
 	}
-	if n > 1 || n == 0 && e.old == nil {
-		return t, "", &schedfile.Error{Pos: e.Pos, Err: fmt.Errorf("exactly one of cron, every, after, after_all, times or custom is required: %w", store.ErrInvalid)}
+	if n > 1 || n == 0 && p.old == nil {
+		return t, "", &schedfile.Error{Pos: p.Pos, Err: fmt.Errorf("exactly one of cron, every, after, after_all, times or custom is required: %w", store.ErrInvalid)}
 	}
 
 	switch field {
 	case "cron":
-		t, err = Cron(e.Cron)
+		t, err = Cron(p.Cron)
 	case "every":
-		t = store.Trigger{Kind: store.TriggerEvery, Every: int64(e.Every)}
+		t = store.Trigger{Kind: store.TriggerEvery, Every: int64(p.Every)}
 	case "after":
-		t = store.Trigger{Kind: store.TriggerDelay, Every: int64(e.After)}
+		t = store.Trigger{Kind: store.TriggerDelay, Every: int64(p.After)}
 	case "after_all":
-		t, err = AfterAll(e.AfterAll)
+		t, err = AfterAll(p.AfterAll)
 	case "times":
-		t, err = Times(e.Times)
+		t, err = Times(p.Times)
 	case "custom":
-		t, err = Custom(e.Custom.Name, json.RawMessage(cmp.Or(string(e.Custom.Params), "null")))
+		t, err = Custom(p.Custom.Name, json.RawMessage(cmp.Or(string(p.Custom.Params), "null")))
 	}
-	return t, field, e.triggerError(field, err)
+	return t, field, p.triggerError(field, err)
 }
 
 // triggerError adds a position to err, including the offset in a cron expression.
-func (e *schedulePatch) triggerError(field string, err error) error {
+func (p *schedulePatch) triggerError(field string, err error) error {
 	if err == nil {
 		return nil
 	}
-	at := e.At(field)
+	at := p.At(field)
 	if syntax, ok := errors.AsType[*cron.SyntaxError](err); ok && field == "cron" {
 		at.Column += syntax.Pos
 	}
-	if _, ok := errors.AsType[*cron.ZoneError](err); ok && e.Zone != "" {
-		at, field = e.At("zone"), "zone"
+	if _, ok := errors.AsType[*cron.ZoneError](err); ok && p.Zone != "" {
+		at, field = p.At("zone"), "zone"
 	}
 	return &schedfile.Error{Pos: at, Err: err, Field: field}
 }
 
-// keepOptions copies the old trigger's options that apply to the new one.
-func keepOptions(t, old *store.Trigger) {
+// inheritTriggerOptions copies the old trigger's options that apply to the new one.
+func inheritTriggerOptions(t, old *store.Trigger) {
 	t.Jitter, t.From, t.Until = old.Jitter, old.From, old.Until
 	wallClock := t.Kind == store.TriggerCron || t.Kind == store.TriggerTimes || t.Kind == store.TriggerCustom
 	if wallClock {
@@ -265,22 +267,22 @@ func keepOptions(t, old *store.Trigger) {
 
 // applyExclusions applies the patch's "except" and "working_days" fields to t. Both
 // are stored in t.Except.
-func (e *schedulePatch) applyExclusions(t *store.Trigger) error {
+func (p *schedulePatch) applyExclusions(t *store.Trigger) error {
 	except, working := SplitWorkingDays(t.Except)
-	except, exceptErr := e.exclusions("except", e.Except, except)
-	working, workingErr := e.exclusions("working_days", e.WorkingDays, working)
+	except, exceptErr := p.convertExclusions("except", p.Except, except)
+	working, workingErr := p.convertExclusions("working_days", p.WorkingDays, working)
 	t.Except = slices.Concat(except, AsWorkingDays(working))
 	return cmp.Or(exceptErr, workingErr)
 }
 
-// exclusions converts the entries of the named field, "except" or "working_days",
+// convertExclusions converts the entries of the named field, "except" or "working_days",
 // to their stored form. It returns old if the patch omits that field.
-func (e *schedulePatch) exclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion) (list []store.Exclusion, err error) {
-	if !e.Has(field) {
+func (p *schedulePatch) convertExclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion) (list []store.Exclusion, err error) {
+	if !p.Has(field) {
 		return old, nil
 	}
 	for i := range entries {
-		x, err := e.exclusion(&entries[i])
+		x, err := p.convertExclusion(&entries[i])
 		if err != nil {
 			return nil, &schedfile.Error{Pos: entries[i].Pos, Err: err, Field: field}
 		}
@@ -289,7 +291,7 @@ func (e *schedulePatch) exclusions(field string, entries []schedfile.Exclusion, 
 	return list, nil
 }
 
-func (e *schedulePatch) exclusion(x *schedfile.Exclusion) (out store.Exclusion, err error) {
+func (p *schedulePatch) convertExclusion(x *schedfile.Exclusion) (out store.Exclusion, err error) {
 	forms := 0
 	form := func(given bool, read func() (store.Exclusion, error)) {
 		if given {
@@ -305,8 +307,8 @@ func (e *schedulePatch) exclusion(x *schedfile.Exclusion) (out store.Exclusion, 
 	form(len(x.Days) > 0, func() (store.Exclusion, error) { return Days(x.Days) })
 	form(!x.From.IsZero() || !x.To.IsZero(), func() (store.Exclusion, error) { return Blackout(x.From, x.To) })
 	form(x.ICS != "", func() (store.Exclusion, error) {
-		f, err := e.ics(x)
-		e.icsFiles = append(e.icsFiles, f)
+		f, err := p.ics(x)
+		p.icsFiles = append(p.icsFiles, f)
 		return f.Exclusion(), err
 	})
 
@@ -320,36 +322,29 @@ func (e *schedulePatch) exclusion(x *schedfile.Exclusion) (out store.Exclusion, 
 }
 
 // applyPolicies sets the overlap, catch-up, run limit and pause fields.
-func (e *schedulePatch) applyPolicies(sc *store.Schedule) error {
-	if e.Has("overlap") {
-		if err := setOverlap(sc, cmp.Or(e.Overlap, overlaps[store.OverlapSkip])); err != nil {
-			return e.FieldError("overlap", err)
+func (p *schedulePatch) applyPolicies(sc *store.Schedule) error {
+	if p.Has("overlap") {
+		if err := setOverlap(sc, cmp.Or(p.Overlap, overlapNames[store.OverlapSkip])); err != nil {
+			return p.FieldError("overlap", err)
 		}
 	}
 
-	if e.Has("catch_up") {
-		words := []string{store.CatchUpLatest.String(), store.CatchUpNone.String(), store.CatchUpAll.String()}
-		policy := slices.Index(words, cmp.Or(e.CatchUp, words[0]))
+	if p.Has("catch_up") {
+		names := []string{store.CatchUpLatest.String(), store.CatchUpNone.String(), store.CatchUpAll.String()}
+		policy := slices.Index(names, cmp.Or(p.CatchUp, names[0]))
 		if policy < 0 {
-			return e.FieldError("catch_up", fmt.Errorf("unknown catch-up policy %q: want latest, none or all: %w", e.CatchUp, store.ErrInvalid))
+			return p.FieldError("catch_up", fmt.Errorf("unknown catch-up policy %q: want latest, none or all: %w", p.CatchUp, store.ErrInvalid))
 		}
 		sc.CatchUp = store.CatchUp(policy)
 	}
 
-	set(e, "catch_up_age", &sc.MaxAge, int64(e.CatchUpAge))
-	set(e, "catch_up_count", &sc.MaxCount, uint32(e.CatchUpCount))
-	set(e, "catch_up_pace", &sc.Pace, int64(e.CatchUpPace))
-	set(e, "max_runs", &sc.MaxRuns, uint64(e.MaxRuns))
-	set(e, "paused", &sc.Paused, e.Paused)
+	setIfPresent(p, "catch_up_age", &sc.MaxAge, int64(p.CatchUpAge))
+	setIfPresent(p, "catch_up_count", &sc.MaxCount, uint32(p.CatchUpCount))
+	setIfPresent(p, "catch_up_pace", &sc.Pace, int64(p.CatchUpPace))
+	setIfPresent(p, "max_runs", &sc.MaxRuns, uint64(p.MaxRuns))
+	setIfPresent(p, "paused", &sc.Paused, p.Paused)
 
-	return e.FieldError("catch_up", checkCatchUp(sc))
-}
-
-func (e *schedulePatch) canary() *store.Canary {
-	if e.Canary == nil {
-		return nil
-	}
-	return NewCanary(e.Canary.Share, e.Canary.Failures, e.Canary.MaxLatency, e.Canary.Runs)
+	return p.FieldError("catch_up", checkCatchUp(sc))
 }
 
 // NewCanary converts canary rollout settings to their stored form. It does not

@@ -25,7 +25,7 @@ const ruleScheduleFile = "schedule-file"
 
 // A Plan is a dry run: the schedules as they would be after applying declarations.
 type Plan struct {
-	Wall      int64
+	Wall      int64                  // when the plan was computed, in Unix nanoseconds
 	Schedules []forecast.Schedule    // sorted by ID
 	Rejected  []forecast.LintFinding // declarations that would be rejected, ignored or misread
 	History   forecast.RuntimeStats
@@ -68,29 +68,29 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 		p.addWarnings(*applied)
 	}
 
-	at := make(map[string]int)
+	indexByID := make(map[string]int)
 	for i := range p.Schedules {
-		at[p.Schedules[i].ID] = i
+		indexByID[p.Schedules[i].ID] = i
 	}
-	for _, next := range r.candidates(ctx, proposed, defs, started) {
+	for _, next := range r.checkDefinitions(ctx, proposed, defs, started) {
 		if !p.accept(&next) {
 			continue
 		}
-		i, exists := at[next.sc.ID]
+		i, exists := indexByID[next.sc.ID]
 		if !exists {
 			i = len(p.Schedules)
-			at[next.sc.ID] = i
+			indexByID[next.sc.ID] = i
 			p.Schedules = append(p.Schedules, forecast.Schedule{})
 		}
-		p.Schedules[i] = next.schedule(p.Wall, elapsed)
+		p.Schedules[i] = next.toForecast(p.Wall, elapsed)
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 	}
 	slices.SortFunc(p.Schedules, byID)
 
-	if gone := r.undeclared.Load(); gone != nil {
-		p.History.Undeclared = *gone
+	if undeclared := r.undeclared.Load(); undeclared != nil {
+		p.History.Undeclared = *undeclared
 	}
 	return p, nil
 }
@@ -122,7 +122,7 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 // is kept if it has a newer generation, or if it has changed and the declaration has not.
 func (p *Plan) accept(next *unappliedSchedule) bool {
 	report := func(severity cron.Severity, text string) {
-		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.where()}
+		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.position()}
 		f.Severity, f.Rule, f.Text = severity, forecast.RuleRefused, text
 		p.Rejected = append(p.Rejected, f)
 	}
@@ -182,38 +182,38 @@ type unappliedSchedule struct {
 }
 
 // unchanged reports whether the schedule is the same as when last declared.
-func (p *unappliedSchedule) unchanged() bool {
-	return p.old != nil && p.old.Declared == declarationSum(p.old, &p.sc, p.def.Canary)
+func (u *unappliedSchedule) unchanged() bool {
+	return u.old != nil && u.old.Declared == declarationSum(u.old, &u.sc, u.def.Canary)
 }
 
-func (p *unappliedSchedule) where() string {
-	if p.def.At.File == "" {
+func (u *unappliedSchedule) position() string {
+	if u.def.At.File == "" {
 		return ""
 	}
-	return p.def.At.String()
+	return u.def.At.String()
 }
 
-// schedule returns the proposed schedule with the runtime state it would have.
-func (p *unappliedSchedule) schedule(wall, elapsed int64) forecast.Schedule {
-	now := clockTime(p.sc.Trigger.TickClock(), wall, elapsed)
-	if p.old != nil {
-		p.sc.Fired, p.sc.Paused = p.old.Fired, p.old.Paused
-		if store.SameTrigger(&p.old.Trigger, &p.sc.Trigger) {
-			p.sc.Next = p.old.Next
+// toForecast returns the proposed schedule with the runtime state it would have.
+func (u *unappliedSchedule) toForecast(wall, elapsed int64) forecast.Schedule {
+	now := selectClock(u.sc.Trigger.TickClock(), wall, elapsed)
+	if u.old != nil {
+		u.sc.Fired, u.sc.Paused = u.old.Fired, u.old.Paused
+		if store.SameTrigger(&u.old.Trigger, &u.sc.Trigger) {
+			u.sc.Next = u.old.Next
 		}
 	}
 
-	sc := forecast.Schedule{Schedule: &p.sc, Where: p.where(), Shift: wall - now}
-	sc.Rule, sc.RuleErr = triggereval.Compile(&p.sc.Trigger, p.env)
-	if sc.Rule != nil && p.sc.Next == 0 && (p.sc.MaxRuns == 0 || p.sc.Fired < p.sc.MaxRuns) {
-		p.sc.Next = sc.Rule.Next(now)
+	sc := forecast.Schedule{Schedule: &u.sc, Where: u.position(), Shift: wall - now}
+	sc.Rule, sc.RuleErr = triggereval.Compile(&u.sc.Trigger, u.env)
+	if sc.Rule != nil && u.sc.Next == 0 && (u.sc.MaxRuns == 0 || u.sc.Fired < u.sc.MaxRuns) {
+		u.sc.Next = sc.Rule.Next(now)
 	}
 	return sc
 }
 
-// candidates pairs each definition with its stored schedule, and records ownership
+// checkDefinitions pairs each definition with its stored schedule, and records ownership
 // conflicts, duplicates and unknown tasks.
-func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*ScheduleDefinition, started bool) []unappliedSchedule {
+func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*ScheduleDefinition, started bool) []unappliedSchedule {
 	list := make([]unappliedSchedule, len(defs))
 	anyTask := !started && r.cfg.NoTasks // nothing to check task names against
 	inCode := make(map[string]bool)
@@ -226,7 +226,7 @@ func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Schedule
 		for i, d := range defs {
 			p := &list[i]
 			p.def, p.old = d, st.Schedule(d.Schedule.ID)
-			p.sc = d.replacing(p.old)
+			p.sc = d.scheduleToStore(p.old)
 			p.env = r.node.Triggers.Env(st.Calendar, &p.sc, q)
 
 			fromFile := d.At.File != ""
@@ -264,17 +264,17 @@ func (r *Reconciler) compileAll(ctx context.Context) ([]forecast.Schedule, error
 	for c := range node.Walk(r.node, (*store.State).AllCalendars) {
 		calendars[c.Name] = c
 	}
-	named := func(name string) *store.Calendar { return calendars[name] }
+	calendarByName := func(name string) *store.Calendar { return calendars[name] }
 
 	var all []forecast.Schedule
 	q := r.node.Triggers.Query(ctx)
 	wall, elapsed := r.node.Replica.Now()
 	for sc := range r.Schedules() {
-		next := forecast.Schedule{Schedule: sc, Shift: wall - clockTime(sc.Trigger.TickClock(), wall, elapsed)}
+		next := forecast.Schedule{Schedule: sc, Shift: wall - selectClock(sc.Trigger.TickClock(), wall, elapsed)}
 		if sc.Skips >= store.ManySkips {
 			next.BlockingStep = r.node.Runs.BlockingStep(sc)
 		}
-		next.Rule, next.RuleErr = triggereval.Compile(&sc.Trigger, r.node.Triggers.Env(named, sc, q))
+		next.Rule, next.RuleErr = triggereval.Compile(&sc.Trigger, r.node.Triggers.Env(calendarByName, sc, q))
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -290,7 +290,7 @@ const maxRecentRuns = 10_000
 
 // RecentDurations returns each schedule's longest recent successful run.
 func (r *Reconciler) RecentDurations(ctx context.Context) (map[string]time.Duration, error) {
-	took := make(map[string]time.Duration)
+	longest := make(map[string]time.Duration)
 	n := 0
 
 	for run, err := range r.node.Replica.Storage().Runs(ctx, &store.Query{States: store.Final}) {
@@ -298,11 +298,11 @@ func (r *Reconciler) RecentDurations(ctx context.Context) (map[string]time.Durat
 			return nil, node.StorageError(err)
 		}
 		if run.More != nil && run.More.Schedule != "" && run.Started != 0 && run.State == store.Succeeded {
-			took[run.More.Schedule] = max(took[run.More.Schedule], time.Duration(run.Finished-run.Started))
+			longest[run.More.Schedule] = max(longest[run.More.Schedule], time.Duration(run.Finished-run.Started))
 		}
 		if n++; n == maxRecentRuns {
 			break
 		}
 	}
-	return took, nil
+	return longest, nil
 }

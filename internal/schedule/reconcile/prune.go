@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -20,11 +21,11 @@ type orphanedSchedule struct {
 }
 
 // findUndeclared returns the stored schedules that their application no longer
-// declares, sorted by ID. now holds the current declarations. It ignores schedules
+// declares, sorted by ID. sets holds the current declarations. It ignores schedules
 // created manually, by another application, or by a newer application version.
-func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclaredSchedules) (list []orphanedSchedule) {
+func findUndeclared(all iter.Seq[*store.Schedule], sets ...*DeclaredSchedules) (list []orphanedSchedule) {
 	declared := make(map[string]bool)
-	for _, set := range now {
+	for _, set := range sets {
 		for _, d := range set.Definitions {
 			declared[d.Schedule.ID] = true
 		}
@@ -35,14 +36,14 @@ func findUndeclared(all iter.Seq[*store.Schedule], now ...*DeclaredSchedules) (l
 			continue
 		}
 
-		var by *DeclaredSchedules
-		for _, set := range now {
-			if sc.App == set.Owner && sc.Gen <= set.Generation && (by == nil || set.Prune) {
-				by = set
+		var owner *DeclaredSchedules
+		for _, set := range sets {
+			if sc.App == set.Owner && sc.Gen <= set.Generation && (owner == nil || set.Prune) {
+				owner = set
 			}
 		}
-		if by != nil {
-			list = append(list, orphanedSchedule{sc, by})
+		if owner != nil {
+			list = append(list, orphanedSchedule{sc, owner})
 		}
 	}
 
@@ -64,19 +65,12 @@ func (r *Reconciler) prune(ctx context.Context, files *DeclaredSchedules) error 
 		return err
 	}
 
-	waiting, stop := context.WithCancel(context.WithoutCancel(ctx))
+	retryCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	r.cancelPrune = stop
 	r.node.Go(func(nodeCtx context.Context) {
 		defer context.AfterFunc(nodeCtx, stop)()
-		pause := time.NewTicker(pruneRetryInterval)
-		defer pause.Stop()
-		for deferred || err != nil {
-			select {
-			case <-waiting.Done():
-				return
-			case <-pause.C:
-			}
-			deferred, err = r.pruneOnce(waiting, files, sources, false)
+		for (deferred || err != nil) && clock.Sleep(retryCtx, pruneRetryInterval) {
+			deferred, err = r.pruneOnce(retryCtx, files, sources, false)
 		}
 	})
 	return nil
@@ -87,39 +81,39 @@ const maxUndeclaredWarnings = 20
 // pruneOnce deletes or logs undeclared schedules, and reports whether a deletion
 // was deferred and must be retried.
 func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, sources []*cachedScheduleFile, warn bool) (deferred bool, err error) {
-	old := false // a node of an older generation is running
-	for ses := range node.Walk(r.node, (*store.State).Sessions) {
-		old = old || !ses.Ended && ses.App == r.cfg.App && ses.Gen < r.cfg.Generation
+	olderNodeRunning := false
+	for session := range node.Walk(r.node, (*store.State).Sessions) {
+		olderNodeRunning = olderNodeRunning || !session.Ended && session.App == r.cfg.App && session.Gen < r.cfg.Generation
 	}
 
 	list := findUndeclared(r.declaredSchedules(), r.cfg.InCode(), files)
-	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, func(f orphanedSchedule) bool { return f.owner.Prune }) {
+	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, func(orphan orphanedSchedule) bool { return orphan.owner.Prune }) {
 		if list, err = r.confirmUndeclared(ctx, list, sources); err != nil {
 			return true, nil //nolint:nilerr // delete nothing on incomplete input; watchFiles reports the error
 		}
 	}
 
 	var ids []string
-	for _, f := range list {
-		if !f.owner.Prune {
-			ids = append(ids, f.sc.ID)
-			if warn && f.sc.Next != 0 && !f.sc.Paused && len(ids) <= maxUndeclaredWarnings {
-				r.log.Warn("schedule is no longer declared but is still active; remove it with DeleteSchedule or WithPrune", keyScheduleID, f.sc.ID)
+	for _, orphan := range list {
+		if !orphan.owner.Prune {
+			ids = append(ids, orphan.sc.ID)
+			if warn && orphan.sc.Next != 0 && !orphan.sc.Paused && len(ids) <= maxUndeclaredWarnings {
+				r.log.Warn("schedule is no longer declared but is still active; remove it with DeleteSchedule or WithPrune", keyScheduleID, orphan.sc.ID)
 			}
 			continue
 		}
-		if old && f.owner.Owner == r.cfg.App {
+		if olderNodeRunning && orphan.owner.Owner == r.cfg.App {
 			deferred = true
 			continue
 		}
 
-		remove := &store.DeleteSchedule{ID: f.sc.ID, App: f.owner.Owner, Gen: f.owner.Generation}
+		remove := &store.DeleteSchedule{ID: orphan.sc.ID, App: orphan.owner.Owner, Gen: orphan.owner.Generation}
 		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: remove})
 		switch {
 		case err == nil:
-			r.log.Info("schedule deleted because it is no longer declared", keyScheduleID, f.sc.ID)
+			r.log.Info("schedule deleted because it is no longer declared", keyScheduleID, orphan.sc.ID)
 		case !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict): // ignore concurrent deletions and declarations
-			return deferred, fmt.Errorf("delete schedule %q: %w", f.sc.ID, err)
+			return deferred, fmt.Errorf("delete schedule %q: %w", orphan.sc.ID, err)
 		}
 	}
 	r.undeclared.Store(&ids)
@@ -133,17 +127,17 @@ func (r *Reconciler) confirmUndeclared(ctx context.Context, list []orphanedSched
 	if err := refreshSources(ctx, sources); err != nil {
 		return nil, err
 	}
-	now, err := r.cfg.ReadFiles(r.cfg.File, sources...)
+	files, err := r.cfg.ReadFiles(r.cfg.File, sources...)
 	if err != nil {
 		return nil, err
 	}
 	return findUndeclared(func(yield func(*store.Schedule) bool) {
-		for _, f := range list {
-			if !yield(f.sc) {
+		for _, orphan := range list {
+			if !yield(orphan.sc) {
 				return
 			}
 		}
-	}, r.cfg.InCode(), now), nil
+	}, r.cfg.InCode(), files), nil
 }
 
 // declaredSchedules yields the stored schedules that came from declarations, in

@@ -17,7 +17,7 @@ import (
 // Errors include [store.ErrInvalid], [store.ErrConflict] on a version mismatch, and
 // [triggereval.ErrUnavailable].
 func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
-	if err := r.checkStepLevel(ctx, d); err != nil {
+	if err := r.checkStepsSupported(ctx, d); err != nil {
 		return err
 	}
 	put := d.PutSchedule
@@ -28,17 +28,17 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	if err := r.checkStepTasks(d); err != nil {
 		return err
 	}
-	r.node.Replica.View(func(st *store.State) { put.Schedule = d.replacing(st.Schedule(d.Schedule.ID)) })
+	put.Schedule = d.scheduleToStore(r.stored(d.Schedule.ID))
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
 		return r.putCustom(ctx, &put, cmp.Or(d.Timeout, triggereval.Timeout))
 	}
 
 	var env trigger.CompileEnv
 	var old *store.Schedule
-	var idle bool
+	var unchanged bool
 	r.node.Replica.View(func(st *store.State) {
 		env, old = r.node.Triggers.Env(st.Calendar, &put.Schedule, nil), st.Schedule(put.Schedule.ID)
-		idle = put.Idle(old) && st.KnownTask(put.Schedule.Spec.Task)
+		unchanged = put.Idle(old) && st.KnownTask(put.Schedule.Spec.Task)
 	})
 	rule, err := triggereval.Compile(&put.Schedule.Trigger, env)
 	if err != nil {
@@ -50,12 +50,12 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 
 	// Skipping no-op writes speeds up startup with thousands of schedules. It is
 	// safe only on a single node, whose state cannot be stale.
-	if idle && r.node.Replica.SingleNode() {
+	if unchanged && r.node.Replica.SingleNode() {
 		return nil
 	}
 
 	wall, elapsed := r.node.Replica.Now()
-	put.Next = rule.Next(clockTime(put.Schedule.Trigger.TickClock(), wall, elapsed))
+	put.Next = rule.Next(selectClock(put.Schedule.Trigger.TickClock(), wall, elapsed))
 	err = r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put})
 	if err == nil && put.Next == 0 && !put.Again(old) { // not an error: code may declare a finished schedule
 		r.log.Warn("schedule has no future ticks; all its times have passed or are excluded", keyScheduleID, put.Schedule.ID)
@@ -72,10 +72,10 @@ func (r *Reconciler) checkStepTasks(d *ScheduleDefinition) (err error) {
 	return err
 }
 
-// checkStepLevel returns an error if a workflow step uses an option that some nodes
+// checkStepsSupported returns an error if a workflow step uses an option that some nodes
 // do not support yet. Steps need their own check because they are encoded in the
 // schedule's input, which [store.Command.RequiredLevel] does not inspect.
-func (r *Reconciler) checkStepLevel(ctx context.Context, d *ScheduleDefinition) error {
+func (r *Reconciler) checkStepsSupported(ctx context.Context, d *ScheduleDefinition) error {
 	if d.steps == nil {
 		return nil
 	}
@@ -95,9 +95,9 @@ func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, time
 		old, put.Calendars = st.Schedule(put.Schedule.ID), st.CalendarsOf(&put.Schedule)
 	})
 	if put.Again(old) || put.Canary == nil && old != nil && store.KeepsTick(old, &put.Schedule) {
-		same := *put
-		same.Keep = true
-		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &same})
+		keepTick := *put
+		keepTick.Keep = true
+		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &keepTick})
 		if put.Only != 0 || !errors.Is(err, store.ErrConflict) { // after a concurrent change, recompute the tick
 			return err
 		}
@@ -136,7 +136,7 @@ func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fiel
 // Draft returns the definition that [Reconciler.Change] would store, and the
 // current schedule, if any.
 func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *ScheduleDefinition, old *store.Schedule, err error) {
-	r.node.Replica.View(func(st *store.State) { old = st.Schedule(id) })
+	old = r.stored(id)
 	if old == nil && version != 0 {
 		return nil, nil, store.ErrNotFound
 	}
@@ -151,12 +151,9 @@ func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *Schedul
 }
 
 // changedSince reports whether the stored schedule's version differs from old's.
-func (r *Reconciler) changedSince(id string, old *store.Schedule) (moved bool) {
-	r.node.Replica.View(func(st *store.State) {
-		current := st.Schedule(id)
-		moved = (current == nil) != (old == nil) || current != nil && current.Version != old.Version
-	})
-	return moved
+func (r *Reconciler) changedSince(id string, old *store.Schedule) bool {
+	current := r.stored(id)
+	return (current == nil) != (old == nil) || current != nil && current.Version != old.Version
 }
 
 // Rollback restores a schedule's earlier version as a new version. Rolling back to
@@ -168,25 +165,24 @@ func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, au
 		return err
 	}
 
-	var now, to *store.Schedule
-	r.node.Replica.View(func(st *store.State) { now = st.Schedule(id) })
-
+	current := r.stored(id)
+	var target *store.Schedule
 	for _, row := range rows {
 		if row.Version == version {
-			to = row.Schedule
+			target = row.Schedule
 		}
 	}
-	if to == nil || now == nil {
+	if target == nil || current == nil {
 		return store.ErrNotFound
 	}
 
-	if now.Canary != nil && store.SameDefinition(now, to) {
+	if current.Canary != nil && store.SameDefinition(current, target) {
 		return r.EndCanary(ctx, id, false, author)
 	}
 	d := &ScheduleDefinition{PutSchedule: store.PutSchedule{
-		Schedule: *to, Author: author, Note: cmp.Or(note, fmt.Sprintf("back to version %d", version)), Only: now.Version,
+		Schedule: *target, Author: author, Note: cmp.Or(note, fmt.Sprintf("back to version %d", version)), Only: current.Version,
 	}}
-	d.Schedule.App, d.Schedule.Gen = now.App, now.Gen
+	d.Schedule.App, d.Schedule.Gen = current.App, current.Gen
 	return r.Put(ctx, d)
 }
 
@@ -196,7 +192,7 @@ func (r *Reconciler) EndCanary(ctx context.Context, id string, promote bool, aut
 	return r.node.Replica.Call(ctx, store.Command{Kind: store.KindCanary, Canary: end})
 }
 
-func clockTime(c store.Clock, wall, elapsed int64) int64 {
+func selectClock(c store.Clock, wall, elapsed int64) int64 {
 	if c == store.Wall {
 		return wall
 	}

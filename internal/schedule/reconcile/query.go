@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -18,8 +19,7 @@ import (
 func (r *Reconciler) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
 		for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
-			var sc *store.Schedule
-			r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
+			sc := r.stored(id)
 			if sc != nil && !yield(sc) {
 				return
 			}
@@ -34,6 +34,12 @@ func (r *Reconciler) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 			}
 		}
 	}
+}
+
+// stored returns a schedule from the local state, or nil.
+func (r *Reconciler) stored(id string) (sc *store.Schedule) {
+	r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
+	return sc
 }
 
 // findWithDeleted returns a schedule, its tombstone, or nil.
@@ -77,13 +83,13 @@ func (r *Reconciler) Versions(id string) ([]*store.ScheduleVersion, error) {
 		}
 	}
 
-	slices.SortFunc(rows, func(a, b *store.ScheduleVersion) int { return int(a.Version) - int(b.Version) })
+	slices.SortFunc(rows, func(a, reader *store.ScheduleVersion) int { return cmp.Compare(a.Version, reader.Version) })
 	return rows, nil
 }
 
 // Ledger returns a reader of a schedule's tick history, or [store.ErrNotFound].
 func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.TickReader, error) {
-	b := &ledger.TickReader{
+	reader := &ledger.TickReader{
 		Zone: time.UTC, Unflushed: make(ledger.UnflushedRows), TriggerFailure: func() string { return r.node.Peers.StallReason(ctx, id) },
 		Stored: func(number uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 			return withContext(ctx, r.node.Replica.Storage().Ticks(number, from, to, false))
@@ -91,40 +97,40 @@ func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.TickReader,
 	}
 	var env trigger.CompileEnv
 	read := func(st *store.State) {
-		if b.Schedule = findWithDeleted(st, id); b.Schedule != nil {
-			env = r.node.Triggers.Env(st.Calendar, b.Schedule, r.node.Triggers.Query(ctx))
-			_, b.OverQuota = st.BlockingQuota(b.Schedule, store.Moment{Wall: st.Meta().Wall, Elapsed: st.Meta().Elapsed})
+		if reader.Schedule = findWithDeleted(st, id); reader.Schedule != nil {
+			env = r.node.Triggers.Env(st.Calendar, reader.Schedule, r.node.Triggers.Query(ctx))
+			_, reader.OverQuota = st.BlockingQuota(reader.Schedule, store.Moment{Wall: st.Meta().Wall, Elapsed: st.Meta().Elapsed})
 		}
 	}
 
-	// Read the schedule twice: first for its ledger numbers, and again after the
-	// rows, so that its next tick is not one that was decided in between.
-	if r.node.Replica.View(read); b.Schedule != nil {
-		own, other := b.Schedule.Ledgers()
+	// Read the schedule twice: first to identify its history rows, and again after
+	// collecting them, in case its next tick has fired in the meantime.
+	if r.node.Replica.View(read); reader.Schedule != nil {
+		current, other := reader.Schedule.Ledgers()
 		for t := range node.Walk(r.node, (*store.State).UnflushedTicks) {
-			if t.Schedule == own || t.Schedule == other && other != 0 {
-				b.Unflushed.Add(t)
+			if t.Schedule == current || t.Schedule == other && other != 0 {
+				reader.Unflushed.Add(t)
 			}
 		}
 		r.node.Replica.View(read)
 	}
-	if b.Schedule == nil {
+	if reader.Schedule == nil {
 		return nil, store.ErrNotFound
 	}
 
-	b.Wall, b.Elapsed = r.node.Replica.Now()
-	if b.Rule, b.RuleErr = triggereval.Compile(&b.Schedule.Trigger, env); b.Rule != nil {
-		b.Zone = b.Rule.Location()
+	reader.Wall, reader.Elapsed = r.node.Replica.Now()
+	if reader.Rule, reader.RuleErr = triggereval.Compile(&reader.Schedule.Trigger, env); reader.Rule != nil {
+		reader.Zone = reader.Rule.Location()
 	}
-	b.AddUndecided()
-	if b.Rule != nil && b.Rule.Err() != nil { // the trigger failed in AddUndecided
-		b.Rule, b.RuleErr = nil, b.Rule.Err()
+	reader.AddUndecided()
+	if reader.Rule != nil && reader.Rule.Err() != nil { // the trigger failed in AddUndecided
+		reader.Rule, reader.RuleErr = nil, reader.Rule.Err()
 	}
 
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return b, nil
+	return reader, nil
 }
 
 // withContext makes rows yield an error once ctx is done.
@@ -144,18 +150,17 @@ func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.S
 // Missing returns a backfill for the past ticks in [from, to) that did not run; see
 // [ledger.TickReader.Missing]. The local state must include all acknowledged writes.
 func (r *Reconciler) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
-	var sc *store.Schedule
-	r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
+	sc := r.stored(id)
 	if sc == nil {
 		return nil, 0, store.ErrNotFound
 	}
 	wall, elapsed := r.node.Replica.LeaderNow()
 
-	view, err := r.Ledger(ctx, id)
+	reader, err := r.Ledger(ctx, id)
 	if err != nil {
 		return nil, 0, err
 	}
-	return view.Missing(sc, from, min(to, clockTime(sc.Trigger.TickClock(), wall, elapsed)+1), func() (pruned int64) {
+	return reader.Missing(sc, from, min(to, selectClock(sc.Trigger.TickClock(), wall, elapsed)+1), func() (pruned int64) {
 		r.node.Replica.View(func(st *store.State) { pruned = st.Meta().Pruned })
 		return pruned
 	})

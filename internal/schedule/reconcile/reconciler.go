@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -38,12 +39,12 @@ type Reconciler struct {
 	sourcesErr atomic.Pointer[error] // why sources are failing
 
 	// Owned by Start, and then by watchFiles.
-	sources     []*cachedScheduleFile
-	polledAt    time.Time                                // when the sources were last polled
-	icsPaths    []string                                 // referenced iCalendar files
-	stamps      map[string]scheduleDefinitionFingerprint // last declared from files, by schedule ID
-	deferred    []*ScheduleDefinition                    // file declarations to retry
-	cancelPrune context.CancelFunc                       // cancels background pruning
+	sources      []*cachedScheduleFile
+	polledAt     time.Time                                // when the sources were last polled
+	icsPaths     []string                                 // referenced iCalendar files
+	fingerprints map[string]scheduleDefinitionFingerprint // last declared from files, by schedule ID
+	deferred     []*ScheduleDefinition                    // file declarations to retry
+	cancelPrune  context.CancelFunc                       // cancels background pruning
 }
 
 // New returns a Reconciler for the declarations in cfg.
@@ -165,9 +166,8 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 // declare stores a schedule, unless it is unchanged since it was last declared.
 func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	attempt := *d
-	var stored *store.Schedule
-	r.node.Replica.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
-	attempt.Schedule, attempt.ICSFiles = d.replacing(stored), nil
+	stored := r.stored(d.Schedule.ID)
+	attempt.Schedule, attempt.ICSFiles = d.scheduleToStore(stored), nil
 	attempt.Declared = declarationSum(stored, &attempt.Schedule, d.Canary)
 	err := r.Put(ctx, &attempt)
 	if attempt.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
@@ -178,8 +178,7 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 		return err
 	}
 
-	var current *store.Schedule
-	r.node.Replica.View(func(st *store.State) { current = st.Schedule(d.Schedule.ID) })
+	current := r.stored(d.Schedule.ID)
 	switch {
 	case current == nil || current.Stands(&attempt.Schedule):
 	case current.App == d.Schedule.App && current.Gen > d.Schedule.Gen:
@@ -198,19 +197,25 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 // recordDeferred stores in status why declared schedules await a retry, and logs
 // any change. A nil err clears status.
 func (r *Reconciler) recordDeferred(status *atomic.Pointer[error], err error) {
-	last := status.Load()
-	if err == nil {
-		if status.Store(nil); last != nil {
-			r.log.Info("declared schedules applied after a retry")
-		}
-		return
-	}
-	if status.Store(&err); last == nil || (*last).Error() != err.Error() {
+	switch {
+	case !swapError(status, err):
+	case err == nil:
+		r.log.Info("declared schedules applied after a retry")
+	default:
 		r.log.Error("cannot apply the declared schedules yet; will retry", keyError, err)
 	}
 }
 
-// Deferred declarations back off exponentially, as each retry may write to the log.
+// swapError stores err, which may be nil, and reports whether the message changed.
+func swapError(status *atomic.Pointer[error], err error) (changed bool) {
+	if err == nil {
+		return status.Swap(nil) != nil
+	}
+	last := status.Swap(&err)
+	return last == nil || (*last).Error() != err.Error()
+}
+
+// Retries of declarations back off exponentially, as each may write to the Raft log.
 const (
 	minRetryDelay = time.Second
 	maxRetryDelay = 30 * time.Second
@@ -219,15 +224,7 @@ const (
 // retryDeferred keeps trying to store schedules declared in code, until all succeed
 // or ctx is done.
 func (r *Reconciler) retryDeferred(ctx context.Context, deferred []*ScheduleDefinition) {
-	pause := time.NewTimer(minRetryDelay)
-	defer pause.Stop()
-	for next := minRetryDelay; ; next = min(2*next, maxRetryDelay) {
-		select {
-		case <-ctx.Done():
-			return
-		case <-pause.C:
-		}
-
+	for delay, next := minRetryDelay, minRetryDelay; clock.Sleep(ctx, delay); delay, next = next, min(2*next, maxRetryDelay) {
 		remaining, err := r.declareAll(ctx, deferred, &r.codeDeferred)
 		switch {
 		case err != nil && ctx.Err() == nil:
@@ -237,6 +234,5 @@ func (r *Reconciler) retryDeferred(ctx context.Context, deferred []*ScheduleDefi
 		case err == nil:
 			deferred = remaining
 		}
-		pause.Reset(next)
 	}
 }

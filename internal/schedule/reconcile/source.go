@@ -42,60 +42,59 @@ func newCachedSources(sources []ScheduleFileSource) []*cachedScheduleFile {
 
 // refreshSources calls each [ScheduleFileSource] concurrently, with a timeout. One
 // that fails keeps its previous data.
-func refreshSources(ctx context.Context, all []*cachedScheduleFile) error {
+func refreshSources(ctx context.Context, sources []*cachedScheduleFile) error {
 	ctx, cancel := context.WithTimeout(ctx, triggereval.Timeout)
 	defer cancel()
-	for _, v := range all {
+	for _, source := range sources {
 		select {
-		case <-v.inFlight: // discard the stale result of a timed-out call
-			v.inFlight = nil
+		case <-source.inFlight: // discard the stale result of a timed-out call
+			source.inFlight = nil
 		default:
 		}
-		if v.inFlight == nil { // never call a hung source again
-			v.inFlight = make(chan scheduleFileReadResult, 1)
-			go func(to chan<- scheduleFileReadResult) { to <- v.call(ctx) }(v.inFlight) // abandoned if it hangs
+		if source.inFlight == nil { // never call a hung source again
+			source.inFlight = make(chan scheduleFileReadResult, 1)
+			go func(results chan<- scheduleFileReadResult) { results <- source.call(ctx) }(source.inFlight) // abandoned if it hangs
 		}
 	}
 
 	var errs []error
-	for _, v := range all {
-		var got scheduleFileReadResult
+	for _, source := range sources {
+		var result scheduleFileReadResult
 		select {
-		case got = <-v.inFlight:
-			v.inFlight = nil
+		case result = <-source.inFlight:
+			source.inFlight = nil
 		case <-ctx.Done():
-			got.err = fmt.Errorf("source function did not return in time: %w", ctx.Err())
+			result.err = fmt.Errorf("source function did not return in time: %w", ctx.Err())
 		}
-		if got.err != nil {
-			errs = append(errs, fmt.Errorf("schedule source %q: %w", v.Name, got.err))
-		} else if v.changes == 0 || !bytes.Equal(v.data, got.data) {
-			v.data, v.changes = got.data, v.changes+1
+		if result.err != nil {
+			errs = append(errs, fmt.Errorf("schedule source %q: %w", source.Name, result.err))
+		} else if source.changes == 0 || !bytes.Equal(source.data, result.data) {
+			source.data, source.changes = result.data, source.changes+1
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (v *cachedScheduleFile) call(ctx context.Context) (a scheduleFileReadResult) {
+func (f *cachedScheduleFile) call(ctx context.Context) (result scheduleFileReadResult) {
 	defer func() {
 		if p := recover(); p != nil {
-			a.err = fmt.Errorf("panic: %v", p)
+			result.err = fmt.Errorf("panic: %v", p)
 		}
 	}()
-	a.data, a.err = v.Read(ctx)
-	if a.err == nil && ctx.Err() != nil {
-		a.err = fmt.Errorf("source function returned after the deadline: %w", ctx.Err())
+	result.data, result.err = f.Read(ctx)
+	if result.err == nil && ctx.Err() != nil {
+		result.err = fmt.Errorf("source function returned after the deadline: %w", ctx.Err())
 	}
-	a.data = bytes.Clone(a.data) // the source may reuse its buffer
-	return a
+	result.data = bytes.Clone(result.data) // the source may reuse its buffer
+	return result
 }
 
 // anyUnloaded reports whether some [ScheduleFileSource] has never succeeded.
-func anyUnloaded(all []*cachedScheduleFile) bool {
-	return slices.ContainsFunc(all, func(v *cachedScheduleFile) bool { return v.changes == 0 })
+func anyUnloaded(sources []*cachedScheduleFile) bool {
+	return slices.ContainsFunc(sources, func(source *cachedScheduleFile) bool { return source.changes == 0 })
 }
 
-// origins lists where schedule files are loaded from, for logging.
-func (c *Config) origins() string {
+func (c *Config) describeFileSources() string {
 	var names []string
 	if c.File != "" {
 		names = append(names, c.File)

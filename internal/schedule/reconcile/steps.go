@@ -44,26 +44,26 @@ func ReadSteps(input []byte) (*WorkflowDefinition, error) {
 	if err != nil {
 		return nil, err
 	}
-	return new(Config).steps(entry) // task defaults were applied when encoding
+	return new(Config).buildWorkflow(entry) // task defaults were applied when encoding
 }
 
-// steps validates and orders a schedule's steps. Errors include their position.
-func (c *Config) steps(e *schedfile.Schedule) (*WorkflowDefinition, error) {
+// buildWorkflow validates and orders a schedule's steps. Errors include their position.
+func (c *Config) buildWorkflow(e *schedfile.Schedule) (*WorkflowDefinition, error) {
 	if len(e.Steps) == 0 {
 		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("at least one step is required: %w", store.ErrInvalid)}
 	}
 	out := new(WorkflowDefinition)
 	known := make(map[string]*WorkflowStep, len(e.Steps))
-	order := dag.New() // preserves file order where possible
-	for _, written := range e.Steps {
-		s, err := c.step(written)
+	graph := dag.New() // preserves file order where possible
+	for _, parsed := range e.Steps {
+		s, err := c.buildStep(parsed)
 		if err != nil {
 			return nil, err
 		}
 		if known[s.Name] != nil {
-			return nil, written.FieldError("name", fmt.Errorf("step %q: %w", s.Name, store.ErrDuplicate))
+			return nil, parsed.FieldError("name", fmt.Errorf("step %q: %w", s.Name, store.ErrDuplicate))
 		}
-		order.Add(s.Name)
+		graph.Add(s.Name)
 		if known[s.Name] = s; s.When == store.StepNow {
 			out.Result = s.Name
 		}
@@ -72,26 +72,25 @@ func (c *Config) steps(e *schedfile.Schedule) (*WorkflowDefinition, error) {
 		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("a workflow needs at least one step that is not a cleanup step (undo or finally): %w", store.ErrInvalid)}
 	}
 
-	for _, written := range e.Steps {
-		if written.From != "" {
-			if err := connect(order, known, written, "from", written.From); err != nil {
+	for _, parsed := range e.Steps {
+		if parsed.From != "" {
+			if err := addStepDependency(graph, known, parsed, "from", parsed.From); err != nil {
 				return nil, err
 			}
 		}
-		for _, need := range written.Needs {
-			if err := connect(order, known, written, "needs", need); err != nil {
+		for _, need := range parsed.Needs {
+			if err := addStepDependency(graph, known, parsed, "needs", need); err != nil {
 				return nil, err
 			}
 		}
 	}
-	for name := range order.Order() {
+	for name := range graph.Order() {
 		out.All = append(out.All, *known[name])
 	}
 	return out, nil
 }
 
-// connect records that workflow step s depends on the step named need.
-func connect(order *dag.Graph, known map[string]*WorkflowStep, s *schedfile.WorkflowStep, field, need string) error {
+func addStepDependency(graph *dag.Graph, known map[string]*WorkflowStep, s *schedfile.WorkflowStep, field, need string) error {
 	other := known[need]
 	switch {
 	case other == nil:
@@ -99,36 +98,36 @@ func connect(order *dag.Graph, known map[string]*WorkflowStep, s *schedfile.Work
 	case other.When != store.StepNow:
 		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which is an undo or finally step: %w", s.Name, need, store.ErrInvalid))
 	}
-	if err := order.Connect(need, s.Name); err != nil {
+	if err := graph.Connect(need, s.Name); err != nil {
 		return s.FieldError(field, fmt.Errorf("steps have a circular dependency: %w: %w", err, store.ErrInvalid))
 	}
 	return nil
 }
 
-// step validates a workflow step and resolves its run options.
-func (c *Config) step(written *schedfile.WorkflowStep) (*WorkflowStep, error) {
-	if err := runspec.CheckName("step name", written.Name); err != nil {
-		return nil, written.FieldError("name", err)
+// buildStep validates a workflow step and resolves its run options.
+func (c *Config) buildStep(parsed *schedfile.WorkflowStep) (*WorkflowStep, error) {
+	if err := runspec.CheckName("step name", parsed.Name); err != nil {
+		return nil, parsed.FieldError("name", err)
 	}
-	s := &WorkflowStep{Name: written.Name, From: written.From, Needs: written.Needs, Optional: written.Optional, task: written.At("task")}
-	s.KeepDependents, s.RepeatWithNeeds = written.KeepDependents, written.RepeatWithNeeds
+	s := &WorkflowStep{Name: parsed.Name, From: parsed.From, Needs: parsed.Needs, Optional: parsed.Optional, task: parsed.At("task")}
+	s.KeepDependents, s.RepeatWithNeeds = parsed.KeepDependents, parsed.RepeatWithNeeds
 	switch {
-	case written.Undo && written.Finally:
-		return nil, written.FieldError("finally", fmt.Errorf("step %q: undo and finally are mutually exclusive: %w", s.Name, store.ErrInvalid))
-	case written.Undo:
+	case parsed.Undo && parsed.Finally:
+		return nil, parsed.FieldError("finally", fmt.Errorf("step %q: undo and finally are mutually exclusive: %w", s.Name, store.ErrInvalid))
+	case parsed.Undo:
 		s.When = store.StepUndo
-	case written.Finally:
+	case parsed.Finally:
 		s.When = store.StepFinally
 	}
-	if s.From != "" && written.Input != nil {
-		return nil, written.FieldError("input", fmt.Errorf("step %q: fields \"from\" and \"input\" are mutually exclusive: %w", s.Name, store.ErrInvalid))
+	if s.From != "" && parsed.Input != nil {
+		return nil, parsed.FieldError("input", fmt.Errorf("step %q: fields \"from\" and \"input\" are mutually exclusive: %w", s.Name, store.ErrInvalid))
 	}
 
-	known := c.task(written.Task)
+	known := c.taskDefaults(parsed.Task)
 	if s.From != "" {
 		known = &TaskDefaults{Spec: known.Spec, Meta: known.Meta, CheckInput: acceptAnyInput} // the input is unknown until run time
 	}
-	run, err := resolveRun(&written.RunOptionFields, written.Task, known, nil)
+	run, err := resolveRun(&parsed.RunOptionFields, parsed.Task, known, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -155,13 +154,13 @@ type workflowInput struct {
 }
 
 // encode returns the input of [StepsTask], with the steps in file order.
-func (s *WorkflowDefinition) encode(written []*schedfile.WorkflowStep) ([]byte, error) {
-	all := make(map[string]*WorkflowStep, len(s.All))
-	for i := range s.All {
-		all[s.All[i].Name] = &s.All[i]
+func (def *WorkflowDefinition) encode(parsed []*schedfile.WorkflowStep) ([]byte, error) {
+	all := make(map[string]*WorkflowStep, len(def.All))
+	for i := range def.All {
+		all[def.All[i].Name] = &def.All[i]
 	}
 	var input workflowInput
-	for _, w := range written {
+	for _, w := range parsed {
 		step := all[w.Name]
 		f := stepJSONFields{
 			Name: step.Name, From: step.From, Needs: step.Needs, Optional: step.Optional,

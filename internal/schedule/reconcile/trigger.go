@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// cronDialect is the default: five fields, or six with leading seconds.
-const cronDialect = cron.Standard&^cron.Every | cron.OptionalSeconds | cron.DialectVersion<<24
+// defaultCronDialect is the default: five fields, or six with leading seconds.
+const defaultCronDialect = cron.Standard&^cron.Every | cron.OptionalSeconds | cron.DialectVersion<<24
 
 // Cron returns a cron trigger, or an interval for "@every". Other expressions are
 // validated by [CheckTrigger], once the dialect is set.
@@ -27,7 +27,7 @@ func Cron(expr string) (store.Trigger, error) {
 		}
 		return store.Trigger{Kind: store.TriggerEvery, Every: int64(e.AST().Every)}, nil
 	}
-	return store.Trigger{Kind: store.TriggerCron, Expr: expr, Dialect: uint32(cronDialect), Version: cron.DialectVersion}, nil
+	return store.Trigger{Kind: store.TriggerCron, Expr: expr, Dialect: uint32(defaultCronDialect), Version: cron.DialectVersion}, nil
 }
 
 // SetDialect sets a cron trigger's dialect.
@@ -108,10 +108,10 @@ func CheckTrigger(t *store.Trigger) error {
 	case t.Jitter < 0:
 		return fmt.Errorf("jitter must not be negative, got %v: %w", time.Duration(t.Jitter), store.ErrInvalid)
 	case t.From != 0 && t.Until != 0 && t.From >= t.Until:
-		return fmt.Errorf("the start %v is not before the end %v: %w", instant(t.From), instant(t.Until), store.ErrInvalid)
+		return fmt.Errorf("the start %v is not before the end %v: %w", timeOrZero(t.From), timeOrZero(t.Until), store.ErrInvalid)
 	}
 
-	_, err := triggereval.Compile(t, stubEnv(""))
+	_, err := triggereval.Compile(t, validationEnv(""))
 	return err
 }
 
@@ -128,7 +128,7 @@ func (d *ScheduleDefinition) CheckFires() error {
 	if d.Invalid {
 		return nil
 	}
-	rule, err := triggereval.Compile(&d.Schedule.Trigger, stubEnv(d.Schedule.ID))
+	rule, err := triggereval.Compile(&d.Schedule.Trigger, validationEnv(d.Schedule.ID))
 	if err != nil {
 		return nil //nolint:nilerr // reported by Check, or the zone exists on other nodes
 	}
@@ -155,9 +155,9 @@ func setDefaultZone(t *store.Trigger, id, zone string) {
 	t.Zone = zone
 }
 
-// stubEnv allows validation without a scheduler. Every calendar and custom trigger
-// exists in it, and is empty.
-func stubEnv(id string) trigger.CompileEnv {
+// validationEnv allows compiling a trigger without a scheduler. Every calendar name
+// resolves to an empty calendar, and every custom trigger to one that never fires.
+func validationEnv(id string) trigger.CompileEnv {
 	return trigger.CompileEnv{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return neverFiringSchedule{}, nil }}
 }
 
@@ -167,8 +167,8 @@ type neverFiringSchedule struct{}
 
 func (neverFiringSchedule) Next(time.Time) time.Time { return time.Time{} }
 
-// instant converts Unix nanoseconds to UTC, and 0 to the zero Time.
-func instant(ns int64) time.Time {
+// timeOrZero converts Unix nanoseconds to UTC, and 0 to the zero Time.
+func timeOrZero(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}
 	}

@@ -30,36 +30,36 @@ const (
 // watchFiles applies file changes until ctx is done. applied is the fingerprint of
 // the last version handled.
 func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
-	seen, idle := applied, 0
-	again, pause := time.Now(), minRetryDelay // for deferred definitions
-	tick := time.NewTicker(filePollInterval)
-	defer tick.Stop()
+	previous, idle := applied, 0
+	lastRetry, retryDelay := time.Now(), minRetryDelay // for deferred definitions
+	ticker := time.NewTicker(filePollInterval)
+	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-ticker.C:
 		}
 
 		if time.Since(r.polledAt) >= sourcePollInterval {
 			r.pollSources(ctx)
 		}
-		now := fingerprint(r.cfg.File, r.sources, r.icsPaths)
-		if idle++; now != seen || now != applied || len(r.deferred) > 0 {
+		current := fingerprint(r.cfg.File, r.sources, r.icsPaths)
+		if idle++; current != previous || current != applied || len(r.deferred) > 0 {
 			idle = 0
-			tick.Reset(filePollInterval)
+			ticker.Reset(filePollInterval)
 		} else if idle == idlePolls && clock.Virtual() {
-			tick.Reset(idlePollInterval)
+			ticker.Reset(idlePollInterval)
 		}
-		if now == seen && now != applied { // changed, and stable since the last poll
+		if current == previous && current != applied { // changed, and stable since the last poll
 			applied = r.applyFiles(ctx)
-			again, pause = time.Now(), minRetryDelay
-			now = fingerprint(r.cfg.File, r.sources, r.icsPaths) // the referenced files may have changed
+			lastRetry, retryDelay = time.Now(), minRetryDelay
+			current = fingerprint(r.cfg.File, r.sources, r.icsPaths) // the referenced files may have changed
 		}
-		seen = now
+		previous = current
 
-		if len(r.deferred) > 0 && time.Since(again) >= pause {
-			again, pause = time.Now(), min(2*pause, maxRetryDelay)
+		if len(r.deferred) > 0 && time.Since(lastRetry) >= retryDelay {
+			lastRetry, retryDelay = time.Now(), min(2*retryDelay, maxRetryDelay)
 			if remaining, err := r.declareAll(ctx, r.deferred, &r.filesDeferred); err == nil {
 				r.deferred = remaining
 			} else if ctx.Err() == nil {
@@ -73,9 +73,7 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 func (r *Reconciler) pollSources(ctx context.Context) {
 	err := refreshSources(ctx, r.sources)
 	r.polledAt = time.Now()
-	if err == nil {
-		r.sourcesErr.Store(nil)
-	} else if last := r.sourcesErr.Swap(&err); ctx.Err() == nil && (last == nil || (*last).Error() != err.Error()) {
+	if swapError(&r.sourcesErr, err) && err != nil && ctx.Err() == nil {
 		r.log.Warn("schedule source failed; using its last result", keyError, err)
 	}
 }
@@ -111,7 +109,7 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 	}
 	r.fileWarnings.Store(new(set.Warnings))
 	r.filesErr.Store(nil)
-	r.log.Info("schedule files applied", keyPath, r.cfg.origins(), keySchedules, len(set.Definitions))
+	r.log.Info("schedule files applied", keyPath, r.cfg.describeFileSources(), keySchedules, len(set.Definitions))
 	return handled
 }
 
@@ -129,12 +127,12 @@ type scheduleDefinitionFingerprint struct {
 // and node.
 func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinition) (err error) {
 	var changed []*ScheduleDefinition
-	stamps := make(map[string]scheduleDefinitionFingerprint, len(defs))
+	fingerprints := make(map[string]scheduleDefinitionFingerprint, len(defs))
 	for _, d := range defs {
 		id, current := d.Schedule.ID, scheduleDefinitionFingerprint{store.Sum(&d.Schedule, d.Canary), d.Schedule.Paused, d.Schedule.App, d.Schedule.Gen}
-		if stamps[id] = current; r.stamps[id] != current {
+		if fingerprints[id] = current; r.fingerprints[id] != current {
 			changed = append(changed, d)
-			delete(r.stamps, id) // the outcome is unknown if declaring fails
+			delete(r.fingerprints, id) // the outcome is unknown if declaring fails
 		}
 	}
 
@@ -142,17 +140,17 @@ func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinit
 		return err
 	}
 	for _, d := range r.deferred {
-		delete(stamps, d.Schedule.ID)
+		delete(fingerprints, d.Schedule.ID)
 	}
-	r.stamps = stamps
+	r.fingerprints = fingerprints
 	return nil
 }
 
 // rejectFiles records why the schedule files were rejected, and logs a new reason.
 func (r *Reconciler) rejectFiles(err error) {
 	r.filesDeferred.Store(nil)
-	if last := r.filesErr.Swap(&err); last == nil || (*last).Error() != err.Error() {
-		r.log.Error("schedule files rejected", keyPath, r.cfg.origins(), keyError, err)
+	if swapError(&r.filesErr, err) {
+		r.log.Error("schedule files rejected", keyPath, r.cfg.describeFileSources(), keyError, err)
 	}
 }
 
@@ -163,7 +161,7 @@ func (r *Reconciler) readFiles(ctx context.Context) (*DeclaredSchedules, error) 
 	errs := []error{err}
 	timeout := triggereval.Timeout
 
-	for _, p := range r.candidates(ctx, r.cfg, set.Definitions, true) {
+	for _, p := range r.checkDefinitions(ctx, r.cfg, set.Definitions, true) {
 		err := r.checkFires(ctx, &p, timeout)
 		switch {
 		case err == nil:

@@ -75,8 +75,7 @@ var (
 	unquotedCron = regexp.MustCompile(`(?m)^[^#\n]*\b(?:cron|window):[ \t]+(\*[ \t/,]|@)`)
 )
 
-// document returns the root node of a YAML or JSON document.
-func (p *parser) document(data []byte) (*yaml.Node, error) {
+func (p *parser) parseDocument(data []byte) (*yaml.Node, error) {
 	if len(data) > MaxBytes {
 		return nil, p.errorAfter(nil, fmt.Errorf("the file has more than %d bytes", MaxBytes))
 	}
@@ -92,10 +91,10 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 		// JSON with a byte order mark was once parsed as YAML. Its numbers are still
 		// normalized (1.0 becomes 1), so that hashes do not change.
 		p.verbatimNumbers = bytes.Equal(text, data)
-		return p.jsonDocument(text, true)
+		return p.parseJSON(text, true)
 	}
 
-	root, err := p.yamlDocument(text)
+	root, err := p.parseYAML(text)
 	if jsonStart.Match(text) && len(p.errs) == 0 && !errors.Is(err, errTooDeep) {
 		// Some invalid JSON, such as a trailing comma, is valid YAML.
 		invalid := p.jsonSyntaxError(text)
@@ -120,9 +119,9 @@ func hasJSONComment(n *yaml.Node) bool {
 	return n.Style == 0 && jsonComment.MatchString(n.Value) || slices.ContainsFunc(n.Content, hasJSONComment)
 }
 
-func (p *parser) yamlDocument(text []byte) (*yaml.Node, error) {
+func (p *parser) parseYAML(text []byte) (*yaml.Node, error) {
 	dec := yaml.NewDecoder(bytes.NewReader(text))
-	var doc, more yaml.Node
+	var doc, extra yaml.Node
 	switch err := dec.Decode(&doc); {
 	case errors.Is(err, io.EOF):
 		return nil, p.errorAfter(nil, errors.New("the file is empty"))
@@ -130,9 +129,9 @@ func (p *parser) yamlDocument(text []byte) (*yaml.Node, error) {
 		return nil, p.yamlSyntaxError(text, err)
 	}
 
-	switch err := dec.Decode(&more); {
+	switch err := dec.Decode(&extra); {
 	case err == nil:
-		p.fail(&more, errors.New("only one YAML document is allowed"))
+		p.fail(&extra, errors.New("only one YAML document is allowed"))
 	case !errors.Is(err, io.EOF):
 		return nil, p.yamlSyntaxError(text, err)
 	}
@@ -184,11 +183,11 @@ func (p *parser) yamlSyntaxError(text []byte, err error) error {
 	return &Error{Pos: at, Err: errors.New(msg)}
 }
 
-// Nested aliases expand exponentially, so their total size is limited to maxAliased
-// bytes. Each value counts as its length plus perValue.
+// Nested aliases expand exponentially, so their total size is limited to
+// maxAliasedBytes. Each value counts as its length plus valueOverhead.
 const (
-	maxAliased = 1 << 20
-	perValue   = 16
+	maxAliasedBytes = 1 << 20
+	valueOverhead   = 16
 )
 
 // expandedSize estimates the size of n in bytes with all aliases expanded. It
@@ -199,21 +198,21 @@ func (p *parser) expandedSize(n *yaml.Node, depth int) int {
 		return 0
 	}
 
-	size := perValue + len(n.Value)
+	size := valueOverhead + len(n.Value)
 	if n.Kind == yaml.AliasNode {
-		whole, closed := p.anchors[n.Alias]
-		p.aliased += whole
-		if !closed && len(p.errs) == 0 {
+		anchorSize, anchorComplete := p.anchors[n.Alias]
+		p.aliasedBytes += anchorSize
+		if !anchorComplete && len(p.errs) == 0 {
 			p.fail(n, errors.New("the YAML alias refers to itself"))
 		}
-		if p.aliased > maxAliased && len(p.errs) == 0 {
-			p.fail(n, fmt.Errorf("YAML aliases expand to more than %d bytes", maxAliased))
+		if p.aliasedBytes > maxAliasedBytes && len(p.errs) == 0 {
+			p.fail(n, fmt.Errorf("YAML aliases expand to more than %d bytes", maxAliasedBytes))
 		}
-		size += whole
+		size += anchorSize
 	}
 
 	for _, child := range n.Content {
-		size = min(size+p.expandedSize(child, depth+1), maxAliased+1)
+		size = min(size+p.expandedSize(child, depth+1), maxAliasedBytes+1)
 	}
 
 	if n.Anchor != "" {

@@ -21,7 +21,7 @@ const MaxBytes = 4 << 20
 
 // Read reads up to limit+1 bytes of a regular file, so that the caller can detect
 // an oversized one.
-func Read(name string, limit int64) ([]byte, error) { return read(os.OpenFile, name, limit) }
+func Read(name string, limit int64) ([]byte, error) { return readRegularFile(os.OpenFile, name, limit) }
 
 // ReadWithin is like Read, but rejects paths and symlinks that escape dir.
 func ReadWithin(dir, name string, limit int64) ([]byte, error) {
@@ -29,11 +29,11 @@ func ReadWithin(dir, name string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err := read(root.OpenFile, name, limit)
+	data, err := readRegularFile(root.OpenFile, name, limit)
 	return data, errors.Join(err, root.Close())
 }
 
-func read(open func(name string, flag int, perm os.FileMode) (*os.File, error), name string, limit int64) ([]byte, error) {
+func readRegularFile(open func(name string, flag int, perm os.FileMode) (*os.File, error), name string, limit int64) ([]byte, error) {
 	f, err := open(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a FIFO would otherwise block
 	if err != nil {
 		return nil, err
@@ -114,30 +114,30 @@ func (x *Exclusion) Inline() bool { return strings.Contains(x.ICS, "BEGIN:VCALEN
 // Parse parses a schedule file. The error joins [*Error] values.
 func Parse(name string, data []byte) (*File, error) {
 	p := &parser{name: name, anchors: make(map[*yaml.Node]int)}
-	doc, err := p.document(data)
+	doc, err := p.parseDocument(data)
 	if err != nil {
 		return nil, err
 	}
 
 	f := new(File)
-	known := nullable(map[string]func(*yaml.Node){
-		"$schema":    func(n *yaml.Node) { p.text(n) }, // for editors
-		"owner":      func(n *yaml.Node) { f.Owner, f.OwnerAt = p.text(n), p.pos(n) },
-		"generation": func(n *yaml.Node) { f.Generation = uint64(p.count(n)) },
-		"prune":      func(n *yaml.Node) { f.Prune = p.flag(n) },
+	parsers := nullable(map[string]func(*yaml.Node){
+		"$schema":    func(n *yaml.Node) { p.parseString(n) }, // for editors
+		"owner":      func(n *yaml.Node) { f.Owner, f.OwnerAt = p.parseString(n), p.pos(n) },
+		"generation": func(n *yaml.Node) { f.Generation = uint64(p.parseCount(n)) },
+		"prune":      func(n *yaml.Node) { f.Prune = p.parseBool(n) },
 	})
 	// A null list is an error, because with prune it would delete every schedule.
-	known["schedules"] = func(n *yaml.Node) {
+	parsers["schedules"] = func(n *yaml.Node) {
 		for item := range p.items(n) {
 			first := len(p.warnings)
-			s := p.schedule(item, "id", "task")
+			s := p.parseSchedule(item, "id", "task")
 			for i := first; i < len(p.warnings); i++ {
 				p.warnings[i].Schedule = s.ID
 			}
 			f.Schedules = append(f.Schedules, s)
 		}
 	}
-	p.fields(doc, known)
+	p.parseMapping(doc, parsers)
 	f.Warnings = p.warnings
 
 	if err := Join(p.errs...); err != nil {
@@ -147,12 +147,12 @@ func Parse(name string, data []byte) (*File, error) {
 }
 
 type parser struct {
-	name     string
-	field    string // current top-level field of a schedule
-	errs     []error
-	warnings []Warning
-	anchors  map[*yaml.Node]int // expanded size of each anchor
-	aliased  int                // total expanded size of the aliases so far
+	name         string
+	field        string // current top-level field of a schedule
+	errs         []error
+	warnings     []Warning
+	anchors      map[*yaml.Node]int // expanded size of each anchor
+	aliasedBytes int                // total expanded size of the aliases so far
 
 	isJSON          bool
 	verbatimNumbers bool // do not normalize the numbers in payloads
@@ -172,35 +172,27 @@ func (p *parser) warn(n *yaml.Node, format string, args ...any) {
 	}
 }
 
-// schedule parses one schedule and checks that its required fields are present.
-func (p *parser) schedule(n *yaml.Node, required ...string) *Schedule {
+// parseSchedule parses one schedule and checks that its required fields are present.
+func (p *parser) parseSchedule(n *yaml.Node, required ...string) *Schedule {
 	s := new(Schedule)
-	text := func(to *string) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.text(n) } }
-	span := func(to *time.Duration) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.duration(n) } }
-	count := func(to *int) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.count(n) } }
-	moment := func(to *time.Time) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.time(n) } }
+	text := func(to *string) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.parseString(n) } }
+	duration := func(to *time.Duration) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.parseDuration(n) } }
+	count := func(to *int) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.parseCount(n) } }
+	timestamp := func(to *time.Time) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.parseTime(n) } }
 
-	p.runFields(n, &s.RunOptionFields, map[string]func(*yaml.Node){
+	p.parseRunFields(n, &s.RunOptionFields, map[string]func(*yaml.Node){
 		"id": text(&s.ID), "cron": text(&s.Cron), "dialect": text(&s.Dialect), "zone": text(&s.Zone), "dst": text(&s.DST), "hash_key": text(&s.HashKey),
-		"every": span(&s.Every), "after": span(&s.After), "jitter": span(&s.Jitter), "start": moment(&s.Start), "end": moment(&s.End),
-		"overlap": text(&s.Overlap), "catch_up": text(&s.CatchUp), "catch_up_age": span(&s.CatchUpAge),
-		"catch_up_count": count(&s.CatchUpCount), "catch_up_pace": span(&s.CatchUpPace), "max_runs": count(&s.MaxRuns),
-		"paused": func(n *yaml.Node) { s.Paused = p.flag(n) }, "note": text(&s.Note),
-		"custom":    func(n *yaml.Node) { s.Custom = p.custom(n) },
-		"canary":    func(n *yaml.Node) { s.Canary = p.canary(n) },
-		"after_all": func(n *yaml.Node) { s.AfterAll = p.list(n) },
-		"times": func(n *yaml.Node) {
-			for item := range p.items(n) {
-				s.Times = append(s.Times, p.time(item))
-			}
-		},
-		"except":       func(n *yaml.Node) { s.Except = p.exceptList(n) },
-		"working_days": func(n *yaml.Node) { s.WorkingDays = p.exceptList(n) },
-		"steps": func(n *yaml.Node) {
-			for item := range p.items(n) {
-				s.Steps = append(s.Steps, p.step(item))
-			}
-		},
+		"every": duration(&s.Every), "after": duration(&s.After), "jitter": duration(&s.Jitter), "start": timestamp(&s.Start), "end": timestamp(&s.End),
+		"overlap": text(&s.Overlap), "catch_up": text(&s.CatchUp), "catch_up_age": duration(&s.CatchUpAge),
+		"catch_up_count": count(&s.CatchUpCount), "catch_up_pace": duration(&s.CatchUpPace), "max_runs": count(&s.MaxRuns),
+		"paused": func(n *yaml.Node) { s.Paused = p.parseBool(n) }, "note": text(&s.Note),
+		"custom":       func(n *yaml.Node) { s.Custom = p.parseCustomTrigger(n) },
+		"canary":       func(n *yaml.Node) { s.Canary = p.parseCanary(n) },
+		"after_all":    func(n *yaml.Node) { s.AfterAll = parseList(p, n, p.parseString) },
+		"times":        func(n *yaml.Node) { s.Times = parseList(p, n, p.parseTime) },
+		"except":       func(n *yaml.Node) { s.Except = parseList(p, n, p.parseExclusion) },
+		"working_days": func(n *yaml.Node) { s.WorkingDays = parseList(p, n, p.parseExclusion) },
+		"steps":        func(n *yaml.Node) { s.Steps = parseList(p, n, p.parseStep) },
 	})
 	for _, name := range required {
 		if !s.Has(name) && n.Kind == yaml.MappingNode && !(name == "task" && s.Has("steps")) {
@@ -210,11 +202,11 @@ func (p *parser) schedule(n *yaml.Node, required ...string) *Schedule {
 	return s
 }
 
-func (p *parser) custom(n *yaml.Node) *CustomTrigger {
+func (p *parser) parseCustomTrigger(n *yaml.Node) *CustomTrigger {
 	c := new(CustomTrigger)
-	p.fields(n, nullable(map[string]func(*yaml.Node){
-		"name":   func(n *yaml.Node) { c.Name = p.text(n) },
-		"params": func(n *yaml.Node) { c.Params = p.json(n) },
+	p.parseMapping(n, nullable(map[string]func(*yaml.Node){
+		"name":   func(n *yaml.Node) { c.Name = p.parseString(n) },
+		"params": func(n *yaml.Node) { c.Params = p.encodePayload(n) },
 	}))
 	if c.Name == "" {
 		p.fail(n, errors.New("the trigger has no name"))
@@ -222,13 +214,13 @@ func (p *parser) custom(n *yaml.Node) *CustomTrigger {
 	return c
 }
 
-func (p *parser) canary(n *yaml.Node) *CanaryConfig {
+func (p *parser) parseCanary(n *yaml.Node) *CanaryConfig {
 	c := new(CanaryConfig)
-	p.fields(n, nullable(map[string]func(*yaml.Node){
-		"share":       func(n *yaml.Node) { c.Share = p.share(n) },
-		"failures":    func(n *yaml.Node) { c.Failures = p.count(n) },
-		"max_latency": func(n *yaml.Node) { c.MaxLatency = p.duration(n) },
-		"runs":        func(n *yaml.Node) { c.Runs = p.count(n) },
+	p.parseMapping(n, nullable(map[string]func(*yaml.Node){
+		"share":       func(n *yaml.Node) { c.Share = p.parseCanaryShare(n) },
+		"failures":    func(n *yaml.Node) { c.Failures = p.parseCount(n) },
+		"max_latency": func(n *yaml.Node) { c.MaxLatency = p.parseDuration(n) },
+		"runs":        func(n *yaml.Node) { c.Runs = p.parseCount(n) },
 	}))
 	if c.Share == 0 && n.Kind == yaml.MappingNode {
 		p.fail(n, errors.New("canary share is required"))
@@ -236,26 +228,18 @@ func (p *parser) canary(n *yaml.Node) *CanaryConfig {
 	return c
 }
 
-func (p *parser) exceptList(n *yaml.Node) []Exclusion {
-	list := make([]Exclusion, 0, len(n.Content))
-	for item := range p.items(n) {
-		list = append(list, p.except(item))
-	}
-	return list
-}
-
-func (p *parser) except(n *yaml.Node) Exclusion {
+func (p *parser) parseExclusion(n *yaml.Node) Exclusion {
 	x := Exclusion{Pos: p.pos(n)}
-	p.fields(n, nullable(map[string]func(*yaml.Node){
-		"ics":      func(n *yaml.Node) { x.ICS = p.text(n) },
-		"match":    func(n *yaml.Node) { x.Match = p.list(n) },
-		"skip":     func(n *yaml.Node) { x.Skip = p.list(n) },
-		"from":     func(n *yaml.Node) { x.From = p.time(n) },
-		"to":       func(n *yaml.Node) { x.To = p.time(n) },
-		"calendar": func(n *yaml.Node) { x.Calendar = p.text(n) },
-		"window":   func(n *yaml.Node) { x.Window = p.text(n) },
-		"length":   func(n *yaml.Node) { x.Length = p.duration(n) },
-		"days":     func(n *yaml.Node) { x.Days = p.list(n) },
+	p.parseMapping(n, nullable(map[string]func(*yaml.Node){
+		"ics":      func(n *yaml.Node) { x.ICS = p.parseString(n) },
+		"match":    func(n *yaml.Node) { x.Match = parseList(p, n, p.parseString) },
+		"skip":     func(n *yaml.Node) { x.Skip = parseList(p, n, p.parseString) },
+		"from":     func(n *yaml.Node) { x.From = p.parseTime(n) },
+		"to":       func(n *yaml.Node) { x.To = p.parseTime(n) },
+		"calendar": func(n *yaml.Node) { x.Calendar = p.parseString(n) },
+		"window":   func(n *yaml.Node) { x.Window = p.parseString(n) },
+		"length":   func(n *yaml.Node) { x.Length = p.parseDuration(n) },
+		"days":     func(n *yaml.Node) { x.Days = parseList(p, n, p.parseString) },
 	}))
 	return x
 }
@@ -275,16 +259,16 @@ func (p *parser) items(n *yaml.Node) iter.Seq[*yaml.Node] {
 	}
 }
 
-func (p *parser) list(n *yaml.Node) (all []string) {
+func parseList[T any](p *parser, n *yaml.Node, parseItem func(*yaml.Node) T) (list []T) {
 	for item := range p.items(n) {
-		all = append(all, p.text(item))
+		list = append(list, parseItem(item))
 	}
-	return all
+	return list
 }
 
-func (p *parser) text(n *yaml.Node) string {
-	if at := resolveAlias(n); at.Kind == yaml.ScalarNode && at.Tag != "!!null" {
-		return at.Value
+func (p *parser) parseString(n *yaml.Node) string {
+	if target := resolveAlias(n); target.Kind == yaml.ScalarNode && target.Tag != "!!null" {
+		return target.Value
 	}
 	if isBlank(n) {
 		p.fail(n, errors.New("the value is missing: supply one or remove the field"))
@@ -294,50 +278,50 @@ func (p *parser) text(n *yaml.Node) string {
 	return ""
 }
 
-func (p *parser) duration(n *yaml.Node) time.Duration {
-	v, err := textparse.Duration(p.text(n))
+func (p *parser) parseDuration(n *yaml.Node) time.Duration {
+	v, err := textparse.Duration(p.parseString(n))
 	if err != nil {
 		p.fail(n, err)
 	}
 	return v
 }
 
-func (p *parser) time(n *yaml.Node) time.Time {
-	v, err := textparse.Time(p.text(n))
+func (p *parser) parseTime(n *yaml.Node) time.Time {
+	v, err := textparse.Time(p.parseString(n))
 	if err != nil {
 		p.fail(n, err)
 	}
 	return v
 }
 
-func (p *parser) count(n *yaml.Node) int {
+func (p *parser) parseCount(n *yaml.Node) int {
 	// Some generators write 3 as 3.0. More zeros could mean 3,000.
-	v, err := strconv.ParseInt(strings.TrimSuffix(p.text(n), ".0"), 10, 32)
+	v, err := strconv.ParseInt(strings.TrimSuffix(p.parseString(n), ".0"), 10, 32)
 	if err != nil || v < 0 {
 		p.fail(n, fmt.Errorf("%.64q is not a number from 0 to 2147483647", resolveAlias(n).Value))
 	}
 	return int(v)
 }
 
-func (p *parser) number(n *yaml.Node, low, high float64) float64 {
-	v, err := strconv.ParseFloat(p.text(n), 64)
+func (p *parser) parseNumber(n *yaml.Node, low, high float64) float64 {
+	v, err := strconv.ParseFloat(p.parseString(n), 64)
 	if err != nil || !(v >= low && v <= high) {
 		p.fail(n, fmt.Errorf("%.64q is not a number from %v to %v", resolveAlias(n).Value, low, high))
 	}
 	return v
 }
 
-func (p *parser) share(n *yaml.Node) float64 {
-	v, err := strconv.ParseFloat(p.text(n), 64)
+func (p *parser) parseCanaryShare(n *yaml.Node) float64 {
+	v, err := strconv.ParseFloat(p.parseString(n), 64)
 	if err != nil || !(v >= 0.001 && v <= 1) {
 		p.fail(n, fmt.Errorf("canary share %.64q must be between 0.001 and 1", resolveAlias(n).Value))
 	}
 	return v
 }
 
-func (p *parser) flag(n *yaml.Node) bool {
+func (p *parser) parseBool(n *yaml.Node) bool {
 	var v bool
-	if at := resolveAlias(n); at.Kind != yaml.ScalarNode || at.Decode(&v) != nil {
+	if target := resolveAlias(n); target.Kind != yaml.ScalarNode || target.Decode(&v) != nil {
 		p.fail(n, errors.New("value must be true or false"))
 	}
 	return v

@@ -25,11 +25,11 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 		return nil, p.jsonSyntaxError(data)
 	}
 
-	root, err := p.jsonDocument(data, false)
+	root, err := p.parseJSON(data, false)
 	if err != nil {
 		return nil, err
 	}
-	s := p.schedule(root)
+	s := p.parseSchedule(root)
 	if err := Join(p.errs...); err != nil {
 		return nil, err
 	}
@@ -38,8 +38,8 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 
 // jsonSyntaxError returns the syntax error in data, with its position.
 func (p *parser) jsonSyntaxError(data []byte) *Error {
-	var none any
-	err := json.Unmarshal(data, &none)
+	var discard any
+	err := json.Unmarshal(data, &discard)
 	at := 0
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		at = max(int(syntax.Offset)-1, 0)
@@ -53,30 +53,30 @@ func (p *parser) jsonSyntaxError(data []byte) *Error {
 // A jsonNodeBuilder converts JSON to YAML nodes, so that both formats share a
 // parser. The YAML library itself rejects some valid JSON and rounds long numbers.
 type jsonNodeBuilder struct {
-	data []byte
-	dec  *json.Decoder
-	file bool // data is a file rather than a single schedule
+	data   []byte
+	dec    *json.Decoder
+	isFile bool // data is a file rather than a single schedule
 
-	at, line, begin int  // last value's offset, 0-based line, and line start
-	tooDeep         bool // conversion stopped at MaxDepth
+	at, line, lineStart int  // last value's offset, 0-based line, and line start
+	tooDeep             bool // conversion stopped at MaxDepth
 }
 
-// jsonDocument returns the root node of data, which must be valid JSON.
-func (p *parser) jsonDocument(data []byte, file bool) (*yaml.Node, error) {
+// parseJSON returns the root node of data, which must be valid JSON.
+func (p *parser) parseJSON(data []byte, isFile bool) (*yaml.Node, error) {
 	p.isJSON = true
-	t := &jsonNodeBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), file: file}
-	t.dec.UseNumber()
-	root := t.value("", 1)
-	if t.tooDeep {
-		return nil, p.errorAfter(data[:t.at], errTooDeep)
+	b := &jsonNodeBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), isFile: isFile}
+	b.dec.UseNumber()
+	root := b.nextNode("", 1)
+	if b.tooDeep {
+		return nil, p.errorAfter(data[:b.at], errTooDeep)
 	}
 	return root, nil
 }
 
-func (t *jsonNodeBuilder) moveTo(at int) {
-	for ; t.at < at; t.at++ {
-		if t.data[t.at] == '\n' {
-			t.line, t.begin = t.line+1, t.at+1
+func (b *jsonNodeBuilder) moveTo(at int) {
+	for ; b.at < at; b.at++ {
+		if b.data[b.at] == '\n' {
+			b.line, b.lineStart = b.line+1, b.at+1
 		}
 	}
 }
@@ -92,16 +92,16 @@ var rawFields = map[string]bool{".input": true, ".custom.params": true, ".steps[
 // not copied for every value below it. It exceeds every path in rawFields.
 const maxPath = 32
 
-// value converts the next JSON value. path identifies its field.
-func (t *jsonNodeBuilder) value(path string, depth int) *yaml.Node {
-	start := int(t.dec.InputOffset())
-	start += len(t.data[start:]) - len(bytes.TrimLeft(t.data[start:], ":, \t\r\n"))
-	t.moveTo(start)
-	n := &yaml.Node{Kind: yaml.ScalarNode, Line: t.line + 1, Column: t.at - t.begin + 1}
+// nextNode converts the next JSON value. path identifies its field.
+func (b *jsonNodeBuilder) nextNode(path string, depth int) *yaml.Node {
+	start := int(b.dec.InputOffset())
+	start += len(b.data[start:]) - len(bytes.TrimLeft(b.data[start:], ":, \t\r\n"))
+	b.moveTo(start)
+	n := &yaml.Node{Kind: yaml.ScalarNode, Line: b.line + 1, Column: b.at - b.lineStart + 1}
 
-	if !t.file && rawFields[path] {
+	if !b.isFile && rawFields[path] {
 		var v json.RawMessage
-		_ = t.dec.Decode(&v)
+		_ = b.dec.Decode(&v)
 		text, _ := json.Marshal(v) // stored JSON is always compact
 		if n.Tag, n.Value = rawTag, string(text); n.Value == "null" {
 			n.Tag = "!!null"
@@ -109,23 +109,23 @@ func (t *jsonNodeBuilder) value(path string, depth int) *yaml.Node {
 		return n
 	}
 
-	switch token, _ := t.dec.Token(); v := token.(type) {
+	switch token, _ := b.dec.Token(); v := token.(type) {
 	case json.Delim:
 		n.Kind = yaml.SequenceNode
 		if v == '{' {
 			n.Kind = yaml.MappingNode
 		}
-		t.tooDeep = depth > MaxDepth
+		b.tooDeep = depth > MaxDepth
 		path = path[:min(len(path), maxPath)]
-		for !t.tooDeep && t.dec.More() {
+		for !b.tooDeep && b.dec.More() {
 			inner := path + "[]"
 			if v == '{' {
-				key := t.value("", depth+1)
+				key := b.nextNode("", depth+1)
 				n.Content, inner = append(n.Content, key), path+"."+key.Value
 			}
-			n.Content = append(n.Content, t.value(inner, depth+1))
+			n.Content = append(n.Content, b.nextNode(inner, depth+1))
 		}
-		_, _ = t.dec.Token() // closing delimiter
+		_, _ = b.dec.Token() // closing delimiter
 	case string:
 		n.Tag, n.Value, n.Style = "!!str", v, yaml.DoubleQuotedStyle
 	case nil:
@@ -141,7 +141,7 @@ func (t *jsonNodeBuilder) value(path string, depth int) *yaml.Node {
 // ParseOption parses the value of one run option from well-formed JSON.
 func ParseOption(f runspec.OptionField, data []byte) (any, error) {
 	p := &parser{name: f.Name}
-	root, err := p.jsonDocument(data, false)
+	root, err := p.parseJSON(data, false)
 	if err != nil {
 		return nil, err
 	}

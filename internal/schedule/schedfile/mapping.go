@@ -14,10 +14,10 @@ import (
 // A yamlMappingEntry is a key-value pair whose key is a scalar.
 type yamlMappingEntry struct{ key, value *yaml.Node }
 
-// pairs returns the entries of a mapping, with YAML merge keys (<<) expanded. The
+// mappingEntries returns the entries of a mapping, with YAML merge keys (<<) expanded. The
 // mapping's own keys override merged ones, and earlier merges override later ones.
 // duplicate is called for each repeated key.
-func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []yamlMappingEntry {
+func (p *parser) mappingEntries(n *yaml.Node, duplicate func(key *yaml.Node)) []yamlMappingEntry {
 	if n = resolveAlias(n); n.Kind != yaml.MappingNode {
 		p.fail(n, errors.New("value must be a mapping"))
 		return nil
@@ -46,7 +46,7 @@ func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []yamlMappi
 	}
 
 	for _, source := range merged {
-		for _, e := range p.pairs(source, duplicate) {
+		for _, e := range p.mappingEntries(source, duplicate) {
 			if !seen[e.key.Value] {
 				seen[e.key.Value] = true
 				all = append(all, e)
@@ -56,18 +56,18 @@ func (p *parser) pairs(n *yaml.Node, duplicate func(key *yaml.Node)) []yamlMappi
 	return all
 }
 
-// fields parses a mapping, rejecting unknown and duplicate keys.
-func (p *parser) fields(n *yaml.Node, known map[string]func(*yaml.Node)) {
+// parseMapping parses a mapping, rejecting unknown and duplicate keys.
+func (p *parser) parseMapping(n *yaml.Node, parsers map[string]func(*yaml.Node)) {
 	duplicate := func(key *yaml.Node) { p.fail(key, fmt.Errorf("duplicate field %.64q", key.Value)) }
-	for _, e := range p.pairs(n, duplicate) {
-		if read := known[e.key.Value]; read != nil {
+	for _, e := range p.mappingEntries(n, duplicate) {
+		if read := parsers[e.key.Value]; read != nil {
 			read(e.value)
 			continue
 		}
 
 		hint, name := "", strings.ToLower(e.key.Value)
-		if known[name] == nil {
-			name = suggest.Nearest(name, maps.Keys(known))
+		if parsers[name] == nil {
+			name = suggest.Nearest(name, maps.Keys(parsers))
 		}
 		if name != "" {
 			hint = fmt.Sprintf("; did you mean %q?", name)
@@ -79,21 +79,21 @@ func (p *parser) fields(n *yaml.Node, known map[string]func(*yaml.Node)) {
 }
 
 // nullable changes the given field parsers to treat null as an omitted field.
-func nullable(known map[string]func(*yaml.Node)) map[string]func(*yaml.Node) {
-	for name, read := range known {
-		known[name] = func(n *yaml.Node) {
+func nullable(parsers map[string]func(*yaml.Node)) map[string]func(*yaml.Node) {
+	for name, read := range parsers {
+		parsers[name] = func(n *yaml.Node) {
 			if !isNull(n) {
 				read(n)
 			}
 		}
 	}
-	return known
+	return parsers
 }
 
-func (p *parser) stringMap(n *yaml.Node) map[string]string {
+func (p *parser) parseStringMap(n *yaml.Node) map[string]string {
 	all := make(map[string]string)
-	for _, e := range p.pairs(n, p.duplicateKey) {
-		all[e.key.Value] = p.text(e.value)
+	for _, e := range p.mappingEntries(n, p.duplicateKey) {
+		all[e.key.Value] = p.parseString(e.value)
 	}
 	return all
 }

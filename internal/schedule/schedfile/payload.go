@@ -10,32 +10,32 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// json encodes any value as JSON. The result is part of the schedule's hash, so
+// encodePayload encodes any value as JSON. The result is part of the schedule's hash, so
 // keys are sorted: a generator may emit them in a different order each time.
-func (p *parser) json(n *yaml.Node) []byte {
+func (p *parser) encodePayload(n *yaml.Node) []byte {
 	if n.Tag == rawTag {
 		if !json.Valid([]byte(n.Value)) { // a YAML file can use the tag too
 			p.fail(n, fmt.Errorf("%.64q is not valid JSON", n.Value))
 		}
 		return []byte(n.Value)
 	}
-	data, err := json.Marshal(p.payload(n))
+	data, err := json.Marshal(p.payloadValue(n))
 	if err != nil {
 		p.fail(n, fmt.Errorf("value cannot be encoded as JSON: %w", err))
 	}
 	return data
 }
 
-// payload converts n to a value for [json.Marshal]. Only scalars are left to the
+// payloadValue converts n to a value for [json.Marshal]. Only scalars are left to the
 // YAML library, which takes quadratic time to decode a mapping.
-func (p *parser) payload(n *yaml.Node) any {
+func (p *parser) payloadValue(n *yaml.Node) any {
 	switch n = resolveAlias(n); n.Kind {
 	case yaml.MappingNode:
 		return p.payloadObject(n)
 	case yaml.SequenceNode:
 		list := make([]any, 0, len(n.Content))
 		for item := range p.items(n) {
-			list = append(list, p.payload(item))
+			list = append(list, p.payloadValue(item))
 		}
 		return list
 	default:
@@ -53,7 +53,7 @@ func (p *parser) payloadObject(n *yaml.Node) map[string]any {
 	}
 
 	object := make(map[string]any)
-	for _, e := range p.pairs(n, duplicate) {
+	for _, e := range p.mappingEntries(n, duplicate) {
 		switch bare := isBareKey(n, e); {
 		case bare && (e.key.Tag == "!!int" || e.key.Tag == "!!float"): // {amount: 1,50}
 			p.fail(e.key, fmt.Errorf("key %.64q has no value: write numbers without commas", e.key.Value))
@@ -62,13 +62,13 @@ func (p *parser) payloadObject(n *yaml.Node) map[string]any {
 		case e.key.Style == yaml.DoubleQuotedStyle && e.value.Kind == yaml.ScalarNode && hasJSONComment(e.value):
 			p.warn(e.value, "this value is parsed as a string: start comments with #, or quote the value")
 		}
-		object[e.key.Value] = p.payload(e.value)
+		object[e.key.Value] = p.payloadValue(e.value)
 	}
 	return object
 }
 
 func (p *parser) payloadScalar(n *yaml.Node) any {
-	jsonNumber := n.Tag == "" // see [jsonNodeBuilder.value]
+	jsonNumber := n.Tag == "" // see [jsonNodeBuilder.nextNode]
 	switch {
 	case n.Tag == "!!str", n.Tag == "!!timestamp": // 2026-01-31 must not gain a time of day
 		return n.Value

@@ -34,59 +34,59 @@ type WorkflowStep struct {
 }
 
 // Has reports whether a field is present, even as null.
-func (w *RunOptionFields) Has(field string) bool {
-	_, ok := w.Positions[field]
+func (f *RunOptionFields) Has(field string) bool {
+	_, ok := f.Positions[field]
 	return ok
 }
 
 // At returns a field's file position, or its parent's if the field is absent.
-func (w *RunOptionFields) At(field string) Pos {
-	if p, ok := w.Positions[field]; ok {
+func (f *RunOptionFields) At(field string) Pos {
+	if p, ok := f.Positions[field]; ok {
 		return p
 	}
-	return w.Pos
+	return f.Pos
 }
 
 // FieldError wraps err with a field's name and position. It returns nil for nil.
-func (w *RunOptionFields) FieldError(field string, err error) error {
+func (f *RunOptionFields) FieldError(field string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &Error{Pos: w.At(field), Err: err, Field: field}
+	return &Error{Pos: f.At(field), Err: err, Field: field}
 }
 
-// runFields parses a mapping's task, input and run options into w. others holds the
+// parseRunFields parses a mapping's task, input and run options into run. others holds the
 // parsers for any additional keys.
-func (p *parser) runFields(n *yaml.Node, w *RunOptionFields, others map[string]func(*yaml.Node)) {
-	w.Pos, w.Positions, w.Options = p.pos(n), make(map[string]Pos), make(runspec.OptionValues)
-	known := map[string]func(*yaml.Node){
-		"task":  func(n *yaml.Node) { w.Task = p.text(n) },
-		"input": func(n *yaml.Node) { w.Input = p.json(n) },
+func (p *parser) parseRunFields(n *yaml.Node, run *RunOptionFields, others map[string]func(*yaml.Node)) {
+	run.Pos, run.Positions, run.Options = p.pos(n), make(map[string]Pos), make(runspec.OptionValues)
+	parsers := map[string]func(*yaml.Node){
+		"task":  func(n *yaml.Node) { run.Task = p.parseString(n) },
+		"input": func(n *yaml.Node) { run.Input = p.encodePayload(n) },
 	}
 	for _, f := range runspec.Fields {
-		known[f.Name] = func(n *yaml.Node) { w.Options[f.Name] = f.Parse(yamlNodeDecoder{p, n}) }
+		parsers[f.Name] = func(n *yaml.Node) { run.Options[f.Name] = f.Parse(yamlNodeDecoder{p, n}) }
 	}
-	maps.Copy(known, others)
+	maps.Copy(parsers, others)
 
-	for name, read := range known {
-		known[name] = func(n *yaml.Node) {
+	for name, read := range parsers {
+		parsers[name] = func(n *yaml.Node) {
 			at := p.pos(n)
 			if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {
 				at.Column++ // skip the opening quote
 			}
-			w.Positions[name] = at
+			run.Positions[name] = at
 			if isNull(n) {
-				w.Options[name] = nil // ignored unless it is a run option
+				run.Options[name] = nil // ignored unless it is a run option
 				return
 			}
 			outer := p.field // "steps" while parsing a step
 			p.field = cmp.Or(outer, name)
 			read(n)
-			p.warnIfMisleading(name, resolveAlias(n), w.Options[name])
+			p.warnIfMisleading(name, resolveAlias(n), run.Options[name])
 			p.field = outer
 		}
 	}
-	p.fields(n, known)
+	p.parseMapping(n, parsers)
 }
 
 // warnIfMisleading warns about valid values that rarely mean what they appear to.
@@ -108,18 +108,18 @@ func (p *parser) warnIfMisleading(field string, n *yaml.Node, option any) {
 	}
 }
 
-func (p *parser) step(n *yaml.Node) *WorkflowStep {
+func (p *parser) parseStep(n *yaml.Node) *WorkflowStep {
 	s := new(WorkflowStep)
-	p.runFields(n, &s.RunOptionFields, map[string]func(*yaml.Node){
-		"name":     func(n *yaml.Node) { s.Name = p.text(n) },
-		"from":     func(n *yaml.Node) { s.From = p.text(n) },
-		"needs":    func(n *yaml.Node) { s.Needs = p.list(n) },
-		"undo":     func(n *yaml.Node) { s.Undo = p.flag(n) },
-		"finally":  func(n *yaml.Node) { s.Finally = p.flag(n) },
-		"optional": func(n *yaml.Node) { s.Optional = p.flag(n) },
+	p.parseRunFields(n, &s.RunOptionFields, map[string]func(*yaml.Node){
+		"name":     func(n *yaml.Node) { s.Name = p.parseString(n) },
+		"from":     func(n *yaml.Node) { s.From = p.parseString(n) },
+		"needs":    func(n *yaml.Node) { s.Needs = parseList(p, n, p.parseString) },
+		"undo":     func(n *yaml.Node) { s.Undo = p.parseBool(n) },
+		"finally":  func(n *yaml.Node) { s.Finally = p.parseBool(n) },
+		"optional": func(n *yaml.Node) { s.Optional = p.parseBool(n) },
 
-		"keep_dependents":   func(n *yaml.Node) { s.KeepDependents = p.flag(n) },
-		"repeat_with_needs": func(n *yaml.Node) { s.RepeatWithNeeds = p.flag(n) },
+		"keep_dependents":   func(n *yaml.Node) { s.KeepDependents = p.parseBool(n) },
+		"repeat_with_needs": func(n *yaml.Node) { s.RepeatWithNeeds = p.parseBool(n) },
 	})
 	if resolveAlias(n).Kind == yaml.MappingNode && (s.Name == "" || s.Task == "") {
 		p.fail(n, errors.New("a step requires a name and a task"))
@@ -133,9 +133,9 @@ type yamlNodeDecoder struct {
 }
 
 func (d yamlNodeDecoder) Is(keyword string) bool           { return resolveAlias(d.n).Value == keyword }
-func (d yamlNodeDecoder) Text() string                     { return d.p.text(d.n) }
-func (d yamlNodeDecoder) Bool() bool                       { return d.p.flag(d.n) }
-func (d yamlNodeDecoder) Count() int                       { return d.p.count(d.n) }
-func (d yamlNodeDecoder) Duration() time.Duration          { return d.p.duration(d.n) }
-func (d yamlNodeDecoder) Number(low, high float64) float64 { return d.p.number(d.n, low, high) }
-func (d yamlNodeDecoder) StringMap() map[string]string     { return d.p.stringMap(d.n) }
+func (d yamlNodeDecoder) Text() string                     { return d.p.parseString(d.n) }
+func (d yamlNodeDecoder) Bool() bool                       { return d.p.parseBool(d.n) }
+func (d yamlNodeDecoder) Count() int                       { return d.p.parseCount(d.n) }
+func (d yamlNodeDecoder) Duration() time.Duration          { return d.p.parseDuration(d.n) }
+func (d yamlNodeDecoder) Number(low, high float64) float64 { return d.p.parseNumber(d.n, low, high) }
+func (d yamlNodeDecoder) StringMap() map[string]string     { return d.p.parseStringMap(d.n) }

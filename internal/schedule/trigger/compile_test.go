@@ -243,13 +243,13 @@ func TestLast_AgreesWithNext(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := compile(t, data, trigger.CompileEnv{Custom: custom})
-			armed := r.Next(start)
-			last := armed
-			for at := armed; at < armed+int64(60*time.Hour); at += int64(7*time.Minute) + 1 {
+			firstTick := r.Next(start)
+			last := firstTick
+			for at := firstTick; at < firstTick+int64(60*time.Hour); at += int64(7*time.Minute) + 1 {
 				for next := r.Next(last); next != 0 && next <= at; next = r.Next(last) {
 					last = next
 				}
-				if got := r.Last(armed, at); got != last {
+				if got := r.Last(firstTick, at); got != last {
 					t.Fatalf("Last at %v: got %v, want %v", time.Unix(0, at).UTC(), time.Unix(0, got).UTC(), time.Unix(0, last).UTC())
 				}
 			}

@@ -11,8 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An excludedTimeSet is a set of times at which a schedule must not fire.
-type excludedTimeSet interface {
+// A timeSet holds the times that a calendar rule excludes, or adds as working
+// days.
+type timeSet interface {
 	// Until returns the end of the range that contains t, or the zero Time.
 	Until(t time.Time) time.Time
 	// Overlaps reports whether the set overlaps the local day [from, to).
@@ -23,8 +24,8 @@ type excludedTimeSet interface {
 type CalendarCache = icalendar.Cache
 
 // ExcludedICS returns the iCalendar files whose events the trigger excludes.
-func (r *CompiledTrigger) ExcludedICS() (files []*icalendar.Calendar) {
-	for _, set := range r.except {
+func (ct *CompiledTrigger) ExcludedICS() (files []*icalendar.Calendar) {
+	for _, set := range ct.except {
 		if c, ok := set.(*icalendar.Calendar); ok {
 			files = append(files, c)
 		}
@@ -32,10 +33,10 @@ func (r *CompiledTrigger) ExcludedICS() (files []*icalendar.Calendar) {
 	return files
 }
 
-// excluded returns the end of the excluded range that contains tick, or 0.
-func (r *CompiledTrigger) excluded(tick int64) (until int64) {
-	t := time.Unix(0, tick).In(r.Location())
-	for _, x := range r.except {
+// exclusionEnd returns the end of the excluded range that contains tick, or 0.
+func (ct *CompiledTrigger) exclusionEnd(tick int64) (until int64) {
+	t := time.Unix(0, tick).In(ct.Location())
+	for _, x := range ct.except {
 		if end := x.Until(t); !end.IsZero() {
 			until = max(until, Nanos(end))
 		}
@@ -43,8 +44,7 @@ func (r *CompiledTrigger) excluded(tick int64) (until int64) {
 	return until
 }
 
-// addTimes appends the set of times that x describes to sets.
-func (r *CompiledTrigger) addTimes(sets *[]excludedTimeSet, x *store.Exclusion, env *CompileEnv) error {
+func (ct *CompiledTrigger) appendTimeSets(sets *[]timeSet, x *store.Exclusion, env *CompileEnv) error {
 	switch {
 	case x.Calendar != "":
 		var c *store.Calendar
@@ -56,7 +56,7 @@ func (r *CompiledTrigger) addTimes(sets *[]excludedTimeSet, x *store.Exclusion, 
 		}
 		// Calendars cannot nest, so omit the lookup function.
 		for i := range c.Except {
-			if err := r.addTimes(sets, &c.Except[i], &CompileEnv{Cache: env.Cache}); err != nil {
+			if err := ct.appendTimeSets(sets, &c.Except[i], &CompileEnv{Cache: env.Cache}); err != nil {
 				return fmt.Errorf("calendar %q: %w", x.Calendar, err)
 			}
 		}
@@ -69,29 +69,29 @@ func (r *CompiledTrigger) addTimes(sets *[]excludedTimeSet, x *store.Exclusion, 
 		if x.Length <= 0 {
 			return fmt.Errorf("excluded window %q: length must be positive, got %v", x.Expr, time.Duration(x.Length))
 		}
-		*sets = append(*sets, excludedWindow{expr, time.Duration(x.Length)})
+		*sets = append(*sets, recurringWindow{expr, time.Duration(x.Length)})
 	case len(x.ICS) > 0 && env.SkipICS:
 	case len(x.ICS) > 0:
-		a, err := env.Cache.Load(x.ICS, r.Location())
+		cal, err := env.Cache.Load(x.ICS, ct.Location())
 		if err != nil {
 			return err
 		}
-		*sets = append(*sets, a)
+		*sets = append(*sets, cal)
 	case len(x.Days) > 0:
-		*sets = append(*sets, excludedDays(x.Days))
+		*sets = append(*sets, daySet(x.Days))
 	default:
-		*sets = append(*sets, excludedSpans(x.Spans))
+		*sets = append(*sets, spanSet(x.Spans))
 	}
 	return nil
 }
 
-// windowDialect is the syntax of a window's start expression.
+// windowDialect is the cron syntax allowed for a [recurringWindow].
 const windowDialect = cron.Standard&^(cron.Every|cron.Hashed|cron.ZonePrefix) | cron.DialectVersion<<24
 
-// excludedDays is a sorted list of local dates, as returned by [DayOf].
-type excludedDays []int32
+// A daySet is a sorted list of local dates, as returned by [DayOf].
+type daySet []int32
 
-func (d excludedDays) Until(t time.Time) time.Time {
+func (d daySet) Until(t time.Time) time.Time {
 	if _, found := slices.BinarySearch(d, DayOf(t)); !found {
 		return time.Time{}
 	}
@@ -99,7 +99,7 @@ func (d excludedDays) Until(t time.Time) time.Time {
 	return time.Date(y, m, day+1, 0, 0, 0, 0, t.Location())
 }
 
-func (d excludedDays) Overlaps(from, _ time.Time) bool { return !d.Until(from).IsZero() }
+func (d daySet) Overlaps(from, _ time.Time) bool { return !d.Until(from).IsZero() }
 
 // DayOf returns t's local date in days since 1970-01-01.
 func DayOf(t time.Time) int32 {
@@ -107,10 +107,10 @@ func DayOf(t time.Time) int32 {
 	return int32(time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Unix() / 86_400)
 }
 
-// excludedSpans lists half-open time ranges without ticks, sorted by start.
-type excludedSpans []store.Span
+// A spanSet lists half-open time ranges, sorted by start.
+type spanSet []store.Span
 
-func (s excludedSpans) Until(t time.Time) time.Time {
+func (s spanSet) Until(t time.Time) time.Time {
 	at := t.UnixNano()
 	end := int64(0)
 	for _, span := range s[:sort.Search(len(s), func(i int) bool { return s[i].From > at })] {
@@ -124,36 +124,36 @@ func (s excludedSpans) Until(t time.Time) time.Time {
 	return time.Unix(0, end)
 }
 
-func (s excludedSpans) Overlaps(from, to time.Time) bool {
+func (s spanSet) Overlaps(from, to time.Time) bool {
 	return slices.ContainsFunc(s, func(span store.Span) bool { return span.From < Nanos(to) && span.To > Nanos(from) })
 }
 
-// An excludedWindow is a recurring period without ticks that starts whenever a cron
-// expression matches. Its length is measured in local time, so it ends at the same
-// time of day across DST changes.
-type excludedWindow struct {
+// A recurringWindow is a period that starts whenever a cron expression matches.
+// Its length is measured in local time, so it ends at the same time of day across
+// DST changes.
+type recurringWindow struct {
 	expr   *cron.Expr // in UTC; evaluated on local times
 	length time.Duration
 }
 
-func (w excludedWindow) Until(t time.Time) time.Time {
+func (w recurringWindow) Until(t time.Time) time.Time {
 	_, offset := t.Zone()
 	local := t.Add(time.Duration(offset) * time.Second)
 	from := w.expr.Prev(local.Add(time.Nanosecond))
-	left := from.Add(w.length).Sub(local)
-	if from.IsZero() || left <= 0 {
+	remaining := from.Add(w.length).Sub(local)
+	if from.IsZero() || remaining <= 0 {
 		return time.Time{}
 	}
 
 	// Stop at an offset change. The caller reevaluates from there.
-	end := t.Add(left)
+	end := t.Add(remaining)
 	if _, change := t.ZoneBounds(); change.After(t) && change.Before(end) {
 		return change
 	}
 	return end
 }
 
-func (w excludedWindow) Overlaps(from, _ time.Time) bool {
+func (w recurringWindow) Overlaps(from, _ time.Time) bool {
 	midnight := time.Unix(int64(DayOf(from))*86_400, 0)
 	return w.expr.Prev(midnight.Add(24 * time.Hour)).Add(w.length).After(midnight)
 }

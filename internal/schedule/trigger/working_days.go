@@ -15,17 +15,17 @@ var errNoWeekdays = errors.New("working days require a cron expression that rest
 
 // addWorkingDays marks the days in x as extra working days. On those days the cron
 // expression fires regardless of its day-of-week field.
-func (r *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileEnv) (err error) {
-	if r.cron == nil {
+func (ct *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileEnv) (err error) {
+	if ct.cron == nil {
 		return errNoWeekdays
 	}
-	ast := r.cron.AST()
+	ast := ct.cron.AST()
 	if _, everyDay := ast.DayOfWeek.(cron.Wildcard); everyDay || ast.Macro != "" || ast.Every > 0 {
 		return errNoWeekdays
 	}
 
 	// Use a range rather than *, which would change how the two day fields combine.
-	fields := strings.Fields(r.cron.String())
+	fields := strings.Fields(ct.cron.String())
 	weekday := len(fields) - 1
 	if ast.Year != nil {
 		weekday--
@@ -33,22 +33,22 @@ func (r *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileEnv) (e
 	if fields[weekday] = "SUN-SAT"; ast.Both {
 		fields[weekday] = "+SUN-SAT"
 	}
-	if r.anyWeekday, err = r.cron.Options().Parse(strings.Join(fields, " ")); err != nil {
+	if ct.anyWeekday, err = ct.cron.Options().Parse(strings.Join(fields, " ")); err != nil {
 		return err
 	}
-	return r.addTimes(&r.workingDays, x, env)
+	return ct.appendTimeSets(&ct.workingDays, x, env)
 }
 
 // nextCron returns the next firing of the expression, including working days.
-func (r *CompiledTrigger) nextCron(after time.Time) time.Time {
-	regular := r.cron.Next(after)
-	for len(r.workingDays) > 0 {
-		extra := r.anyWeekday.Next(after)
+func (ct *CompiledTrigger) nextCron(after time.Time) time.Time {
+	regular := ct.cron.Next(after)
+	for len(ct.workingDays) > 0 {
+		extra := ct.anyWeekday.Next(after)
 		if extra.IsZero() || !regular.IsZero() && !extra.Before(regular) {
 			break
 		}
 		from, to := icalendar.DayBounds(extra)
-		if slices.ContainsFunc(r.workingDays, func(set excludedTimeSet) bool { return set.Overlaps(from, to) }) {
+		if slices.ContainsFunc(ct.workingDays, func(set timeSet) bool { return set.Overlaps(from, to) }) {
 			return extra
 		}
 		if after = to.Add(-1); after.Before(extra) { // the clocks went back across midnight

@@ -35,8 +35,8 @@ type triggerCallKey struct {
 
 type triggerCall struct {
 	query   *dispatch.TriggerQuery // nil for a preview
-	began   time.Time
-	waiting int           // callers awaiting the result; guarded by inFlightCalls.mu
+	started time.Time
+	waiters int           // callers awaiting the result; guarded by inFlightCalls.mu
 	done    chan struct{} // closed once the fields below are set
 	result  dispatch.TriggerQueryResult
 	err     error
@@ -58,77 +58,77 @@ func (c *triggerCall) finished() bool {
 // It gives up with [dispatch.ErrSlow] when the caller has waited for timeout, when
 // the call itself has run for [Timeout], or when the done channel is closed.
 func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (dispatch.TriggerQueryResult, error) {
-	for end := time.Now().Add(timeout); ; {
-		e, mine := c.enter(key, q, f)
-		finished := e.wait(done, time.Until(end))
+	for deadline := time.Now().Add(timeout); ; {
+		call, matches := c.joinOrStart(key, q, f)
+		finished := call.wait(done, time.Until(deadline))
 		c.mu.Lock()
-		if mine {
-			e.waiting--
+		if matches {
+			call.waiters--
 		}
-		if finished && c.running[key] == e {
+		if finished && c.running[key] == call {
 			delete(c.running, key)
 		}
 		c.mu.Unlock()
 		switch {
 		case !finished:
 			return dispatch.TriggerQueryResult{}, dispatch.ErrSlow
-		case mine:
-			return e.result, e.err
+		case matches:
+			return call.result, call.err
 		}
 	}
 }
 
-// enter returns the in-flight trigger call for key, starting f if there is none. If
-// mine is false, that call is for a query other than q, so the caller must wait for
+// joinOrStart returns the in-flight trigger call for key, starting f if there is none. If
+// matches is false, that call is for a query other than q, so the caller must wait for
 // it to finish and try again.
-func (c *inFlightCalls) enter(key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (e *triggerCall, mine bool) {
+func (c *inFlightCalls) joinOrStart(key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (call *triggerCall, matches bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e = c.running[key]
+	call = c.running[key]
 	switch {
-	case e == nil:
-		e = &triggerCall{query: q, began: time.Now(), done: make(chan struct{}), err: errGoexit}
-		c.running[key] = e
-		go c.run(key, e, f) // abandoned if it hangs
-	case q == nil || !equivalent(e.query, q):
-		return e, false
+	case call == nil:
+		call = &triggerCall{query: q, started: time.Now(), done: make(chan struct{}), err: errGoexit}
+		c.running[key] = call
+		go c.run(key, call, f) // abandoned if it hangs
+	case q == nil || !canReuseResult(call.query, q):
+		return call, false
 	}
-	e.waiting++
-	return e, true
+	call.waiters++
+	return call, true
 }
 
 // wait reports whether the call to a custom trigger finished in time.
 func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
-	left := time.NewTimer(min(timeout, Timeout-time.Since(c.began)))
-	defer left.Stop()
+	timer := time.NewTimer(min(timeout, Timeout-time.Since(c.started)))
+	defer timer.Stop()
 	select {
 	case <-c.done:
-	case <-left.C:
+	case <-timer.C:
 	case <-done:
 	}
 	return c.finished()
 }
 
-func (c *inFlightCalls) run(key triggerCallKey, e *triggerCall, f func() (dispatch.TriggerQueryResult, error)) {
+func (c *inFlightCalls) run(key triggerCallKey, call *triggerCall, f func() (dispatch.TriggerQueryResult, error)) {
 	defer func() {
 		if v := recover(); v != nil {
-			e.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: debug.Stack()}}
+			call.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: debug.Stack()}}
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		close(e.done)
-		if e.waiting == 0 {
-			time.AfterFunc(resultTTL, func() { c.drop(key, e) })
+		close(call.done)
+		if call.waiters == 0 {
+			time.AfterFunc(resultTTL, func() { c.remove(key, call) })
 		}
 	}()
-	e.result, e.err = f()
+	call.result, call.err = f()
 }
 
-// drop forgets the finished trigger call e, unless a newer one has replaced it.
-func (c *inFlightCalls) drop(key triggerCallKey, e *triggerCall) {
+// remove forgets the finished trigger call, unless a newer one has replaced it.
+func (c *inFlightCalls) remove(key triggerCallKey, call *triggerCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.running[key] == e {
+	if c.running[key] == call {
 		delete(c.running, key)
 	}
 }
@@ -137,12 +137,12 @@ func (c *inFlightCalls) drop(key triggerCallKey, e *triggerCall) {
 func (c *inFlightCalls) busy(key triggerCallKey, q *dispatch.TriggerQuery) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e := c.running[key]
-	return e != nil && !e.finished() && !equivalent(e.query, q)
+	call := c.running[key]
+	return call != nil && !call.finished() && !canReuseResult(call.query, q)
 }
 
-// equivalent reports whether the result of query a can be reused for a later query b.
-func equivalent(a, b *dispatch.TriggerQuery) bool {
+// canReuseResult reports whether the result of query a can be reused for a later query b.
+func canReuseResult(a, b *dispatch.TriggerQuery) bool {
 	x, y := a.Schedule, b.Schedule
 	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&
 		slices.Equal(x.Decided, y.Decided) && slices.Equal(x.Waiting, y.Waiting) &&

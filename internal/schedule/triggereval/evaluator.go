@@ -59,18 +59,18 @@ func New(cfg Config) *Evaluator {
 }
 
 // Start enables evaluation until [Evaluator.Close]. It ignores ctx's cancellation.
-func (a *Evaluator) Start(ctx context.Context) {
-	a.ctx, a.stop = context.WithCancel(context.WithoutCancel(ctx))
+func (e *Evaluator) Start(ctx context.Context) {
+	e.ctx, e.stop = context.WithCancel(context.WithoutCancel(ctx))
 }
 
 // Close cancels pending trigger evaluations and waits for their goroutines.
-func (a *Evaluator) Close() {
-	a.mu.Lock()
-	if a.stop != nil {
-		a.stop()
+func (e *Evaluator) Close() {
+	e.mu.Lock()
+	if e.stop != nil {
+		e.stop()
 	}
-	a.mu.Unlock()
-	a.work.Wait()
+	e.mu.Unlock()
+	e.work.Wait()
 }
 
 // An evaluationQueue is a FIFO of pending custom trigger evaluations.
@@ -84,53 +84,53 @@ type evaluationQueue struct {
 const maxWorkers = 128
 
 // Begin evaluates a custom trigger asynchronously; OnResult receives the result.
-func (a *Evaluator) Begin(q *dispatch.TriggerQuery) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.ctx.Err() != nil {
+func (e *Evaluator) Begin(q *dispatch.TriggerQuery) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.ctx.Err() != nil {
 		return
 	}
-	w := &a.remote
-	if a.cfg.Trigger(q.Schedule.Trigger.Name) != nil {
-		w = &a.local
+	queue := &e.remote
+	if e.cfg.Trigger(q.Schedule.Trigger.Name) != nil {
+		queue = &e.local
 	}
-	w.queries = append(w.queries, q)
-	if w.workers < maxWorkers {
-		w.workers++
-		a.work.Go(func() { a.serve(w) })
+	queue.queries = append(queue.queries, q)
+	if queue.workers < maxWorkers {
+		queue.workers++
+		e.work.Go(func() { e.serve(queue) })
 	}
 }
 
-func (a *Evaluator) serve(w *evaluationQueue) {
-	for q := a.next(w); q != nil; q = a.next(w) {
-		ctx, cancel := context.WithTimeout(a.ctx, Timeout)
-		result, err := a.evaluate(ctx, q)
+func (e *Evaluator) serve(queue *evaluationQueue) {
+	for q := e.dequeue(queue); q != nil; q = e.dequeue(queue) {
+		ctx, cancel := context.WithTimeout(e.ctx, Timeout)
+		result, err := e.evaluate(ctx, q)
 		cancel()
-		a.cfg.OnResult(q, result, err)
+		e.cfg.OnResult(q, result, err)
 	}
 }
 
-// next pops a trigger query, or returns nil if the calling goroutine should exit.
-func (a *Evaluator) next(w *evaluationQueue) *dispatch.TriggerQuery {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if len(w.queries) == 0 || a.ctx.Err() != nil {
-		w.queries = nil
-		w.workers--
+// dequeue pops a trigger query, or returns nil if the calling goroutine should exit.
+func (e *Evaluator) dequeue(queue *evaluationQueue) *dispatch.TriggerQuery {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if len(queue.queries) == 0 || e.ctx.Err() != nil {
+		queue.queries = nil
+		queue.workers--
 		return nil
 	}
-	q := w.queries[0]
-	w.queries = w.queries[1:]
+	q := queue.queries[0]
+	queue.queries = queue.queries[1:]
 	return q
 }
 
 // First returns the first tick of a new schedule. It fails with [ErrUnavailable],
 // [ErrMissing], the context's error or the trigger's own error.
-func (a *Evaluator) First(ctx context.Context, q *dispatch.TriggerQuery, timeout time.Duration) (int64, error) {
-	bounded, cancel := context.WithTimeout(ctx, timeout)
+func (e *Evaluator) First(ctx context.Context, q *dispatch.TriggerQuery, timeout time.Duration) (int64, error) {
+	timeoutCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
-		result, err := a.evaluate(bounded, q)
+		result, err := e.evaluate(timeoutCtx, q)
 		switch {
 		case err != nil && ctx.Err() != nil:
 			return 0, ctx.Err()
@@ -145,50 +145,50 @@ func (a *Evaluator) First(ctx context.Context, q *dispatch.TriggerQuery, timeout
 // evaluate calls a custom trigger to answer q. It uses this node if the trigger is
 // registered here, and otherwise a peer. If this node is still busy with an earlier
 // query for the schedule, it tries the peers too and takes the first success.
-func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
+func (e *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
 	name := q.Schedule.Trigger.Name
-	local := func(ctx context.Context) (dispatch.TriggerQueryResult, error) { return a.evalLocal(ctx, q) }
+	local := func(ctx context.Context) (dispatch.TriggerQueryResult, error) { return e.evalLocal(ctx, q) }
 
-	if a.cfg.Trigger(name) != nil {
-		if !a.calls.busy(triggerCallKey{schedule: q.Schedule.ID}, q) {
+	if e.cfg.Trigger(name) != nil {
+		if !e.calls.busy(triggerCallKey{schedule: q.Schedule.ID}, q) {
 			return local(ctx)
 		}
-		return firstSuccess(ctx, append(a.peerCalls(q, name), local))
+		return firstSuccess(ctx, append(e.peerCalls(q, name), local))
 	}
 
-	a.mu.Lock()
-	host := a.hosts[name]
-	a.mu.Unlock()
+	e.mu.Lock()
+	host := e.hosts[name]
+	e.mu.Unlock()
 	if host != "" {
-		result, err := a.evalRemote(ctx, q, host)
-		if rankOf(err) >= rankSlow {
+		result, err := e.evalRemote(ctx, q, host)
+		if priorityOf(err) >= prioritySlow {
 			return result, err
 		}
-		a.setHost(name, "") // no longer available there
+		e.setHost(name, "") // no longer available there
 	}
 
-	result, err := firstSuccess(ctx, a.peerCalls(q, name))
-	if rankOf(err) <= rankUnreachable {
+	result, err := firstSuccess(ctx, e.peerCalls(q, name))
+	if priorityOf(err) <= priorityUnreachable {
 		err = fmt.Errorf("not found on any reachable node: %w", err)
 	}
 	return result, err
 }
 
 // setHost caches which node implements a custom trigger. "" clears the entry.
-func (a *Evaluator) setHost(name, node string) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.hosts[name] = node; node == "" {
-		delete(a.hosts, name)
+func (e *Evaluator) setHost(name, node string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.hosts[name] = node; node == "" {
+		delete(e.hosts, name)
 	}
 }
 
-func (a *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []evalFunc) {
-	for _, id := range a.cfg.Peers() {
+func (e *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []evalFunc) {
+	for _, id := range e.cfg.Peers() {
 		list = append(list, func(ctx context.Context) (dispatch.TriggerQueryResult, error) {
-			result, err := a.evalRemote(ctx, q, id)
+			result, err := e.evalRemote(ctx, q, id)
 			if err == nil {
-				a.setHost(name, id)
+				e.setHost(name, id)
 			}
 			return result, err
 		})
@@ -196,34 +196,30 @@ func (a *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []eva
 	return list
 }
 
-func (a *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerQuery, node string) (dispatch.TriggerQueryResult, error) {
-	var none dispatch.TriggerQueryResult
+func (e *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerQuery, node string) (dispatch.TriggerQueryResult, error) {
+	var zero dispatch.TriggerQueryResult
 	req, err := encodeRequest(q)
 	if err != nil {
-		return none, err
+		return zero, err
 	}
-	resp, err := a.cfg.CallPeer(ctx, node, req)
+	resp, err := e.cfg.CallPeer(ctx, node, req)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return none, fmt.Errorf("node %q: %w", node, dispatch.ErrSlow)
+		return zero, fmt.Errorf("node %q: %w", node, dispatch.ErrSlow)
 	case err != nil:
-		return none, fmt.Errorf("%w %q: %w", errUnreachable, node, err)
+		return zero, fmt.Errorf("%w %q: %w", errUnreachable, node, err)
 	}
 	return decodeResponse(resp, node)
 }
 
-func (a *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
-	return a.calls.do(ctx.Done(), Timeout, triggerCallKey{schedule: q.Schedule.ID}, q, func() (result dispatch.TriggerQueryResult, err error) {
-		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.CompileEnv{ID: q.Schedule.ID, Cache: a.cfg.Calendars, Custom: a.custom})
+func (e *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
+	return e.calls.do(ctx.Done(), Timeout, triggerCallKey{schedule: q.Schedule.ID}, q, func() (result dispatch.TriggerQueryResult, err error) {
+		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.CompileEnv{ID: q.Schedule.ID, Cache: e.cfg.Calendars, Custom: e.build})
 		if err != nil {
 			return result, err
 		}
 		return q.Evaluate(rule), nil
 	})
-}
-
-func (a *Evaluator) custom(name string, params []byte) (cron.Schedule, error) {
-	return a.build(name, params)
 }
 
 // An evalFunc evaluates a custom trigger on one node.
@@ -237,7 +233,7 @@ func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.TriggerQueryR
 		result dispatch.TriggerQueryResult
 		err    error
 	}
-	all := make(chan evalResult, len(funcs)) // senders never block
+	results := make(chan evalResult, len(funcs)) // senders never block
 	var inFlight sync.WaitGroup
 	defer inFlight.Wait()
 	defer cancel()
@@ -245,41 +241,41 @@ func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.TriggerQueryR
 	for _, eval := range funcs {
 		inFlight.Go(func() {
 			result, err := eval(ctx)
-			all <- evalResult{result, err}
+			results <- evalResult{result, err}
 		})
 	}
 
-	failed := ErrMissing
+	bestErr := ErrMissing
 	for range funcs {
-		r := <-all
+		r := <-results
 		if r.err == nil {
 			return r.result, nil
 		}
-		if rankOf(r.err) > rankOf(failed) {
-			failed = r.err
+		if priorityOf(r.err) > priorityOf(bestErr) {
+			bestErr = r.err
 		}
 	}
-	return dispatch.TriggerQueryResult{}, failed
+	return dispatch.TriggerQueryResult{}, bestErr
 }
 
 // An errorPriority selects the most informative error when several nodes fail.
 type errorPriority int
 
 const (
-	rankMissing     errorPriority = iota // not registered on the node
-	rankUnreachable                      // the node did not respond
-	rankSlow                             // registered, but timed out
-	rankEvaluated                        // the trigger ran, successfully or not
+	priorityMissing     errorPriority = iota // not registered on the node
+	priorityUnreachable                      // the node did not respond
+	prioritySlow                             // registered, but timed out
+	priorityEvaluated                        // the trigger ran, successfully or not
 )
 
-func rankOf(err error) errorPriority {
+func priorityOf(err error) errorPriority {
 	switch {
 	case errors.Is(err, errUnreachable):
-		return rankUnreachable
+		return priorityUnreachable
 	case errors.Is(err, ErrMissing):
-		return rankMissing
+		return priorityMissing
 	case errors.Is(err, dispatch.ErrSlow):
-		return rankSlow
+		return prioritySlow
 	}
-	return rankEvaluated
+	return priorityEvaluated
 }

@@ -3,8 +3,8 @@ package triggereval
 const MaxWorkers = maxWorkers
 
 // Calls returns the number of in-flight and uncollected calls.
-func (a *Evaluator) Calls() int {
-	a.calls.mu.Lock()
-	defer a.calls.mu.Unlock()
-	return len(a.calls.running)
+func (e *Evaluator) Calls() int {
+	e.calls.mu.Lock()
+	defer e.calls.mu.Unlock()
+	return len(e.calls.running)
 }

@@ -2,7 +2,6 @@ package triggereval
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -22,8 +21,8 @@ type PreviewEvaluator struct {
 }
 
 // Preview returns an evaluator that is valid until ctx is done.
-func (a *Evaluator) Preview(ctx context.Context) *PreviewEvaluator {
-	return &PreviewEvaluator{a, ctx.Done(), ctx.Err, Timeout}
+func (e *Evaluator) Preview(ctx context.Context) *PreviewEvaluator {
+	return &PreviewEvaluator{e, ctx.Done(), ctx.Err, Timeout}
 }
 
 const minTimeout = 10 * time.Millisecond
@@ -36,11 +35,11 @@ func ReduceTimeout(timeout time.Duration) time.Duration { return max(timeout/2, 
 // on this node. Other errors come from the context or the factory.
 //
 // If a later call to the trigger fails, [trigger.CompiledTrigger.Err] reports it.
-func (q *PreviewEvaluator) Build(id, name string, params []byte) (cron.Schedule, error) {
+func (p *PreviewEvaluator) Build(id, name string, params []byte) (cron.Schedule, error) {
 	built := make(chan cron.Schedule, 1) // the function may return after the timeout
-	t := &timeLimitedTrigger{preview: q, id: id, name: name}
+	t := &timeLimitedTrigger{preview: p, id: id, name: name}
 	t.call(func() error {
-		s, err := q.evaluator.build(name, params)
+		s, err := p.evaluator.build(name, params)
 		built <- s
 		return err
 	})
@@ -77,15 +76,15 @@ func (t *timeLimitedTrigger) Next(after time.Time) time.Time {
 func (t *timeLimitedTrigger) Err() error { return t.err }
 
 func (t *timeLimitedTrigger) call(f func() error) {
-	q := t.preview
-	_, err := q.evaluator.calls.do(q.done, q.timeout, triggerCallKey{t.id, true}, nil, func() (dispatch.TriggerQueryResult, error) { return dispatch.TriggerQueryResult{}, f() })
+	p := t.preview
+	_, err := p.evaluator.calls.do(p.done, p.timeout, triggerCallKey{t.id, true}, nil, func() (dispatch.TriggerQueryResult, error) { return dispatch.TriggerQueryResult{}, f() })
 	switch {
 	case err == nil:
-	case q.ctxErr() != nil:
-		t.err = q.ctxErr()
+	case p.ctxErr() != nil:
+		t.err = p.ctxErr()
 	default:
 		if errors.Is(err, dispatch.ErrSlow) {
-			q.timeout = ReduceTimeout(q.timeout)
+			p.timeout = ReduceTimeout(p.timeout)
 		}
 		if t.err = wrapError(t.name, err); errors.Is(err, ErrMissing) { // another node may have it
 			t.err = fmt.Errorf("trigger %q: %w: %w", t.name, ErrUnavailable, err)
@@ -95,14 +94,14 @@ func (t *timeLimitedTrigger) call(f func() error) {
 
 // wrapError adds the trigger's name, and [ErrUnavailable] if err is transient.
 func wrapError(name string, err error) error {
-	if rankOf(err) == rankSlow || rankOf(err) == rankUnreachable || errors.As(err, new(*triggerPanic)) {
+	if priorityOf(err) == prioritySlow || priorityOf(err) == priorityUnreachable || errors.As(err, new(*triggerPanic)) {
 		return fmt.Errorf("trigger %q: %w: %w", name, ErrUnavailable, err)
 	}
 	return fmt.Errorf("trigger %q: %w", name, err)
 }
 
-func (a *Evaluator) build(name string, params json.RawMessage) (cron.Schedule, error) {
-	f := a.cfg.Trigger(name)
+func (e *Evaluator) build(name string, params []byte) (cron.Schedule, error) {
+	f := e.cfg.Trigger(name)
 	if f == nil {
 		return nil, ErrMissing
 	}

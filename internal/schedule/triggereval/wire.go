@@ -42,18 +42,18 @@ func encodeRequest(q *dispatch.TriggerQuery) (*Request, error) {
 }
 
 // Handle evaluates a custom trigger on behalf of another node.
-func (a *Evaluator) Handle(req *Request) *Response {
+func (e *Evaluator) Handle(req *Request) *Response {
 	q := &dispatch.TriggerQuery{Kind: req.Kind, Now: req.Now, Excluded: req.Excluded, Schedule: new(store.Schedule)}
 	if _, err := q.Schedule.UnmarshalMsg(req.Schedule); err != nil || !q.Valid() {
 		return &Response{Unknown: true} // from a newer release
 	}
-	if a.cfg.Trigger(q.Schedule.Trigger.Name) == nil {
+	if e.cfg.Trigger(q.Schedule.Trigger.Name) == nil {
 		return &Response{Unknown: true}
 	}
 
-	ctx, cancel := context.WithTimeout(a.ctx, peerTimeout)
+	ctx, cancel := context.WithTimeout(e.ctx, peerTimeout)
 	defer cancel()
-	result, err := a.evalLocal(ctx, q)
+	result, err := e.evalLocal(ctx, q)
 
 	resp := &Response{Next: result.Next, Ticks: result.Ticks, Rest: result.Rest}
 	if err == nil && result.Tick != nil {
@@ -76,22 +76,22 @@ func (a *Evaluator) Handle(req *Request) *Response {
 // decodeResponse extracts the result or error from a peer's evaluation of a custom
 // trigger. r is nil if the peer's release is too old to support the request.
 func decodeResponse(r *Response, node string) (dispatch.TriggerQueryResult, error) {
-	var none dispatch.TriggerQueryResult
+	var zero dispatch.TriggerQueryResult
 	switch {
 	case r == nil || r.Unknown:
-		return none, fmt.Errorf("node %q: %w", node, ErrMissing)
+		return zero, fmt.Errorf("node %q: %w", node, ErrMissing)
 	case r.Slow:
-		return none, fmt.Errorf("node %q: %w", node, dispatch.ErrSlow)
+		return zero, fmt.Errorf("node %q: %w", node, dispatch.ErrSlow)
 	case r.Panic != "":
-		return none, &triggerPanic{node, worker.PanicError{Value: r.Panic, Stack: r.Stack}}
+		return zero, &triggerPanic{node, worker.PanicError{Value: r.Panic, Stack: r.Stack}}
 	case r.Err != "":
-		return none, fmt.Errorf("node %q: %s", node, r.Err)
+		return zero, fmt.Errorf("node %q: %s", node, r.Err)
 	}
 	result := dispatch.TriggerQueryResult{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
 	if r.Tick != nil {
 		result.Tick = new(store.TickCommand)
 		if _, err := result.Tick.UnmarshalMsg(r.Tick); err != nil {
-			return none, fmt.Errorf("decode response from node %q: %w", node, err)
+			return zero, fmt.Errorf("decode response from node %q: %w", node, err)
 		}
 	}
 	return result, nil
