@@ -59,13 +59,7 @@ func refreshSources(ctx context.Context, sources []*cachedScheduleFile) error {
 
 	var errs []error
 	for _, source := range sources {
-		var result scheduleFileReadResult
-		select {
-		case result = <-source.inFlight:
-			source.inFlight = nil
-		case <-ctx.Done():
-			result.err = fmt.Errorf("source function did not return in time: %w", ctx.Err())
-		}
+		result := source.await(ctx)
 		if result.err != nil {
 			errs = append(errs, fmt.Errorf("schedule source %q: %w", source.Name, result.err))
 		} else if source.changes == 0 || !bytes.Equal(source.data, result.data) {
@@ -73,6 +67,22 @@ func refreshSources(ctx context.Context, sources []*cachedScheduleFile) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// await returns the result of the call in progress, or an error once ctx is done.
+func (f *cachedScheduleFile) await(ctx context.Context) scheduleFileReadResult {
+	done := ctx.Done()
+	if len(f.inFlight) > 0 {
+		done = nil // accept the result even if another source used up the timeout
+	}
+
+	select {
+	case result := <-f.inFlight:
+		f.inFlight = nil
+		return result
+	case <-done:
+		return scheduleFileReadResult{err: fmt.Errorf("source function did not return in time: %w", ctx.Err())}
+	}
 }
 
 func (f *cachedScheduleFile) call(ctx context.Context) (result scheduleFileReadResult) {
