@@ -71,7 +71,7 @@ const shardMetaKey = "scheduler.shard"
 // that partitions its work also works without a broadcast.
 func (x *Execution) Shard() (index, count int) {
 	if more := x.attempt.Run().More; more != nil {
-		_, err := fmt.Sscanf(metaOf(more.Meta)[shardMetaKey], "%d/%d", &index, &count)
+		_, err := fmt.Sscanf(metaMap(more.Meta)[shardMetaKey], "%d/%d", &index, &count)
 		if err == nil && 0 <= index && index < count {
 			return index, count
 		}

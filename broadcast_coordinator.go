@@ -44,7 +44,7 @@ type broadcastCoordinator struct {
 
 // coordinateBroadcast is a workflow that runs one step per worker and collects the results.
 func coordinateBroadcast(ctx context.Context, input json.RawMessage) ([]ShardResult[json.RawMessage], error) {
-	f, err := flowOf(ctx)
+	f, err := currentWorkflow(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.R
 	}
 
 	for i, shard := range shards {
-		if r := ended(shard); !r.lostShard() || shard.Steps() != nil && shard.Steps().AtMostOnce {
+		if r := publicFinishedRun(shard); !r.lostShard() || shard.Steps() != nil && shard.Steps().AtMostOnce {
 			continue
 		}
 		// Waiting marks the failure as handled, so that RetryNow does not repeat it.

@@ -145,7 +145,7 @@ func WithCalendar(name string, c Calendar) Option {
 		if slices.ContainsFunc(c.except, func(x store.Exclusion) bool { return x.Calendar != "" }) {
 			o.addError(fmt.Errorf("calendar %q must not contain a named calendar: %w", name, ErrInvalid))
 		}
-		if _, twice := o.calendars[name]; twice {
+		if _, exists := o.calendars[name]; exists {
 			o.addError(fmt.Errorf("calendar %q: %w", name, ErrDuplicate))
 		}
 		if o.calendars == nil {

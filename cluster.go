@@ -73,7 +73,7 @@ func (n Node) MarshalJSON() ([]byte, error) {
 		Contact     string `json:"contact,omitempty"`
 		ClockOffset string `json:"clock_offset,omitempty"`
 		ClockError  string `json:"clock_error,omitempty"`
-	}{nodeJSONFields(n), duration(n.Contact), duration(n.ClockOffset), duration(n.ClockError)})
+	}{nodeJSONFields(n), formatDuration(n.Contact), formatDuration(n.ClockOffset), formatDuration(n.ClockError)})
 }
 
 // Nodes returns the cluster's members, sorted by ID.
@@ -122,26 +122,26 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 		return nil, err
 	}
 	for _, w := range componentsOf(s).node.Peers.Workers(ctx) {
-		list = append(list, s.workerView(&w))
+		list = append(list, s.publicWorker(&w))
 	}
 	return list, nil
 }
 
-func (s *Scheduler) workerView(w *node.WorkerInfo) Worker {
+func (s *Scheduler) publicWorker(w *node.WorkerInfo) Worker {
 	wall, elapsed := componentsOf(s).node.Replica.Now()
-	own := slices.DeleteFunc(slices.Sorted(slices.Values(w.Tasks)), isBuiltinTask)
-	one := Worker{
+	tasks := slices.DeleteFunc(slices.Sorted(slices.Values(w.Tasks)), isBuiltinTask)
+	info := Worker{
 		Node: w.Node, Remote: w.Worker, Connected: w.Attached, Runs: w.Runs, App: w.App, Generation: w.Gen, Slots: int(w.Slots),
-		Tasks: own, Stopping: w.Stops, Since: instant(w.Opened + wall - elapsed),
+		Tasks: tasks, Stopping: w.Stops, Since: timeFromNanos(w.Opened + wall - elapsed),
 		Health: w.Health,
 	}
 	for _, l := range runspec.ReplaceLabel(w.Labels, runspec.BroadcastLabel) {
-		put(&one.Labels, l.Key, l.Value)
+		setMapEntry(&info.Labels, l.Key, l.Value)
 	}
 	for _, r := range w.Resources {
-		put(&one.Resources, r.Name, int(r.N))
+		setMapEntry(&info.Resources, r.Name, int(r.N))
 	}
-	return one
+	return info
 }
 
 // RemoveNode permanently removes a node, running or not, from the cluster and
@@ -172,7 +172,7 @@ func Relaxed(ctx context.Context) context.Context { return node.Relaxed(ctx) }
 
 func isBuiltinTask(task string) bool { return task == StepsTask || task == store.Locks }
 
-func put[V any](in *map[string]V, key string, v V) {
+func setMapEntry[V any](in *map[string]V, key string, v V) {
 	if *in == nil {
 		*in = make(map[string]V)
 	}

@@ -26,8 +26,8 @@ import (
 type schedulerConfig struct {
 	node.Config
 
-	bases   map[string]*runSettings             // run defaults of locally handled tasks
-	decodes map[string]func(input []byte) error // input validators of those tasks
+	taskDefaults map[string]*runSettings             // run defaults of locally handled tasks
+	decodes      map[string]func(input []byte) error // input validators of those tasks
 
 	codec        Codec // Config.Codec is its internal adapter
 	calendars    map[string][]store.Exclusion
@@ -65,7 +65,7 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 			HandlerLogger: slog.New(telemetry.Standard(math.MinInt)),
 			LogHandler:    telemetry.Standard(slog.LevelWarn),
 		},
-		bases:        make(map[string]*runSettings),
+		taskDefaults: make(map[string]*runSettings),
 		decodes:      make(map[string]func([]byte) error),
 		drainTimeout: defaultDrainTimeout,
 	}
@@ -78,7 +78,7 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 		o.applyScheduler(c)
 	}
 
-	c.settleSchedules() // after all options, since their order is arbitrary
+	c.finalizeSchedules() // after all options, since their order is arbitrary
 	if c.prune && c.App == "" {
 		c.addError(fmt.Errorf("WithPrune requires WithApp to identify the schedules it may delete: %w", ErrInvalid))
 	}
@@ -96,8 +96,8 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 		c.addError(fmt.Errorf("WithAutoRestore requires local or off-site backups: %w", ErrInvalid))
 	}
 
-	for i, fault := range c.errs {
-		c.errs[i] = fmt.Errorf("scheduler: %w", fault)
+	for i, err := range c.errs {
+		c.errs[i] = fmt.Errorf("scheduler: %w", err)
 	}
 	return c, errors.Join(c.errs...)
 }
@@ -123,7 +123,7 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 		p.Background = append(p.Background, func(ctx context.Context) error { return f(ctx, s) })
 	}
 
-	for _, base := range c.bases {
+	for _, base := range c.taskDefaults {
 		if name := base.spec.Queue; name != DefaultQueue {
 			p.HandlerQueues = append(p.HandlerQueues, name)
 		}
@@ -131,8 +131,8 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 	return p
 }
 
-// workerOf builds a remote worker's configuration, rejecting node-only options.
-func workerOf(opts []Option) (node.Config, error) {
+// newWorkerConfig builds a remote worker's configuration, rejecting node-only options.
+func newWorkerConfig(opts []Option) (node.Config, error) {
 	c, err := newSchedulerConfig(opts)
 	errs := []error{err}
 	for _, o := range []struct {
@@ -179,7 +179,7 @@ func workerOf(opts []Option) (node.Config, error) {
 
 func (c *schedulerConfig) clone() *schedulerConfig {
 	d := *c
-	d.Handlers, d.bases, d.decodes = maps.Clone(c.Handlers), maps.Clone(c.bases), maps.Clone(c.decodes)
+	d.Handlers, d.taskDefaults, d.decodes = maps.Clone(c.Handlers), maps.Clone(c.taskDefaults), maps.Clone(c.decodes)
 	d.calendars, d.Queues, d.Triggers = maps.Clone(c.calendars), maps.Clone(c.Queues), maps.Clone(c.Triggers)
 	d.Tenants = maps.Clone(c.Tenants)
 	d.Tasks, d.schedules, d.sources = slices.Clip(c.Tasks), slices.Clip(c.schedules), slices.Clip(c.sources)

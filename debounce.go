@@ -9,23 +9,24 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Debounce merges a burst of calls into one run, which is due delay after the last
-// call. The key, of at most 255 bytes, is scoped to the task, queue and tenant.
+// Debounce merges a burst of enqueue calls with the same key into one run, for
+// example to reindex a document once after many edits. The run gets the last call's
+// input and is due delay after that call; [DebounceMaxDelay] limits the total wait.
+// The key, of at most 255 bytes, is scoped to the task, queue and tenant.
 //
-// While the key has a run that is not yet assigned to a worker, a call replaces that
-// run's input and options, except its [Key], and returns its ID. After that, calls
-// merge into one follow-up run, which starts once the first has finished. So runs of
-// a key execute in order, and the last input is never lost. With a zero delay, the
-// first call runs immediately and later ones cause exactly one more run.
+// Runs of a key execute in order, and the last input is never lost:
+//   - Until the run is assigned to a worker, each call replaces its input and
+//     options, except its [Key], and returns its ID.
+//   - Later calls merge into one follow-up run, which waits for the first. If the
+//     first returns an error, it is canceled rather than retried, unless it has
+//     steps.
+//   - With a zero delay, the first call runs immediately and later ones cause
+//     exactly one more run.
 //
-// A run that has a follow-up is canceled rather than retried after an error, unless
-// it is a workflow with steps. To limit how long calls can postpone a run, use
-// [DebounceMaxDelay].
-//
-// A merged call's ID never becomes a run, but repeating the call with [WithID] has no
-// effect for the cluster's next 250,000 runs and calls. The repeat returns the key's
-// newest unfinished run, or [ErrConflict] if there is none. After
-// [ErrOutcomeUnknown], repeat the call before sending newer input.
+// After [ErrOutcomeUnknown], repeat the call before sending newer input. [WithID]
+// makes that idempotent for the cluster's next 250,000 runs and calls. A merged
+// call's ID never becomes a run, so the repeat returns the key's newest unfinished
+// run, or [ErrConflict] if there is none.
 //
 // Debounce requires format level 2. Using it with [Unique], [In], [At] or an
 // [ExpireAfter] within the delay, or for a step, schedule or [Signal.SendOrStart],
@@ -45,11 +46,11 @@ func DebounceMaxDelay(d time.Duration) RunOption {
 }
 
 // debounceOption is the option that [Debounce] returns. It has its own type so that
-// the fast path in [Call.withShared] can recognize it.
+// the fast path in [Call.withFastPath] can recognize it.
 type debounceOption store.Debounce
 
 func (o *debounceOption) applyRun(s *runSettings)          { s.debounce = (*store.Debounce)(o) }
-func (o *debounceOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, o) }
+func (o *debounceOption) applySchedule(d *scheduleBuilder) { d.runOpts = append(d.runOpts, o) }
 func (o *debounceOption) applyStep(s *stepSettings)        { s.run = append(s.run, o) }
 
 // checkDebounce validates the debounce settings d, which may be nil, against the

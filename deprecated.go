@@ -112,14 +112,14 @@ func Misfire(c CatchUp) ScheduleOption { return c }
 //
 // Deprecated: Use [Between].
 func StartAt(t time.Time) ScheduleOption {
-	return triggerOption(func(tr *Trigger) { tr.data.From = max(nanos(t), 0) })
+	return triggerOption(func(tr *Trigger) { tr.data.From = max(unixNanos(t), 0) })
 }
 
 // EndAt suppresses ticks at or after t. It leaves the start time unchanged.
 //
 // Deprecated: Use [Between].
 func EndAt(t time.Time) ScheduleOption {
-	return triggerOption(func(tr *Trigger) { tr.data.Until = nanos(t) })
+	return triggerOption(func(tr *Trigger) { tr.data.Until = unixNanos(t) })
 }
 
 // Trigger starts a run of a schedule immediately.

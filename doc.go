@@ -28,7 +28,7 @@
 //
 // A [Task] is a kind of work, and a [Run] is one execution of it, made up of one
 // or more attempts. A schedule creates a run at each tick of its [Trigger] and
-// records every tick's outcome in its ledger.
+// records every tick's outcome; see [Scheduler.Ticks].
 //
 // # Guarantees
 //
@@ -88,4 +88,7 @@
 // formats are the first layout (commit a39920b), level 1 (commit d5bda56b) and
 // the current level 2. Where the APIs of those two commits conflict, d5bda56b
 // wins; docs/compatibility.md has the upgrade steps.
+//
+// A feature that "requires format level 2" returns [ErrFormatLevel] until every
+// node of the cluster has been upgraded to support it.
 package scheduler

@@ -134,9 +134,9 @@ func inheritTenant(ctx context.Context, calls []Call) []Call {
 // newEnqueue validates calls and builds the command that enqueues them. Calls with
 // equal options share one encoded copy.
 //
-// The parameter own is true if the caller is a handler running on the target
+// fromLocalHandler is true if the caller is a handler running on the target
 // scheduler. In that case, no call may reuse the ID of the handler's run.
-func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error) {
+func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
 	calls = inheritTenant(ctx, calls)
 	caller := worker.Current(ctx)
 	e := &store.Enqueue{Runs: make([]store.NewRun, len(calls))}
@@ -149,7 +149,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*s
 		}
 
 		set := calls[i].settings
-		if own && caller != nil && !set.id.IsZero() && (set.id == caller.ID() || set.id == caller.First()) { // ErrConflict would look like a successful earlier enqueue
+		if fromLocalHandler && caller != nil && !set.id.IsZero() && (set.id == caller.ID() || set.id == caller.First()) { // ErrConflict would look like a successful earlier enqueue
 			return nil, opError(fmt.Errorf("WithID must not reuse the calling run's ID; use NewRunID: %w", ErrInvalid), "enqueue %q", calls[i].Task())
 		}
 		if set != last {

@@ -93,10 +93,10 @@ func opError(err error, op string, args ...any) error {
 // toPublicError makes an internal error also match the corresponding exported type.
 func toPublicError(err error) error {
 	var typed error
-	if held, ok := errors.AsType[*node.RunConflictError](err); ok {
-		typed = &UniqueError{held.Key, RunID(held.Holder), held.Reason}
-	} else if busy, ok := errors.AsType[*node.OverloadedError](err); ok {
-		typed = (*OverloadedError)(busy)
+	if conflict, ok := errors.AsType[*node.RunConflictError](err); ok {
+		typed = &UniqueError{conflict.Key, RunID(conflict.Holder), conflict.Reason}
+	} else if overloaded, ok := errors.AsType[*node.OverloadedError](err); ok {
+		typed = (*OverloadedError)(overloaded)
 	} else if panicked, ok := errors.AsType[*worker.PanicError](err); ok {
 		typed = (*PanicError)(panicked)
 	}
@@ -245,12 +245,12 @@ func runErrors(err error) (all []*RunError) {
 // shortenRunErrors shortens the RunError messages embedded in a handler's error, so that
 // prefixes do not pile up across nested workflows.
 func shortenRunErrors(err error) error {
-	others := runErrors(err)
-	if len(others) == 0 {
+	nested := runErrors(err)
+	if len(nested) == 0 {
 		return err
 	}
 	text := err.Error()
-	for _, other := range others {
+	for _, other := range nested {
 		text = strings.ReplaceAll(text, other.Error(), fmt.Sprintf("run %v: %v", other.Run, other.Err))
 	}
 	return rewordedError{err, text}

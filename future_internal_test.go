@@ -26,7 +26,7 @@ func FuzzFuture(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := futuresIn(input); !slices.Equal(got, []store.RunID{store.RunID(id), store.RunID(id)}) {
+		if got := findFutureIDs(input); !slices.Equal(got, []store.RunID{store.RunID(id), store.RunID(id)}) {
 			t.Errorf("%s needs %v, want run %v twice", input, got, id)
 		}
 
@@ -38,7 +38,7 @@ func FuzzFuture(f *testing.F) {
 		if err == nil {
 			err = json.Unmarshal(again, &second)
 		}
-		same := first.id == second.id && (first.given == nil) == (second.given == nil) && (first.given == nil || *first.given == *second.given)
+		same := first.id == second.id && (first.value == nil) == (second.value == nil) && (first.value == nil || *first.value == *second.value)
 		if err != nil || !same {
 			t.Errorf("%s became %s: %v", written, again, err)
 		}

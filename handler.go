@@ -25,9 +25,9 @@ func checkDecodes[In any](input []byte) error {
 }
 
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
-	decode, lost := fastjson.Decoder[In](), new(unknownFieldWarner)
+	decode, warner := fastjson.Decoder[In](), new(unknownFieldWarner)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
-		input, err := inputOf(ctx, x)
+		input, err := resolveInput(ctx, x)
 		if err != nil {
 			return nil, err
 		}
@@ -37,8 +37,8 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		if err != nil {
 			return nil, worker.Unreadable(inputDecodeError[In](x.Unquoted(err)))
 		}
-		if !plain && lost.shouldCheck() {
-			lost.warn(x, reflect.TypeFor[In](), fastjson.Unknown[In](input))
+		if !plain && warner.shouldCheck() {
+			warner.warn(x, reflect.TypeFor[In](), fastjson.Unknown[In](input))
 		}
 
 		if err := x.OpenCheckpoint(ctx); err != nil {
@@ -46,8 +46,8 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		}
 
 		// Commit the steps that the handler declared before reporting its result.
-		if had := x.Run().Steps(); had != nil && had.Added > 0 {
-			_, _ = flowOf(ctx) // cancel steps that an earlier release declared and this one does not
+		if steps := x.Run().Steps(); steps != nil && steps.Added > 0 {
+			_, _ = currentWorkflow(ctx) // cancel steps that an earlier release declared and this one does not
 		}
 		out, err := callHandler(ctx, x, f, in)
 		if steps, ok := x.Flow(nil).(*workflowAttempt); ok {
@@ -56,8 +56,8 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 				return nil, nil
 			}
 		}
-		if busy, is := errors.AsType[*OverloadedError](err); is && busy.RetryAfter > 0 && !workflow.IsFinal(err) && !x.Run().Spec.AtMostOnce {
-			return nil, worker.Snooze(busy.RetryAfter)
+		if overloaded, is := errors.AsType[*OverloadedError](err); is && overloaded.RetryAfter > 0 && !workflow.IsFinal(err) && !x.Run().Spec.AtMostOnce {
+			return nil, worker.Snooze(overloaded.RetryAfter)
 		}
 		if err != nil {
 			return nil, handlerError(x, err)
@@ -113,14 +113,14 @@ func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(c
 
 func inputDecodeError[In any](err error) error {
 	in := reflect.TypeFor[In]()
-	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case !ok:
 		return fmt.Errorf("decode input: %w; expected %v (did the input type change?)", err, in)
-	case wrong.Field == "":
-		return fmt.Errorf("decode input: got a JSON %s, expected %v (did the input type change?)", wrong.Value, in)
+	case typeErr.Field == "":
+		return fmt.Errorf("decode input: got a JSON %s, expected %v (did the input type change?)", typeErr.Value, in)
 	}
-	return fmt.Errorf("decode input: field %s is a JSON %s, but %v expects %v (did the input type change?)", wrong.Field, wrong.Value, in, wrong.Type)
+	return fmt.Errorf("decode input: field %s is a JSON %s, but %v expects %v (did the input type change?)", typeErr.Field, typeErr.Value, in, typeErr.Type)
 }
 
 // unknownFieldWarner warns, once per process, about input fields that the task's type does
@@ -132,10 +132,10 @@ type unknownFieldWarner struct {
 
 // shouldCheck reports whether to check this input for unknown fields. Inputs are
 // sampled, because the check costs more than decoding.
-func (l *unknownFieldWarner) shouldCheck() bool {
+func (w *unknownFieldWarner) shouldCheck() bool {
 	const all = 1000
-	n := l.inputs.Add(1)
-	return !l.warned.Load() && (n <= all || n%all == 0)
+	n := w.inputs.Add(1)
+	return !w.warned.Load() && (n <= all || n%all == 0)
 }
 
 const (
@@ -143,17 +143,17 @@ const (
 	keyType   = "type"
 )
 
-func (l *unknownFieldWarner) warn(x *worker.Execution, in reflect.Type, names []string) {
-	if len(names) > 0 && !l.warned.Swap(true) {
+func (w *unknownFieldWarner) warn(x *worker.Execution, in reflect.Type, names []string) {
+	if len(names) > 0 && !w.warned.Swap(true) {
 		x.Logger().Warn("ignoring unknown input fields; was a field renamed?",
 			keyFields, names, keyType, in.String())
 	}
 }
 
-// inputOf returns the handler's input, which may be another workflow step's result.
-func inputOf(ctx context.Context, x *worker.Execution) ([]byte, error) {
+// resolveInput returns the handler's input, which may be another workflow step's result.
+func resolveInput(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	r := x.Run()
-	if r.Step == nil || !bytes.HasPrefix(r.Input, []byte(resultOf)) {
+	if r.Step == nil || !bytes.HasPrefix(r.Input, []byte(resultRefPrefix)) {
 		input, err := x.Input(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("decode input: %w", err)
@@ -161,12 +161,12 @@ func inputOf(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		return input, nil
 	}
 
-	text := bytes.TrimSuffix(r.Input[len(resultOf):], []byte(`"}`))
-	of, err := store.ParseRunID(string(text))
+	text := bytes.TrimSuffix(r.Input[len(resultRefPrefix):], []byte(`"}`))
+	sourceID, err := store.ParseRunID(string(text))
 	client := x.Host().(Client)
-	run, known := endedRun(client, RunID(of))
+	run, known := findFinishedRun(client, RunID(sourceID))
 	if err == nil && !known {
-		run, err = awaitKnown(ctx, client, RunID(of))
+		run, err = awaitExisting(ctx, client, RunID(sourceID))
 	}
 	if err == nil {
 		run, err = run.withDecodedResult(ctx, client)
@@ -229,28 +229,28 @@ func (x *Execution) Schedule() string { return x.attempt.Schedule() }
 //
 // For other runs, it returns the attempt's due time in UTC.
 func (x *Execution) ScheduledAt() time.Time {
-	return x.attempt.ScheduledAt().In(zoneNamed(x.attempt.Run().Spec.Zone))
+	return x.attempt.ScheduledAt().In(loadZoneOrUTC(x.attempt.Run().Spec.Zone))
 }
 
-// Since returns the start of the period that a scheduled run covers: the
-// ScheduledAt of the schedule's latest successful run when this run was created.
-// The period therefore includes missed, skipped, merged and failed ticks. It is the
-// same for every attempt, and is empty if a later manual run has already covered a
-// late tick.
+// Since returns the start of the period that a scheduled run should process, which
+// ends at [Execution.ScheduledAt]. Use it for incremental jobs such as exports.
 //
-// Until a run succeeds, the period starts one tick before the schedule's first, or
-// at the schedule's creation if that tick cannot be computed. A backfilled run
-// covers the period before its own tick.
-//
-// Since is zero for unscheduled runs and when only a [Custom] trigger could compute
-// the previous tick. Periods can overlap under [OverlapAllow], and when a run is
-// backfilled or manually retried after a later one succeeded.
+// It is the ScheduledAt of the schedule's last successful run, so missed, skipped,
+// merged and failed ticks leave no gaps. The value is fixed when the run is
+// created, and is zero for unscheduled runs. Special cases:
+//   - Until a run succeeds, the period starts one tick before the schedule's first,
+//     or at the schedule's creation if that tick cannot be computed.
+//   - A backfilled run covers the period before its own tick.
+//   - The period of a late tick is empty if a later manual run has covered it.
+//   - Since is zero if only a [Custom] trigger could compute the previous tick.
+//   - Periods can overlap under [OverlapAllow], and when a run is backfilled or
+//     manually retried after a later one succeeded.
 func (x *Execution) Since() time.Time {
 	r := x.attempt.Run()
 	if r.More == nil || r.More.Since == 0 {
 		return time.Time{}
 	}
-	return time.Unix(0, r.More.Since).In(zoneNamed(r.Spec.Zone))
+	return time.Unix(0, r.More.Since).In(loadZoneOrUTC(r.Spec.Zone))
 }
 
 // Run returns the run as of the start of this attempt, with current progress.
@@ -264,7 +264,7 @@ func (x *Execution) runWithoutOptions() Run {
 	if r.Clock == store.Elapsed {
 		wall = x.attempt.Due().UnixNano()
 	}
-	v := view(r, wall, elapsed)
+	v := publicRun(r, wall, elapsed)
 	v.Progress, v.Note = x.attempt.Said()
 	return v
 }

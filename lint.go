@@ -74,7 +74,7 @@ func (f Finding) String() string {
 // Invalid declarations produce a joined error, with line and column for files.
 func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Finding, err error) {
 	defer annotate(&err, "lint")
-	p, started, err := plan(ctx, s, declared)
+	p, started, err := planDryRun(ctx, s, declared)
 	if err != nil {
 		return nil, err
 	}
@@ -93,20 +93,20 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	if err := s.awaitReadable(ctx); err != nil {
 		return Schedule{}, nil, err
 	}
-	d, was, err := componentsOf(s).reconciler.Draft(id, uint64(version), fields)
+	d, current, err := componentsOf(s).reconciler.Draft(id, uint64(version), fields)
 	if err != nil {
 		return Schedule{}, nil, err
 	}
-	if was != nil && d.Only != was.Version {
-		return Schedule{}, nil, fmt.Errorf("version mismatch: the schedule's current version is %d: %w", was.Version, ErrConflict)
+	if current != nil && d.Only != current.Version {
+		return Schedule{}, nil, fmt.Errorf("version mismatch: the schedule's current version is %d: %w", current.Version, ErrConflict)
 	}
 	if err := d.CheckFires(); err != nil {
 		return Schedule{}, nil, err
 	}
 
-	as := componentsOf(s).cfg.declarations()
-	as.Schedules, as.File, as.Sources = []*reconcile.ScheduleDefinition{d}, "", nil
-	p, err := componentsOf(s).reconciler.Plan(ctx, as, true, 0)
+	decls := componentsOf(s).cfg.declarations()
+	decls.Schedules, decls.File, decls.Sources = []*reconcile.ScheduleDefinition{d}, "", nil
+	p, err := componentsOf(s).reconciler.Plan(ctx, decls, true, 0)
 	if err != nil {
 		return Schedule{}, nil, err
 	}
@@ -118,7 +118,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for i := range p.Schedules {
 		if p.Schedules[i].ID == id {
-			sc = viewSchedule(p.Schedules[i].Schedule, wall, elapsed)
+			sc = publicSchedule(p.Schedules[i].Schedule, wall, elapsed)
 		}
 	}
 	return sc, slices.DeleteFunc(all, func(f Finding) bool { return f.Schedule != id }), nil
@@ -131,11 +131,11 @@ func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (
 		}
 	}
 
-	meant, err := forecast.Lint(ctx, p.Schedules, time.Unix(0, p.Wall), p.History)
+	findings, err := forecast.Lint(ctx, p.Schedules, time.Unix(0, p.Wall), p.History)
 	if err != nil {
 		return nil, err
 	}
-	all := slices.Concat(p.Rejected, meant)
+	all := slices.Concat(p.Rejected, findings)
 	forecast.Sort(all)
 	for _, f := range all {
 		found = append(found, Finding(f))
@@ -143,18 +143,18 @@ func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (
 	return found, nil
 }
 
-// plan computes the schedules that would exist if the options in declared were applied.
-func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Plan, started bool, err error) {
+// planDryRun computes the schedules that would exist if the options in declared were applied.
+func planDryRun(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Plan, started bool, err error) {
 	if started = componentsOf(s).node.Started(); started {
 		if err := s.awaitReadable(ctx); err != nil {
 			return nil, true, err
 		}
 	}
-	as, err := componentsOf(s).cfg.with(declared, started)
+	decls, err := componentsOf(s).cfg.with(declared, started)
 	if err != nil {
 		return nil, started, err
 	}
-	p, err = componentsOf(s).reconciler.Plan(ctx, as, started, componentsOf(s).cfg.Clock.Now().UnixNano())
+	p, err = componentsOf(s).reconciler.Plan(ctx, decls, started, componentsOf(s).cfg.Clock.Now().UnixNano())
 	return p, started, err
 }
 
@@ -186,7 +186,7 @@ func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Conf
 			}
 		}
 	}
-	as := all.declarations()
-	all.errs = append(all.errs, as.FinalizeDeclared(as.Schedules[own:])...)
-	return as, errors.Join(all.errs...)
+	decls := all.declarations()
+	all.errs = append(all.errs, decls.FinalizeDeclared(decls.Schedules[own:])...)
+	return decls, errors.Join(all.errs...)
 }

@@ -54,7 +54,7 @@ func WithNodeID(id string) Option {
 type Retention struct {
 	MaxAge   time.Duration
 	MaxRuns  int64
-	MaxTicks int64 // ledger rows; consecutive ticks with the same outcome share a row
+	MaxTicks int64 // tick history rows; consecutive ticks with the same outcome share a row
 	MaxBytes int64
 }
 

@@ -46,7 +46,7 @@ func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Ha
 		c.addError(fmt.Errorf("task %q: %w", name, &OptionConflictError{Option: "WithHandler", Other: "Broadcast", Reason: "register the handler for the task that was passed to Broadcast"}))
 	default:
 		c.Handlers[name] = withBroadcast(h)
-		c.bases[name] = base
+		c.taskDefaults[name] = base
 		c.decodes[name] = decodes
 	}
 }

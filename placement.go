@@ -67,9 +67,9 @@ func Preemptible() RunOption {
 	return runOption(func(s *runSettings) { s.spec.Preemptible = true })
 }
 
-// SetCanary routes a share of a task's runs to workers of the given version and the
-// rest to other workers. A worker's version is its "version" label ([WithLabel])
-// or, failing that, its [WithApp] generation.
+// SetCanary tests a new release by routing a share of a task's runs to workers of
+// the given version, and the rest to other workers. A worker's version is its
+// "version" label ([WithLabel]) or, failing that, its [WithApp] generation.
 //
 // c.Share selects whole tenants, and c.Tenants are always selected. Runs without a
 // tenant are selected individually, and their retries stay on the same side. If one
@@ -120,8 +120,8 @@ func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 func WithLabel(label, value string) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		c.addError(cmp.Or(runspec.CheckLabel(label), runspec.CheckName("value of label "+label, value)))
-		at, twice := slices.BinarySearchFunc(c.Labels, label, func(l store.Pair, key string) int { return cmp.Compare(l.Key, key) })
-		if twice {
+		at, exists := slices.BinarySearchFunc(c.Labels, label, func(l store.Pair, key string) int { return cmp.Compare(l.Key, key) })
+		if exists {
 			c.addError(fmt.Errorf("label %q: %w", label, ErrDuplicate))
 			return
 		}
@@ -137,8 +137,8 @@ func WithResource(resource string, n int) Option {
 			c.addError(fmt.Errorf("amount %d of resource %q must be between 1 and 2147483647: %w", n, resource, ErrInvalid))
 			return
 		}
-		at, twice := slices.BinarySearchFunc(c.Resources, resource, func(u store.Use, name string) int { return cmp.Compare(u.Name, name) })
-		if twice {
+		at, exists := slices.BinarySearchFunc(c.Resources, resource, func(u store.Use, name string) int { return cmp.Compare(u.Name, name) })
+		if exists {
 			c.addError(fmt.Errorf("resource %q: %w", resource, ErrDuplicate))
 			return
 		}

@@ -89,8 +89,7 @@ const (
 	ByKey Routing = store.RouteByKey
 )
 
-// record validates r and returns its stored form.
-func (r Routing) record() (string, error) {
+func (r Routing) toStored() (string, error) {
 	switch r {
 	case "", LeastLoaded:
 		return store.RouteLeastLoaded, nil
@@ -126,12 +125,12 @@ func (b Breaker) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON implements [json.Unmarshaler]. Within is a string like "1m".
 // Unknown fields are rejected.
 func (b *Breaker) UnmarshalJSON(data []byte) (err error) {
-	var read breakerJSON
-	if err := decodeStrict(data, &read); err != nil {
+	var decoded breakerJSON
+	if err := decodeStrict(data, &decoded); err != nil {
 		return err
 	}
-	*b = Breaker{Share: read.Share, Min: read.Min}
-	b.Within, err = durationOf("within", read.Within)
+	*b = Breaker{Share: decoded.Share, Min: decoded.Min}
+	b.Within, err = parseDurationField("within", decoded.Within)
 	return err
 }
 
@@ -143,8 +142,8 @@ func decodeStrict(data []byte, to any) error {
 	return dec.Decode(to)
 }
 
-// durationOf parses a duration. An empty string is zero.
-func durationOf(field, text string) (time.Duration, error) {
+// parseDurationField parses a duration. An empty string is zero.
+func parseDurationField(field, text string) (time.Duration, error) {
 	if text == "" {
 		return 0, nil
 	}
@@ -155,10 +154,11 @@ func durationOf(field, text string) (time.Duration, error) {
 	return d, nil
 }
 
-func breakerOf(b store.Breaker) Breaker { return Breaker{b.Share, int(b.Min), time.Duration(b.Within)} }
+func publicBreaker(b store.Breaker) Breaker {
+	return Breaker{b.Share, int(b.Min), time.Duration(b.Within)}
+}
 
-// record validates b and returns its stored form.
-func (b Breaker) record(field string) (store.Breaker, error) {
+func (b Breaker) toStored(field string) (store.Breaker, error) {
 	switch {
 	case b == Breaker{}:
 		return store.Breaker{}, nil
@@ -195,42 +195,41 @@ func (r Rate) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON implements [json.Unmarshaler]. Per is a string like "1m". Unknown
 // fields are rejected.
 func (r *Rate) UnmarshalJSON(data []byte) (err error) {
-	var read rateJSON
-	if err := decodeStrict(data, &read); err != nil {
+	var decoded rateJSON
+	if err := decodeStrict(data, &decoded); err != nil {
 		return err
 	}
-	*r = Rate{N: read.N, Burst: read.Burst}
-	r.Per, err = durationOf("per", read.Per)
+	*r = Rate{N: decoded.N, Burst: decoded.Burst}
+	r.Per, err = parseDurationField("per", decoded.Per)
 	return err
 }
 
-func rateOf(r store.Rate) Rate { return Rate{int(r.N), time.Duration(r.Per), int(r.Burst)} }
+func publicRate(r store.Rate) Rate { return Rate{int(r.N), time.Duration(r.Per), int(r.Burst)} }
 
-// record validates r and returns its stored form.
-func (r Rate) record(what string) (store.Rate, error) {
+func (r Rate) toStored(label string) (store.Rate, error) {
 	switch {
 	case r == Rate{}:
 		return store.Rate{}, nil
 	case r.N <= 0 || r.N > math.MaxInt32 || r.Per <= 0:
-		return store.Rate{}, fmt.Errorf("%s of %d runs in %v: N and Per must be positive: %w", what, r.N, r.Per, ErrInvalid)
+		return store.Rate{}, fmt.Errorf("%s of %d runs in %v: N and Per must be positive: %w", label, r.N, r.Per, ErrInvalid)
 	case r.Burst < 0 || r.Burst > math.MaxInt32:
-		return store.Rate{}, fmt.Errorf("%s: Burst must be between 0 and 2147483647, got %d: %w", what, r.Burst, ErrInvalid)
+		return store.Rate{}, fmt.Errorf("%s: Burst must be between 0 and 2147483647, got %d: %w", label, r.Burst, ErrInvalid)
 	}
 	return store.Rate{N: uint32(r.N), Per: int64(r.Per), Burst: uint32(r.Burst)}, nil
 }
 
-func (q Queue) record(name string) (store.Queue, error) {
+func (q Queue) toStored(name string) (store.Queue, error) {
 	if err := runspec.CheckName("queue name", name); err != nil {
 		return store.Queue{}, err
 	}
 	if err := q.checkLimits(); err != nil {
 		return store.Queue{}, err
 	}
-	rate, err := q.Rate.record("rate")
-	keyRate, keyErr := q.KeyRate.record("key rate")
-	breaker, breakerErr := q.Breaker.record("Breaker")
-	keyBreaker, keyBreakerErr := q.KeyBreaker.record("KeyBreaker")
-	routing, routeErr := q.Routing.record()
+	rate, err := q.Rate.toStored("rate")
+	keyRate, keyErr := q.KeyRate.toStored("key rate")
+	breaker, breakerErr := q.Breaker.toStored("Breaker")
+	keyBreaker, keyBreakerErr := q.KeyBreaker.toStored("KeyBreaker")
+	routing, routeErr := q.Routing.toStored()
 	return store.Queue{
 		Name: name, Limit: uint32(q.Limit), KeyLimit: uint32(q.KeyLimit), Rate: rate, KeyRate: keyRate, MaxWaiting: uint32(q.MaxWaiting),
 		Breaker: breaker, Routing: routing, StrictRate: q.StrictRate,
@@ -281,7 +280,7 @@ func Cost(n int) RunOption {
 // Queue{} removes the limits, but the queue remains listed.
 func (s *Scheduler) SetQueue(ctx context.Context, name string, q Queue) (err error) {
 	defer annotate(&err, "set queue %q", name)
-	rec, err := q.record(name)
+	rec, err := q.toStored(name)
 	if err := cmp.Or(s.check(), err); err != nil {
 		return err
 	}
@@ -315,16 +314,16 @@ func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) err
 // the declaration is new or has changed, so [Scheduler.SetQueue] changes survive
 // restarts. Older generations ([WithApp]) do not overwrite it.
 func WithQueue(name string, q Queue) Option {
-	rec, err := q.record(name)
+	rec, err := q.toStored(name)
 	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Queues, "queue", name, rec, err) })
 }
 
-func (c *schedulerConfig) addQueue(all map[string]store.Queue, what, name string, rec store.Queue, err error) {
-	if _, twice := all[name]; twice {
+func (c *schedulerConfig) addQueue(all map[string]store.Queue, label, name string, rec store.Queue, err error) {
+	if _, exists := all[name]; exists {
 		err = cmp.Or(err, ErrDuplicate)
 	}
 	if err != nil {
-		c.addError(fmt.Errorf("%s %q: %w", what, name, err))
+		c.addError(fmt.Errorf("%s %q: %w", label, name, err))
 		return
 	}
 	all[name] = rec
@@ -352,19 +351,19 @@ type Tenant struct {
 	Calls        Rate // rate limit on enqueued runs and schedule changes; a large batch delays the next call
 }
 
-func (t Tenant) record(name string) (store.Queue, error) {
+func (t Tenant) toStored(name string) (store.Queue, error) {
 	if name != "" { // "" is the default tenant
 		if err := runspec.CheckName("tenant name", name); err != nil {
 			return store.Queue{}, err
 		}
 	}
 
-	for _, bound := range []struct {
-		n    int
-		what string
-	}{{t.Limit, "limit must be between 0 and Unlimited, got %d"}, {t.MaxWaiting, "MaxWaiting must be between 0 and Unlimited, got %d"}, {t.MaxSchedules, "MaxSchedules must be between 0 and Unlimited, got %d"}} {
-		if bound.n < 0 || bound.n > Unlimited {
-			return store.Queue{}, fmt.Errorf(bound.what+": %w", bound.n, ErrInvalid)
+	for _, limit := range []struct {
+		n     int
+		label string
+	}{{t.Limit, "limit"}, {t.MaxWaiting, "MaxWaiting"}, {t.MaxSchedules, "MaxSchedules"}} {
+		if limit.n < 0 || limit.n > Unlimited {
+			return store.Queue{}, fmt.Errorf("%s must be between 0 and Unlimited, got %d: %w", limit.label, limit.n, ErrInvalid)
 		}
 	}
 
@@ -377,8 +376,8 @@ func (t Tenant) record(name string) (store.Queue, error) {
 	if name == AnyTenant && t.Like != "" { // inheritance stops at AnyTenant
 		return store.Queue{}, fmt.Errorf("AnyTenant cannot inherit from another tenant, got Like %q: %w", t.Like, ErrInvalid)
 	}
-	rate, err := t.Rate.record("rate")
-	calls, callsErr := t.Calls.record("call rate")
+	rate, err := t.Rate.toStored("rate")
+	calls, callsErr := t.Calls.toStored("call rate")
 	return store.Queue{
 		Name: store.TenantQueue(name), Like: t.Like, Weight: uint32(t.Weight), Limit: uint32(t.Limit), Rate: rate,
 		MaxWaiting: uint32(t.MaxWaiting), MaxSchedules: uint32(t.MaxSchedules), Calls: calls,
@@ -390,7 +389,7 @@ func (t Tenant) record(name string) (store.Queue, error) {
 // tenant or one that sets Like itself.
 func (s *Scheduler) SetTenant(ctx context.Context, name string, t Tenant) (err error) {
 	defer annotate(&err, "set tenant %q", name)
-	rec, err := t.record(name)
+	rec, err := t.toStored(name)
 	if err := cmp.Or(s.check(), err); err != nil {
 		return err
 	}
@@ -414,7 +413,7 @@ func (s *Scheduler) ResumeTenant(ctx context.Context, name string) (err error) {
 }
 
 func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) error {
-	rec, err := Tenant{}.record(name)
+	rec, err := Tenant{}.toStored(name)
 	if err := cmp.Or(s.check(), err); err != nil {
 		return err
 	}
@@ -427,6 +426,6 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 
 // WithTenant declares a tenant's configuration at startup, like [WithQueue].
 func WithTenant(name string, t Tenant) Option {
-	rec, err := t.record(name)
+	rec, err := t.toStored(name)
 	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Tenants, "tenant", name, rec, err) })
 }

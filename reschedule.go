@@ -30,7 +30,7 @@ func (s *Scheduler) Reschedule(ctx context.Context, id RunID, opts ...RunOption)
 	if err != nil {
 		return err
 	}
-	if err := s.checkFor(ctx, id); err != nil {
+	if err := s.checkAndSyncRun(ctx, id); err != nil {
 		return err
 	}
 	return componentsOf(s).node.Runs.Reschedule(ctx, c)

@@ -60,7 +60,7 @@ func (r Router) forNode(s *Scheduler) node.WorkerScoreFunc {
 		candidates := make([]RouteCandidate, len(workers))
 		for i, w := range workers {
 			if _, ok := views[w.WorkerInfo]; !ok {
-				views[w.WorkerInfo] = s.workerView(w.WorkerInfo)
+				views[w.WorkerInfo] = s.publicWorker(w.WorkerInfo)
 			}
 			candidates[i] = RouteCandidate{
 				Worker: views[w.WorkerInfo], Succeeded: w.Succeeded, Failed: w.Failed,

@@ -136,10 +136,10 @@ type Run struct {
 	// attempts before format level 2, it is empty once that process has exited.
 	Worker string `json:"worker,omitzero"`
 
-	Attempt    int    `json:"attempt,omitzero"`    // leases granted so far
-	Fence      uint64 `json:"fence,omitzero"`      // of the current or last lease
+	Attempt    int    `json:"attempt,omitzero"`    // times assigned to a worker
+	Fence      uint64 `json:"fence,omitzero"`      // latest fencing token; see [Execution.Fence]
 	Failures   int    `json:"failures,omitzero"`   // handler errors since a step of the run last finished
-	Crashes    int    `json:"crashes,omitzero"`    // lost leases
+	Crashes    int    `json:"crashes,omitzero"`    // attempts that lost their worker
 	Interrupts int    `json:"interrupts,omitzero"` // attempts stopped by shutdown, or lost while waiting, since the last checkpoint
 	Snoozes    int    `json:"snoozes,omitzero"`
 
@@ -239,7 +239,7 @@ func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 			c.addError(fmt.Errorf("WithOnFailed: nil function: %w", ErrInvalid))
 		}
 		c.Failed = func(ctx context.Context, r *store.Run, wall, elapsed int64) {
-			f(ctx, withOptions(view(r, wall, elapsed), r))
+			f(ctx, withOptions(publicRun(r, wall, elapsed), r))
 		}
 	})
 }
@@ -253,7 +253,7 @@ func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
 			c.addError(fmt.Errorf("WithOnRecovered: nil function: %w", ErrInvalid))
 		}
 		c.Recovered = func(ctx context.Context, r *store.Run, wall, elapsed int64) {
-			f(ctx, withOptions(view(r, wall, elapsed), r))
+			f(ctx, withOptions(publicRun(r, wall, elapsed), r))
 		}
 	})
 }
@@ -269,12 +269,12 @@ type Attempt struct {
 	Error    string    `json:"error,omitzero"`
 }
 
-// view converts a stored run to a Run, given the current clock readings.
-func view(r *store.Run, wall, elapsed int64) Run {
+// publicRun converts a stored run to a Run, given the current clock readings.
+func publicRun(r *store.Run, wall, elapsed int64) Run {
 	v := Run{
 		ID: RunID(r.ID), Task: r.Spec.Task, Queue: r.Spec.Queue, Tenant: r.Spec.Tenant, Priority: PriorityClass(r.Spec.Priority),
-		State: RunState(r.Phase(wall, elapsed)), Due: instantOn(r.Clock, r.Due, wall, elapsed), Created: instant(r.Created),
-		Started: instant(r.Started), Finished: instant(r.Finished),
+		State: RunState(r.Phase(wall, elapsed)), Due: timeOnClock(r.Clock, r.Due, wall, elapsed), Created: timeFromNanos(r.Created),
+		Started: timeFromNanos(r.Started), Finished: timeFromNanos(r.Finished),
 		Attempt: int(r.Attempt), Fence: r.Fence, Failures: int(r.Failures), Crashes: int(r.Crashes),
 		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Worker: r.Worker,
 	}
@@ -309,17 +309,17 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		return v
 	}
 	if v.Schedule = m.Schedule; m.Nominal != 0 {
-		v.Nominal = instant(m.Nominal).In(zoneNamed(r.Spec.Zone))
+		v.Nominal = timeFromNanos(m.Nominal).In(loadZoneOrUTC(r.Spec.Zone))
 	}
 	v.TimedOut, v.FailedInARow, v.FailedAttempts = m.TimedOut, int(m.Failing), int(m.FailedAttempts)
 	v.Undone = m.Steps != nil && m.Steps.Undone
 	v.Paused = m.Steps != nil && m.Steps.Paused && !r.State.Final()
 	v.Canceled = r.State == store.Canceled || m.Steps != nil && m.Steps.Ending == store.Canceled
 	if r.Step != nil && r.Step.Kind == store.StepSleep && !r.State.Final() && m.ExpireAt != 0 {
-		v.Due = instantOn(store.Elapsed, m.ExpireAt, wall, elapsed)
+		v.Due = timeOnClock(store.Elapsed, m.ExpireAt, wall, elapsed)
 	}
 	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, m.Result, cmp.Or(m.Error, v.Error), m.Panicked
-	v.Meta = metaOf(m.Meta)
+	v.Meta = metaMap(m.Meta)
 	v.OutcomeUnknown = r.OutcomeUnknown()
 	if d := m.Debounce; d != nil {
 		if v.DebounceKey, v.DebouncedCalls = d.Key, int(d.Calls); !d.Behind.IsZero() {
@@ -332,14 +332,14 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	}
 	for _, a := range m.Attempts {
 		v.Attempts = append(v.Attempts, Attempt{
-			Number: int(a.Number), Fence: a.Fence, Started: instant(a.Started), Finished: instant(a.Finished),
+			Number: int(a.Number), Fence: a.Fence, Started: timeFromNanos(a.Started), Finished: timeFromNanos(a.Finished),
 			Outcome: a.Outcome.String(), Error: a.Error, Worker: a.Worker,
 		})
 	}
 	return v
 }
 
-// withOptions fills v.Options from the stored run r. It is separate from [view] so
+// withOptions fills v.Options from the stored run r. It is separate from [publicRun] so
 // that executing a run and reading its result do not pay for building the map.
 func withOptions(v Run, r *store.Run) Run {
 	if v.StepKind == "" { // inline, signal and timer steps do not run a task
@@ -356,7 +356,7 @@ func (r *Run) mergeProgress(h worker.Running) {
 	}
 }
 
-func metaOf(pairs []store.Pair) map[string]string {
+func metaMap(pairs []store.Pair) map[string]string {
 	if len(pairs) == 0 {
 		return nil
 	}
@@ -367,19 +367,19 @@ func metaOf(pairs []store.Pair) map[string]string {
 	return meta
 }
 
-// instantOn converts the timestamp at to a time.Time. c specifies whether the
+// timeOnClock converts the timestamp at to a time.Time. c specifies whether the
 // timestamp is on the wall clock or the monotonic clock. The current readings of
 // those clocks, wall and elapsed, give the offset between them. All values are in
 // nanoseconds.
-func instantOn(c store.Clock, at, wall, elapsed int64) time.Time {
+func timeOnClock(c store.Clock, at, wall, elapsed int64) time.Time {
 	if c == store.Elapsed {
 		at += min(wall-elapsed, math.MaxInt64-at) // saturate for unbounded delays
 	}
-	return instant(at)
+	return timeFromNanos(at)
 }
 
-// instant converts Unix nanoseconds to UTC, and 0 to the zero time.
-func instant(ns int64) time.Time {
+// timeFromNanos converts Unix nanoseconds to UTC, and 0 to the zero time.
+func timeFromNanos(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}
 	}
@@ -435,7 +435,7 @@ func (c payloadCodecAdapter) Decode(ctx context.Context, r *store.Run, data []by
 
 // codecView returns the fields of r that are exposed to a Codec.
 func codecView(r *store.Run) Run {
-	v := view(r, 0, 0)
+	v := publicRun(r, 0, 0)
 	return Run{
 		ID: v.ID, Task: v.Task, Queue: v.Queue, Tenant: v.Tenant, Meta: v.Meta, UniqueKey: v.UniqueKey,
 		Schedule: v.Schedule, Parent: v.Parent, Step: v.Step,

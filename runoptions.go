@@ -22,7 +22,7 @@ type RunOption interface {
 type runOption func(*runSettings)
 
 func (f runOption) applyRun(s *runSettings)          { f(s) }
-func (f runOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, f) }
+func (f runOption) applySchedule(d *scheduleBuilder) { d.runOpts = append(d.runOpts, f) }
 
 // runSettings holds resolved run options. After encode it is shared and immutable.
 type runSettings struct {
@@ -100,7 +100,7 @@ func (s *runSettings) encode() {
 }
 
 // The options returned by [Key] and [ForTenant] have their own types so that the
-// fast path in [Call.withShared] can recognize them.
+// fast path in [Call.withFastPath] can recognize them.
 type (
 	concurrencyKeyOption string
 	tenantOption         string
@@ -111,7 +111,7 @@ func (k concurrencyKeyOption) applyRun(s *runSettings) {
 	s.spec.Key = string(k)
 }
 
-func (k concurrencyKeyOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, k) }
+func (k concurrencyKeyOption) applySchedule(d *scheduleBuilder) { d.runOpts = append(d.runOpts, k) }
 func (k concurrencyKeyOption) applyStep(s *stepSettings)        { s.run = append(s.run, k) }
 
 func (name tenantOption) applyRun(s *runSettings) {
@@ -122,13 +122,13 @@ func (name tenantOption) applyRun(s *runSettings) {
 	s.spec.Tenant = string(name)
 }
 
-func (name tenantOption) applySchedule(d *scheduleBuilder) { d.how = append(d.how, name) }
+func (name tenantOption) applySchedule(d *scheduleBuilder) { d.runOpts = append(d.runOpts, name) }
 func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.run, name) }
 
-// withShared is a fast path that applies opts without copying c's settings. It
+// withFastPath is a fast path that applies opts without copying c's settings. It
 // supports only [Key], [ForTenant] and [Debounce]. If it returns false, as it does
 // for any other option or an invalid value, the caller must use the slow path.
-func (c Call) withShared(opts []RunOption) (Call, bool) {
+func (c Call) withFastPath(opts []RunOption) (Call, bool) {
 	for _, o := range opts {
 		switch o := o.(type) {
 		case concurrencyKeyOption:
@@ -139,7 +139,7 @@ func (c Call) withShared(opts []RunOption) (Call, bool) {
 			if c.settings.tenants == nil {
 				return c, false
 			}
-			c.settings = c.settings.tenants.of(c.settings, o)
+			c.settings = c.settings.tenants.get(c.settings, o)
 		case *debounceOption:
 			if c.debounce = (*store.Debounce)(o); c.settings.checkDebounce(c.debounce) != nil {
 				return c, false
@@ -159,7 +159,7 @@ type tenantCache struct {
 
 func newTenantCache() *tenantCache { return &tenantCache{seed: maphash.MakeSeed()} }
 
-func (t *tenantCache) of(s *runSettings, name tenantOption) *runSettings {
+func (t *tenantCache) get(s *runSettings, name tenantOption) *runSettings {
 	at := &t.sets[maphash.String(t.seed, string(name))%uint64(len(t.sets))]
 	if set := at.Load(); set != nil && set.spec.Tenant == string(name) {
 		return set

@@ -46,9 +46,10 @@ func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, err
 
 // Cancel cancels a run. A pending run never starts. A running handler's context is
 // canceled with [ErrCanceled] and its result is discarded. Side effects are not
-// reverted, except by [Undo] steps. A run that has called [Step], or has an ordered
-// or debounce key, finishes only when its handler returns, which Cancel awaits for
-// up to two seconds.
+// reverted, except by [Undo] steps.
+//
+// A run that uses [Step], [Debounce] or a key in an ordered queue finishes only
+// when its handler returns. Cancel waits up to two seconds for that.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or only its [Undo]
 // and [Finally] steps remain.
@@ -60,22 +61,23 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 	return workflow.Cancel(ctx, store.RunID(id), componentsOf(s).node.Runs.Cancel)
 }
 
-// RetryNow starts a waiting run immediately, along with any of its steps that are
-// waiting for their next attempt.
+// RetryNow retries a failed, canceled or expired run, from its last checkpoint and
+// with a new retry budget. If the run is still pending, RetryNow skips its delay or
+// backoff, and the backoff of its steps.
 //
-// A failed, canceled or expired run resumes from its last checkpoint with a new
-// retry budget. A workflow repeats its interrupted steps, the failed steps that its
-// handler never observed, and those whose errors the handler's error wraps. If that
-// error wraps none, it repeats the failed steps observed since the handler last
-// declared a step. All other steps keep their outcomes, except [Finally] steps and
-// the steps they cleaned up. A failed child workflow resumes in the same way. A run
-// whose steps were undone cannot resume: use [Scheduler.RunAgain].
+// A workflow, and any failed child workflow, repeats only these steps:
+//   - interrupted steps, and failed steps that the handler never observed
+//   - steps whose errors the handler's error wraps or, if there are none, the
+//     failed steps it observed after declaring its last step
+//   - [Finally] steps and the steps they cleaned up
 //
-// A failed [Undo] or [Finally] step can be retried by its own ID, and keeps its
-// idempotency key. For a run with [Run].FailedCleanup, RetryNow retries those steps
-// instead of the run, unless they are all Finally steps and the run can resume. The
-// state of the run does not change, and the steps do not wait for newer runs of its
-// schedule or key.
+// A workflow whose steps were compensated cannot resume; use [Scheduler.RunAgain].
+//
+// To retry a failed [Undo] or [Finally] step, pass its ID. Passing the workflow's
+// ID retries all of [Run].FailedCleanup instead of the workflow, unless those are
+// all Finally steps and the workflow can resume. A retried cleanup step keeps its
+// idempotency key and leaves the workflow's state unchanged. It does not wait for
+// newer runs of the same schedule or key.
 //
 // Unless its schedule allows overlap, a scheduled run waits for the active run to
 // finish, even under [OverlapReplace], and is canceled if the schedule is deleted first.
@@ -85,7 +87,7 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // an [AtMostOnce] step with an unknown outcome, which needs [Scheduler.RetrySteps].
 func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	defer annotate(&err, "retry run %v", id)
-	if err := s.checkFor(ctx, id); err != nil {
+	if err := s.checkAndSyncRun(ctx, id); err != nil {
 		return err
 	}
 	return componentsOf(s).node.Runs.Retry(ctx, store.RunID(id))
@@ -99,7 +101,7 @@ func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
 func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 	defer annotate(&err, "pause run %v", id)
-	if err := s.checkFor(ctx, id); err != nil {
+	if err := s.checkAndSyncRun(ctx, id); err != nil {
 		return err
 	}
 	return componentsOf(s).node.Runs.Pause(ctx, store.RunID(id), true)
@@ -110,7 +112,7 @@ func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
 func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 	defer annotate(&err, "resume run %v", id)
-	if err := s.checkFor(ctx, id); err != nil {
+	if err := s.checkAndSyncRun(ctx, id); err != nil {
 		return err
 	}
 	return componentsOf(s).node.Runs.Pause(ctx, store.RunID(id), false)
@@ -129,22 +131,22 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 // [Scheduler.Runs] and [Scheduler.RetryNow].
 func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	var mu sync.Mutex // guards the variables below; retries run concurrently
-	over, last, why := 0, RunID{}, error(nil)
+	unresumable, last, lastErr := 0, RunID{}, error(nil)
 	retry := func(ctx context.Context, id RunID) error {
 		err := s.RetryNow(ctx, id)
 		if errors.Is(err, node.ErrNotResumable) {
 			mu.Lock()
 			defer mu.Unlock()
-			over, last, why = over+1, id, errors.Unwrap(err)
+			unresumable, last, lastErr = unresumable+1, id, errors.Unwrap(err)
 		}
 		return err
 	}
 
 	n, err := changeMany(ctx, s, f, "retry", retry, func(r *Run) bool {
-		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.retriedAlone(r, &f) // steps are retried through their parent
+		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) // steps are retried through their parent
 	})
-	if err == nil && over > 0 {
-		err = fmt.Errorf("scheduler: retry runs: %d cannot be resumed, including run %v: %w", over, last, why)
+	if err == nil && unresumable > 0 {
+		err = fmt.Errorf("scheduler: retry runs: %d cannot be resumed, including run %v: %w", unresumable, last, lastErr)
 	}
 	return n, err
 }
@@ -180,17 +182,17 @@ func changeMany(
 		ctx = componentsOf(s).node.Replica.BulkOperation(ctx, f.auditParams())
 	}
 
-	most, given := f.Limit, 0
-	f.Limit = min(most, 0) // keep a negative limit so that Runs rejects it
+	limit, count := f.Limit, 0
+	f.Limit = min(limit, 0) // keep a negative limit so that Runs rejects it
 	return node.ChangeMany(ctx, func(yield func(RunID, error) bool) {
 		for run, err := range s.Runs(ctx, f) {
 			if err == nil && skip(&run) {
 				continue
 			}
 			if !run.Undone || len(run.FailedCleanup) > 0 { // compensated runs are only reported
-				given++
+				count++
 			}
-			if !yield(run.ID, err) || most > 0 && given == most {
+			if !yield(run.ID, err) || limit > 0 && count == limit {
 				return
 			}
 		}
@@ -205,7 +207,7 @@ func changeMany(
 // Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
 // steps; [ErrCorrupt] if the input was lost; those of [Scheduler.Enqueue].
 func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (RunID, error) {
-	if err := s.checkFor(ctx, id); err != nil {
+	if err := s.checkAndSyncRun(ctx, id); err != nil {
 		return RunID{}, opError(err, "repeat run %v", id)
 	}
 	r, err := componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
@@ -216,7 +218,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	if err == nil {
 		input, err = worker.Open(ctx, componentsOf(s).cfg.Codec, r, r.Input)
 	}
-	if err == nil && r.Step != nil && (bytes.HasPrefix(input, []byte(resultOf)) || len(futuresIn(input)) > 0) {
+	if err == nil && r.Step != nil && (bytes.HasPrefix(input, []byte(resultRefPrefix)) || len(findFutureIDs(input)) > 0) {
 		err = fmt.Errorf("step depends on the results of other steps; rerun its workflow %v instead: %w", RunID(r.Step.Parent), ErrInvalid)
 	}
 	if err != nil {
@@ -234,9 +236,9 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	return s.Enqueue(ctx, Call{settings: set.with(opts), input: input})
 }
 
-// callOf converts a stored enqueue request back to a Call. n describes the run to
+// callFromStored converts a stored enqueue request back to a Call. n describes the run to
 // create, and spec holds its options.
-func callOf(spec *store.Spec, n *store.NewRun) Call {
+func callFromStored(spec *store.Spec, n *store.NewRun) Call {
 	set := &runSettings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried, debounce: n.Debounce}
 	set.spec.Key = n.Key
 	if n.Clock == store.Wall {
@@ -250,7 +252,7 @@ func callOf(spec *store.Spec, n *store.NewRun) Call {
 // Get returns a run's current state. It returns [ErrNotFound] for an unknown or
 // deleted run and [ErrCorrupt] for an unreadable record.
 func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
-	err := s.checkFor(ctx, id)
+	err := s.checkAndSyncRun(ctx, id)
 	var r *store.Run
 	if err == nil {
 		r, err = componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
@@ -269,16 +271,16 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 
 func (s *Scheduler) view(r *store.Run) Run {
 	wall, elapsed := componentsOf(s).node.Replica.Now()
-	run := view(r, wall, elapsed)
-	run.Worker = s.workers()(r)
-	run.FailedCleanup = s.unresolved(r.Steps())
+	run := publicRun(r, wall, elapsed)
+	run.Worker = s.workerNameLookup()(r)
+	run.FailedCleanup = s.unresolvedCleanup(r.Steps())
 	return run
 }
 
-// workers returns a function that finds the name of a run's worker. Runs written
+// workerNameLookup returns a function that finds the name of a run's worker. Runs written
 // before format level 2 store the worker's session ID instead of its name. For
 // those, the function looks up the session and caches the name.
-func (s *Scheduler) workers() func(*store.Run) string {
+func (s *Scheduler) workerNameLookup() func(*store.Run) string {
 	names := make(map[uint64]string)
 	return func(r *store.Run) string {
 		if r.Worker != "" {
@@ -342,7 +344,7 @@ func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	q := &store.Query{
 		Wall: wall, Elapsed: elapsed,
 		Tasks: f.Tasks, Queues: f.Queues, Tenants: f.Tenants, Schedule: f.Schedule, Parent: store.RunID(f.Parent), Took: int64(f.Took), Retrying: f.Retrying,
-		Workers: f.Workers, Text: f.Text, From: millisUp(f.From), To: millisUp(f.To), Before: store.RunID(f.Before), FinishedSince: nanos(f.FinishedSince),
+		Workers: f.Workers, Text: f.Text, From: ceilUnixMilli(f.From), To: ceilUnixMilli(f.To), Before: store.RunID(f.Before), FinishedSince: unixNanos(f.FinishedSince),
 	}
 	q.Cause, _ = store.ParseCause(f.Cause) // validated by check
 	for _, state := range f.States {
@@ -357,8 +359,8 @@ func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	return q
 }
 
-// millisUp rounds t up to Unix milliseconds. Only the zero time maps to 0.
-func millisUp(t time.Time) int64 {
+// ceilUnixMilli rounds t up to Unix milliseconds. Only the zero time maps to 0.
+func ceilUnixMilli(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}
@@ -379,22 +381,22 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 		}
 
 		wall, elapsed := componentsOf(s).node.Replica.Now()
-		handler, worker := componentsOf(s).node.Runs.ProgressLookup(ctx), s.workers()
-		given := 0
+		handler, worker := componentsOf(s).node.Runs.ProgressLookup(ctx), s.workerNameLookup()
+		count := 0
 		for r, err := range componentsOf(s).node.Runs.List(ctx, f.query(wall, elapsed)) {
 			if err != nil {
 				yield(Run{}, opError(err, "runs"))
 				return
 			}
-			run := withOptions(view(r, wall, elapsed), r)
+			run := withOptions(publicRun(r, wall, elapsed), r)
 			run.Worker = worker(r)
-			run.FailedCleanup = s.unresolved(r.Steps())
+			run.FailedCleanup = s.unresolvedCleanup(r.Steps())
 			if run.State == Running {
 				h, _ := handler(r)
 				run.mergeProgress(h)
 			}
-			given++
-			if !yield(run, nil) || given == f.Limit {
+			count++
+			if !yield(run, nil) || count == f.Limit {
 				return
 			}
 		}
@@ -444,7 +446,7 @@ func (s *Scheduler) Logs(ctx context.Context, id RunID, f LogFilter) iter.Seq2[L
 				yield(LogLine{}, opError(err, "read log of run %v", id))
 				return
 			}
-			line := LogLine{Attempt: l.Attempt, Number: l.Number, Time: instant(l.Time), Source: l.Source, Level: l.Level, Text: l.Text}
+			line := LogLine{Attempt: l.Attempt, Number: l.Number, Time: timeFromNanos(l.Time), Source: l.Source, Level: l.Level, Text: l.Text}
 			if !yield(line, nil) {
 				return
 			}

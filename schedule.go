@@ -31,9 +31,9 @@ type scheduleOption func(*scheduleBuilder)
 func (f scheduleOption) applySchedule(d *scheduleBuilder) { f(d) }
 
 type scheduleBuilder struct {
-	def  reconcile.ScheduleDefinition
-	when []TriggerOption // override the trigger's options
-	how  []RunOption     // override the call's options
+	def     reconcile.ScheduleDefinition
+	when    []TriggerOption // override the trigger's options
+	runOpts []RunOption     // override the call's options
 }
 
 // OverlapPolicy determines what a tick or [Scheduler.RunNow] does while an earlier
@@ -128,7 +128,7 @@ func Paused() ScheduleOption {
 // directory's .yaml, .yml and .json files. The files and the iCalendar files they
 // reference are polled every second and reloaded once stable for a second. As with
 // [WithSchedule], only changed declarations are applied. The JSON Schema is
-// internal/schedfile/schedules.schema.json.
+// internal/schedule/schedfile/schedules.schema.json.
 //
 // If any file is invalid, nothing is applied, and the log and [Scheduler.Health]
 // report the line and column. An empty directory is an error, since it may be an
@@ -197,8 +197,8 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 	if len(d.when) > 0 && when.data.Kind != 0 {
 		when = when.With(d.when...)
 	}
-	call = call.with(d.how)
-	if err := cmp.Or(when.err, call.check(math.MaxInt)); err != nil { // Settle checks sizes
+	call = call.with(d.runOpts)
+	if err := cmp.Or(when.err, call.check(math.MaxInt)); err != nil { // Finalize checks sizes
 		return &d.def, err
 	}
 
@@ -221,7 +221,7 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
 		Task: func(name string) *reconcile.TaskDefaults {
-			base := c.bases[name]
+			base := c.taskDefaults[name]
 			if base == nil {
 				return nil
 			}
@@ -244,12 +244,12 @@ func (c *schedulerConfig) addSchedule(d *reconcile.ScheduleDefinition, err error
 	c.schedules = append(c.schedules, d)
 }
 
-// settleSchedules applies scheduler-wide defaults to the declared schedules and
+// finalizeSchedules applies scheduler-wide defaults to the declared schedules and
 // validates them. Errors are added to c.errs.
-func (c *schedulerConfig) settleSchedules() {
-	as := c.declarations()
-	c.errs = append(c.errs, as.FinalizeDeclared(as.Schedules)...)
-	for _, d := range as.Schedules {
+func (c *schedulerConfig) finalizeSchedules() {
+	decls := c.declarations()
+	c.errs = append(c.errs, decls.FinalizeDeclared(decls.Schedules)...)
+	for _, d := range decls.Schedules {
 		if err := d.CheckFires(); err != nil {
 			c.addError(fmt.Errorf("schedule %q: %w", d.Schedule.ID, err))
 		}
@@ -275,7 +275,7 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 		return err
 	}
 
-	by, err := attributionOf(ctx)
+	by, err := authorFromContext(ctx)
 	if err != nil {
 		return err
 	}
@@ -283,7 +283,7 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 	if err := componentsOf(s).cfg.declarations().Finalize(d); err != nil {
 		return err
 	}
-	d.Author, d.Note = by.author, by.note
+	d.Author, d.Note = by.Name, by.Note
 	return componentsOf(s).reconciler.Put(ctx, d)
 }
 
@@ -303,14 +303,14 @@ func (s *Scheduler) DefineSchedule(ctx context.Context, id string, version int, 
 	if version < 0 {
 		return fmt.Errorf("schedule version %d is negative: %w", version, ErrInvalid)
 	}
-	by, err := attributionOf(ctx)
+	by, err := authorFromContext(ctx)
 	if err != nil {
 		return err
 	}
 	if err := s.awaitReadable(Linearizable(ctx)); err != nil { // patch the latest version
 		return err
 	}
-	return componentsOf(s).reconciler.Change(ctx, id, uint64(version), fields, by.author, by.note)
+	return componentsOf(s).reconciler.Change(ctx, id, uint64(version), fields, by.Name, by.Note)
 }
 
 // A Schedule is a snapshot of a schedule's definition and status.
@@ -364,19 +364,19 @@ func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Sche
 				yield(Schedule{}, opError(err, "schedules"))
 				return
 			}
-			if !yield(viewSchedule(sc, wall, elapsed), nil) {
+			if !yield(publicSchedule(sc, wall, elapsed), nil) {
 				return
 			}
 		}
 	}
 }
 
-func triggerOf(sc *store.Schedule) Trigger { return Trigger{data: sc.Trigger, id: sc.ID} }
+func publicTrigger(sc *store.Schedule) Trigger { return Trigger{data: sc.Trigger, id: sc.ID} }
 
-func zoneOf(sc *store.Schedule) *time.Location { return zoneNamed(sc.Spec.Zone) }
+func scheduleZone(sc *store.Schedule) *time.Location { return loadZoneOrUTC(sc.Spec.Zone) }
 
-// zoneNamed loads a time zone, falling back to UTC.
-func zoneNamed(name string) *time.Location {
+// loadZoneOrUTC loads a time zone, falling back to UTC.
+func loadZoneOrUTC(name string) *time.Location {
 	if name == "" {
 		return time.UTC
 	}
@@ -387,11 +387,11 @@ func zoneNamed(name string) *time.Location {
 	return loc
 }
 
-func viewSchedule(sc *store.Schedule, wall, elapsed int64) Schedule {
-	loc := zoneOf(sc)
+func publicSchedule(sc *store.Schedule, wall, elapsed int64) Schedule {
+	loc := scheduleZone(sc)
 	v := Schedule{
-		ID: sc.ID, Version: int(sc.Version), Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant, Trigger: triggerOf(sc),
-		Paused: sc.Paused, Live: runIDs(sc.Live), Waiting: len(sc.Waiting), Created: instant(sc.CreatedAt), Changed: instant(sc.ChangedAt),
+		ID: sc.ID, Version: int(sc.Version), Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant, Trigger: publicTrigger(sc),
+		Paused: sc.Paused, Live: runIDs(sc.Live), Waiting: len(sc.Waiting), Created: timeFromNanos(sc.CreatedAt), Changed: timeFromNanos(sc.ChangedAt),
 		Declared: sc.Declared != 0, record: sc,
 	}
 
@@ -399,9 +399,9 @@ func viewSchedule(sc *store.Schedule, wall, elapsed int64) Schedule {
 		v.Trial = int(sc.Canary.Version)
 	}
 	if !sc.Paused && sc.Next != 0 {
-		v.Next = instant(sc.Next).In(loc)
+		v.Next = timeFromNanos(sc.Next).In(loc)
 		if sc.Trigger.TickClock() == store.Elapsed {
-			v.Next = instant(sc.Next + wall - elapsed).In(loc)
+			v.Next = timeFromNanos(sc.Next + wall - elapsed).In(loc)
 		}
 	}
 	return v

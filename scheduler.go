@@ -63,14 +63,14 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	parked := componentsOf(s).node.Wait(ctx)
-	if parked != nil {
-		parked = fmt.Errorf("scheduler: %w", node.WithRemedy(parked, componentsOf(s).cfg.Dir))
+	haltErr := componentsOf(s).node.Wait(ctx)
+	if haltErr != nil {
+		haltErr = fmt.Errorf("scheduler: %w", node.WithRemedy(haltErr, componentsOf(s).cfg.Dir))
 	}
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), componentsOf(s).cfg.drainTimeout)
 	defer cancel()
-	return errors.Join(parked, s.Shutdown(ctx))
+	return errors.Join(haltErr, s.Shutdown(ctx))
 }
 
 // Start opens the data directory and returns once the node accepts calls and the
@@ -218,7 +218,7 @@ func restore(dir, source, nodeID string, open func(context.Context) (*backup.Res
 // Errors: [ErrNotFound], listing the available ranges, if t is not archived;
 // [ErrInvalid] if t is in the future; [ErrOverloaded] if the view needs more than 1
 // GiB; [ErrCorrupt]; [ErrClosed]; the context's error.
-func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err error) {
+func (s *Scheduler) At(ctx context.Context, t time.Time) (historical *Scheduler, err error) {
 	defer annotate(&err, "open historical view at %s", t.UTC().Format(time.RFC3339))
 	if err := s.check(); err != nil {
 		return nil, err
@@ -249,7 +249,7 @@ func (s *Scheduler) Export(ctx context.Context, w io.Writer, from, to time.Time)
 
 // replay replays a recording from Export. It returns a read-only view of the final
 // state and the decisions that differ from the recording.
-func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Scheduler, changed []node.ReplayMismatch, err error) {
+func replay(ctx context.Context, recording io.Reader, opts []Option) (historical *Scheduler, changed []node.ReplayMismatch, err error) {
 	defer annotate(&err, "replay")
 	defer func() {
 		if node.IsCorruption(err) {
@@ -260,33 +260,33 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 	if err != nil {
 		return nil, nil, err
 	}
-	then = &Scheduler{&schedulerComponents{cfg: cfg}}
-	n, play, err := node.Replay(ctx, cfg.nodeConfig(then), recording)
+	historical = &Scheduler{&schedulerComponents{cfg: cfg}}
+	n, play, err := node.Replay(ctx, cfg.nodeConfig(historical), recording)
 	if err != nil {
 		return nil, nil, err
 	}
-	componentsOf(then).node, componentsOf(then).reconciler = n, reconcile.New(cfg.declarations(), n)
+	componentsOf(historical).node, componentsOf(historical).reconciler = n, reconcile.New(cfg.declarations(), n)
 	changed, err = play()
-	return then, changed, err
+	return historical, changed, err
 }
 
 // Expose internals to sibling packages without adding them to the public API.
 var _ = bridge.Register(bridge.TypeConverters[*Scheduler, Option, Call, RunFilter, Run]{
 	Node:      func(s *Scheduler) *node.Node { return componentsOf(s).node },
 	Calls:     newEnqueue,
-	Call:      callOf,
+	Call:      callFromStored,
 	RunOption: func(values map[string]any) any { return parsedOptions(values) },
 	Reschedule: func(id store.RunID, opts any) (*store.Reschedule, error) {
 		return newReschedule(RunID(id), opts.([]RunOption))
 	},
 	Task: func(s *Scheduler, name string) (any, *store.Spec) {
-		if base := componentsOf(s).cfg.bases[name]; base != nil {
+		if base := componentsOf(s).cfg.taskDefaults[name]; base != nil {
 			return Task[json.RawMessage, json.RawMessage]{name, base}, &base.spec
 		}
 		return NewTask[json.RawMessage, json.RawMessage](name), nil
 	},
 	Codec:         func(o Option) worker.Codec { cfg, _ := newSchedulerConfig([]Option{o}); return cfg.Codec }, // New reports the error
-	Worker:        workerOf,
+	Worker:        newWorkerConfig,
 	Override:      withOverrides,
 	InvalidOption: errorOption,
 	Offsite: func(create func() backup.OffsiteUploader) Option {

@@ -49,38 +49,38 @@ type Approval struct {
 }
 
 // Name returns the signal's name. Steps that wait for it use it as their task name.
-func (g Signal[T]) Name() string { return g.name }
+func (sig Signal[T]) Name() string { return sig.name }
 
 // Receive declares a step of the given name that waits for the oldest unread
 // signal of this type. With [ExpireAfter], its future fails with [ErrExpired] if
 // none arrives in time. It must be called in a handler.
-func (g Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption) Future[T] {
-	f, err := flowOf(ctx)
+func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption) Future[T] {
+	f, err := currentWorkflow(ctx)
 	if err != nil {
-		return Future[T]{err: opError(err, "signal %q", g.name)}
+		return Future[T]{err: opError(err, "signal %q", sig.name)}
 	}
 	o := newStepSettings(opts)
-	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: g.shape}
+	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape}
 
 	var id store.RunID
-	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(g.name).with(o.run)}, o)
+	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(sig.name).with(o.run)}, o)
 	if err == nil {
-		decoder := g.decoder(f.client.Codec())
+		decoder := sig.decoder(f.client.Codec())
 		if o.validateAfterReturn {
 			decoder.Guard = store.GuardReplay
 		}
 		id, err = f.DeclareSignal(ctx, n, spec, decoder)
 	}
 	if err != nil {
-		return Future[T]{err: opError(err, "signal %q", g.name)}
+		return Future[T]{err: opError(err, "signal %q", sig.name)}
 	}
 	return Future[T]{client: f.client, id: RunID(id)}
 }
 
-// ValidateAfterReturn is an option for a signal wait that other steps depend on.
-// If the signal arrives after the handler has returned, as is usual with
-// [WithWorkflow], the handler is called again to decode it before those steps
-// start. It must then declare the same steps and have no other side effects.
+// ValidateAfterReturn, passed to [Signal.Receive], keeps a malformed signal from
+// starting the steps that depend on it. It matters if the signal arrives after the
+// handler has returned, as is usual with [WithWorkflow]. The handler is then called
+// again to decode it, and must declare the same steps with no other side effects.
 //
 // Without it, such a signal is checked only against the JSON structure of its type,
 // which misses a malformed timestamp, for example. It has no effect on other
@@ -89,12 +89,12 @@ func ValidateAfterReturn() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.validateAfterReturn = true })
 }
 
-func (g Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
+func (sig Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
 	d := workflow.SignalDecoder{Guard: store.GuardShape, Decode: func(value []byte) error {
 		_, err := decodeResult[T](value)
 		return err
 	}}
-	if !g.exact {
+	if !sig.exact {
 		d.Guard = store.GuardHandler
 	} else if codec != nil {
 		d.Guard = store.GuardCodec
@@ -106,21 +106,21 @@ func (g Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
 // name, then "name 2", "name 3" and so on. Prefer Receive unless the calls form a
 // simple loop. If calls are added, removed or reordered, or a retry takes another
 // branch, signals already received are replayed to the wrong calls.
-func (g Signal[T]) Next(ctx context.Context, opts ...StepOption) Future[T] {
-	f, err := flowOf(ctx)
+func (sig Signal[T]) Next(ctx context.Context, opts ...StepOption) Future[T] {
+	f, err := currentWorkflow(ctx)
 	if err != nil {
-		return Future[T]{err: opError(err, "signal %q", g.name)}
+		return Future[T]{err: opError(err, "signal %q", sig.name)}
 	}
-	return g.Receive(ctx, f.NextWaitName(ctx, g.name), opts...)
+	return sig.Receive(ctx, f.NextWaitName(ctx, sig.name), opts...)
 }
 
 // WithKey returns a copy of the signal that is sent with an idempotency key of
 // up to 255 bytes. If the run has already accepted a signal of the same name and
 // key, sending succeeds without effect, even after the run has finished. A run
 // remembers its last 1,000 keys. An empty key disables the check.
-func (g Signal[T]) WithKey(key string) Signal[T] {
-	g.key = key
-	return g
+func (sig Signal[T]) WithKey(key string) Signal[T] {
+	sig.key = key
+	return sig
 }
 
 // Send sends a signal to a run, or to one particular wait if run is the ID of
@@ -129,20 +129,20 @@ func (g Signal[T]) WithKey(key string) Signal[T] {
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished, or if the wait
 // already has a signal, in which case the error reports its sender and time;
-// [ErrFormatLevel] for a key; the errors common to all calls.
-func (g Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
-	value, err := g.encode(ctx, c, v)
+// [ErrFormatLevel] for a key; the common write errors.
+func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
+	value, err := sig.encode(ctx, c, v)
 	if err != nil {
-		return opError(err, "signal %q", g.name)
+		return opError(err, "signal %q", sig.name)
 	}
-	if g.key != "" {
-		_, err := g.send(ctx, c, SignalRequest{Run: run, Value: value})
+	if sig.key != "" {
+		_, err := sig.send(ctx, c, SignalRequest{Run: run, Value: value})
 		return err
 	}
-	if value, err = sealSignal(ctx, c, run, value); err != nil {
-		return opError(err, "signal %q", g.name)
+	if value, err = encodeSignal(ctx, c, run, value); err != nil {
+		return opError(err, "signal %q", sig.name)
 	}
-	return c.Signal(ctx, run, g.name, value)
+	return c.Signal(ctx, run, sig.name, value)
 }
 
 // SendOrStart sends a signal to the run that has the call's [Unique] key or
@@ -156,15 +156,15 @@ func (g Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 // Errors: [ErrInvalid] if the call has neither option; [ErrConflict] if a
 // finished run still holds the key or ID; [ErrFormatLevel]; any error from
 // [Signal.Send] and [Scheduler.Enqueue].
-func (g Signal[T]) SendOrStart(ctx context.Context, c Client, call Call, v T) (RunID, error) {
-	value, err := g.encode(ctx, c, v)
+func (sig Signal[T]) SendOrStart(ctx context.Context, c Client, call Call, v T) (RunID, error) {
+	value, err := sig.encode(ctx, c, v)
 	if err != nil {
-		return RunID{}, opError(err, "signal %q", g.name)
+		return RunID{}, opError(err, "signal %q", sig.name)
 	}
-	return g.send(ctx, c, SignalRequest{Start: &call, Value: value})
+	return sig.send(ctx, c, SignalRequest{Start: &call, Value: value})
 }
 
-func (g Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) {
+func (sig Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) {
 	if c == nil {
 		return nil, errNoClient
 	}
@@ -180,29 +180,29 @@ func (g Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) {
 	return value, nil
 }
 
-func (g Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ RunID, err error) {
+func (sig Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ RunID, err error) {
 	sender, ok := c.(SignalSender)
 	switch {
 	case !ok:
 		err = fmt.Errorf("client %T does not implement SignalSender: %w", c, ErrInvalid)
 	case req.Start == nil:
-		req.Value, err = sealSignal(ctx, c, req.Run, req.Value)
+		req.Value, err = encodeSignal(ctx, c, req.Run, req.Value)
 	case req.Start.err == nil && req.Start.settings != nil: // otherwise SendSignal reports it
 		set := inheritTenant(ctx, []Call{*req.Start})[0].settings
 		req.Value, err = worker.Seal(ctx, c.Codec(), Run{
-			ID: RunID(set.id), Task: set.spec.Task, Queue: set.spec.Queue, Tenant: set.spec.Tenant, Meta: metaOf(set.meta), UniqueKey: set.unique,
+			ID: RunID(set.id), Task: set.spec.Task, Queue: set.spec.Queue, Tenant: set.spec.Tenant, Meta: metaMap(set.meta), UniqueKey: set.unique,
 		}, req.Value)
 	}
 	if err != nil {
-		return RunID{}, opError(err, "signal %q", g.name)
+		return RunID{}, opError(err, "signal %q", sig.name)
 	}
-	req.Name, req.Key = g.name, g.key
+	req.Name, req.Key = sig.name, sig.key
 	return sender.SendSignal(ctx, req)
 }
 
-// sealSignal encodes a signal value with the client's codec. It fetches the
+// encodeSignal encodes a signal value with the client's codec. It fetches the
 // recipient first, because the encryption key may depend on the run.
-func sealSignal(ctx context.Context, c Client, id RunID, value []byte) ([]byte, error) {
+func encodeSignal(ctx context.Context, c Client, id RunID, value []byte) ([]byte, error) {
 	if c.Codec() == nil {
 		return value, nil
 	}
@@ -327,7 +327,7 @@ func unreadSignals(r *store.Run) (list []UnreadSignal) {
 			s.Value = nil
 		}
 		budget -= len(s.Value)
-		list = append(list, UnreadSignal{s.Name, s.Value, s.By, instant(s.At), i >= len(r.Steps().Signals)})
+		list = append(list, UnreadSignal{s.Name, s.Value, s.By, timeFromNanos(s.At), i >= len(r.Steps().Signals)})
 	}
 	return list
 }

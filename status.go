@@ -125,7 +125,7 @@ type Gate struct {
 // before ctx is done.
 func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err error) {
 	defer annotate(&err, "explain run %v", id)
-	if err := s.checkFor(ctx, id); err != nil {
+	if err := s.checkAndSyncRun(ctx, id); err != nil {
 		return Explanation{}, err
 	}
 	why, err := componentsOf(s).node.Runs.Explain(ctx, store.RunID(id))
@@ -140,7 +140,7 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 	for _, g := range why.Gates {
 		gate := Gate{Name: g.Name, Open: g.Open, Reason: g.Reason, Have: g.Have, Most: g.Most, By: RunID(g.By)}
 		if g.Until != 0 {
-			gate.Until = instantOn(why.Run.Clock, g.Until, wall, elapsed)
+			gate.Until = timeOnClock(why.Run.Clock, g.Until, wall, elapsed)
 		}
 		e.Gates = append(e.Gates, gate)
 	}
@@ -196,10 +196,15 @@ type EventFilter struct {
 	Follow bool
 }
 
-// Events yields matching events, oldest first. The journal retains the latest 64
-// MiB, or 16 MiB without a data directory. A filter for only the kinds "changed"
-// and "refused" reads the audit log, which retains 20,000 rows, plus 20,000 each for
-// denials and for calls on single runs with neither a note nor a console user.
+// Events yields recent changes to runs, schedules, queues and nodes, oldest first.
+// Set f.Follow to stream new ones. The event journal retains the latest 64 MiB, or
+// 16 MiB without a data directory.
+//
+// To see who changed what, set f.Kinds to "changed", "refused" or both. Without
+// Follow, that reads the audit log, which retains 20,000 rows of each of these:
+//   - denied requests
+//   - calls on single runs with neither a note nor a console user
+//   - all other changes
 //
 // Older events remain in the [WithBackups] archive, which is too costly to search
 // automatically. Query [Scheduler.At] at the times in the [Run] record.
@@ -207,23 +212,23 @@ type EventFilter struct {
 // Errors: [ErrNotFound] if events after f.After have been dropped, so that readers
 // can detect gaps; [ErrInvalid] for an unknown kind; [ErrClosed]; the context's error.
 func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, error] {
-	wrong := cmp.Or(s.checkReadable(), f.check())
-	if wrong == nil && f.Follow && f.After == 0 {
+	checkErr := cmp.Or(s.checkReadable(), f.check())
+	if checkErr == nil && f.Follow && f.After == 0 {
 		componentsOf(s).node.Replica.View(func(st *store.State) { f.After = st.Meta().Index })
 	}
 	return func(yield func(Event, error) bool) {
-		if wrong != nil {
-			yield(Event{}, opError(wrong, "events"))
+		if checkErr != nil {
+			yield(Event{}, opError(checkErr, "events"))
 			return
 		}
-		if f.audits() && !f.Follow {
+		if f.selectsOnlyAudit() && !f.Follow {
 			if err := s.awaitReadable(ctx); err != nil {
 				yield(Event{}, opError(err, "events"))
 				return
 			}
 			for _, c := range componentsOf(s).node.Replica.Changes(f.After) {
 				e := &store.EventRecord{Index: c.Index, Wall: c.At, Kind: store.EventChanged, Change: c}
-				if f.matches(e) && !yield(viewEvent(e), ctx.Err()) {
+				if f.matches(e) && !yield(publicEvent(e), ctx.Err()) {
 					return
 				}
 			}
@@ -244,7 +249,7 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 					yield(Event{}, opError(err, "events"))
 					return
 				}
-				if f.matches(&e) && !yield(viewEvent(&e), nil) {
+				if f.matches(&e) && !yield(publicEvent(&e), nil) {
 					return
 				}
 			}
@@ -254,25 +259,25 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 
 func (f *EventFilter) check() error {
 	for _, kind := range f.Kinds {
-		if kind != refused && !slices.Contains(store.EventKinds(), kind) {
+		if kind != eventRefused && !slices.Contains(store.EventKinds(), kind) {
 			return fmt.Errorf("unknown event kind %q: %w", kind, ErrInvalid)
 		}
 	}
 	return nil
 }
 
-// refused is the kind of audit event that records a denied request.
-const refused = "refused"
+// eventRefused is the kind of audit event that records a denied request.
+const eventRefused = "refused"
 
-// audits reports whether f selects only audit events.
-func (f *EventFilter) audits() bool {
-	other := func(kind string) bool { return kind != refused && kind != store.EventChanged.String() }
+// selectsOnlyAudit reports whether f selects only audit events.
+func (f *EventFilter) selectsOnlyAudit() bool {
+	other := func(kind string) bool { return kind != eventRefused && kind != store.EventChanged.String() }
 	return len(f.Kinds) > 0 && !slices.ContainsFunc(f.Kinds, other)
 }
 
 func eventKind(e *store.EventRecord) string {
 	if e.Change.Refused {
-		return refused
+		return eventRefused
 	}
 	return e.Kind.String()
 }
@@ -282,10 +287,10 @@ func (f *EventFilter) matches(e *store.EventRecord) bool {
 		(f.Run.IsZero() || e.Run == store.RunID(f.Run) || e.Change.Target == f.Run.String()) && (f.Schedule == "" || cmp.Or(e.Schedule, e.Change.Schedule) == f.Schedule)
 }
 
-func viewEvent(e *store.EventRecord) Event {
+func publicEvent(e *store.EventRecord) Event {
 	v := Event{
-		Index: e.Index, Time: instant(e.Wall), Kind: eventKind(e), Run: RunID(e.Run), Task: e.Task, State: RunState(e.State), Attempt: int(e.Attempt),
-		Fence: e.Fence, Outcome: e.Outcome.String(), Schedule: e.Schedule, Nominal: instant(e.Nominal), Queue: e.Queue,
+		Index: e.Index, Time: timeFromNanos(e.Wall), Kind: eventKind(e), Run: RunID(e.Run), Task: e.Task, State: RunState(e.State), Attempt: int(e.Attempt),
+		Fence: e.Fence, Outcome: e.Outcome.String(), Schedule: e.Schedule, Nominal: timeFromNanos(e.Nominal), Queue: e.Queue,
 	}
 	if e.Kind == store.EventTenantSet {
 		set := store.Queue{Name: e.Queue}
@@ -297,7 +302,7 @@ func viewEvent(e *store.EventRecord) Event {
 	}
 	if c := &e.Change; e.Kind == store.EventChanged {
 		v.Author, v.Note, v.From, v.Action, v.Target, v.Detail = c.Author.Name, c.Author.Note, c.Author.From, c.Action, c.Target, c.Detail
-		v.Count, v.Until = int(c.Count), instant(c.Until)
+		v.Count, v.Until = int(c.Count), timeFromNanos(c.Until)
 		v.Filter, v.Value, v.ValueOmitted = c.Author.Filter, c.Value, c.ValueOmitted
 		v.Task, v.Queue, v.Tenant, v.Schedule = c.Task, c.Queue, c.Tenant, c.Schedule
 	}
@@ -373,15 +378,15 @@ type TenantStats struct {
 func (s *Scheduler) tenantStats() (list []TenantStats) {
 	for t := range node.Walk(componentsOf(s).node, (*store.State).AllTenants) {
 		name, _ := t.OfTenant()
-		if !t.Known && t.Waiting+t.Leased == 0 || !t.Known && name == "" {
+		if !t.Known && (t.Waiting+t.Leased == 0 || name == "") {
 			continue
 		}
-		var holds store.Queue
-		componentsOf(s).node.Replica.View(func(st *store.State) { holds = st.Bounds(t.Name) })
+		var limits store.Queue
+		componentsOf(s).node.Replica.View(func(st *store.State) { limits = st.Bounds(t.Name) })
 		list = append(list, TenantStats{
-			Name: name, Like: t.Like, Weight: int(max(holds.Weight, 1)), Limit: int(holds.Limit), Rate: rateOf(holds.Rate), Paused: t.Paused,
+			Name: name, Like: t.Like, Weight: int(max(limits.Weight, 1)), Limit: int(limits.Limit), Rate: publicRate(limits.Rate), Paused: t.Paused,
 			Waiting: t.Waiting, Leased: t.Leased,
-			MaxWaiting: int(holds.MaxWaiting), MaxSchedules: int(holds.MaxSchedules), Calls: rateOf(holds.Calls),
+			MaxWaiting: int(limits.MaxWaiting), MaxSchedules: int(limits.MaxSchedules), Calls: publicRate(limits.Calls),
 		})
 	}
 	slices.SortFunc(list, func(a, b TenantStats) int { return cmp.Compare(a.Name, b.Name) })
@@ -404,10 +409,10 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 	for q := range node.Walk(componentsOf(s).node, (*store.State).AllQueues) {
 		stats.Queues = append(stats.Queues, QueueStats{
 			Name: q.Name, Limit: int(q.Limit), Paused: q.Paused, Waiting: q.Waiting, Leased: q.Leased,
-			KeyLimit: int(q.KeyLimit), Rate: rateOf(q.Rate), KeyRate: rateOf(q.KeyRate), MaxWaiting: int(q.MaxWaiting),
-			Breaker: breakerOf(q.Breaker), Closed: q.Shut.Pause > 0, Routing: Routing(q.Routing),
+			KeyLimit: int(q.KeyLimit), Rate: publicRate(q.Rate), KeyRate: publicRate(q.KeyRate), MaxWaiting: int(q.MaxWaiting),
+			Breaker: publicBreaker(q.Breaker), Closed: q.Shut.Pause > 0, Routing: Routing(q.Routing),
 			Ordered: q.Ordered, MaxActive: int(q.MaxActive), KeyMaxActive: int(q.KeyMaxActive), Active: q.Active, StrictRate: q.StrictRate,
-			KeyBreaker: breakerOf(q.KeyBreaker), TrippedKeys: q.TrippedKeys,
+			KeyBreaker: publicBreaker(q.KeyBreaker), TrippedKeys: q.TrippedKeys,
 		})
 	}
 	slices.SortFunc(stats.Queues, func(a, b QueueStats) int { return cmp.Compare(a.Name, b.Name) })
@@ -437,7 +442,7 @@ func (d Demand) MarshalJSON() ([]byte, error) {
 		workerDemandJSONFields
 		Oldest string `json:"oldest,omitempty"`
 		Work   string `json:"work,omitempty"`
-	}{workerDemandJSONFields(d), duration(d.Oldest), duration(d.Work)})
+	}{workerDemandJSONFields(d), formatDuration(d.Oldest), formatDuration(d.Work)})
 }
 
 // Slots returns the total concurrency, including current runs, needed to start all
@@ -471,8 +476,8 @@ func (s *Scheduler) Demand(ctx context.Context) (list []Demand, err error) {
 	return list, nil
 }
 
-// countedBy maps the grouping names of [Scheduler.Count] to store fields.
-var countedBy = map[string]store.Field{
+// groupByFields maps the grouping names of [Scheduler.Count] to store fields.
+var groupByFields = map[string]store.Field{
 	"minute": store.ByMinute, "hour": store.ByHour, "task": store.ByTask, "state": store.ByState, "queue": store.ByQueue,
 	"tenant": store.ByTenant, "cause": store.ByCause,
 }
@@ -489,7 +494,7 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 	defer annotate(&err, "count runs")
 	var set store.Field
 	for _, name := range by {
-		field, known := countedBy[name]
+		field, known := groupByFields[name]
 		if !known {
 			return nil, fmt.Errorf("cannot group by %.40q: want minute, hour, task, state, queue, tenant or cause: %w", name, ErrInvalid)
 		}
@@ -499,11 +504,11 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 		return nil, err
 	}
 
-	tally, err := componentsOf(s).node.Runs.Count(ctx, f.query(componentsOf(s).node.Replica.Now()), set)
+	groups, err := componentsOf(s).node.Runs.Count(ctx, f.query(componentsOf(s).node.Replica.Now()), set)
 	if err != nil {
 		return nil, err
 	}
-	for g, n := range tally {
+	for g, n := range groups {
 		c := Count{
 			Task: g.Task, Queue: g.Queue, Tenant: g.Tenant, Cause: g.Cause.String(), N: int(n.N), Took: Histogram{n.Took},
 			FailedAttempts: int(n.FailedAttempts), EverFailed: int(n.EverFailed),

@@ -25,8 +25,9 @@ type Task[In, Out any] struct {
 // None is the output of tasks that have no result.
 type None = struct{}
 
-// NewTask declares a task. The options are defaults for its runs. If the name, an option or a type is not
-// valid, the first call that uses the task returns [ErrInvalid].
+// NewTask declares a task. The options are defaults for its runs. If the name, an
+// option or a type is invalid, the first call that uses the task returns
+// [ErrInvalid].
 func NewTask[In, Out any](name string, defaults ...RunOption) Task[In, Out] {
 	base := newSettings(name)
 	base.check(checkJSON("input", reflect.TypeFor[In]()))
@@ -136,7 +137,7 @@ func (c Call) with(opts []RunOption) Call {
 		return c
 	}
 
-	if shared, ok := c.withShared(opts); ok {
+	if shared, ok := c.withFastPath(opts); ok {
 		c = shared
 	} else {
 		c.settings, c.key, c.debounce = c.mergedSettings().with(opts), "", nil
@@ -151,9 +152,9 @@ func (c Call) mergedSettings() *runSettings {
 	if c.key == "" && c.debounce == nil {
 		return c.settings
 	}
-	own := *c.settings
-	own.spec.Key, own.debounce = cmp.Or(c.key, own.spec.Key), cmp.Or(c.debounce, own.debounce)
-	return &own
+	merged := *c.settings
+	merged.spec.Key, merged.debounce = cmp.Or(c.key, merged.spec.Key), cmp.Or(c.debounce, merged.debounce)
+	return &merged
 }
 
 func (c Call) check(maxPayload int) error {
@@ -169,19 +170,19 @@ func (c Call) check(maxPayload int) error {
 // checkJSON rejects structs that would encode as {} because all their fields are
 // unexported and they have no custom marshaler.
 func checkJSON(what string, t reflect.Type) error {
-	of := t
-	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice || of.Kind() == reflect.Array {
-		if hasMarshaler(of) {
+	elem := t
+	for elem.Kind() == reflect.Pointer || elem.Kind() == reflect.Slice || elem.Kind() == reflect.Array {
+		if hasMarshaler(elem) {
 			return nil
 		}
-		of = of.Elem()
+		elem = elem.Elem()
 	}
 
-	if of.Kind() != reflect.Struct || of.NumField() == 0 || hasMarshaler(of) {
+	if elem.Kind() != reflect.Struct || elem.NumField() == 0 || hasMarshaler(elem) {
 		return nil
 	}
 
-	for _, f := range reflect.VisibleFields(of) {
+	for _, f := range reflect.VisibleFields(elem) {
 		if f.IsExported() {
 			return nil
 		}
@@ -214,7 +215,7 @@ type Client interface {
 type Future[Out any] struct {
 	client Client
 	id     RunID
-	given  *Out  // set by [Value]
+	value  *Out  // set by [Value]
 	err    error // why the run could not be created
 }
 
@@ -223,11 +224,11 @@ func (f Future[Out]) ID() RunID { return f.id }
 
 // resolved reports whether f already holds its result, as a future created by
 // [Value] does. If f's run could not be created, it also returns that error.
-func (f Future[Out]) resolved() (bool, error) { return f.given != nil, f.err }
+func (f Future[Out]) resolved() (bool, error) { return f.value != nil, f.err }
 
-// awaitKnown waits for a run that is known to exist. If this node has not
+// awaitExisting waits for a run that is known to exist. If this node has not
 // replicated the run yet, it retries with a linearizable read.
-func awaitKnown(ctx context.Context, client Client, id RunID) (run Run, err error) {
+func awaitExisting(ctx context.Context, client Client, id RunID) (run Run, err error) {
 	if s, local := client.(*Scheduler); local {
 		run, err = s.await(ctx, id, false)
 	} else {
@@ -239,19 +240,19 @@ func awaitKnown(ctx context.Context, client Client, id RunID) (run Run, err erro
 	return run, err
 }
 
-// endedRun looks up a finished run on the local node without blocking. known is
+// findFinishedRun looks up a finished run on the local node without blocking. known is
 // false if the run is unfinished or not found, or if client is remote. It is a fast
 // path for reading a workflow step's dependencies, which can number in the thousands.
-func endedRun(client Client, id RunID) (run Run, known bool) {
-	s, here := client.(*Scheduler)
-	if !here {
+func findFinishedRun(client Client, id RunID) (run Run, known bool) {
+	s, local := client.(*Scheduler)
+	if !local {
 		return run, false
 	}
 	r, err := componentsOf(s).node.Runs.Find(store.RunID(id))
 	if err != nil || !r.State.Final() {
 		return run, false
 	}
-	return ended(r), true
+	return publicFinishedRun(r), true
 }
 
 // Cancel cancels the run; see [Scheduler.Cancel].
@@ -267,18 +268,18 @@ type futureJSON struct {
 	Value json.RawMessage `json:"$value,omitempty"`
 }
 
-// futureMark starts an encoded Future. It cannot occur inside a JSON string, where
+// futurePrefix starts an encoded Future. It cannot occur inside a JSON string, where
 // quotes are escaped.
-var futureMark = []byte(`{"$run":"`)
+var futurePrefix = []byte(`{"$run":"`)
 
-// futuresIn returns the run IDs of the futures in an encoded input.
-func futuresIn(input []byte) (ids []store.RunID) {
+// findFutureIDs returns the run IDs of the futures in an encoded input.
+func findFutureIDs(input []byte) (ids []store.RunID) {
 	for {
-		at := bytes.Index(input, futureMark)
-		if at < 0 || len(input) < at+len(futureMark)+36 {
+		at := bytes.Index(input, futurePrefix)
+		if at < 0 || len(input) < at+len(futurePrefix)+36 {
 			return ids
 		}
-		input = input[at+len(futureMark):]
+		input = input[at+len(futurePrefix):]
 		if id, err := store.ParseRunID(string(input[:36])); err == nil {
 			ids = append(ids, id)
 		}
@@ -290,20 +291,20 @@ func (f Future[Out]) MarshalJSON() ([]byte, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
-	if f.given != nil {
-		value, err := json.Marshal(f.given)
+	if f.value != nil {
+		value, err := json.Marshal(f.value)
 		if err != nil {
 			return nil, err
 		}
 		return json.Marshal(futureJSON{Value: value})
 	}
-	data := append(make([]byte, 0, len(futureMark)+38), futureMark...) // fast path for large joins
+	data := append(make([]byte, 0, len(futurePrefix)+38), futurePrefix...) // fast path for large joins
 	return append(append(data, f.id.String()...), `"}`...), nil
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (f *Future[Out]) UnmarshalJSON(data []byte) error {
-	if text, ours := bytes.CutPrefix(data, futureMark); ours && len(text) == 38 { // fast path for large joins
+	if text, ours := bytes.CutPrefix(data, futurePrefix); ours && len(text) == 38 { // fast path for large joins
 		if id, err := store.ParseRunID(string(text[:36])); err == nil {
 			*f = Future[Out]{id: RunID(id)}
 			return nil
@@ -321,9 +322,9 @@ func (f *Future[Out]) UnmarshalJSON(data []byte) error {
 		return nil
 	}
 
-	f.given = new(Out)
+	f.value = new(Out)
 	if len(form.Value) == 0 {
 		return nil
 	}
-	return json.Unmarshal(form.Value, f.given)
+	return json.Unmarshal(form.Value, f.value)
 }

@@ -67,7 +67,7 @@ type tickJSONFields Tick
 
 // MarshalJSON implements [json.Marshaler].
 func (t Tick) MarshalJSON() ([]byte, error) {
-	return json.Marshal(tickJSON{(*tickJSONFields)(&t), duration(t.Late)})
+	return json.Marshal(tickJSON{(*tickJSONFields)(&t), formatDuration(t.Late)})
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
@@ -81,13 +81,13 @@ func (t *Tick) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-func viewTick(row *store.Tick, zone *time.Location) Tick {
+func publicTick(row *store.Tick, zone *time.Location) Tick {
 	t := Tick{
-		Nominal: instant(row.From).In(zone), Outcome: TickOutcome(row.Outcome), Reason: row.Reason, Run: RunID(row.Run), Version: int(row.Version),
-		Decided: instant(row.Decided), Late: time.Duration(row.Late), Backfilled: row.Backfill,
+		Nominal: timeFromNanos(row.From).In(zone), Outcome: TickOutcome(row.Outcome), Reason: row.Reason, Run: RunID(row.Run), Version: int(row.Version),
+		Decided: timeFromNanos(row.Decided), Late: time.Duration(row.Late), Backfilled: row.Backfill,
 	}
 	if row.To != row.From {
-		t.Until = instant(row.To).In(zone)
+		t.Until = timeFromNanos(row.To).In(zone)
 	}
 	return t
 }
@@ -99,24 +99,24 @@ func viewTick(row *store.Tick, zone *time.Location) Tick {
 // Errors: [ErrNotFound]; [ErrTriggerUnavailable] if listing a range of ticks needs
 // an unavailable [Custom] trigger.
 func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) iter.Seq2[Tick, error] {
-	lo, hi := max(nanos(from), 0), int64(math.MaxInt64)
+	lo, hi := max(unixNanos(from), 0), int64(math.MaxInt64)
 	if !to.IsZero() {
-		hi = nanos(to)
+		hi = unixNanos(to)
 	}
 
 	return func(yield func(Tick, error) bool) {
-		book, err := openLedger(ctx, s, id)
+		reader, err := openLedger(ctx, s, id)
 		if err != nil {
 			yield(Tick{}, opError(err, "list ticks of schedule %q", id))
 			return
 		}
 
-		for row, err := range book.Ticks(lo, hi) {
+		for row, err := range reader.Ticks(lo, hi) {
 			if err != nil {
 				yield(Tick{}, opError(err, "list ticks of schedule %q", id))
 				return
 			}
-			if !yield(viewTick(&row, book.Zone), nil) {
+			if !yield(publicTick(&row, reader.Zone), nil) {
 				return
 			}
 		}
@@ -138,19 +138,19 @@ func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (t
 	if err := runspec.CheckTime(at); err != nil {
 		return Tick{}, err
 	}
-	book, err := openLedger(ctx, s, id)
+	reader, err := openLedger(ctx, s, id)
 	if err != nil {
 		return Tick{}, err
 	}
 
-	row, why, err := book.Explain(at.UnixNano())
+	row, why, err := reader.Explain(at.UnixNano())
 	if err != nil {
 		return Tick{}, err
 	}
 	if row.Outcome == 0 {
-		return Tick{Nominal: at.In(book.Zone), Reason: why}, nil
+		return Tick{Nominal: at.In(reader.Zone), Reason: why}, nil
 	}
-	tick = viewTick(&row, book.Zone)
+	tick = publicTick(&row, reader.Zone)
 	tick.Reason = why
 	return tick, nil
 }
@@ -180,7 +180,7 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 		if err := s.awaitReadable(Linearizable(ctx)); err != nil { // the leader rejects backfills based on stale state
 			return 0, err
 		}
-		b, n, err := componentsOf(s).reconciler.Missing(ctx, id, nanos(from), nanos(to))
+		b, n, err := componentsOf(s).reconciler.Missing(ctx, id, unixNanos(from), unixNanos(to))
 		if err != nil || n == 0 {
 			return 0, err
 		}
@@ -241,7 +241,7 @@ const maxForecast = 35 * 24 * time.Hour
 //
 // Errors: [ErrInvalid], declaration errors, or the context's error. With
 // [ErrTriggerUnavailable], the result still covers all other schedules.
-func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared ...Option) (loads []Count, err error) {
+func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared ...Option) (counts []Count, err error) {
 	defer annotate(&err, "forecast")
 	if err := cmp.Or(runspec.CheckTime(from), runspec.CheckTime(to)); err != nil {
 		return nil, err
@@ -250,7 +250,7 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 		return nil, fmt.Errorf("range from %v to %v must be non-empty and at most 35 days: %w", from, to, ErrInvalid)
 	}
 
-	p, _, err := plan(ctx, s, declared)
+	p, _, err := planDryRun(ctx, s, declared)
 	if err != nil {
 		return nil, err
 	}
@@ -261,9 +261,9 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 	}
 
 	for _, m := range minutes {
-		loads = append(loads, Count{Time: m.Time, N: m.Ticks, Schedules: m.Schedules, Minute: m.Time, Ticks: m.Ticks})
+		counts = append(counts, Count{Time: m.Time, N: m.Ticks, Schedules: m.Schedules, Minute: m.Time, Ticks: m.Ticks})
 	}
-	return loads, p.TriggerErrors()
+	return counts, p.TriggerErrors()
 }
 
 // WithOnMissed sets a hook that is called for skipped, missed and blocked ticks,
@@ -275,6 +275,8 @@ func WithOnMissed(f func(ctx context.Context, schedule string, t Tick)) Option {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnMissed: nil function: %w", ErrInvalid))
 		}
-		c.Missed = func(ctx context.Context, sc *store.Schedule, t *store.Tick) { f(ctx, sc.ID, viewTick(t, zoneOf(sc))) }
+		c.Missed = func(ctx context.Context, sc *store.Schedule, t *store.Tick) {
+			f(ctx, sc.ID, publicTick(t, scheduleZone(sc)))
+		}
 	})
 }

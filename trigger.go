@@ -160,7 +160,7 @@ func Dialect(d cron.Dialect) TriggerOption {
 
 // Between limits a trigger to ticks in [from, to). A zero time means no bound.
 func Between(from, to time.Time) TriggerOption {
-	return triggerOption(func(t *Trigger) { t.data.From, t.data.Until = max(nanos(from), 0), nanos(to) })
+	return triggerOption(func(t *Trigger) { t.data.From, t.data.Until = max(unixNanos(from), 0), unixNanos(to) })
 }
 
 // Jitter delays each run by up to d to spread out schedules that share an
@@ -208,7 +208,7 @@ func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
 		return nil, err
 	}
 
-	for at := nanos(after); len(ticks) < n; {
+	for at := unixNanos(after); len(ticks) < n; {
 		if at = rule.Next(at); at == 0 {
 			break
 		}
@@ -236,8 +236,8 @@ func (t Trigger) Lint(from time.Time) []Finding {
 	return found
 }
 
-// nanos converts t to Unix nanoseconds, saturating. The zero time maps to 0.
-func nanos(t time.Time) int64 { return trigger.Nanos(t) }
+// unixNanos converts t to Unix nanoseconds, saturating. The zero time maps to 0.
+func unixNanos(t time.Time) int64 { return trigger.Nanos(t) }
 
 // Describe returns an English description, such as "at 09:00 on weekdays", or the
 // error message if the trigger is invalid.
@@ -249,7 +249,7 @@ func (t Trigger) DescribeIn(lang cron.Lang) string {
 	if t.err != nil {
 		return t.err.Error()
 	}
-	w := phrasesFor(lang)
+	w := descriptionFormats(lang)
 	text := t.describe(lang, w)
 	if d := time.Duration(t.data.Jitter); d > 0 {
 		text += fmt.Sprintf(w.jitter, lang.Duration(d))
@@ -297,7 +297,7 @@ type triggerDescriptionFormats struct {
 	zone, jitter, except, workingDays     string // suffixes
 }
 
-func phrasesFor(lang cron.Lang) triggerDescriptionFormats {
+func descriptionFormats(lang cron.Lang) triggerDescriptionFormats {
 	if lang == cron.Chinese {
 		return triggerDescriptionFormats{
 			every: "每 %s", after: "上次运行结束 %s后", afterAll: "在 %s 全部成功之后", times: "在 %d 个给定时间", custom: "由触发器 %s 决定",
@@ -326,8 +326,8 @@ func (t Trigger) MarshalJSON() ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// duration formats d, returning "" for zero.
-func duration(d time.Duration) string {
+// formatDuration formats d, returning "" for zero.
+func formatDuration(d time.Duration) string {
 	if d == 0 {
 		return ""
 	}

@@ -24,15 +24,13 @@ func By(ctx context.Context, author, note string) context.Context {
 	return cluster.By(ctx, &store.Author{Name: author, Note: note})
 }
 
-type changeAuthor struct{ author, note string }
-
-// attributionOf returns the validated author and note set by [By], if any.
-func attributionOf(ctx context.Context) (changeAuthor, error) {
+// authorFromContext returns the validated author and note set by [By], if any.
+func authorFromContext(ctx context.Context) (store.Author, error) {
 	by := cluster.AuthorOf(ctx)
 	if by == nil {
-		return changeAuthor{}, nil
+		return store.Author{}, nil
 	}
-	return changeAuthor{by.Name, by.Note}, by.Check()
+	return *by, by.Check()
 }
 
 // Canary is a [ScheduleOption] that rolls out a change gradually. The new version
@@ -55,7 +53,7 @@ type Canary struct {
 func (c Canary) applySchedule(d *scheduleBuilder) {
 	d.def.Canary = reconcile.NewCanary(c.Share, c.Failures, c.MaxLatency, c.Runs)
 	if len(c.Tenants) > 0 {
-		d.how = append(d.how, runOption(func(s *runSettings) {
+		d.runOpts = append(d.runOpts, runOption(func(s *runSettings) {
 			s.check(fmt.Errorf("Canary.Tenants applies only to SetCanary, not to schedules: %w", ErrInvalid))
 		}))
 	}
@@ -102,12 +100,12 @@ func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[S
 		}
 		for i, row := range rows {
 			v := ScheduleVersion{
-				Version: int(row.Version), At: instant(row.At), Author: row.Author, Note: row.Note, Trial: row.Trial,
-				Trigger: triggerOf(row.Schedule), Input: row.Schedule.Input,
+				Version: int(row.Version), At: timeFromNanos(row.At), Author: row.Author, Note: row.Note, Trial: row.Trial,
+				Trigger: publicTrigger(row.Schedule), Input: row.Schedule.Input,
 				Task: row.Schedule.Spec.Task, Queue: row.Schedule.Spec.Queue, Tenant: row.Schedule.Spec.Tenant,
 			}
 			if i > 0 {
-				v.Changes = changes(rows[i-1].Schedule, row.Schedule)
+				v.Changes = diffSchedules(rows[i-1].Schedule, row.Schedule)
 			}
 			if !yield(v, nil) {
 				return
@@ -116,8 +114,8 @@ func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[S
 	}
 }
 
-func changes(a, b *store.Schedule) (list []Change) {
-	from, to := fields(a), fields(b)
+func diffSchedules(a, b *store.Schedule) (list []Change) {
+	from, to := formatScheduleFields(a), formatScheduleFields(b)
 	for _, name := range slices.Sorted(maps.Keys(to)) {
 		if from[name] != to[name] {
 			list = append(list, Change{name, from[name], to[name]})
@@ -126,9 +124,9 @@ func changes(a, b *store.Schedule) (list []Change) {
 	return list
 }
 
-// fields formats a schedule's fields for comparison and display.
-func fields(sc *store.Schedule) map[string]string {
-	t := triggerOf(sc)
+// formatScheduleFields formats a schedule's fields for comparison and display.
+func formatScheduleFields(sc *store.Schedule) map[string]string {
+	t := publicTrigger(sc)
 	spec, err := json.Marshal(sc.Spec)
 	if err != nil {
 		spec = []byte(err.Error())
@@ -145,38 +143,38 @@ func fields(sc *store.Schedule) map[string]string {
 	}
 
 	return map[string]string{
-		"trigger": t.Describe() + between(sc.Trigger.From, sc.Trigger.Until), "exclusions": string(except),
-		"expression": strings.TrimSpace(sc.Trigger.Zone + " " + sc.Trigger.Expr), "dialect": dialectText(sc.Trigger.Dialect),
+		"trigger": t.Describe() + formatBounds(sc.Trigger.From, sc.Trigger.Until), "exclusions": string(except),
+		"expression": strings.TrimSpace(sc.Trigger.Zone + " " + sc.Trigger.Expr), "dialect": formatDialect(sc.Trigger.Dialect),
 		"parameters": string(sc.Trigger.Params),
 		"dst":        cron.DSTPolicy(sc.Trigger.DST).String(), "hash key": sc.Trigger.HashKey,
 		"task": sc.Spec.Task, "options": string(spec), "input": string(sc.Input), "meta": strings.Join(meta, " "),
 		"overlap":  reconcile.OverlapText(sc.Overlap, sc.QueueMax),
 		"catch-up": fmt.Sprintf("%v, age %v, count %d, pace %v", sc.CatchUp, time.Duration(sc.MaxAge), sc.MaxCount, time.Duration(sc.Pace)),
-		"max runs": fmt.Sprint(sc.MaxRuns), "times": timesText(sc.Trigger.Times),
+		"max runs": fmt.Sprint(sc.MaxRuns), "times": formatTimes(sc.Trigger.Times),
 	}
 }
 
-func dialectText(d uint32) string {
+func formatDialect(d uint32) string {
 	if d == 0 {
 		return "" // not a cron expression
 	}
 	return cron.Dialect(d).String()
 }
 
-func timesText(list []int64) string {
+func formatTimes(list []int64) string {
 	text := make([]string, len(list))
 	for i, t := range list {
-		text[i] = instant(t).Format(time.RFC3339Nano)
+		text[i] = timeFromNanos(t).Format(time.RFC3339Nano)
 	}
 	return strings.Join(text, " ")
 }
 
-func between(from, until int64) (text string) {
+func formatBounds(from, until int64) (text string) {
 	if from != 0 {
-		text += " from " + instant(from).Format(time.RFC3339Nano)
+		text += " from " + timeFromNanos(from).Format(time.RFC3339Nano)
 	}
 	if until != 0 {
-		text += " until " + instant(until).Format(time.RFC3339Nano)
+		text += " until " + timeFromNanos(until).Format(time.RFC3339Nano)
 	}
 	return text
 }
@@ -187,12 +185,12 @@ func between(from, until int64) (text string) {
 //
 // Errors: [ErrNotFound]; [ErrConflict] on a concurrent update.
 func (s *Scheduler) RollbackSchedule(ctx context.Context, id string, version int) error {
-	by, err := attributionOf(ctx)
+	by, err := authorFromContext(ctx)
 	if err == nil {
 		err = s.awaitReadable(Linearizable(ctx))
 	}
 	if err == nil {
-		err = componentsOf(s).reconciler.Rollback(ctx, id, uint64(max(version, 0)), by.author, by.note)
+		err = componentsOf(s).reconciler.Rollback(ctx, id, uint64(max(version, 0)), by.Name, by.Note)
 	}
 	annotate(&err, "roll schedule %q back to version %d", id, version)
 	return err
@@ -215,9 +213,9 @@ func endCanary(ctx context.Context, s *Scheduler, id string, promote bool) (err 
 	if err := s.check(); err != nil {
 		return err
 	}
-	by, err := attributionOf(ctx)
+	by, err := authorFromContext(ctx)
 	if err != nil {
 		return err
 	}
-	return componentsOf(s).reconciler.EndCanary(ctx, id, promote, by.author)
+	return componentsOf(s).reconciler.EndCanary(ctx, id, promote, by.Name)
 }

@@ -80,11 +80,13 @@ func Optional() StepOption { return stepOptionFunc(func(s *stepSettings) { s.ste
 // If a compensation fails, the others still run. See [FailedCleanup].
 func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepUndo }) }
 
-// Finally makes a step run at the end of its workflow, whatever the outcome, in
-// sequence with the [Undo] steps. It is assumed to clean up after its dependencies
-// ([Needs]), so [Scheduler.RetryNow] repeats those. RetryNow also repeats the steps
-// that depend on them, with the original idempotency keys, and logs a warning for
-// any that had succeeded. [KeepDependents] and [RepeatWithNeeds] change that.
+// Finally makes a step run at the end of its workflow, whatever the outcome, like a
+// deferred call. It runs in sequence with the [Undo] steps.
+//
+// The step is assumed to clean up after its dependencies ([Needs]), so
+// [Scheduler.RetryNow] repeats those. RetryNow also repeats their dependents, with
+// the original idempotency keys, and logs a warning for any that had succeeded.
+// [KeepDependents] and [RepeatWithNeeds] change that.
 //
 // The step waits for handlers to stop as with Undo, and is skipped if a dependency
 // has not succeeded. When the workflow fails or is canceled, a dependency that has
@@ -110,8 +112,8 @@ func (t Task[In, Out]) Step(ctx context.Context, name string, in In, opts ...Ste
 
 // From is [Task.Step] with the result of another workflow step as the input.
 func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opts ...StepOption) Future[Out] {
-	if in.given != nil {
-		return t.Step(ctx, name, *in.given, opts...)
+	if in.value != nil {
+		return t.Step(ctx, name, *in.value, opts...)
 	}
 	o := newStepSettings(opts)
 	var zero In
@@ -120,14 +122,14 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 	return declareStep[Out](ctx, "step", name, call.from(in.id, o), o)
 }
 
-// resultOf prefixes an input that refers to the result of another run, whose
+// resultRefPrefix prefixes an input that refers to the result of another run, whose
 // ID follows.
-const resultOf = `{"$result":"`
+const resultRefPrefix = `{"$result":"`
 
 // from returns a copy of c whose input is the result of the workflow step id. It
 // also adds that step to the dependencies in o.
 func (c Call) from(id RunID, o *stepSettings) Call {
-	c.input = fmt.Appendf(nil, `%s%v"}`, resultOf, id)
+	c.input = fmt.Appendf(nil, `%s%v"}`, resultRefPrefix, id)
 	o.step.Needs = append(o.step.Needs, store.RunID(id))
 	return c
 }
@@ -158,7 +160,7 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // not return. The attempt ends as if the handler had returned the error, so the
 // run is retried unless the error is [Permanent].
 func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (T, error)) (T, error) {
-	fl, err := flowOf(ctx)
+	fl, err := currentWorkflow(ctx)
 	if errors.Is(err, errNoHandler) {
 		return f(ctx)
 	}
@@ -182,7 +184,7 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 	}
 	if outcome.Replayed {
 		if out, err = decodeResult[T](outcome.Value); err != nil && outcome.Err == nil {
-			return out, fl.undecodable(name, err)
+			return out, fl.abortUndecodable(name, err)
 		}
 	}
 	return out, outcome.Err
@@ -190,7 +192,7 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 
 // Value returns a future that already has its result, for tests and for
 // functions that take futures.
-func Value[T any](v T) Future[T] { return Future[T]{given: &v} }
+func Value[T any](v T) Future[T] { return Future[T]{value: &v} }
 
 // WithWorkflow registers a handler that only declares steps. f returns the step
 // that provides the run's result. The scheduler then starts each step when its
@@ -210,11 +212,11 @@ func graphHandler[In, Out any](f func(ctx context.Context, in In) (Future[Out], 
 		if err := cmp.Or(err, last.err); err != nil {
 			return nil, err
 		}
-		if last.given != nil {
-			return fastjson.Marshal(*last.given)
+		if last.value != nil {
+			return fastjson.Marshal(*last.value)
 		}
 
-		fl, err := flowOf(ctx)
+		fl, err := currentWorkflow(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -275,7 +277,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 // Errors: [ErrInvalid].
 func Version(ctx context.Context, change string, latest int) (version int, err error) {
 	defer annotate(&err, "get workflow version for change %q", change)
-	f, err := flowOf(ctx)
+	f, err := currentWorkflow(ctx)
 	if err := cmp.Or(err, runspec.CheckName("change name", change)); err != nil {
 		return 0, err
 	}
@@ -298,7 +300,7 @@ func Version(ctx context.Context, change string, latest int) (version int, err e
 // [ErrInvalid] instead. Until the cluster is upgraded, the error is
 // [ErrFormatLevel], which fails only the attempt.
 func (t Task[In, Out]) ContinueAsNew(ctx context.Context, in In) error {
-	f, err := flowOf(ctx)
+	f, err := currentWorkflow(ctx)
 	if err == nil {
 		var next *continueAsNewError
 		if next, err = f.newContinuation(ctx, t.With(in)); err == nil {

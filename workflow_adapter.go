@@ -36,8 +36,8 @@ type workflowAttempt struct {
 	maxPayload int
 }
 
-// flowOf returns the calling handler's workflowAttempt, creating it on first use.
-func flowOf(ctx context.Context) (*workflowAttempt, error) {
+// currentWorkflow returns the calling handler's workflowAttempt, creating it on first use.
+func currentWorkflow(ctx context.Context) (*workflowAttempt, error) {
 	x := worker.Current(ctx)
 	if x == nil {
 		return nil, errNoHandler
@@ -72,13 +72,13 @@ func (f *workflowAttempt) Result(ctx context.Context, step *store.Run) ([]byte, 
 	}
 	ctx, cancel := f.attempt.Lasting(ctx) // the caller's deadline must not change an outcome
 	defer cancel()
-	run := ended(step)
+	run := publicFinishedRun(step)
 	run.Result = step.More.Result
 	run, err := run.withDecodedResult(ctx, f.client)
 	return run.Result, err
 }
 
-func (*workflowAttempt) Failure(step *store.Run) error { return newRunError(ended(step)) }
+func (*workflowAttempt) Failure(step *store.Run) error { return newRunError(publicFinishedRun(step)) }
 func (*workflowAttempt) ValueSpec() *store.Spec        { return &inlineSettings.spec }
 func (f *workflowAttempt) MaxPayload() int             { return f.maxPayload }
 
@@ -93,12 +93,12 @@ func (*workflowAttempt) AttemptError(err error) error {
 	return err
 }
 
-func ended(r *store.Run) Run { return view(r, 0, 0) }
+func publicFinishedRun(r *store.Run) Run { return publicRun(r, 0, 0) }
 
 // declareStep adds a task or timer step to the calling handler's workflow. noun
 // names the kind of step in errors.
 func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *stepSettings) Future[Out] {
-	f, err := flowOf(ctx)
+	f, err := currentWorkflow(ctx)
 	if err != nil {
 		return Future[Out]{err: opError(err, "%s %q", noun, name)}
 	}
@@ -144,7 +144,7 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 	}
 	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
 	n.Step.Name, n.Step.Delay = name, int64(set.delay)
-	n.Step.Needs = append(n.Step.Needs, futuresIn(call.input)...)
+	n.Step.Needs = append(n.Step.Needs, findFutureIDs(call.input)...)
 	if call.input, err = f.BindInput(ctx, call.input, n.Step.Needs); err != nil {
 		return n, nil, err
 	}
@@ -156,7 +156,7 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 // input that only refers to another step's result is returned unchanged, so that
 // the reference can still be resolved.
 func (f *workflowAttempt) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
-	if f.client.Codec() == nil || bytes.HasPrefix(call.input, []byte(resultOf)) {
+	if f.client.Codec() == nil || bytes.HasPrefix(call.input, []byte(resultRefPrefix)) {
 		return call.input, nil
 	}
 	parent, meta := f.attempt.Run(), call.settings.meta
@@ -165,7 +165,7 @@ func (f *workflowAttempt) encodeInput(ctx context.Context, name string, call Cal
 	}
 	r := Run{
 		Task: call.Task(), Queue: call.settings.spec.Queue, Tenant: cmp.Or(call.settings.spec.Tenant, parent.Spec.Tenant),
-		Parent: RunID(parent.ID), Step: name, Meta: metaOf(meta),
+		Parent: RunID(parent.ID), Step: name, Meta: metaMap(meta),
 	}
 	return f.encode(ctx, r, call.input)
 }
@@ -193,11 +193,11 @@ func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]by
 	return worker.Seal(final, f.client.Codec(), r, plain)
 }
 
-// undecodable aborts the attempt because this version of the code cannot decode a
+// abortUndecodable aborts the attempt because this version of the code cannot decode a
 // workflow step's recorded result. Another version may succeed, so the run is
-// retried without using up an attempt. On the handler's goroutine, undecodable does
+// retried without using up an attempt. On the handler's goroutine, it does
 // not return.
-func (f *workflowAttempt) undecodable(step string, err error) error {
+func (f *workflowAttempt) abortUndecodable(step string, err error) error {
 	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
 }
 
@@ -237,10 +237,10 @@ func (f *workflowAttempt) finish(ctx context.Context, err error) (continued bool
 	return false, f.Finish(ctx, err, nil)
 }
 
-// checkFor prepares for an operation on the run id. It returns an error if the
+// checkAndSyncRun prepares for an operation on the run id. It returns an error if the
 // scheduler cannot serve queries. If id is a workflow step that the calling handler
-// has declared but not yet stored, checkFor stores it so that the operation can find it.
-func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
+// has declared but not yet stored, checkAndSyncRun stores it so that the operation can find it.
+func (s *Scheduler) checkAndSyncRun(ctx context.Context, id RunID) error {
 	if err := s.checkReadable(); err != nil {
 		return err
 	}

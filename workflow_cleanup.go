@@ -6,10 +6,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// UndoWithParent is an option for a step that is itself a workflow. If the
-// child succeeds and its parent later fails or is canceled, the child's [Undo]
-// steps run as part of the parent's cleanup, at the position where the child
-// was declared. Without it, they are skipped as soon as the child succeeds.
+// UndoWithParent compensates a successful child workflow if its parent later fails
+// or is canceled. Set it on the step that starts the child. The child's [Undo]
+// steps then run in the parent's cleanup, at the position where the child was
+// declared. By default, they are skipped as soon as the child succeeds.
 //
 // The child stays [Succeeded], and its [Finally] steps still run when it
 // finishes. Its Undo steps are [Blocked] until the parent finishes. Set the
@@ -61,10 +61,10 @@ func failedCleanupOf(steps *store.Steps) (failed []FailedCleanup) {
 	return failed
 }
 
-// unresolved returns a workflow's cleanup steps ([Undo] and [Finally]) that failed
+// unresolvedCleanup returns a workflow's cleanup steps ([Undo] and [Finally]) that failed
 // and have not been retried successfully. It looks up each step's current state,
 // because a retry does not update the finished workflow's list of failures.
-func (s *Scheduler) unresolved(steps *store.Steps) (failed []FailedCleanup) {
+func (s *Scheduler) unresolvedCleanup(steps *store.Steps) (failed []FailedCleanup) {
 	if steps == nil {
 		return nil
 	}
@@ -77,10 +77,10 @@ func (s *Scheduler) unresolved(steps *store.Steps) (failed []FailedCleanup) {
 	return failed
 }
 
-// retriedAlone reports whether step is a failed cleanup step that
+// needsSeparateRetry reports whether step is a failed cleanup step that
 // [Scheduler.RetryMany] must retry individually. That is unnecessary if RetryMany,
 // given the filter f, will also retry the step's top-level workflow.
-func (s *Scheduler) retriedAlone(step *Run, f *RunFilter) bool {
+func (s *Scheduler) needsSeparateRetry(step *Run, f *RunFilter) bool {
 	if !step.Undo && !step.Finally || !slices.Contains([]RunState{Failed, Expired}, step.State) {
 		return false
 	}

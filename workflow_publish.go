@@ -21,7 +21,7 @@ import (
 // [ErrPayloadTooLarge], [ErrFormatLevel].
 func Publish(ctx context.Context, v any) (err error) {
 	defer annotate(&err, "publish")
-	f, err := flowOf(ctx)
+	f, err := currentWorkflow(ctx)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ import (
 // [ErrFormatLevel]; those of RetryNow.
 func (s *Scheduler) RetrySteps(ctx context.Context, run RunID, steps ...RunID) (err error) {
 	defer annotate(&err, "retry steps of run %v", run)
-	if err := s.checkFor(ctx, run); err != nil {
+	if err := s.checkAndSyncRun(ctx, run); err != nil {
 		return err
 	}
 	if len(steps) == 0 || len(steps) > store.MaxNeeds {

@@ -29,8 +29,8 @@ import (
 // done; a [Timeout] on the awaited run limits it.
 func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 	switch {
-	case f.given != nil:
-		return *f.given, nil
+	case f.value != nil:
+		return *f.value, nil
 	case f.err != nil:
 		return out, f.err
 	}
@@ -68,7 +68,7 @@ func waitForStep[Out any](ctx context.Context, f *workflowAttempt, id RunID) (ou
 		return out, f.Check(ctx, err)
 	}
 	if out, err = decodeResult[Out](value); err != nil {
-		return out, f.undecodable(r.Step.Name, err)
+		return out, f.abortUndecodable(r.Step.Name, err)
 	}
 	return out, nil
 }
@@ -90,7 +90,7 @@ func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([
 	if x := worker.Current(ctx); fromInput && x.Run().Step != nil && workflow.SameTree(x.ID(), store.RunID(id)) {
 		return await()
 	}
-	if f, err := flowOf(ctx); err == nil {
+	if f, err := currentWorkflow(ctx); err == nil {
 		return f.WaitExternal(ctx, store.RunID(id), await)
 	}
 	return await()
@@ -102,11 +102,11 @@ func awaitYielding(ctx context.Context, client Client, id RunID) (Run, error) {
 	if x == nil {
 		return client.Await(ctx, id)
 	}
-	if run, ok := endedRun(client, id); ok {
+	if run, ok := findFinishedRun(client, id); ok {
 		return run, nil
 	}
 	resume := x.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
-	run, err := awaitKnown(ctx, client, id)
+	run, err := awaitExisting(ctx, client, id)
 	return run, cmp.Or(err, resume(ctx))
 }
 
@@ -146,7 +146,7 @@ func WaitAll[T any](ctx context.Context, futures []Future[T]) ([]T, error) {
 		var err error
 		if siblings == nil || siblings[i] == nil {
 			out[i], err = f.Wait(ctx)
-		} else if value, err = ended(siblings[i]).outcome(ctx, s); err == nil {
+		} else if value, err = publicFinishedRun(siblings[i]).outcome(ctx, s); err == nil {
 			out[i], err = decodeRunResult[T](ctx, f.id, value)
 		}
 		if err != nil {
@@ -169,7 +169,7 @@ func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Schedu
 		return nil, nil
 	}
 	s, local := x.Host().(*Scheduler)
-	if !local || slices.ContainsFunc(futures, func(f Future[T]) bool { return f.client != nil || f.given != nil || f.err != nil }) {
+	if !local || slices.ContainsFunc(futures, func(f Future[T]) bool { return f.client != nil || f.value != nil || f.err != nil }) {
 		return nil, nil
 	}
 	ids := make([]store.RunID, len(futures))
@@ -209,7 +209,7 @@ type AnyFuture interface {
 // The index is -1 with an error.
 func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int, err error) {
 	defer annotate(&err, "wait for any %q", name)
-	f, err := flowOf(ctx)
+	f, err := currentWorkflow(ctx)
 	if err := cmp.Or(err, runspec.CheckName("step name", name)); err != nil {
 		return -1, err
 	}

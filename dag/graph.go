@@ -103,8 +103,8 @@ func (g *Graph) Connect(from, to string) error {
 
 	if g.order[a].label > g.order[b].label && !g.reorder(a, b) {
 		last := g.order[a].label // every path to a has only lower labels
-		back := g.search(b, a, func(n int32) bool { return g.order[n].label <= last })
-		return &CycleError{Path: append([]string{from}, g.named(back)...)}
+		back := g.shortestPath(b, a, func(n int32) bool { return g.order[n].label <= last })
+		return &CycleError{Path: append([]string{from}, g.nodeNames(back)...)}
 	}
 	g.out[a], g.in[b] = append(g.out[a], b), append(g.in[b], a)
 	return nil

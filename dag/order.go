@@ -72,23 +72,23 @@ func (g *Graph) reorder(a, b int32) bool {
 	}
 }
 
-// search returns the shortest path between two nodes, including both ends, or nil
+// shortestPath returns the shortest path between two nodes, including both ends, or nil
 // if there is none. It visits only nodes for which wanted returns true.
-func (g *Graph) search(from, to int32, wanted func(int32) bool) []int32 {
-	came := map[int32]int32{from: root}
+func (g *Graph) shortestPath(from, to int32, wanted func(int32) bool) []int32 {
+	prev := map[int32]int32{from: root}
 	for queue := []int32{from}; len(queue) > 0; queue = queue[1:] {
 		n := queue[0]
 		if n == to {
 			var path []int32
-			for ; n != root; n = came[n] {
+			for ; n != root; n = prev[n] {
 				path = append(path, n)
 			}
 			slices.Reverse(path)
 			return path
 		}
 		for _, next := range g.out[n] {
-			if _, seen := came[next]; !seen && wanted(next) {
-				came[next] = n
+			if _, seen := prev[next]; !seen && wanted(next) {
+				prev[next] = n
 				queue = append(queue, next)
 			}
 		}
@@ -96,7 +96,7 @@ func (g *Graph) search(from, to int32, wanted func(int32) bool) []int32 {
 	return nil
 }
 
-func (g *Graph) named(nodes []int32) []string {
+func (g *Graph) nodeNames(nodes []int32) []string {
 	names := make([]string, len(nodes))
 	for i, n := range nodes {
 		names[i] = g.names[n]
@@ -134,11 +134,11 @@ func (g *Graph) insert(after int32, nodes []int32) {
 	g.order[at].next, g.order[before].prev = before, at
 
 	from, to := g.order[after].label, g.labelBefore(before)
-	room := to - from
+	span := to - from
 	if before == root { // leave space for later appends
-		room = min(room, labelGap*uint64(len(nodes)+1))
+		span = min(span, labelGap*uint64(len(nodes)+1))
 	}
-	if step := room / uint64(len(nodes)+1); step > 0 {
+	if step := span / uint64(len(nodes)+1); step > 0 {
 		g.spread(nodes[0], len(nodes), from+step, step)
 		return
 	}
@@ -159,11 +159,11 @@ func (g *Graph) labelBefore(n int32) uint64 {
 // range is sparse enough, then renumbers its nodes evenly. Larger ranges must be
 // sparser, which keeps the amortized cost at O(log n).
 func (g *Graph) relabel(after, before int32, n int) {
-	const thin = 1.3
+	const sparsity = 1.3
 	near := g.order[after].label
 	limit := 1.0
 	for bits := 1; ; bits++ {
-		limit *= 2 / thin
+		limit *= 2 / sparsity
 		first := near &^ (1<<bits - 1)
 		for after != root && g.order[after].label >= first {
 			after = g.order[after].prev

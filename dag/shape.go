@@ -23,22 +23,22 @@ func (g *Graph) Levels() [][]string {
 // negative. Ties go to the path that ends first in topological order.
 func (g *Graph) Critical(weight func(name string) int64) (path []string, total int64) {
 	sum := make([]int64, len(g.names)) // of the heaviest path that ends at the node
-	came := make([]int32, len(g.names))
+	prev := make([]int32, len(g.names))
 	end := int32(root)
 	for n := g.order[root].next; n != root; n = g.order[n].next {
 		for _, from := range g.in[n] {
-			if came[n] == root || sum[from] > sum[came[n]] {
-				came[n] = from
+			if prev[n] == root || sum[from] > sum[prev[n]] {
+				prev[n] = from
 			}
 		}
-		sum[n] = sum[came[n]] + weight(g.names[n])
+		sum[n] = sum[prev[n]] + weight(g.names[n])
 		if end == root || sum[n] > sum[end] {
 			end = n
 		}
 	}
 
 	total = sum[end]
-	for n := end; n != root; n = came[n] {
+	for n := end; n != root; n = prev[n] {
 		path = append(path, g.names[n])
 	}
 	slices.Reverse(path)

@@ -8,10 +8,10 @@ import (
 // Mermaid returns the graph as a Mermaid flowchart.
 func (g *Graph) Mermaid() string {
 	// Escape special characters as Mermaid entities.
-	safe := strings.NewReplacer(`"`, "#quot;", "#", "#35;", "<", "#lt;", ">", "#gt;", "&", "#amp;", "\n", " ")
+	escaper := strings.NewReplacer(`"`, "#quot;", "#", "#35;", "<", "#lt;", ">", "#gt;", "&", "#amp;", "\n", " ")
 	var b strings.Builder
 	b.WriteString("flowchart LR\n")
-	ids := g.write(&b, func(id int, name string) string { return fmt.Sprintf("\tn%d[\"%s\"]\n", id, safe.Replace(name)) })
+	ids := g.writeNodes(&b, func(id int, name string) string { return fmt.Sprintf("\tn%d[\"%s\"]\n", id, escaper.Replace(name)) })
 	for e := range g.Edges() {
 		fmt.Fprintf(&b, "\tn%d --> n%d\n", ids[e.From], ids[e.To])
 	}
@@ -20,10 +20,12 @@ func (g *Graph) Mermaid() string {
 
 // DOT returns the graph in Graphviz format.
 func (g *Graph) DOT() string {
-	safe := strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`)
+	escaper := strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`)
 	var b strings.Builder
 	b.WriteString("digraph {\n\trankdir=LR\n")
-	ids := g.write(&b, func(id int, name string) string { return fmt.Sprintf("\tn%d [label=\"%s\"]\n", id, safe.Replace(name)) })
+	ids := g.writeNodes(&b, func(id int, name string) string {
+		return fmt.Sprintf("\tn%d [label=\"%s\"]\n", id, escaper.Replace(name))
+	})
 	for e := range g.Edges() {
 		fmt.Fprintf(&b, "\tn%d -> n%d\n", ids[e.From], ids[e.To])
 	}
@@ -31,9 +33,9 @@ func (g *Graph) DOT() string {
 	return b.String()
 }
 
-// write numbers the nodes from 1 in topological order, and writes line(id, name) to
+// writeNodes numbers the nodes from 1 in topological order, and writes line(id, name) to
 // b for each. It returns the numbers by node name.
-func (g *Graph) write(b *strings.Builder, line func(id int, name string) string) map[string]int {
+func (g *Graph) writeNodes(b *strings.Builder, line func(id int, name string) string) map[string]int {
 	ids := make(map[string]int, g.Len())
 	for name := range g.Order() {
 		ids[name] = len(ids) + 1
