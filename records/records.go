@@ -46,14 +46,14 @@ func Open[T any](s *scheduler.Scheduler, space string) *Space[T] { return &Space
 func (sp *Space[T]) Get(ctx context.Context, key string) (Record[T], error) {
 	n, err := sp.node(ctx)
 	if err != nil {
-		return Record[T]{}, sp.failed("get", key, err)
+		return Record[T]{}, sp.opError("get", key, err)
 	}
 	var r *store.Record
 	n.Replica.View(func(st *store.State) { r = st.Record(sp.name, key) })
 	if r == nil {
-		return Record[T]{}, sp.failed("get", key, scheduler.ErrNotFound)
+		return Record[T]{}, sp.opError("get", key, scheduler.ErrNotFound)
 	}
-	return sp.view(r)
+	return sp.decode(r)
 }
 
 // Put writes a record if its current version matches, and returns the new version.
@@ -64,14 +64,14 @@ func (sp *Space[T]) Get(ctx context.Context, key string) (Record[T], error) {
 func (sp *Space[T]) Put(ctx context.Context, key string, value T, version uint64) (uint64, error) {
 	data, err := json.Marshal(value)
 	if err != nil {
-		return 0, sp.failed("put", key, fmt.Errorf("%w: %w", scheduler.ErrInvalid, err))
+		return 0, sp.opError("put", key, fmt.Errorf("%w: %w", scheduler.ErrInvalid, err))
 	}
-	return sp.change(ctx, "put", store.PutRecord{Record: store.Record{Key: key, Version: version, Data: data}})
+	return sp.write(ctx, "put", store.PutRecord{Record: store.Record{Key: key, Version: version, Data: data}})
 }
 
 // Delete removes a record if its version matches. Errors are as for [Space.Put].
 func (sp *Space[T]) Delete(ctx context.Context, key string, version uint64) error {
-	_, err := sp.change(ctx, "delete", store.PutRecord{Record: store.Record{Key: key, Version: version}, Delete: true})
+	_, err := sp.write(ctx, "delete", store.PutRecord{Record: store.Record{Key: key, Version: version}, Delete: true})
 	return err
 }
 
@@ -92,25 +92,25 @@ func (sp *Space[T]) All(ctx context.Context) iter.Seq2[Record[T], error] {
 		}
 		slices.SortFunc(all, func(a, b *store.Record) int { return cmp.Compare(a.Key, b.Key) })
 		for _, r := range all {
-			if !yield(sp.view(r)) {
+			if !yield(sp.decode(r)) {
 				return
 			}
 		}
 	}
 }
 
-func (sp *Space[T]) change(ctx context.Context, verb string, p store.PutRecord) (uint64, error) {
+func (sp *Space[T]) write(ctx context.Context, verb string, p store.PutRecord) (uint64, error) {
 	p.Record.Space = sp.name
 	n, err := sp.node(ctx)
 	if err != nil {
-		return 0, sp.failed(verb, p.Record.Key, err)
+		return 0, sp.opError(verb, p.Record.Key, err)
 	}
 	res, err := n.Replica.Propose(ctx, store.Command{Kind: store.KindPutRecord, Record: &p})
 	if err == nil {
 		err = node.ResultError(res)
 	}
 	if err != nil {
-		return 0, sp.failed(verb, p.Record.Key, err)
+		return 0, sp.opError(verb, p.Record.Key, err)
 	}
 	return res.N, nil
 }
@@ -121,14 +121,14 @@ func (sp *Space[T]) node(ctx context.Context) (*node.Node, error) {
 	return n, n.Replica.Read(ctx)
 }
 
-func (sp *Space[T]) view(r *store.Record) (Record[T], error) {
+func (sp *Space[T]) decode(r *store.Record) (Record[T], error) {
 	rec := Record[T]{Key: r.Key, Version: r.Version, Changed: time.Unix(0, r.Changed).UTC()}
 	if err := json.Unmarshal(r.Data, &rec.Value); err != nil {
-		return rec, sp.failed("read", r.Key, err)
+		return rec, sp.opError("read", r.Key, err)
 	}
 	return rec, nil
 }
 
-func (sp *Space[T]) failed(verb, key string, err error) error {
+func (sp *Space[T]) opError(verb, key string, err error) error {
 	return fmt.Errorf("records: %s %q in space %q: %w", verb, key, sp.name, err)
 }

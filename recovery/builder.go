@@ -62,7 +62,7 @@ func (b *dataDirBuilder) buildFromBackup(ctx context.Context) error {
 
 	b.report.Node, err = node.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ backup.IDHighWaterMarks, err error) {
 		if err = b.applyBackup(ctx, plan, db); err == nil {
-			err = b.report.describe(db)
+			err = b.report.fillFromDB(db)
 		}
 		return b.issued, err
 	})

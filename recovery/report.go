@@ -49,7 +49,7 @@ type Snapshot struct {
 	Bytes int64     `json:"bytes"`
 }
 
-func (r *Report) describe(db *boltstore.Store) error {
+func (r *Report) fillFromDB(db *boltstore.Store) error {
 	img, err := db.Image()
 	if err != nil {
 		return err

@@ -183,7 +183,7 @@ func (s *stateRebuilder) finish(ctx context.Context) error {
 		}
 		return fmt.Errorf("the directory holds no data; use a node that kept its disk: %w", store.ErrNotFound)
 	}
-	if err := r.describe(s.db); err != nil {
+	if err := r.fillFromDB(s.db); err != nil {
 		return err
 	}
 

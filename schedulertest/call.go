@@ -10,21 +10,21 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// errOnce is reported to the scheduler in place of the handler's error, so that an
+// errHandlerFailed is reported to the scheduler in place of the handler's error, so that an
 // error such as [scheduler.Snooze] cannot cause a second attempt.
-var errOnce = errors.New("handler returned an error")
+var errHandlerFailed = errors.New("handler returned an error")
 
 // Call runs one attempt of a handler and returns its result and error. The input
 // and result pass through JSON, and [scheduler.Current], inline steps, progress and
 // checkpoints all work. It can be used inside or outside [Run].
 func Call[In, Out any](tb testing.TB, f func(ctx context.Context, in In) (Out, error), in In, opts ...scheduler.RunOption) (Out, error) {
 	tb.Helper()
-	var own error // the run stores only the message
+	var handlerErr error // the run stores only the message
 	task := scheduler.NewTask[In, Out]("call", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithHandler(task, func(ctx context.Context, in In) (Out, error) {
 		out, err := f(ctx, in)
-		if own = err; err != nil {
-			err = errOnce
+		if handlerErr = err; err != nil {
+			err = errHandlerFailed
 		}
 		return out, err
 	}))
@@ -45,8 +45,8 @@ func Call[In, Out any](tb testing.TB, f func(ctx context.Context, in In) (Out, e
 		tb.Fatal(err)
 	}
 	out, err := run.Wait(tb.Context())
-	if own != nil {
-		err = own
+	if handlerErr != nil {
+		err = handlerErr
 	}
 	if errors.Is(err, scheduler.ErrUnknownTask) {
 		err = fmt.Errorf("%w; use Run to test a handler that needs other tasks", err)

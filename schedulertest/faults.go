@@ -21,15 +21,15 @@ func (s *Scheduler) FailNext(task string, err error) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.failing[task] = append(s.failing[task], err)
+	s.pendingFailures[task] = append(s.pendingFailures[task], err)
 }
 
-func (s *Scheduler) wantFailed() {
+func (s *Scheduler) checkFailuresInjected() {
 	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for task, wanted := range s.failing {
-		if len(wanted) > 0 {
+	for task, failures := range s.pendingFailures {
+		if len(failures) > 0 {
 			s.t.Errorf("FailNext: no attempt of %q received the failure; call Advance to let it run", task)
 		}
 	}
@@ -42,12 +42,12 @@ func (s *Scheduler) injectFailure(ctx context.Context, next func(ctx context.Con
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	task := scheduler.Current(ctx).Task()
-	wanted := s.failing[task]
-	if len(wanted) == 0 {
+	failures := s.pendingFailures[task]
+	if len(failures) == 0 {
 		return nil
 	}
-	s.failing[task] = wanted[1:]
-	return wanted[0]
+	s.pendingFailures[task] = failures[1:]
+	return failures[0]
 }
 
 // CrashWorker simulates a worker crash and returns the number of attempts lost.

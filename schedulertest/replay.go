@@ -48,7 +48,7 @@ func (d Difference) String() string {
 //
 // The test fails if the file is unreadable or if this build derives a different
 // state from the same log, in which case it must not be deployed.
-func Replay(tb testing.TB, file string, opts ...scheduler.Option) (then *scheduler.Scheduler, changed []Difference) {
+func Replay(tb testing.TB, file string, opts ...scheduler.Option) (final *scheduler.Scheduler, changed []Difference) {
 	tb.Helper()
 	f, err := os.Open(file)
 	if err != nil {
@@ -56,8 +56,8 @@ func Replay(tb testing.TB, file string, opts ...scheduler.Option) (then *schedul
 	}
 	defer f.Close() //nolint:errcheck // it was only read
 
-	then, all, err := internals.Replay(tb.Context(), bufio.NewReader(f), opts)
-	if then == nil {
+	final, all, err := internals.Replay(tb.Context(), bufio.NewReader(f), opts)
+	if final == nil {
 		tb.Fatalf("%s: %v", file, err)
 	}
 	if err != nil {
@@ -66,5 +66,5 @@ func Replay(tb testing.TB, file string, opts ...scheduler.Option) (then *schedul
 	for _, d := range all {
 		changed = append(changed, Difference{d.Time, d.Schedule, d.Tick, scheduler.RunID(d.Run), d.Task, d.Then, d.Now})
 	}
-	return then, changed
+	return final, changed
 }

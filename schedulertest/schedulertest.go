@@ -19,13 +19,13 @@ var internals = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call
 type Scheduler struct {
 	*scheduler.Scheduler
 
-	t     *testing.T
-	opts  []scheduler.Option
-	moved bool      // the data directory was replaced with a temporary one
-	began time.Time // in virtual time
+	t           *testing.T
+	opts        []scheduler.Option
+	usesTempDir bool      // the data directory was replaced with a temporary one
+	startTime   time.Time // in virtual time
 
-	mu      sync.Mutex // guards failing
-	failing map[string][]error
+	mu              sync.Mutex // guards pendingFailures
+	pendingFailures map[string][]error
 }
 
 // Run starts a scheduler with opts in a testing/synctest bubble, calls f and shuts
@@ -52,7 +52,7 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 		// Some timers outlive the scheduler and must expire before the bubble exits.
 		t.Cleanup(func() { time.Sleep(time.Hour) })
 
-		s := &Scheduler{t: t, began: time.Now(), failing: make(map[string][]error)}
+		s := &Scheduler{t: t, startTime: time.Now(), pendingFailures: make(map[string][]error)}
 		s.opts = append([]scheduler.Option{
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
 			scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
@@ -61,7 +61,7 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 		s.start()
 		t.Cleanup(s.stop)
 		f(t, s)
-		s.wantFailed()
+		s.checkFailuresInjected()
 	})
 }
 
@@ -88,17 +88,17 @@ func (s *Scheduler) Outage(d time.Duration) {
 
 func (s *Scheduler) start() {
 	s.t.Helper()
-	made, err := scheduler.New(s.opts...)
-	if err == nil && !s.moved && internals.Node(made).Dir() != "" {
-		s.moved = true
+	inner, err := scheduler.New(s.opts...)
+	if err == nil && !s.usesTempDir && internals.Node(inner).Dir() != "" {
+		s.usesTempDir = true
 		s.opts = append(s.opts, scheduler.WithDataDir(s.t.TempDir()))
-		made, err = scheduler.New(s.opts...)
+		inner, err = scheduler.New(s.opts...)
 	}
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.Scheduler = made // before Start, since handlers may use it
-	if err := made.Start(s.t.Context()); err != nil {
+	s.Scheduler = inner // before Start, since handlers may use it
+	if err := inner.Start(s.t.Context()); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -109,9 +109,9 @@ func (s *Scheduler) stop() {
 	s.shutDown(time.Minute)
 }
 
-func (s *Scheduler) shutDown(within time.Duration) {
+func (s *Scheduler) shutDown(timeout time.Duration) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.t.Context()), within)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.t.Context()), timeout)
 	defer cancel()
 	if err := s.Shutdown(ctx); err != nil {
 		s.t.Errorf("shutdown: %v", err)

@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// clock formats a time, omitting zero seconds.
-func clock(at time.Time) string {
+// formatTime formats a time, omitting zero seconds.
+func formatTime(at time.Time) string {
 	if at.Second() == 0 {
 		return at.Format("Mon 2006-01-02 15:04")
 	}
@@ -25,8 +25,8 @@ const maxListed = 20
 // succeeded. On failure it lists the latest runs in each state, with inputs and errors.
 func (s *Scheduler) WantRuns(t *testing.T, task string, n int) {
 	t.Helper()
-	left := 0 // runs omitted from the list
-	have := make(map[scheduler.RunState]int)
+	omitted := 0 // runs omitted from the list
+	counts := make(map[scheduler.RunState]int)
 	var list strings.Builder
 	for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Tasks: []string{task}}) {
 		if err == nil {
@@ -35,31 +35,31 @@ func (s *Scheduler) WantRuns(t *testing.T, task string, n int) {
 		if err != nil {
 			t.Fatalf("runs of %q: %v", task, err)
 		}
-		if have[r.State]++; have[r.State] > maxListed {
-			left++
+		if counts[r.State]++; counts[r.State] > maxListed {
+			omitted++
 			continue
 		}
 		at := r.Created
 		if !r.Nominal.IsZero() {
 			at = r.Nominal
 		}
-		fmt.Fprintf(&list, "\n\t%s  %v  %s  %s", clock(at), r.State, r.Input, r.Error)
+		fmt.Fprintf(&list, "\n\t%s  %v  %s  %s", formatTime(at), r.State, r.Input, r.Error)
 	}
 
-	if err := internals.Node(s.Scheduler).Replica.CheckTask(task); err != nil && len(have) == 0 {
+	if err := internals.Node(s.Scheduler).Replica.CheckTask(task); err != nil && len(counts) == 0 {
 		t.Errorf("want %d runs: %v", n, err)
 		return
 	}
-	if have[scheduler.Succeeded] == n {
+	if counts[scheduler.Succeeded] == n {
 		return
 	}
-	if len(have) == 0 {
+	if len(counts) == 0 {
 		list.WriteString(" none (WithRetention may have deleted some)")
 	}
-	if left > 0 {
-		fmt.Fprintf(&list, "\n\t… and %d more", left)
+	if omitted > 0 {
+		fmt.Fprintf(&list, "\n\t… and %d more", omitted)
 	}
-	t.Errorf("%d runs of %q succeeded, want %d. Latest runs:%s", have[scheduler.Succeeded], task, n, list.String())
+	t.Errorf("%d runs of %q succeeded, want %d. Latest runs:%s", counts[scheduler.Succeeded], task, n, list.String())
 }
 
 // WantTicks fails the test, with a diff, unless the schedule's ticks since the test
@@ -68,11 +68,11 @@ func (s *Scheduler) WantRuns(t *testing.T, task string, n int) {
 func (s *Scheduler) WantTicks(t *testing.T, schedule string, want ...string) {
 	t.Helper()
 	var got, reasons []string
-	for tick, err := range s.Ticks(t.Context(), schedule, s.began, time.Time{}) {
+	for tick, err := range s.Ticks(t.Context(), schedule, s.startTime, time.Time{}) {
 		if err != nil {
 			t.Fatalf("ticks of %q: %v", schedule, err)
 		}
-		got = append(got, clock(tick.Nominal)+" "+tick.Outcome.String())
+		got = append(got, formatTime(tick.Nominal)+" "+tick.Outcome.String())
 		reasons = append(reasons, tick.Reason)
 	}
 	if slices.Equal(got, want) {

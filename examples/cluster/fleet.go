@@ -26,35 +26,35 @@ type nodeSupervisor struct {
 }
 
 type nodeProcess struct {
-	cmd   *exec.Cmd
-	stdin io.WriteCloser
-	ended chan struct{}
+	cmd    *exec.Cmd
+	stdin  io.WriteCloser
+	exited chan struct{}
 }
 
 type nodeOutputLine struct{ node, text string }
 
 func newNodeSupervisor(dir string) (*nodeSupervisor, error) {
-	f := &nodeSupervisor{dir: dir, nodes: make(map[string]*nodeProcess), lines: make(chan nodeOutputLine, 1024)} // holds the output between calls to await
-	var held []net.Listener
+	sup := &nodeSupervisor{dir: dir, nodes: make(map[string]*nodeProcess), lines: make(chan nodeOutputLine, 1024)} // holds the output between calls to await
+	var listeners []net.Listener
 	for _, id := range ids {
-		ln, err := hold()
+		ln, err := listenOnFreePort()
 		if err != nil {
 			return nil, err
 		}
-		held = append(held, ln)
-		f.peers = append(f.peers, id+"="+ln.Addr().String())
+		listeners = append(listeners, ln)
+		sup.peers = append(sup.peers, id+"="+ln.Addr().String())
 	}
-	for _, ln := range held { // release the ports together so that they are distinct
+	for _, ln := range listeners { // release the ports together so that they are distinct
 		if err := ln.Close(); err != nil {
 			return nil, err
 		}
 	}
-	return f, nil
+	return sup, nil
 }
 
-// hold listens on a random port below the ephemeral range, where outgoing
+// listenOnFreePort listens on a random port below the ephemeral range, where outgoing
 // connections cannot take it while a node restarts.
-func hold() (ln net.Listener, err error) {
+func listenOnFreePort() (ln net.Listener, err error) {
 	for range 100 {
 		ln, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 30_000+rand.IntN(2768)))
 		if err == nil {
@@ -64,13 +64,13 @@ func hold() (ln net.Listener, err error) {
 	return ln, err
 }
 
-func (f *nodeSupervisor) running(id string) bool {
-	p := f.nodes[id]
+func (sup *nodeSupervisor) running(id string) bool {
+	p := sup.nodes[id]
 	if p == nil {
 		return false
 	}
 	select {
-	case <-p.ended:
+	case <-p.exited:
 		return false
 	default:
 		return true
@@ -78,12 +78,12 @@ func (f *nodeSupervisor) running(id string) bool {
 }
 
 // start re-executes this program as a node.
-func (f *nodeSupervisor) start(id string) error {
-	if f.running(id) {
+func (sup *nodeSupervisor) start(id string) error {
+	if sup.running(id) {
 		return fmt.Errorf("node %s is already running", id)
 	}
 
-	cmd := exec.Command(os.Args[0], "-dir", f.dir, "-node", id, "-peers", strings.Join(f.peers, ","))
+	cmd := exec.Command(os.Args[0], "-dir", sup.dir, "-node", id, "-peers", strings.Join(sup.peers, ","))
 	cmd.SysProcAttr = exitWithParent()
 	stdin, err := cmd.StdinPipe() // closing it stops the node
 	if err != nil {
@@ -96,8 +96,8 @@ func (f *nodeSupervisor) start(id string) error {
 		return err
 	}
 
-	p := &nodeProcess{cmd: cmd, stdin: stdin, ended: make(chan struct{})}
-	f.nodes[id] = p
+	p := &nodeProcess{cmd: cmd, stdin: stdin, exited: make(chan struct{})}
+	sup.nodes[id] = p
 	fmt.Printf("[%s] process %d\n", id, cmd.Process.Pid)
 
 	var printing sync.WaitGroup
@@ -105,7 +105,7 @@ func (f *nodeSupervisor) start(id string) error {
 		for in := bufio.NewScanner(out); in.Scan(); {
 			fmt.Printf("[%s] %s\n", id, in.Text())
 			select {
-			case f.lines <- nodeOutputLine{id, in.Text()}:
+			case sup.lines <- nodeOutputLine{id, in.Text()}:
 			default:
 			}
 		}
@@ -119,13 +119,13 @@ func (f *nodeSupervisor) start(id string) error {
 			err = errors.New("exit status 0")
 		}
 		fmt.Printf("[%s] exited: %v\n", id, err)
-		close(p.ended)
+		close(p.exited)
 	}()
 	return nil
 }
 
 // do executes a user command, such as "kill a".
-func (f *nodeSupervisor) do(text string) error {
+func (sup *nodeSupervisor) do(text string) error {
 	words := strings.Fields(text)
 	if len(words) == 0 {
 		return nil
@@ -136,17 +136,17 @@ func (f *nodeSupervisor) do(text string) error {
 
 	do, id := words[0], words[1]
 	if do == "start" {
-		return f.start(id)
+		return sup.start(id)
 	}
-	if !f.running(id) {
+	if !sup.running(id) {
 		return fmt.Errorf("node %q is not running", id)
 	}
 
-	p := f.nodes[id]
+	p := sup.nodes[id]
 	switch do {
 	case "kill":
 		_ = p.cmd.Process.Kill() // it may already have exited
-		<-p.ended
+		<-p.exited
 		return nil
 	case "pause":
 		return p.cmd.Process.Signal(syscall.SIGSTOP)
@@ -162,12 +162,12 @@ func (f *nodeSupervisor) do(text string) error {
 // await waits up to a minute for a node to print a line that starts with word, and
 // returns that node's ID. If the "by" argument is not empty, only the node with
 // that ID counts.
-func (f *nodeSupervisor) await(ctx context.Context, word, by string) (id string, err error) {
+func (sup *nodeSupervisor) await(ctx context.Context, word, by string) (id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
 		select {
-		case l := <-f.lines:
+		case l := <-sup.lines:
 			if strings.HasPrefix(l.text, word) && (by == "" || by == l.node) {
 				return l.node, nil
 			}
@@ -178,21 +178,21 @@ func (f *nodeSupervisor) await(ctx context.Context, word, by string) (id string,
 }
 
 // close stops all nodes gracefully, killing them after ten seconds.
-func (f *nodeSupervisor) close() {
-	for _, p := range f.nodes {
+func (sup *nodeSupervisor) close() {
+	for _, p := range sup.nodes {
 		_ = p.cmd.Process.Signal(syscall.SIGCONT)
 		_ = p.stdin.Close()
 	}
-	late := time.NewTimer(10 * time.Second)
-	defer late.Stop()
-	for _, p := range f.nodes {
+	deadline := time.NewTimer(10 * time.Second)
+	defer deadline.Stop()
+	for _, p := range sup.nodes {
 		select {
-		case <-p.ended:
-		case <-late.C:
-			for _, p := range f.nodes {
+		case <-p.exited:
+		case <-deadline.C:
+			for _, p := range sup.nodes {
 				_ = p.cmd.Process.Kill()
 			}
 		}
-		<-p.ended
+		<-p.exited
 	}
 }

@@ -45,20 +45,20 @@ func main() {
 }
 
 func run(ctx context.Context, dir string, once bool) error {
-	f, err := newNodeSupervisor(dir)
+	sup, err := newNodeSupervisor(dir)
 	if err != nil {
 		return err
 	}
-	defer f.close()
+	defer sup.close()
 
 	for _, id := range ids {
-		if err := f.start(id); err != nil {
+		if err := sup.start(id); err != nil {
 			return err
 		}
 	}
 
 	if once {
-		return demo(ctx, f)
+		return demo(ctx, sup)
 	}
 
 	fmt.Println("kill N, stop N, start N, pause N, resume N, enqueue N, nodes N, ticks N, quit")
@@ -76,7 +76,7 @@ func run(ctx context.Context, dir string, once bool) error {
 			if !more || strings.TrimSpace(line) == "quit" {
 				return nil
 			}
-			if err := f.do(line); err != nil {
+			if err := sup.do(line); err != nil {
 				fmt.Println(err)
 			}
 		case <-ctx.Done():
@@ -86,21 +86,21 @@ func run(ctx context.Context, dir string, once bool) error {
 }
 
 // demo kills the leader once.
-func demo(ctx context.Context, f *nodeSupervisor) error {
-	leader, err := f.await(ctx, "became leader", "")
+func demo(ctx context.Context, sup *nodeSupervisor) error {
+	leader, err := sup.await(ctx, "became leader", "")
 	if err != nil {
 		return err
 	}
 
 	for range 3 {
-		if _, err := f.await(ctx, "tick", ""); err != nil {
+		if _, err := sup.await(ctx, "tick", ""); err != nil {
 			return err
 		}
 	}
 
 	steps := []struct{ do, then, by string }{
 		{"kill " + leader, "became leader", ""},
-		{"enqueue " + other(leader), "result", ""},
+		{"enqueue " + otherNode(leader), "result", ""},
 		{"", "tick", ""},
 		{"start " + leader, "started", leader},
 		{"enqueue " + leader, "result", ""},
@@ -111,11 +111,11 @@ func demo(ctx context.Context, f *nodeSupervisor) error {
 	for _, s := range steps {
 		if s.do != "" {
 			fmt.Println("> " + s.do)
-			if err := f.do(s.do); err != nil {
+			if err := sup.do(s.do); err != nil {
 				return err
 			}
 		}
-		if _, err := f.await(ctx, s.then, s.by); err != nil {
+		if _, err := sup.await(ctx, s.then, s.by); err != nil {
 			return err
 		}
 	}
@@ -124,7 +124,7 @@ func demo(ctx context.Context, f *nodeSupervisor) error {
 	return nil
 }
 
-func other(id string) string {
+func otherNode(id string) string {
 	if id == ids[0] {
 		return ids[1]
 	}

@@ -26,10 +26,10 @@ var (
 const everySecond = "every-second"
 
 // runNode is the entry point of a node process.
-func runNode(id, dir string, where []string) error {
+func runNode(id, dir string, peers []string) error {
 	signal.Ignore(os.Interrupt) // the parent handles it and stops the nodes
 	conf := cluster.Config{ID: id, Secret: "only for this example; see openssl rand -hex 32"}
-	for _, w := range where {
+	for _, w := range peers {
 		peer, address, _ := strings.Cut(w, "=")
 		conf.Peers = append(conf.Peers, cluster.Peer{ID: peer, Address: address})
 		if peer == id {
@@ -63,7 +63,7 @@ func runNode(id, dir string, where []string) error {
 	}
 
 	printLine("started")
-	go watch(ctx, s)
+	go watchLeadership(ctx, s)
 	for in := bufio.NewScanner(os.Stdin); in.Scan() && in.Text() != "stop"; {
 		if err := runCommand(ctx, s, in.Text()); err != nil {
 			printLine("%s: %v", in.Text(), err)
@@ -77,7 +77,7 @@ func runNode(id, dir string, where []string) error {
 
 func printLine(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 
-func watch(ctx context.Context, s *scheduler.Scheduler) {
+func watchLeadership(ctx context.Context, s *scheduler.Scheduler) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
 	leads := false
@@ -96,10 +96,10 @@ func watch(ctx context.Context, s *scheduler.Scheduler) {
 	}
 }
 
-func runCommand(ctx context.Context, s *scheduler.Scheduler, what string) error {
+func runCommand(ctx context.Context, s *scheduler.Scheduler, command string) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	switch what {
+	switch command {
 	case "enqueue":
 		return enqueue(ctx, s)
 	case "nodes":
@@ -110,7 +110,7 @@ func runCommand(ctx context.Context, s *scheduler.Scheduler, what string) error 
 		printLine("end of nodes")
 		return err
 	case "ticks":
-		return ledger(ctx, s)
+		return printTicks(ctx, s)
 	}
 	return errors.New("unknown command")
 }
@@ -120,18 +120,18 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler) error {
 	if err != nil {
 		return err
 	}
-	for _, f := range futures {
-		result, err := f.Wait(ctx)
+	for _, sup := range futures {
+		result, err := sup.Wait(ctx)
 		if err != nil {
 			return err
 		}
-		printLine("result of %v: %s", f.ID(), result)
+		printLine("result of %v: %s", sup.ID(), result)
 	}
 	return nil
 }
 
-// ledger prints the outcomes of the last minute's ticks.
-func ledger(ctx context.Context, s *scheduler.Scheduler) error {
+// printTicks prints the outcomes of the last minute's ticks.
+func printTicks(ctx context.Context, s *scheduler.Scheduler) error {
 	var last time.Time
 	for tick, err := range s.Ticks(scheduler.Linearizable(ctx), everySecond, time.Now().Add(-time.Minute), time.Now()) {
 		if err != nil {

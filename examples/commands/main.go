@@ -103,21 +103,21 @@ func run(ctx context.Context, once bool) error {
 	if err != nil {
 		return err
 	}
-	var made struct {
+	var archive struct {
 		File  string
 		Bytes int
 	}
-	if err := json.Unmarshal(exit.Result, &made); err != nil {
+	if err := json.Unmarshal(exit.Result, &archive); err != nil {
 		return err
 	}
-	fmt.Printf("%s has %d bytes\n", made.File, made.Bytes)
+	fmt.Printf("%s has %d bytes\n", archive.File, archive.Bytes)
 
 	// The worker rejects parameters that do not match its pattern.
-	refused, err := Backup.Enqueue(ctx, s, dirArgs("../../etc"))
+	rejected, err := Backup.Enqueue(ctx, s, dirArgs("../../etc"))
 	if err != nil {
 		return err
 	}
-	_, err = refused.Wait(ctx)
+	_, err = rejected.Wait(ctx)
 	fmt.Println(err)
 
 	if !once {

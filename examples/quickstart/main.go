@@ -81,7 +81,7 @@ func run(ctx context.Context, dir string, once bool) error {
 		}
 	}()
 
-	if err := leftovers(ctx, s); err != nil {
+	if err := printRecoveredState(ctx, s); err != nil {
 		return err
 	}
 
@@ -121,8 +121,8 @@ func run(ctx context.Context, dir string, once bool) error {
 	return nil
 }
 
-// leftovers prints the state recovered from an earlier process.
-func leftovers(ctx context.Context, s *scheduler.Scheduler) error {
+// printRecoveredState prints the state recovered from an earlier process.
+func printRecoveredState(ctx context.Context, s *scheduler.Scheduler) error {
 	stats, err := s.Stats(ctx)
 	if err != nil {
 		return err

@@ -19,14 +19,14 @@ type workerProcess struct {
 }
 
 // do executes a command: kill, stop or start, followed by a worker's name.
-func (f *workerSupervisor) do(line string) error {
+func (sup *workerSupervisor) do(line string) error {
 	do, name, _ := strings.Cut(line, " ")
-	p := f.workers[name]
+	p := sup.workers[name]
 	switch {
 	case name != "a" && name != "b":
 		return fmt.Errorf("%q: want a command and a worker, such as: kill a", line)
 	case do == "start" && p == nil:
-		return f.start(name)
+		return sup.start(name)
 	case do == "kill" && p != nil:
 		_ = p.cmd.Process.Kill() // it may already have exited
 	case do == "stop" && p != nil:
@@ -35,7 +35,7 @@ func (f *workerSupervisor) do(line string) error {
 		return fmt.Errorf("%q: want start for a stopped worker, or kill or stop for a running one", line)
 	}
 
-	delete(f.workers, name)
+	delete(sup.workers, name)
 	state := "exit status 0"
 	if err := p.cmd.Wait(); err != nil {
 		state = err.Error()
@@ -45,8 +45,8 @@ func (f *workerSupervisor) do(line string) error {
 }
 
 // start re-executes this program as a worker.
-func (f *workerSupervisor) start(name string) error {
-	cmd := exec.Command(os.Args[0], "-worker", name, "-node", f.address)
+func (sup *workerSupervisor) start(name string) error {
+	cmd := exec.Command(os.Args[0], "-worker", name, "-node", sup.address)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -56,12 +56,12 @@ func (f *workerSupervisor) start(name string) error {
 		return err
 	}
 	fmt.Printf("[%s] process %d\n", name, cmd.Process.Pid)
-	f.workers[name] = &workerProcess{cmd: cmd, stdin: stdin}
+	sup.workers[name] = &workerProcess{cmd: cmd, stdin: stdin}
 	return nil
 }
 
-func (f *workerSupervisor) close() {
-	for name := range f.workers {
-		_ = f.do("stop " + name)
+func (sup *workerSupervisor) close() {
+	for name := range sup.workers {
+		_ = sup.do("stop " + name)
 	}
 }

@@ -41,7 +41,7 @@ func main() {
 	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	var err error
 	if *name != "" {
-		err = work(ctx, *name, *address)
+		err = runWorker(ctx, *name, *address)
 	} else {
 		err = serve(ctx, *once)
 	}
@@ -50,8 +50,8 @@ func main() {
 	}
 }
 
-// work is the entry point of a worker process.
-func work(ctx context.Context, name, address string) error {
+// runWorker is the entry point of a worker process.
+func runWorker(ctx context.Context, name, address string) error {
 	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: name},
 		scheduler.WithHandler(Resize, func(ctx context.Context, image string) (string, error) {
 			fmt.Printf("[%s] resizing %s, attempt %d\n", name, image, scheduler.Current(ctx).Attempt())
@@ -92,19 +92,19 @@ func serve(ctx context.Context, once bool) error {
 	go func() { _ = server.Serve(listener) }() // exits on Stop
 	fmt.Println("listening for workers on", listener.Addr())
 
-	f := &workerSupervisor{address: listener.Addr().String(), workers: make(map[string]*workerProcess)}
+	sup := &workerSupervisor{address: listener.Addr().String(), workers: make(map[string]*workerProcess)}
 	for _, name := range []string{"a", "b"} {
-		if err := f.do("start " + name); err != nil {
+		if err := sup.do("start " + name); err != nil {
 			return err
 		}
 	}
 	if once {
-		err = demo(ctx, s, f)
+		err = demo(ctx, s, sup)
 	} else {
-		err = listen(ctx, s, f)
+		err = readCommands(ctx, s, sup)
 	}
 
-	f.close()
+	sup.close()
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	err = errors.Join(err, s.Shutdown(end)) // first, so that workers disconnect from the server
@@ -112,7 +112,7 @@ func serve(ctx context.Context, once bool) error {
 	return err
 }
 
-func listen(ctx context.Context, s *scheduler.Scheduler, f *workerSupervisor) error {
+func readCommands(ctx context.Context, s *scheduler.Scheduler, sup *workerSupervisor) error {
 	fmt.Println("kill N, stop N, start N, enqueue, quit")
 	lines := make(chan string)
 	go func() { // exits at the end of input
@@ -135,7 +135,7 @@ func listen(ctx context.Context, s *scheduler.Scheduler, f *workerSupervisor) er
 					}
 				}()
 			default:
-				if err := f.do(line); err != nil {
+				if err := sup.do(line); err != nil {
 					fmt.Println(err)
 				}
 			}
@@ -160,10 +160,10 @@ func resize(ctx context.Context, s *scheduler.Scheduler) error {
 
 // demo kills a worker mid-run. Restarting it under the same name releases its
 // leases immediately.
-func demo(ctx context.Context, s *scheduler.Scheduler, f *workerSupervisor) error {
+func demo(ctx context.Context, s *scheduler.Scheduler, sup *workerSupervisor) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	if err := f.do("stop b"); err != nil { // ensure that worker a gets the run
+	if err := sup.do("stop b"); err != nil { // ensure that worker a gets the run
 		return err
 	}
 
@@ -179,7 +179,7 @@ func demo(ctx context.Context, s *scheduler.Scheduler, f *workerSupervisor) erro
 	}
 	for _, do := range []string{"kill a", "start a"} {
 		fmt.Println("> " + do)
-		if err := f.do(do); err != nil {
+		if err := sup.do(do); err != nil {
 			return err
 		}
 	}

@@ -86,20 +86,20 @@ func main() {
 }
 
 func run(ctx context.Context, dir string, once bool) error {
-	say := func(what string) { fmt.Println(time.Now().Format("15:04:05 "), what) }
+	report := func(text string) { fmt.Println(time.Now().Format("15:04:05 "), text) }
 
 	s, err := scheduler.New(
 		scheduler.WithDataDir(dir),
 		scheduler.WithHandler(Pay, func(_ context.Context, card string) (string, error) {
-			say("   paid by " + card)
+			report("   paid by " + card)
 			return "payment by " + card, nil
 		}),
-		scheduler.WithFunc(Refund, func(_ context.Context, payment string) error { say("   refunded the " + payment); return nil }),
+		scheduler.WithFunc(Refund, func(_ context.Context, payment string) error { report("   refunded the " + payment); return nil }),
 		scheduler.WithHandler(Ship, func(_ context.Context, goods string) (string, error) {
 			if goods == "a unicorn" {
 				return "", errors.New("there are no unicorns left")
 			}
-			say("   shipped " + goods)
+			report("   shipped " + goods)
 			return goods + " are on their way", nil
 		}),
 		scheduler.WithHandler(Load, func(_ context.Context, file string) (int, error) { return 100 + len(file), nil }),
@@ -130,7 +130,7 @@ func run(ctx context.Context, dir string, once bool) error {
 	}
 
 	for _, o := range []Order{{"visa", "red shoes"}, {"visa", "a unicorn"}} {
-		say("ordering " + o.Goods)
+		report("ordering " + o.Goods)
 		run, err := Fulfill.Enqueue(ctx, s, o)
 		if err != nil {
 			return err
@@ -142,10 +142,10 @@ func run(ctx context.Context, dir string, once bool) error {
 		if err != nil {
 			return err
 		}
-		say(text)
+		report(text)
 	}
 
-	say("loading 20 files in parallel")
+	report("loading 20 files in parallel")
 	load, err := LoadAll.Enqueue(ctx, s, 20)
 	if err != nil {
 		return err
@@ -154,17 +154,17 @@ func run(ctx context.Context, dir string, once bool) error {
 	if err != nil {
 		return err
 	}
-	say(fmt.Sprint(rows, " rows loaded"))
+	report(fmt.Sprint(rows, " rows loaded"))
 
 	why, err := s.Explain(ctx, waiting.ID())
 	if err != nil {
 		return err
 	}
-	say("release status: " + why.Reason)
+	report("release status: " + why.Reason)
 
 	answer := scheduler.Approval{Approved: true, By: "the example"}
 	if !once {
-		if answer, err = ask(ctx); err != nil {
+		if answer, err = promptApproval(ctx); err != nil {
 			return err
 		}
 	}
@@ -174,21 +174,21 @@ func run(ctx context.Context, dir string, once bool) error {
 
 	text, err := waiting.Wait(ctx)
 	if err == nil {
-		say(text)
+		report(text)
 	}
 	return err
 }
 
-func ask(ctx context.Context) (scheduler.Approval, error) {
+func promptApproval(ctx context.Context) (scheduler.Approval, error) {
 	fmt.Print("Release version 2? [y/n] ")
-	said := make(chan string, 1)
+	input := make(chan string, 1)
 	go func() { // exits after one line
 		line, _ := bufio.NewReader(os.Stdin).ReadString('\n')
-		said <- line
+		input <- line
 	}()
 
 	select {
-	case line := <-said:
+	case line := <-input:
 		return scheduler.Approval{Approved: strings.HasPrefix(strings.ToLower(line), "y"), By: os.Getenv("USER")}, nil
 	case <-ctx.Done():
 		return scheduler.Approval{}, ctx.Err()

@@ -13,18 +13,18 @@ var tenants = []string{"acme", "lotus", "northwind", "hill & co", "qingdao-tea"}
 
 const orderInterval = time.Second
 
-func (h *demoCluster) customers(ctx context.Context) {
-	if n := h.any(); n != nil {
+func (dc *demoCluster) simulateCustomers(ctx context.Context) {
+	if n := dc.runningNode(); n != nil {
 		_, _ = publishTask.Enqueue(ctx, n.s, 24) // start one workflow now rather than at night
 	}
 
 	next := time.NewTicker(orderInterval)
 	defer next.Stop()
 	for order := firstLiveOrder; ctx.Err() == nil; order++ {
-		if n := h.any(); n != nil {
+		if n := dc.runningNode(); n != nil {
 			call, cancel := context.WithTimeout(ctx, 5*time.Second)
-			if err := place(call, n.s, order); err != nil && ctx.Err() == nil {
-				h.logger.Warn("order failed", "order", order, "error", err)
+			if err := placeOrder(call, n.s, order); err != nil && ctx.Err() == nil {
+				dc.logger.Warn("order failed", "order", order, "error", err)
 			}
 			cancel()
 		}
@@ -35,8 +35,8 @@ func (h *demoCluster) customers(ctx context.Context) {
 	}
 }
 
-// place atomically enqueues the runs for one order.
-func place(ctx context.Context, s *scheduler.Scheduler, order int) error {
+// placeOrder atomically enqueues the runs for one order.
+func placeOrder(ctx context.Context, s *scheduler.Scheduler, order int) error {
 	_, err := s.EnqueueMany(ctx, orderCalls(order, time.Now()))
 	return err
 }
@@ -57,8 +57,8 @@ func orderCalls(order int, at time.Time) []scheduler.Call {
 }
 
 // flood demonstrates fair sharing: one tenant's backlog does not delay another.
-func (h *demoCluster) flood(ctx context.Context) error {
-	n := h.any()
+func (dc *demoCluster) flood(ctx context.Context) error {
+	n := dc.runningNode()
 	if n == nil {
 		return fmt.Errorf("no node is running")
 	}

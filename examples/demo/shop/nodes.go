@@ -40,17 +40,17 @@ type clusterNode struct {
 	stopAdvisor context.CancelFunc
 }
 
-func (h *demoCluster) open(ctx context.Context) error {
-	var held []net.Listener
+func (dc *demoCluster) open(ctx context.Context) error {
+	var listeners []net.Listener
 	for _, id := range []string{"a", "b", "c"} {
-		ln, err := hold()
+		ln, err := listenOnFreePort()
 		if err != nil {
 			return err
 		}
-		held = append(held, ln)
-		h.peers = append(h.peers, cluster.Peer{ID: id, Address: ln.Addr().String()})
+		listeners = append(listeners, ln)
+		dc.peers = append(dc.peers, cluster.Peer{ID: id, Address: ln.Addr().String()})
 	}
-	for _, ln := range held { // release the ports together so that they are distinct
+	for _, ln := range listeners { // release the ports together so that they are distinct
 		if err := ln.Close(); err != nil {
 			return err
 		}
@@ -61,24 +61,24 @@ func (h *demoCluster) open(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var starting sync.WaitGroup
-	faults := make([]error, len(h.peers))
-	for i, p := range h.peers {
+	errs := make([]error, len(dc.peers))
+	for i, p := range dc.peers {
 		starting.Go(func() {
-			if faults[i] = h.start(ctx, p.ID); faults[i] != nil {
+			if errs[i] = dc.start(ctx, p.ID); errs[i] != nil {
 				cancel()
 			}
 		})
 	}
 	starting.Wait()
-	if err := errors.Join(faults...); err != nil {
-		return errors.Join(err, h.close())
+	if err := errors.Join(errs...); err != nil {
+		return errors.Join(err, dc.close())
 	}
 	return nil
 }
 
-// hold listens on a random port below the ephemeral range, where outgoing
+// listenOnFreePort listens on a random port below the ephemeral range, where outgoing
 // connections cannot take it while a node restarts.
-func hold() (ln net.Listener, err error) {
+func listenOnFreePort() (ln net.Listener, err error) {
 	for range 100 {
 		ln, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 30_000+rand.IntN(2768)))
 		if err == nil {
@@ -88,15 +88,15 @@ func hold() (ln net.Listener, err error) {
 	return ln, err
 }
 
-func (h *demoCluster) start(ctx context.Context, id string) error {
-	h.mu.Lock()
-	running := h.nodes[id] != nil
-	h.mu.Unlock()
+func (dc *demoCluster) start(ctx context.Context, id string) error {
+	dc.mu.Lock()
+	running := dc.nodes[id] != nil
+	dc.mu.Unlock()
 	if running {
 		return fmt.Errorf("node %s is already running", id)
 	}
-	conf := cluster.Config{ID: id, Peers: h.peers, Secret: "only for this example; see openssl rand -hex 32"}
-	for _, p := range h.peers {
+	conf := cluster.Config{ID: id, Peers: dc.peers, Secret: "only for this example; see openssl rand -hex 32"}
+	for _, p := range dc.peers {
 		if p.ID == id {
 			conf.Bind = p.Address
 		}
@@ -107,8 +107,8 @@ func (h *demoCluster) start(ctx context.Context, id string) error {
 
 	n := new(clusterNode)
 	var err error
-	n.s, err = scheduler.New(append(h.options(), scheduler.WithDataDir(filepath.Join(h.dir, id)), scheduler.WithCluster(conf), scheduler.WithLogger(h.logger),
-		scheduler.WithBackups(filepath.Join(h.dir, "backups"), time.Hour, 24))...) // enables historical views
+	n.s, err = scheduler.New(append(dc.options(), scheduler.WithDataDir(filepath.Join(dc.dir, id)), scheduler.WithCluster(conf), scheduler.WithLogger(dc.logger),
+		scheduler.WithBackups(filepath.Join(dc.dir, "backups"), time.Hour, 24))...) // enables historical views
 	if err != nil {
 		return err
 	}
@@ -116,36 +116,36 @@ func (h *demoCluster) start(ctx context.Context, id string) error {
 		return err
 	}
 
-	config := console.Config{Title: "shop", Password: h.password, User: func(*http.Request) string { return "you" }}
+	config := console.Config{Title: "shop", Password: dc.password, User: func(*http.Request) string { return "you" }}
 	advisorCtx, stopAdvisor := context.WithCancel(context.WithoutCancel(ctx))
-	if h.advisor != nil {
-		if config.Advisor, err = h.advisor(advisorCtx, n.s, h.logger); err != nil {
+	if dc.advisor != nil {
+		if config.Advisor, err = dc.advisor(advisorCtx, n.s, dc.logger); err != nil {
 			stopAdvisor()
 			return errors.Join(err, n.s.Shutdown(ctx))
 		}
 	}
 	n.console, n.stopAdvisor = console.New(n.s, config), stopAdvisor
 
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.nodes[id] = n
+	dc.mu.Lock()
+	defer dc.mu.Unlock()
+	dc.nodes[id] = n
 	return nil
 }
 
 // stop gracefully stops a node. The ID "leader" selects the current leader.
-func (h *demoCluster) stop(id string) error {
-	h.mu.Lock()
+func (dc *demoCluster) stop(id string) error {
+	dc.mu.Lock()
 	if id == "leader" {
-		for name, n := range h.nodes {
+		for name, n := range dc.nodes {
 			if n.s.Health(context.Background()).Role == id {
 				id = name
 				break
 			}
 		}
 	}
-	n := h.nodes[id]
-	delete(h.nodes, id)
-	h.mu.Unlock()
+	n := dc.nodes[id]
+	delete(dc.nodes, id)
+	dc.mu.Unlock()
 	if n == nil {
 		return fmt.Errorf("node %q is not running", id)
 	}
@@ -156,27 +156,27 @@ func (h *demoCluster) stop(id string) error {
 }
 
 // close stops all nodes concurrently, since the last would otherwise wait for a quorum.
-func (h *demoCluster) close() error {
-	h.mu.Lock()
+func (dc *demoCluster) close() error {
+	dc.mu.Lock()
 	var names []string
-	for id := range h.nodes {
+	for id := range dc.nodes {
 		names = append(names, id)
 	}
-	h.mu.Unlock()
+	dc.mu.Unlock()
 	var stopping sync.WaitGroup
 	for _, id := range names {
-		stopping.Go(func() { _ = h.stop(id) }) // uncommitted results do not matter: the data is deleted
+		stopping.Go(func() { _ = dc.stop(id) }) // uncommitted results do not matter: the data is deleted
 	}
 	stopping.Wait()
 	return nil
 }
 
-// any returns a running node, or nil.
-func (h *demoCluster) any() *clusterNode {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, p := range h.peers {
-		if n := h.nodes[p.ID]; n != nil {
+// runningNode returns a running node, or nil.
+func (dc *demoCluster) runningNode() *clusterNode {
+	dc.mu.Lock()
+	defer dc.mu.Unlock()
+	for _, p := range dc.peers {
+		if n := dc.nodes[p.ID]; n != nil {
 			return n
 		}
 	}
@@ -184,9 +184,9 @@ func (h *demoCluster) any() *clusterNode {
 }
 
 // handler routes each request to the first running node, like a load balancer.
-func (h *demoCluster) handler() http.Handler {
+func (dc *demoCluster) handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		n := h.any()
+		n := dc.runningNode()
 		if n == nil {
 			http.Error(w, "no node is running; start one in the terminal", http.StatusServiceUnavailable)
 			return
@@ -196,15 +196,15 @@ func (h *demoCluster) handler() http.Handler {
 }
 
 // deployBadRelease simulates a release that deletes two schedules by mistake.
-func (h *demoCluster) deployBadRelease(ctx context.Context) error {
-	n := h.any()
+func (dc *demoCluster) deployBadRelease(ctx context.Context) error {
+	n := dc.runningNode()
 	if n == nil {
 		return errors.New("no node is running")
 	}
 	return errors.Join(n.s.DeleteSchedule(ctx, "digest"), n.s.DeleteSchedule(ctx, "ledger.close"))
 }
 
-func (h *demoCluster) commands(ctx context.Context, input io.Reader) {
+func (dc *demoCluster) readCommands(ctx context.Context, input io.Reader) {
 	for in := bufio.NewScanner(input); in.Scan(); {
 		do, what, _ := strings.Cut(strings.TrimSpace(in.Text()), " ")
 		var err error
@@ -212,17 +212,17 @@ func (h *demoCluster) commands(ctx context.Context, input io.Reader) {
 		case "":
 			continue
 		case "stop":
-			err = h.stop(what)
+			err = dc.stop(what)
 		case "start":
-			err = h.start(ctx, what)
+			err = dc.start(ctx, what)
 		case "break":
-			h.provider.setExpiry(time.Now())
+			dc.provider.setExpiry(time.Now())
 		case "fix":
-			h.provider.setExpiry(time.Time{})
+			dc.provider.setExpiry(time.Time{})
 		case "flood":
-			err = h.flood(ctx)
+			err = dc.flood(ctx)
 		case "deploy":
-			err = h.deployBadRelease(ctx)
+			err = dc.deployBadRelease(ctx)
 		default:
 			err = fmt.Errorf("unknown command %q: want stop, start, break, fix, flood or deploy", do)
 		}

@@ -9,16 +9,16 @@ import (
 )
 
 // check places one order and polls the HTTP API until its runs succeed.
-func check(ctx context.Context, h *demoCluster, address string) error {
+func check(ctx context.Context, dc *demoCluster, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 
-	if err := place(ctx, h.any().s, 80000); err != nil {
+	if err := placeOrder(ctx, dc.runningNode().s, 80000); err != nil {
 		return err
 	}
 
-	again := time.NewTicker(200 * time.Millisecond)
-	defer again.Stop()
+	poll := time.NewTicker(200 * time.Millisecond)
+	defer poll.Stop()
 
 	for {
 		var page struct {
@@ -26,7 +26,7 @@ func check(ctx context.Context, h *demoCluster, address string) error {
 				Task, State string
 			}
 		}
-		if err := get(ctx, address+"api/v1/runs?meta.order=80000", h.password, &page); err != nil {
+		if err := get(ctx, address+"api/v1/runs?meta.order=80000", dc.password, &page); err != nil {
 			return err
 		}
 
@@ -45,7 +45,7 @@ func check(ctx context.Context, h *demoCluster, address string) error {
 		}
 
 		select {
-		case <-again.C:
+		case <-poll.C:
 		case <-ctx.Done():
 			return fmt.Errorf("order 80000 did not finish: %+v", page.Runs)
 		}

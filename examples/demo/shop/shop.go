@@ -82,21 +82,21 @@ func run(ctx context.Context, listen, password string, once bool, advisor Adviso
 	if once {
 		return check(ctx, shop, address)
 	}
-	if err := seedHistory(ctx, shop.any().s); err != nil {
+	if err := seedHistory(ctx, shop.runningNode().s); err != nil {
 		return fmt.Errorf("create sample history: %w", err)
 	}
 	shop.provider.setExpiry(time.Now().Add(4 * time.Minute))
 	fmt.Print(welcome(address, password, logFile.Name()))
 	live, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go shop.commands(live, os.Stdin) // blocks on standard input until the process exits
+	go shop.readCommands(live, os.Stdin) // blocks on standard input until the process exits
 	go func() {
 		if err := <-served; !errors.Is(err, http.ErrServerClosed) {
 			log.Print(err)
 			cancel()
 		}
 	}()
-	shop.customers(live)
+	shop.simulateCustomers(live)
 	fmt.Println("\nclosing the shop …")
 	return nil
 }

@@ -49,13 +49,13 @@ var (
 // editors is the approval required to publish a catalog.
 var editors = scheduler.NewSignal[scheduler.Approval]("editors")
 
-func (h *demoCluster) options() []scheduler.Option {
+func (dc *demoCluster) options() []scheduler.Option {
 	return []scheduler.Option{
-		scheduler.WithHandler(captureTask, h.capture),
+		scheduler.WithHandler(captureTask, dc.capture),
 		scheduler.WithFunc(sendTask, func(ctx context.Context, e emailInput) error { return workOnOrder(ctx, e.Order, 180*time.Millisecond) }),
 		scheduler.WithFunc(resizeTask, func(ctx context.Context, _ imageInput) error { return work(ctx, 3*time.Second) }),
 		scheduler.WithFunc(deliverTask, deliver),
-		scheduler.WithFunc(invoiceTask, invoices),
+		scheduler.WithFunc(invoiceTask, syncInvoices),
 
 		scheduler.WithHandler(exportTask, func(ctx context.Context, n int) ([]string, error) { return make([]string, n), work(ctx, 2*time.Second) }),
 		scheduler.WithHandler(translateTask, func(ctx context.Context, lang string) (string, error) { return lang, work(ctx, 6*time.Second) }),
@@ -85,8 +85,8 @@ func (h *demoCluster) options() []scheduler.Option {
 }
 
 // work sleeps for a random time with the given mean, or until ctx is done.
-func work(ctx context.Context, usual time.Duration) error {
-	t := time.NewTimer(time.Duration(float64(usual) * (0.5 + rand.ExpFloat64()/2)))
+func work(ctx context.Context, mean time.Duration) error {
+	t := time.NewTimer(time.Duration(float64(mean) * (0.5 + rand.ExpFloat64()/2)))
 	defer t.Stop()
 	select {
 	case <-t.C:
@@ -96,7 +96,7 @@ func work(ctx context.Context, usual time.Duration) error {
 	}
 }
 
-func (h *demoCluster) capture(ctx context.Context, p paymentInput) (string, error) {
+func (dc *demoCluster) capture(ctx context.Context, p paymentInput) (string, error) {
 	run := scheduler.Current(ctx)
 	run.Logger().Info("requesting capture", "order", p.Order, "amount", p.Amount)
 	if err := workOnOrder(ctx, p.Order, 300*time.Millisecond); err != nil {
@@ -105,7 +105,7 @@ func (h *demoCluster) capture(ctx context.Context, p paymentInput) (string, erro
 	if inPastOutage(p.Order) && run.Attempt() == 1 {
 		return "", fmt.Errorf("capture order %d: 503 Service Unavailable", p.Order)
 	}
-	if p.Order >= firstLiveOrder && h.provider.expired() {
+	if p.Order >= firstLiveOrder && dc.provider.expired() {
 		run.Logger().Error("TLS handshake failed", "host", "api.paylane.example")
 		return "", fmt.Errorf(`capture order %d: Post "https://api.paylane.example/v2/captures": tls: failed to verify certificate: x509: certificate has expired`, p.Order)
 	}
@@ -124,8 +124,8 @@ func deliver(ctx context.Context, e emailInput) error {
 	return nil
 }
 
-// invoices simulates a call that occasionally hangs past the next tick.
-func invoices(ctx context.Context, partner string) error {
+// syncInvoices simulates a call that occasionally hangs past the next tick.
+func syncInvoices(ctx context.Context, partner string) error {
 	scheduler.Current(ctx).Progress(0.3, "calling "+partner)
 	scheduler.Current(ctx).Logger().Info("fetching invoices", "partner", partner)
 	if rand.IntN(8) == 0 {
