@@ -39,7 +39,7 @@ const (
 const (
 	CrossOrigin       = "cross-origin requests are not allowed"
 	ModifiedSinceRead = "the resource was modified after it was read"
-	BeyondHistory     = "the requested position is older than the retained history"
+	BeyondHistory     = "the requested data is older than the retained history"
 	NoSuchEndpoint    = "no such endpoint"
 	UnexpectedError   = "unexpected error, see the server log"
 	HistoryLoading    = "history is still loading, retry shortly"

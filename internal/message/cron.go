@@ -12,7 +12,7 @@ const (
 	CronEitherDay          = "fires %s and also %s because the day fields are ORed; use +%s to require both"
 	CronStarSecond         = "fires every second of the minute; set the second to 0 to fire once"
 	CronStarMinute         = "fires every minute of the hour; set the minute to 0 to fire once"
-	CronMaybeQuartz        = "the weekdays mean %s here, but a day earlier in Quartz and AWS, which also use ?: write names, or select that dialect"
+	CronMaybeQuartz        = "the weekdays mean %s here, but a day earlier in Quartz and AWS, which also use the ? character: write weekday names such as MON, or select that dialect"
 	CronWeekdayNumbers     = "this dialect numbers weekdays from Sunday = 1, unlike others; %s is equivalent and unambiguous"
 	CronLongStep           = "*/%d matches only %d, not every %d %ss: a step cannot exceed the field's range"
 	CronMonthStep          = "*/%d restarts on the 1st of each month, so the intervals are uneven"

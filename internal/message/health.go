@@ -64,7 +64,7 @@ const (
 	WorkerStalled           = "this node's worker is stalled: %s"
 	ScheduleSkipping        = "schedule %q %s"
 	ScheduleMissingUpstream = "schedule %q cannot fire: it depends on schedule %q, which does not exist"
-	StepsIncompatible       = "run %v is waiting for code compatible with its recorded steps: %s"
+	StepsIncompatible       = "run %v is waiting for a worker whose workflow code matches its recorded steps: %s"
 	InputUndecodable        = "no worker can decode the input of task %[2]q (%[1]d pending): %[3]s"
 	TaskUnschedulable       = "task %[2]q cannot run (%[1]d pending): %[3]s"
 	TaskNoHandler           = "no live worker has a handler"

@@ -7,7 +7,7 @@ const (
 	QuorumRemedy         = "if those nodes are permanently lost, stop this node and run `escapement recover` on its data directory"
 	VerifyBackups        = "run `escapement verify` on the backup directory"
 	RestoringBackup      = "restoring the latest backup"
-	AwaitingQuietBackups = "waiting until no other instance writes backups"
+	AwaitingQuietBackups = "waiting for another instance to stop writing to the backup location"
 	BackupsIgnored       = "this cluster started empty, but %s has backups of cluster %s up to %v: if a disk was lost, stop the nodes and run `escapement restore`"
 	OffsiteFailed        = "the off-site backup failed: %s"
 	OffsiteNeedsSnapshot = "recent changes cannot be restored from the off-site backup until a snapshot is uploaded"

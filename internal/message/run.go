@@ -1,6 +1,6 @@
 package message
 
-// Reasons why a gate blocks a pending run.
+// Reasons why a pending run cannot start.
 const (
 	QueuePaused        = "queue %q is paused"
 	BreakerTripped     = "circuit breaker of queue %q tripped after %d of %d attempts failed: next probe run in %v"
@@ -35,7 +35,7 @@ const (
 	TenantUsesAllSlots = "tenant %q is using all %d slots for task %q; limit its concurrency to leave capacity for other tenants"
 )
 
-// Gate reasons for console users who may not see other tenants' runs.
+// The same reasons, for console users who may not see other tenants' runs.
 const (
 	RedactedBreaker     = "the queue's circuit breaker has tripped"
 	RedactedQueueLimit  = "the queue is at its concurrency limit"
@@ -50,7 +50,7 @@ const (
 	AwaitingRetry          = "waiting to retry after error: %s"
 	AwaitingCompatibleCode = "waiting for a worker with compatible code: %s"
 	RunAboutToStart        = "run is about to start"
-	RunChangingState       = "run is changing state"
+	RunChangingState       = "run just changed state, so check it again"
 	RunPaused              = "run is paused until ResumeRun is called"
 	RunPausedWhileRunning  = "run is paused, so no new steps or attempts will start"
 	ParentPaused           = "parent run %v is paused"

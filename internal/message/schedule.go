@@ -23,7 +23,7 @@ const (
 	NoIntervalTick         = "no tick at this time: each interval is measured from the previous tick"
 	TickUnknown            = "the schedule had a different trigger then, or the tick's outcome is no longer retained"
 	TickNotRetained        = "the tick's outcome is no longer retained"
-	CatchUpAtLimit         = "%d runs are unfinished, and catch-up waits until there are at most %d"
+	CatchUpAtLimit         = "the schedule has %d unfinished runs, and catch-up resumes at %d or fewer"
 	RunUnfinished          = "run %v has not finished"
 	CatchUpPaced           = "starts are paced at one per %v (next in %v)"
 	CatchUpOverQuota       = "the queue or tenant is at its MaxWaiting limit"
@@ -41,7 +41,7 @@ const (
 const (
 	LintTicksUnavailable = "cannot compute upcoming ticks: %s"
 	LintCalendarWorkdays = "an excluded calendar appears to list make-up working days: skip those events, and add them as working days"
-	LintCalendarOutdated = "a calendar stored by an earlier release has moved or canceled events that are still excluded: set it again"
+	LintCalendarOutdated = "a calendar stored by an earlier release has moved or canceled events that are still excluded: import its iCalendar file again"
 	LintUndeclared       = "schedule is no longer declared: remove it with DeleteSchedule or scheduler.WithPrune()"
 	LintMissingUpstream  = "depends on schedule %q, which does not exist"
 	LintBadTrigger       = "cannot evaluate the trigger: %s"
@@ -51,7 +51,7 @@ const (
 	LintNoTicks          = "no future ticks: check the trigger, calendars and run limit"
 	LintSkipping         = "this schedule %s"
 	SkippedInARow        = "has skipped %d ticks in a row: run %v from %s is still unfinished (set scheduler.Timeout to limit its duration)"
-	LintCatchUpStorm     = "a one-day outage would start at least %d catch-up runs at once: set a Pace"
+	LintCatchUpStorm     = "a one-day outage would start at least %d catch-up runs at once: set CatchUp.Pace to space them out"
 	LintOverlap          = "%s, but ticks are only %v apart: %s"
 	LintJitter           = "jitter delays runs by up to %v"
 	LintDuration         = "a recent run took %v"
@@ -59,5 +59,5 @@ const (
 	LintOverlapAllows    = "runs will overlap"
 	LintOverlapQueues    = "ticks will queue up and then be skipped"
 	LintOverlapCancels   = "runs will be canceled"
-	LintHotMinute        = "%d schedules start in the same minute at %s (peak minutes this week: %d): spread them with H or Jitter"
+	LintHotMinute        = "%d schedules start in the same minute at %s (peak minutes this week: %d): spread them with Jitter, or with H in the cron minute field"
 )

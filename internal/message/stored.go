@@ -18,10 +18,10 @@ const (
 	TickQuotaFull        = "%s has %s pending runs, the limit is %s"
 	TickRunLimit         = "the schedule had reached its run limit"
 	TickTriggerTimeout   = "the trigger did not respond"
-	MergedRetryLater     = "the %s run will retry at the time its handler requested"
-	MergedUndecodable    = "the %s run was waiting for a worker that can decode its input"
-	MergedRetryNow       = "the %s run was retried instead"
-	MergedNotStarted     = "the %s run had not started yet"
+	MergedRetryLater     = "the run scheduled for %s will retry at the time its handler requested"
+	MergedUndecodable    = "the run scheduled for %s was waiting for a worker that can decode its input"
+	MergedRetryNow       = "the run scheduled for %s was retried instead"
+	MergedNotStarted     = "the run scheduled for %s had not started yet"
 )
 
 // Display text for persisted run errors and canary outcomes.
