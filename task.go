@@ -171,10 +171,12 @@ func (c Call) check(maxPayload int) error {
 // unexported and they have no custom marshaler.
 func checkJSON(what string, t reflect.Type) error {
 	elem := t
+	seen := make(map[reflect.Type]bool) // a type can be its own element, as in type T []T
 	for elem.Kind() == reflect.Pointer || elem.Kind() == reflect.Slice || elem.Kind() == reflect.Array {
-		if hasMarshaler(elem) {
+		if seen[elem] || hasMarshaler(elem) {
 			return nil
 		}
+		seen[elem] = true
 		elem = elem.Elem()
 	}
 
