@@ -80,15 +80,16 @@ func printLine(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 func watchLeadership(ctx context.Context, s *scheduler.Scheduler) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
-	leads := false
+	wasLeader := false
 	for ctx.Err() == nil {
-		switch is := s.Health(ctx).Role == "leader"; {
-		case is && !leads:
+		isLeader := s.Health(ctx).Role == "leader"
+		switch {
+		case isLeader && !wasLeader:
 			printLine("became leader")
-		case leads && !is:
+		case wasLeader && !isLeader:
 			printLine("lost leadership")
 		}
-		leads = s.Health(ctx).Role == "leader"
+		wasLeader = isLeader
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
