@@ -30,7 +30,8 @@ const (
 //
 // A corrupt payload that is no longer in memory is fetched with
 // [Setup].FindPayloads. If no copy is found, a single node marks it as lost (see
-// [store.Run.PayloadLost]). On a node with peers, the repair fails instead.
+// [store.Run.PayloadLost]). If the search fails or the node has peers, the repair
+// fails instead, and a later read or flush retries it.
 func (n *Node) Repair(ctx context.Context, cause error) bool {
 	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.busy.lock(ctx) != nil {
 		return false
@@ -93,18 +94,22 @@ func (b *corruptRunRebuilder) rebuild(after, before store.RunID, data []byte) (r
 		}
 		return !slices.ContainsFunc(runs, (*store.Run).Evicted)
 	}
+	var searchErr error
 	if !salvage(data) && n.cfg.FindPayloads != nil {
 		missing := slices.DeleteFunc(slices.Clone(runs), func(r *store.Run) bool { return !r.Evicted() })
 
 		// An interrupted search would lose payloads, and a skipped repair would
 		// prevent a restart, so the search outlasts a shutdown.
-		n.cfg.FindPayloads(context.WithoutCancel(n.ctx), missing, salvage)
+		searchErr = n.cfg.FindPayloads(context.WithoutCancel(n.ctx), missing, salvage)
 	}
 
 	for i, r := range runs {
 		// Only the payloads of the current version matter. Peers may lack one that
 		// has since been replaced, and a later flush overwrites it.
 		if current[i].Evicted() {
+			if searchErr != nil {
+				return nil, fmt.Errorf("search for an intact copy of run %v: %w", r.ID, searchErr)
+			}
 			if len(n.replica.voters()) > 1 {
 				return nil, fmt.Errorf("no reachable node has an intact copy of run %v", r.ID)
 			}

@@ -119,7 +119,10 @@ type Setup struct {
 	// of runs; see [Node.Repair]. It passes found any encoded records or log entries
 	// that may hold them, and can stop once found returns true. It blocks flushes
 	// and shutdown, so its requests must time out.
-	FindPayloads func(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool))
+	//
+	// An error means that the search was incomplete and may succeed later. Payloads
+	// that are still missing are then not marked as lost.
+	FindPayloads func(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool)) error
 
 	// TrailingBytes is the approximate amount of flushed log retained for lagging
 	// followers (default 256 MiB).

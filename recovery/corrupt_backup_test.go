@@ -74,6 +74,72 @@ func TestWithBackups_RepairsCorruptInput(t *testing.T) {
 	}
 }
 
+func TestWithBackups_RepairOutlastsBackupOutage(t *testing.T) {
+	for name, outage := range map[string]struct {
+		pattern string
+		replace func(path string) error
+	}{
+		"missing directory":    {"/*", func(string) error { return nil }},
+		"empty mount point":    {"/*", func(path string) error { return os.Mkdir(path, 0o700) }},
+		"unreadable directory": {"/*", func(path string) error { return os.WriteFile(path, nil, 0o600) }},
+		"unreadable segment":   {"/*/*.log", func(path string) error { return os.Mkdir(path, 0o700) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, stateFile, backups := startWithBackups(t)
+				id := enqueueAndCorrupt(t, s, stateFile, 2*time.Second)
+				path := glob(t, backups+outage.pattern)[0]
+				noError(t, os.Rename(path, path+".away"))
+				noError(t, outage.replace(path))
+
+				_, err := s.Get(t.Context(), id)
+				apitest.WantErr(t, "Get during the outage", err, scheduler.ErrCorrupt)
+				time.Sleep(20 * time.Second) // the run becomes due
+				synctest.Wait()
+
+				noError(t, os.RemoveAll(path))
+				noError(t, os.Rename(path+".away", path))
+				time.Sleep(2 * time.Minute)
+				if r := apitest.Get(t, s, id); r.State != scheduler.Succeeded || string(r.Result) != `"pay 100"` {
+					t.Errorf("got a %v run with result %s and error %q", r.State, r.Result, r.Error)
+				}
+			})
+		})
+	}
+}
+
+func TestWithBackups_RepairsInputNotYetArchived(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, stateFile, _ := startWithBackups(t)
+		if r := apitest.Get(t, s, enqueueAndCorrupt(t, s, stateFile, 0)); string(r.Input) != `"pay 100"` {
+			t.Errorf("got input %s and error %q", r.Input, r.Error)
+		}
+	})
+}
+
+func TestWithBackups_GivesUpInputIfArchiveIsCorruptToo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, stateFile, backups := startWithBackups(t)
+		id := enqueueAndCorrupt(t, s, stateFile, 2*time.Second)
+		corruptInPlace(t, glob(t, backups+"/*/*.log")[0], "escapement log")
+		time.Sleep(20 * time.Second)
+		apitest.WantState(t, s, id, scheduler.Failed)
+	})
+}
+
+// enqueueAndCorrupt enqueues a run that is due in ten seconds, and corrupts its
+// stored input after the given delay.
+func enqueueAndCorrupt(t *testing.T, s *scheduler.Scheduler, stateFile string, delay time.Duration) scheduler.RunID {
+	t.Helper()
+	synctest.Wait()
+	id := apitest.Enqueue(t, s, apitest.Echo, "pay 100", scheduler.In(10*time.Second)).ID()
+	noError(t, apitest.Root.Node(s).Replica.Raft().Flush(t.Context()))
+	time.Sleep(delay)
+	synctest.Wait()
+	corruptInPlace(t, stateFile, "pay 100")
+	return id
+}
+
 func TestVerify_FindsCorruptHistoryInBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, stateFile, backups := startWithBackups(t)

@@ -63,22 +63,20 @@ func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *
 var ErrPayloadLost = fmt.Errorf("%w: %s", ErrCorrupt, store.PayloadLostReason)
 
 // findPayloads looks for intact copies of corrupt run payloads on the other nodes,
-// and then in local backups.
-func (n *Node) findPayloads(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool)) {
+// and then in local backups. It fails if the backups are inaccessible.
+func (n *Node) findPayloads(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool)) error {
 	var members []store.NodeRecord
 	n.Replica.View(func(st *store.State) { members = st.Meta().Nodes })
 	for _, m := range members {
 		if m.ID != n.Replica.id && n.Peers.fetchRuns(ctx, m.ID, runs, found) {
-			return
+			return nil
 		}
 	}
 
 	if n.cfg.Backups.Dir == "" {
-		return
+		return nil
 	}
-	if err := n.backups.ScanPayloads(ctx, runs, func(data []byte) { found(data) }); err != nil {
-		n.log.Error("failed to search the backups for corrupt inputs", keyError, err)
-	}
+	return n.backups.ScanPayloads(ctx, runs, func(data []byte) { found(data) })
 }
 
 // fetchRuns requests each run from another node and passes its encoded record to

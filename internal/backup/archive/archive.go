@@ -31,6 +31,29 @@ func newFrames(r io.Reader, bytes int) (*frames.Reader, error) {
 	return frames.NewReader(r, magic, bytes)
 }
 
+// A segmentFile reads a segment and keeps I/O errors, which may be temporary, from
+// being reported as corruption.
+type segmentFile struct {
+	errorTrackingReader
+	file *os.File
+}
+
+func openSegmentFile(path string) (*segmentFile, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	return &segmentFile{errorTrackingReader{r: file}, file}, nil
+}
+
+// close closes the file, and replaces a non-nil *err with the first read error, if any.
+func (f *segmentFile) close(err *error) {
+	_ = f.file.Close() // read-only
+	if *err != nil && f.err != nil {
+		*err = f.err
+	}
+}
+
 // errCorruptFrame marks a bad frame followed by valid ones, unlike a torn write.
 var errCorruptFrame = errors.New("corrupt frame")
 
@@ -145,11 +168,11 @@ func (p *Segment) scanEnd() error {
 
 // openSegment reads the header and metadata of an archived log file.
 func openSegment(file File) (p Segment, h segmentHeader, err error) {
-	f, err := os.Open(file.Path)
+	f, err := openSegmentFile(file.Path)
 	if err != nil {
 		return p, h, err
 	}
-	defer f.Close() //nolint:errcheck // read-only
+	defer f.close(&err)
 	r, err := newFrames(f, headerBufferSize)
 	if err != nil {
 		return p, h, err
@@ -172,8 +195,8 @@ func openSegment(file File) (p Segment, h segmentHeader, err error) {
 }
 
 // open returns a reader at the state snapshot that begins the archive file.
-func (p *Segment) open() (*frames.Reader, *os.File, error) {
-	file, err := os.Open(p.Path)
+func (p *Segment) open() (*frames.Reader, *segmentFile, error) {
+	file, err := openSegmentFile(p.Path)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -182,7 +205,8 @@ func (p *Segment) open() (*frames.Reader, *os.File, error) {
 		_, err = readHeader(f)
 	}
 	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("%s: %w", p.Path, err), file.Close())
+		file.close(&err)
+		return nil, nil, fmt.Errorf("%s: %w", p.Path, err)
 	}
 	return f, file, nil
 }
@@ -217,11 +241,11 @@ func (p *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 // Reaching the end of the file is reported as [frames.ErrTorn].
 func (p *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64, err error) {
 	last = p.Index
-	f, err := os.Open(p.Path)
+	f, err := openSegmentFile(p.Path)
 	if err != nil {
 		return last, err
 	}
-	defer f.Close() //nolint:errcheck // read-only
+	defer f.close(&err)
 	r, err := newFrames(f, segmentBufferSize)
 	if err != nil {
 		return last, err
@@ -232,7 +256,7 @@ func (p *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64,
 		if errors.Is(err, io.EOF) {
 			return last, frames.ErrTorn // the caller checks for missing entries
 		}
-		if errors.Is(err, frames.ErrTorn) && hasEntryAfter(f, r.End) { // otherwise it may be an append in progress
+		if errors.Is(err, frames.ErrTorn) && hasEntryAfter(f.file, r.End) { // otherwise it may be an append in progress
 			return last, errCorruptFrame
 		}
 		if err != nil {

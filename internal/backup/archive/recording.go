@@ -82,12 +82,12 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 
 // begin starts a recording by writing the header h and a redacted copy of p's state
 // snapshot to w. It returns the redacted state, decoded from the bytes that it wrote.
-func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segmentHeader) (*store.State, error) {
+func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segmentHeader) (_ *store.State, err error) {
 	f, file, err := p.open()
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close() //nolint:errcheck // read-only
+	defer file.close(&err)
 	f.Rest = pauser(ctx)
 	img, err := frames.ReadImage(f)
 	if err != nil {

@@ -92,12 +92,12 @@ func (noopRunReader) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 }
 
 // live loads the state snapshot that begins the archive file.
-func (p *Segment) live(ctx context.Context, eviction *store.Eviction) (*store.State, error) {
+func (p *Segment) live(ctx context.Context, eviction *store.Eviction) (_ *store.State, err error) {
 	r, file, err := p.open()
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close() //nolint:errcheck // read-only
+	defer file.close(&err)
 	r.Rest = pauser(ctx)
 	state, err := frames.ReadEvicting(r, eviction)
 	if err != nil {
