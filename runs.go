@@ -23,7 +23,8 @@ import (
 // Errors: [ErrNotFound], [ErrClosed], the context's cause, or [ErrParked] if this
 // node halts first, in which case another node can be queried. To prevent a
 // deadlock, a handler gets [ErrInvalid] if the awaited run is queued behind the
-// handler's own run because of [Queue].Ordered or [Debounce].
+// handler's own run because of [Queue].Ordered or [Debounce]. It also does if the
+// wait cannot end because waiting handlers use up [Queue].MaxActive or KeyMaxActive.
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	return s.await(ctx, id, true)
 }

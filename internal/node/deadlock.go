@@ -11,19 +11,39 @@ import (
 type waitingRunContextKey struct{}
 
 // WithWaiter marks ctx as belonging to the remote handler of a run, so that
-// [RunService.Await] can detect a deadlock.
-func WithWaiter(ctx context.Context, run store.RunID) context.Context {
-	return context.WithValue(ctx, waitingRunContextKey{}, run)
+// [RunService.Await] can detect a deadlock. fence is the handler's [BlockedFence].
+func WithWaiter(ctx context.Context, run store.RunID, fence uint64) context.Context {
+	return context.WithValue(ctx, waitingRunContextKey{}, handlerWait{Run: run, Fence: fence})
 }
 
-// checkDeadlock returns [store.ErrInvalid] if the handler that ctx belongs to would
+// BlockedFence returns the fencing token of the calling handler's attempt if a wait
+// with ctx blocks the handler for as long as the attempt lasts. It returns 0 if the
+// handler may move on, because it waits on another goroutine or ctx has its own
+// deadline or cancellation.
+func BlockedFence(ctx context.Context) uint64 {
+	if x := worker.Current(ctx); x != nil && ctx.Done() == x.Context().Done() && x.OnOwnGoroutine() {
+		return x.Fence()
+	}
+	return 0
+}
+
+// newHandlerWait describes the caller's wait for a run. Run is zero outside a handler.
+func newHandlerWait(ctx context.Context, awaited *store.Run) handlerWait {
+	w, _ := ctx.Value(waitingRunContextKey{}).(handlerWait)
+	if x := worker.Current(ctx); x != nil {
+		w.Run = x.ID()
+		if awaited.Step == nil { // waits for steps are frequent, and are not tracked
+			w.Fence = BlockedFence(ctx)
+		}
+	}
+	w.Awaited = awaited.ID
+	return w
+}
+
+// checkKeyDeadlock returns [store.ErrInvalid] if the handler of the run waiter would
 // wait forever for the awaited run. That happens when a shared ordering or debounce
 // key queues that run behind the handler's own run or an ancestor of it.
-func (r *RunService) checkDeadlock(ctx context.Context, awaited *store.Run) (err error) {
-	waiter, _ := ctx.Value(waitingRunContextKey{}).(store.RunID)
-	if x := worker.Current(ctx); x != nil {
-		waiter = x.ID()
-	}
+func (r *RunService) checkKeyDeadlock(waiter store.RunID, awaited *store.Run) (err error) {
 	if waiter.IsZero() || awaited.Key == "" && awaited.DebounceState() == nil {
 		return nil
 	}

@@ -84,7 +84,7 @@ func New(cfg Config) (*Node, error) {
 	})
 	n.worker = &localWorker{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
 	n.Peers = &PeerClient{replica: replica, worker: n.worker}
-	n.Runs = &RunService{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, tel: tel}
+	n.Runs = &RunService{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(replica, n.Peers), tel: tel}
 	n.logs = &runLogService{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
 	n.RemoteWorkers = &RemoteWorkerService{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
 	n.Triggers = newTriggerService(replica, n.Peers, cfg.Triggers, func(q *dispatch.TriggerQuery, res dispatch.TriggerQueryResult, err error) {

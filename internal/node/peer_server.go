@@ -27,8 +27,9 @@ type peerRequest struct {
 	Log            *runLogRequest       `json:"log,omitempty"`     // run logs; any node
 	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
 
-	Broadcast *store.RunID `json:"broadcast,omitempty"` // workers that match this broadcast
-	Run       *store.RunID `json:"run,omitempty"`       // the record of this run; any node
+	Broadcast    *store.RunID `json:"broadcast,omitempty"`     // workers that match this broadcast
+	Run          *store.RunID `json:"run,omitempty"`           // the record of this run; any node
+	HandlerWaits bool         `json:"handler_waits,omitempty"` // for deadlock detection; any node
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -51,8 +52,9 @@ type peerResponse struct {
 	Log            runlog.Page                       `json:"log,omitzero"`
 	Health         MemberHealth                      `json:"health,omitzero"`
 
-	Broadcast []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
-	Run       []byte                    `json:"run,omitempty"`      // an encoded store.Run
+	Broadcast    []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
+	Run          []byte                    `json:"run,omitempty"`      // an encoded store.Run
+	HandlerWaits []handlerWait             `json:"handler_waits,omitempty"`
 }
 
 // A peerServer serves the requests that other nodes send through [PeerClient].
@@ -63,6 +65,7 @@ type peerServer struct {
 	worker    *localWorker
 	sessions  *session.Server
 	logs      *runLogService
+	deadlocks *deadlockDetector
 	health    func() MemberHealth
 }
 
@@ -104,6 +107,9 @@ func (p *peerServer) serve(requested []byte) ([]byte, error) {
 	}
 	if q.Run != nil {
 		a.Run = p.encodedRun(*q.Run)
+	}
+	if q.HandlerWaits {
+		a.HandlerWaits = p.deadlocks.localWaits()
 	}
 	if q.Health {
 		a.Health = p.health()

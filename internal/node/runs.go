@@ -22,6 +22,7 @@ type RunService struct {
 	replica    *Replica
 	peers      *PeerClient
 	waiters    *runWaiters
+	deadlocks  *deadlockDetector
 	retryAfter retryAfterEstimator
 	ids        IDGenerator
 	tel        *telemetry.Telemetry
@@ -100,11 +101,17 @@ func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan
 	if err != nil || run.State.Final() {
 		return run, err
 	}
-	if err := r.checkDeadlock(ctx, run); err != nil {
+	wait := newHandlerWait(ctx, run)
+	if err := r.checkKeyDeadlock(wait.Run, run); err != nil {
 		return nil, err
 	}
 
-	run, err = r.receive(ctx, ended, stop)
+	waitCtx, unwatch := ctx, func() {}
+	if wait.Fence != 0 && stop == nil {
+		waitCtx, unwatch = r.deadlocks.watch(ctx, wait)
+	}
+	run, err = r.receive(waitCtx, ended, stop)
+	unwatch()
 	if err != nil {
 		return nil, err
 	}

@@ -90,7 +90,7 @@ func (n *Node) connect(d *dispatch.Dispatcher) {
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.link.server, logs: n.logs,
-		health: n.localHealth,
+		health: n.localHealth, deadlocks: n.Runs.deadlocks,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.id,
@@ -187,6 +187,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 		n.tel.ObserveWorker(pool.Gauge)
 	}
 	n.Go(func(ctx context.Context) { n.waiters.watch(ctx, n.Runs.Find) })
+	n.Go(n.Runs.deadlocks.run)
 	n.Go(n.logs.sender.Run)
 	n.Go(n.logs.pruneHourly)
 	n.Go(n.diagnostics.logUnschedulable)

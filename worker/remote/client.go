@@ -97,7 +97,7 @@ func (c *Client) Await(ctx context.Context, id scheduler.RunID) (scheduler.Run, 
 	}
 	req := &pb.RunRequest{Run: id[:]}
 	if x := worker.Current(ctx); x != nil {
-		req.Waiter = x.Run().ID[:]
+		req.Waiter, req.WaiterFence = x.Run().ID[:], node.BlockedFence(ctx)
 	}
 	for {
 		res := new(pb.RunResponse)

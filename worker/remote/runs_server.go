@@ -146,7 +146,7 @@ func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunRespons
 	}
 	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), maxLongPoll)
 	defer cancel()
-	run, err := r.s.Await(node.WithWaiter(waiting, runID(q.Waiter)), scheduler.RunID(runID(q.Run)))
+	run, err := r.s.Await(node.WithWaiter(waiting, runID(q.Waiter), q.WaiterFence), scheduler.RunID(runID(q.Run)))
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return new(pb.RunResponse), nil // the client polls again
 	}

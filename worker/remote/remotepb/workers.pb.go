@@ -2742,7 +2742,8 @@ func (x *EnqueueResponse) GetExisting() []*ExistingRun {
 type RunRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
-	Waiter        []byte                 `protobuf:"bytes,2,opt,name=waiter,proto3" json:"waiter,omitempty"` // optional, for Await: the calling handler's run, to detect a deadlock
+	Waiter        []byte                 `protobuf:"bytes,2,opt,name=waiter,proto3" json:"waiter,omitempty"`                               // optional, for Await: the calling handler's run, to detect a deadlock
+	WaiterFence   uint64                 `protobuf:"varint,3,opt,name=waiter_fence,json=waiterFence,proto3" json:"waiter_fence,omitempty"` // that attempt's fence, only if the handler cannot continue or give up before Await returns
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2789,6 +2790,13 @@ func (x *RunRequest) GetWaiter() []byte {
 		return x.Waiter
 	}
 	return nil
+}
+
+func (x *RunRequest) GetWaiterFence() uint64 {
+	if x != nil {
+		return x.WaiterFence
+	}
+	return 0
 }
 
 type RunResponse struct {
@@ -3700,11 +3708,12 @@ const file_workers_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x01(\fR\x05calls\x12 \n" +
 	"\vtraceparent\x18\x02 \x01(\tR\vtraceparent\"I\n" +
 	"\x0fEnqueueResponse\x126\n" +
-	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\"6\n" +
+	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\"Y\n" +
 	"\n" +
 	"RunRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x16\n" +
-	"\x06waiter\x18\x02 \x01(\fR\x06waiter\"\x1f\n" +
+	"\x06waiter\x18\x02 \x01(\fR\x06waiter\x12!\n" +
+	"\fwaiter_fence\x18\x03 \x01(\x04R\vwaiterFence\"\x1f\n" +
 	"\vRunResponse\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\"%\n" +
 	"\vListRequest\x12\x16\n" +

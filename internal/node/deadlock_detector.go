@@ -1,0 +1,129 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/store"
+)
+
+const (
+	deadlockInterval = time.Second
+
+	// maxCheckedWaits limits the waits that each node contributes to a check, and so
+	// the time for which the check holds the state lock.
+	maxCheckedWaits = 10_000
+)
+
+// A deadlockDetector fails waits that cannot end because the awaited run needs a
+// MaxActive or KeyMaxActive permit, and the permit holders are waiting too.
+//
+// Waits are not replicated. While a local handler waits for a run that is blocked by
+// such a limit, the node periodically collects the waits of its peers. Missing
+// information, as from an unreachable peer, can hide a deadlock but not invent one.
+type deadlockDetector struct {
+	replica *Replica
+	peers   *PeerClient
+	added   chan struct{} // signaled for each new wait
+
+	mu    sync.Mutex
+	waits map[*handlerWait]context.CancelCauseFunc
+}
+
+// A handlerWait is an attempt that is blocked until another run finishes; see [BlockedFence].
+type handlerWait struct {
+	Run     store.RunID `json:"run"`
+	Fence   uint64      `json:"fence"`
+	Awaited store.RunID `json:"awaited"`
+}
+
+func newDeadlockDetector(replica *Replica, peers *PeerClient) *deadlockDetector {
+	return &deadlockDetector{replica: replica, peers: peers, added: make(chan struct{}, 1), waits: make(map[*handlerWait]context.CancelCauseFunc)}
+}
+
+// watch tracks w until stop is called. To break a deadlock, the returned context is
+// canceled with a cause that wraps [store.ErrInvalid].
+func (d *deadlockDetector) watch(ctx context.Context, w handlerWait) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.waits[&w] = cancel
+	wake(d.added)
+
+	return ctx, func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		delete(d.waits, &w)
+		cancel(nil)
+	}
+}
+
+// run checks for deadlocks until ctx is done. It is idle while no handler waits.
+func (d *deadlockDetector) run(ctx context.Context) {
+	for {
+		select {
+		case <-d.added:
+		case <-ctx.Done():
+			return
+		}
+		for clock.Sleep(ctx, deadlockInterval) {
+			waits := d.localWaits()
+			if len(waits) == 0 {
+				break
+			}
+			if slices.ContainsFunc(waits, d.needsPermit) {
+				d.check(ctx, waits)
+			}
+		}
+	}
+}
+
+func (d *deadlockDetector) localWaits() (waits []handlerWait) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for w := range d.waits {
+		if waits = append(waits, *w); len(waits) == maxCheckedWaits {
+			break
+		}
+	}
+	return waits
+}
+
+func (d *deadlockDetector) needsPermit(w handlerWait) (needs bool) {
+	d.replica.View(func(st *store.State) { needs = len(blockingLimits(st, st.LiveRun(w.Awaited))) > 0 })
+	return needs
+}
+
+// check fails the local waits that are chosen to break a deadlock. Every node makes
+// the same choice, so the others fail their own.
+func (d *deadlockDetector) check(ctx context.Context, waits []handlerWait) {
+	for _, node := range d.replica.otherNodes() {
+		waits = append(waits, d.peers.tryRequest(ctx, node, peerRequest{HandlerWaits: true}).HandlerWaits...)
+	}
+
+	// A lagging replica may show a limit that was raised, or a holder that has finished.
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	if d.replica.AwaitAllWrites(ctx) != nil {
+		return
+	}
+	var graph waitGraph
+	d.replica.View(func(st *store.State) { graph = newWaitGraph(st, waits) })
+	victims := graph.chooseVictims()
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	maps.DeleteFunc(d.waits, func(w *handlerWait, fail context.CancelCauseFunc) bool {
+		limit, isVictim := victims[*w]
+		if isVictim {
+			fail(fmt.Errorf("deadlock: the run cannot start because %v is used up by the calling run %v or by runs that cannot finish before it; use a step or another queue instead: %w",
+				limit, w.Run, store.ErrInvalid))
+		}
+		return isVictim
+	})
+}

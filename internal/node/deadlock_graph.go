@@ -1,0 +1,188 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A waitResource is what a handler's wait depends on: a permit of an active run
+// limit, or the completion of a run, which has a capacity of 1.
+type waitResource struct {
+	limit    store.KeyID // only Queue is set for MaxActive; zero for a run
+	run      store.RunID
+	capacity int
+}
+
+// String names an active run limit.
+func (r waitResource) String() string {
+	if r.limit.Key == "" {
+		return fmt.Sprintf("MaxActive (%d) of queue %q", r.capacity, r.limit.Queue)
+	}
+	return fmt.Sprintf("the active run limit (%d) of key %q in queue %q", r.capacity, r.limit.Key, r.limit.Queue)
+}
+
+// reachedLimits returns the active run limits that apply to run and have no free permit.
+func reachedLimits(st *store.State, run *store.Run) (limits []waitResource) {
+	if run.Step != nil && (run.More == nil || !run.More.OwnAdmission) {
+		return nil
+	}
+	q := st.Queue(run.Spec.Queue)
+	if n := int(q.MaxActive); n > 0 && st.Admission(q.Name).Active >= n {
+		limits = append(limits, waitResource{limit: store.KeyID{Queue: q.Name}, capacity: n})
+	}
+
+	perKey := int(q.KeyMaxActive)
+	if q.Ordered {
+		perKey = 1
+	}
+	if perKey > 0 && run.Key != "" && st.KeyActive(run.KeyID()) >= perKey {
+		limits = append(limits, waitResource{limit: run.KeyID(), capacity: perKey})
+	}
+	return limits
+}
+
+// blockingLimits returns the active run limits that keep run, which may be nil, from
+// starting. It returns none for a run that can finish without starting: one that
+// expires, or a step, which its workflow may cancel.
+func blockingLimits(st *store.State, run *store.Run) []waitResource {
+	if run == nil || run.Step != nil || !run.NeedsAdmission() || run.More != nil && (run.More.ExpireAt != 0 || run.More.EndBy != 0) {
+		return nil
+	}
+	return reachedLimits(st, run)
+}
+
+// A waitGraph holds the waiting handlers in order of run ID.
+type waitGraph []*waitingHandler
+
+type waitingHandler struct {
+	handlerWait
+	needs         []waitResource // the wait cannot end while any of them is used up
+	holds         []waitResource // until the wait ends, one element per permit
+	interruptible bool           // a timeout or an enclosing workflow may end the attempt
+}
+
+// newWaitGraph builds the graph of the waits that are still in progress in st.
+func newWaitGraph(st *store.State, waits []handlerWait) (g waitGraph) {
+	for _, w := range waits {
+		run, awaited := st.LiveRun(w.Run), st.LiveRun(w.Awaited)
+		if run == nil || awaited == nil || run.Becomes() != store.Running || run.Fence != w.Fence {
+			continue
+		}
+		h := &waitingHandler{handlerWait: w, needs: append(blockingLimits(st, awaited), waitResource{run: awaited.ID, capacity: 1})}
+		h.addHolder(st, run)
+		g = append(g, h)
+	}
+
+	// A remote worker that reconnects may briefly wait on two nodes.
+	slices.SortFunc(g, func(a, b *waitingHandler) int { return a.Run.Compare(b.Run) })
+	return slices.CompactFunc(g, func(a, b *waitingHandler) bool { return a.Run == b.Run })
+}
+
+// addHolder records the resources held by run and by the workflows that wait for it.
+func (h *waitingHandler) addHolder(st *store.State, run *store.Run) {
+	h.holds = append(h.holds, waitResource{run: run.ID, capacity: 1})
+	if !run.NeedsAdmission() {
+		h.holds = append(h.holds, reachedLimits(st, run)...)
+	}
+	if timeout, _ := run.Timeout(); timeout > 0 && run.State == store.Running || run.More != nil && run.More.EndBy != 0 {
+		h.interruptible = true
+	}
+	if run.Step == nil {
+		return
+	}
+
+	if parent := st.LiveRun(run.Step.Owner()); parent != nil && waitsOnlyFor(st, parent, run) {
+		h.addHolder(st, parent)
+	} else {
+		h.interruptible = true
+	}
+}
+
+// waitsOnlyFor reports whether a workflow is suspended until step has finished.
+func waitsOnlyFor(st *store.State, parent, step *store.Run) bool {
+	if parent.State != store.Scheduled || !waitsForSteps(parent) {
+		return false
+	}
+	if steps := parent.Steps(); steps.Ending == 0 {
+		return slices.Equal(steps.Awaits, []store.RunID{step.ID})
+	}
+	first, others := st.OpenSteps(parent)
+	return first != nil && first.ID == step.ID && others <= st.LateSteps(parent.ID)
+}
+
+// maxCyclesPerCheck limits the cost of a check. The next one breaks further cycles.
+const maxCyclesPerCheck = 100
+
+// chooseVictims returns one wait to fail per deadlock, with the limit that blocks it.
+// The other waits may then succeed. It consumes g.
+func (g waitGraph) chooseVictims() map[handlerWait]waitResource {
+	victims := make(map[handlerWait]waitResource)
+
+	// Interrupting a handler can unblock others, but cannot make its own wait succeed.
+	g = slices.DeleteFunc(g, func(h *waitingHandler) bool {
+		blocker, blocksItself := h.findBlocker(waitGraph{h}.holders())
+		if blocksItself && blocker.run.IsZero() {
+			victims[h.handlerWait] = blocker
+		}
+		return blocksItself || h.interruptible
+	})
+
+	for cycles := 0; len(g) > 0 && cycles < maxCyclesPerCheck; {
+		// Drop the handlers that may continue, until only deadlocked ones remain.
+		holders, before := g.holders(), len(g)
+		g = slices.DeleteFunc(g, func(h *waitingHandler) bool {
+			_, blocked := h.findBlocker(holders)
+			return !blocked
+		})
+		if len(g) < before {
+			continue
+		}
+
+		// Failing a handler that is merely queued behind the cycle would not break it.
+		cycle := findCycle(g[len(g)-1], holders)
+		for _, h := range cycle {
+			if blocker, _ := h.findBlocker(holders); blocker.run.IsZero() {
+				victims[h.handlerWait] = blocker
+				break
+			}
+		}
+		g = slices.DeleteFunc(g, func(h *waitingHandler) bool { return slices.Contains(cycle, h) })
+		cycles++
+	}
+	return victims
+}
+
+func (g waitGraph) holders() map[waitResource]waitGraph {
+	holders := make(map[waitResource]waitGraph)
+	for _, h := range g {
+		for _, r := range h.holds {
+			holders[r] = append(holders[r], h)
+		}
+	}
+	return holders
+}
+
+// findBlocker returns a resource that h needs and that the given holders use up.
+func (h *waitingHandler) findBlocker(holders map[waitResource]waitGraph) (_ waitResource, ok bool) {
+	for _, r := range h.needs {
+		if len(holders[r]) >= r.capacity {
+			return r, true
+		}
+	}
+	return waitResource{}, false
+}
+
+// findCycle follows blocked handlers from h until one repeats, and returns the cycle,
+// newest run first. All the holders must be blocked.
+func findCycle(h *waitingHandler, holders map[waitResource]waitGraph) (path []*waitingHandler) {
+	for !slices.Contains(path, h) {
+		path = append(path, h)
+		blocker, _ := h.findBlocker(holders)
+		h = holders[blocker][len(holders[blocker])-1]
+	}
+	path = path[slices.Index(path, h):]
+	slices.SortFunc(path, func(a, b *waitingHandler) int { return b.Run.Compare(a.Run) })
+	return path
+}

@@ -1,0 +1,153 @@
+package gates_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// waiter interprets its input; see [waitAs].
+var waiter = scheduler.NewTask[string, string]("waiter", scheduler.InQueue("q"), keyA, apitest.ExactBackoff(time.Second, 1))
+
+// waitAs enqueues a run and waits for it in the way that the first word of in
+// selects. The rest is that run's input. The result describes how the wait ended.
+func waitAs(ctx context.Context, c scheduler.Client, in string) (string, error) {
+	time.Sleep(time.Second) // lets all permit holders start
+	var opts []scheduler.RunOption
+	verb, rest, _ := strings.Cut(in, " ")
+	switch verb {
+	case "":
+		return "ok", nil
+	case "busy":
+		time.Sleep(time.Minute)
+		return "ok", nil
+	case "step":
+		return waiter.Step(ctx, "step", rest).Wait(ctx)
+	case "deadline":
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+	case "expiring":
+		opts = append(opts, scheduler.ExpireAfter(time.Minute))
+	case "other-key":
+		opts = append(opts, keyB)
+	case "other-queue":
+		opts = append(opts, scheduler.InQueue("other"))
+	}
+
+	f, err := waiter.Enqueue(ctx, c, rest, opts...)
+	if err != nil {
+		return "", err
+	}
+	if verb == "background" {
+		done := make(chan error, 1)
+		go func() { _, err := c.Await(ctx, f.ID()); done <- err }()
+		select {
+		case err := <-done:
+			return "", err
+		case <-time.After(time.Minute):
+			return "gave up", nil
+		}
+	}
+
+	switch out, err := f.Wait(ctx); {
+	case errors.Is(err, scheduler.ErrInvalid) && strings.Contains(err.Error(), "deadlock"):
+		return "deadlock", nil
+	case err != nil:
+		return "gave up", nil
+	default:
+		return out, nil
+	}
+}
+
+// outcomes returns the result, or else the state, of each run after five minutes.
+func outcomes(t *testing.T, s *scheduler.Scheduler, ids []scheduler.RunID) (list []string) {
+	t.Helper()
+	time.Sleep(5 * time.Minute)
+	for _, id := range ids {
+		if r := apitest.Get(t, s, id); r.State == scheduler.Succeeded {
+			list = append(list, strings.Trim(string(r.Result), `"`))
+		} else {
+			list = append(list, r.State.String())
+		}
+	}
+	return list
+}
+
+func TestMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
+	one, two := scheduler.Queue{MaxActive: 1}, scheduler.Queue{MaxActive: 2}
+	options := map[string][]scheduler.RunOption{"timeout": {scheduler.Timeout(time.Minute)}, "outsider": {scheduler.InQueue("other")}}
+	for name, c := range map[string]struct {
+		queue        scheduler.Queue
+		inputs, want string
+	}{
+		"sole holder":               {one, "wait", "deadlock"},
+		"sole holder of a key":      {scheduler.Queue{KeyMaxActive: 1}, "wait", "deadlock"},
+		"sole holder with timeout":  {one, "timeout", "deadlock"},
+		"step of the holder":        {one, "step wait", "deadlock"},
+		"through another queue":     {one, "other-queue wait", "deadlock"},
+		"chain of holders":          {two, "wait wait", "deadlock"},
+		"all holders":               {two, "wait,wait", "ok,deadlock"},
+		"all holders of a key":      {scheduler.Queue{KeyMaxActive: 2}, "wait,wait", "ok,deadlock"},
+		"steps of all holders":      {two, "step wait,step wait", "ok,deadlock"},
+		"waiter behind a deadlock":  {two, "wait,wait,outsider", "ok,deadlock,ok"},
+		"free permit":               {two, "wait", "ok"},
+		"another key":               {scheduler.Queue{KeyMaxActive: 1}, "other-key", "ok"},
+		"busy holder":               {two, "busy,wait", "ok,ok"},
+		"holder awaits a busy run":  {two, "other-queue busy,wait", "ok,ok"},
+		"holder has a deadline":     {two, "deadline,wait", "gave up,ok"},
+		"holder times out":          {two, "timeout,wait", "gave up,ok"},
+		"holder's run expires":      {two, "expiring,wait", "gave up,ok"},
+		"holder waits concurrently": {two, "background,wait", "gave up,ok"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var s *scheduler.Scheduler
+				s = apitest.Start(t, scheduler.WithQueue("q", c.queue),
+					scheduler.WithHandler(waiter, func(ctx context.Context, in string) (string, error) { return waitAs(ctx, s, in) }))
+				var ids []scheduler.RunID
+				for in := range strings.SplitSeq(c.inputs, ",") {
+					ids = append(ids, apitest.Enqueue(t, s, waiter, in, options[in]...).ID())
+				}
+				apitest.WantLines(t, "outcomes", outcomes(t, s, ids), strings.Split(c.want, ",")...)
+			})
+		})
+	}
+}
+
+func TestMaxActive_DetectsDeadlockAfterLimitIsLowered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s *scheduler.Scheduler
+		s = apitest.Start(t, scheduler.WithQueue("q", scheduler.Queue{MaxActive: 2}),
+			scheduler.WithHandler(waiter, func(ctx context.Context, in string) (string, error) { return waitAs(ctx, s, in) }))
+		ids := []scheduler.RunID{apitest.Enqueue(t, s, waiter, "busy").ID(), apitest.Enqueue(t, s, waiter, "wait").ID()}
+		time.Sleep(10 * time.Second)
+		apitest.WantErr(t, "SetQueue", s.SetQueue(t.Context(), "q", scheduler.Queue{MaxActive: 1}), nil)
+		apitest.WantLines(t, "outcomes", outcomes(t, s, ids), "ok", "deadlock")
+	})
+}
+
+func TestMaxActive_DetectsDeadlockAcrossNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c *apitest.DiskCluster
+		c = apitest.StartDiskCluster(t, func(string) []scheduler.Option {
+			return []scheduler.Option{
+				scheduler.WithQueue("q", scheduler.Queue{MaxActive: 3}),
+				scheduler.WithHandler(waiter, func(ctx context.Context, node string) (string, error) { return waitAs(ctx, c.Nodes[node], node) }),
+			}
+		})
+		s := c.Nodes[c.Leader()]
+		var ids []scheduler.RunID
+		for node := range c.Nodes {
+			ids = append(ids, apitest.Enqueue(t, s, waiter, node).ID())
+		}
+		apitest.WantLines(t, "outcomes", slices.Sorted(slices.Values(outcomes(t, s, ids))), "deadlock", "ok", "ok")
+	})
+}
