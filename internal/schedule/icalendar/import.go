@@ -33,6 +33,9 @@ func Import(file []byte, filter EventFilter) (ImportResult, error) {
 	if _, err := parseStored(data, time.UTC); err != nil {
 		return ImportResult{}, err
 	}
+	if z := im.zones.resolved["Local"]; z != nil && z.definition != nil {
+		im.corrected = true
+	}
 	return ImportResult{Data: data, DefinesZones: len(im.out.zones) > 0, Corrected: im.corrected}, nil
 }
 

@@ -60,6 +60,10 @@ var importCases = map[string]struct{ file, want string }{
 	"override alone":         {file("UID:w|RECURRENCE-ID:20310310|DTSTART:20310312"), "03-12+24"},
 	"vendor zone prefix":     {file("DTSTART;TZID=/mozilla.org/20070129_1/Asia/Tokyo:20310303T100000|DURATION:PT1H"), "03-03T01+1"},
 	"VTIMEZONE":              {file(outlookZone, "DTSTART"+inOutlookZone+"20310330T000000|DTEND"+inOutlookZone+"20310331T000000"), "03-29T23+23"},
+	"VTIMEZONE named Local": {
+		file(strings.Replace(outlookZone, `(UTC+01:00) Bern\, Rome`, "Local", 1), "DTSTART;TZID=Local:20310303T100000|DURATION:PT1H"),
+		"03-03T09+1",
+	},
 	"rule in a VTIMEZONE": {
 		file(outlookZone, "DTSTART"+inOutlookZone+"20310324T090000|DURATION:PT1H|RRULE:FREQ=WEEKLY;COUNT=3|EXDATE"+inOutlookZone+"20310331T090000"),
 		"03-24T08+1 04-07T07+1",

@@ -80,7 +80,7 @@ func (zr *timeZoneResolver) resolve(p property) (*timeZone, *Error) {
 		return nil, &Error{Line: p.line, Msg: fmt.Sprintf("TZID exceeds the limit of %d bytes", maxTZID)}
 	}
 	z := &timeZone{loc: ianaZone(p.tzid)}
-	if z.loc == nil {
+	if z.loc == nil || z.loc == time.Local && zr.definitions[p.tzid] != nil { // "Local" is not an IANA name
 		if z.definition = zr.definitions[p.tzid]; z.definition == nil {
 			return nil, &Error{
 				Line: p.line, Cause: fmt.Errorf("got %.64q", p.tzid),
