@@ -29,6 +29,7 @@ const (
 	SignalTimedOut     = "timed out waiting for signal %s"
 	ParentFinished     = "the parent run finished"
 	ParentReturned     = "the parent handler returned without waiting for this step"
+	WaitAbandoned      = "the workflow stopped waiting for this step"
 	ReplacedByLaterRun = "replaced by a later run of the same schedule"
 	DeletedWhileQueued = "the schedule was deleted while the run was queued"
 	TotalTimeoutWith   = "total timeout exceeded: %s"
@@ -42,7 +43,6 @@ const (
 const (
 	ScheduleWasPaused  = "the schedule was paused"
 	ScheduleWasDeleted = "the schedule was deleted"
-	WaitAbandoned      = "the handler no longer waits for it"
 	TriggerChanged     = "the trigger was changed"
 	SchedulerWasDown   = "the scheduler was not running"
 	CanaryReverted     = "reverted: %d of %d runs failed or took too long"
@@ -73,6 +73,7 @@ var displayForms = []struct{ stored, display string }{
 	{"the run of %s tries again now", MergedRetryNow},
 	{"the run of %s has not started yet", MergedNotStarted},
 	{"signal %s did not come in time", SignalTimedOut},
+	{"the handler no longer waits for it", WaitAbandoned},
 	{"its run has ended", ParentFinished},
 	{"its run's handler has returned without it", ParentReturned},
 	{"a later run of its schedule took its place", ReplacedByLaterRun},
