@@ -202,10 +202,10 @@ func At(t time.Time) RunOption {
 			s.check(err)
 			return
 		}
-		if epoch := time.Unix(0, 1); t.Before(epoch) {
-			t = epoch // keep time differences within int64
-		}
 		s.at, s.delay = t, 0
+		if epoch := time.Unix(0, 1); t.Before(epoch) {
+			s.at = epoch // keep time differences within int64
+		}
 	})
 }
 
