@@ -23,8 +23,9 @@ import (
 
 // A logArchiver appends applied Raft entries to the newest archive segment once a second.
 //
-// Writes never wait for it. Unarchived entries stay in the Raft log; if the log has
-// to be truncated anyway, the archive gets a gap and a new backup is requested.
+// The scheduler's writes never wait for it. Unarchived entries stay in the Raft log;
+// if the log has to be truncated anyway, the archive gets a gap and a new backup is
+// requested.
 type logArchiver struct {
 	replica   ReplicaToBackUp
 	clock     clock.Clock
@@ -36,7 +37,7 @@ type logArchiver struct {
 	safeIndex atomic.Uint64 // the log may be truncated up to this index
 	failure   atomic.Pointer[string]
 	files     atomic.Pointer[archive.Archive] // as of the last segment or backup written
-	started   chan struct{}                   // closed after the first attempt
+	started   chan struct{}                   // closed after the first attempt to archive
 	gap       chan struct{}                   // signaled when a new backup is needed
 
 	stopped chan struct{} // closed when archiving stops

@@ -18,11 +18,11 @@ type RestoreSource interface {
 	// String returns the path or URL, without credentials.
 	String() string
 
-	// Histories lists the contents, oldest first.
+	// Histories lists the timelines that the source holds, oldest first.
 	Histories(ctx context.Context) ([]RestoreTimeline, error)
 
 	// Open prepares a restore to time t, or to the latest state if t is zero. An
-	// empty history ID selects the only current history.
+	// empty history ID selects the only timeline that is Current.
 	//
 	// Errors: [store.ErrNotFound]; [store.ErrInvalid] if several are current.
 	Open(ctx context.Context, history string, t time.Time) (*RestorePlan, error)
@@ -35,7 +35,7 @@ type RestoreSource interface {
 type RestoreTimeline struct {
 	ID        string
 	From, To  time.Time // restorable range; zero if nothing is restorable
-	Current   bool      // no other history continues or replaces it
+	Current   bool      // no other timeline continues or replaces it
 	Snapshots []Snapshot
 }
 

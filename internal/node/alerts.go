@@ -119,16 +119,10 @@ func (a *alertQueue) run(ctx context.Context) {
 // deliver runs alerts until ctx is done or the queue is closed and empty.
 func (a *alertQueue) deliver(ctx context.Context) {
 	for ctx.Err() == nil {
-		select {
-		case x := <-a.pending:
-			a.call(ctx, x)
-			continue
-		default:
-		}
-
-		// The queue is empty, so any overflow has ended.
-		if n := a.dropped.Swap(0); n > 0 {
-			a.log.Warn("alerts dropped because a callback was too slow", keyDropped, n)
+		if len(a.pending) == 0 { // any overflow has ended
+			if n := a.dropped.Swap(0); n > 0 {
+				a.log.Warn("alerts dropped because a callback was too slow", keyDropped, n)
+			}
 		}
 		select {
 		case x := <-a.pending:
@@ -166,11 +160,9 @@ func (a *alertQueue) close(ctx context.Context) error {
 
 	// Give the current callback time to react to cancellation.
 	a.cancel(worker.ErrShutdown)
-	timer := time.NewTimer(alertGrace)
-	defer timer.Stop()
 	select {
 	case <-a.done:
-	case <-timer.C:
+	case <-time.After(alertGrace):
 		a.log.Warn("alert callback did not return")
 	}
 	if n := int64(len(a.pending)) + a.dropped.Load(); n > 0 {

@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// The file is a header followed by a ring of fences:
+// The file is a header followed by a ring of fencing tokens:
 //
 //	magic, 8 bytes │ session, 8 │ boot ID, 48 │ fence, 8 │ fence, 8 │ …
 const (

@@ -14,7 +14,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/message"
-	"github.com/escapement-go/scheduler/store"
 )
 
 // autoRestoreMarker is the content of restoringFile during an automatic restore.
@@ -134,8 +133,7 @@ func checkUnfinishedRestore(ctx context.Context, cfg *Config) error {
 // backup directory holds another cluster's backups, which usually means that
 // disks were lost. Every new node checks, because the directories may differ.
 func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
-	var meta store.Meta
-	n.Replica.View(func(st *store.State) { meta = st.Meta() })
+	meta := n.Replica.meta()
 	if meta.Origin != nil { // it was restored
 		return
 	}
@@ -149,5 +147,3 @@ func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
 		}
 	}
 }
-
-const keyLocation = "location"

@@ -73,7 +73,6 @@ func (b *backgroundTaskGroup) call(ctx context.Context, f func(ctx context.Conte
 	return f(ctx)
 }
 
-// reasons returns a health message for each failed background function.
 func (b *backgroundTaskGroup) reasons() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -62,6 +62,7 @@ type overloadMetric struct {
 	wait               time.Duration
 }
 
+// level returns the overload level with both thresholds multiplied by scale.
 func (m *overloadMetric) level(part float64) overloadLevel {
 	switch {
 	case m.value >= part*m.red:
@@ -153,21 +154,20 @@ func (p *backpressureController) sample() *overloadSample {
 // total, a sole tenant with a growing backlog could exceed its own share.
 func (p *backpressureController) overShare() map[string]bool {
 	type tenantLoad struct{ waiting, weight float64 }
+	var total tenantLoad
 	parts := make(map[string]tenantLoad)
 	for t := range cluster.Walk(p.replica.raft, (*store.State).AllTenants) {
 		if t.Waiting > 0 {
-			parts[t.Name] = tenantLoad{float64(t.Waiting), p.weight(t.Name)}
+			load := tenantLoad{float64(t.Waiting), p.weight(t.Name)}
+			parts[t.Name] = load
+			total.waiting += load.waiting
+			total.weight += load.weight
 		}
-	}
-	var all tenantLoad
-	for _, t := range parts {
-		all.waiting += t.waiting
-		all.weight += t.weight
 	}
 
 	overShare := make(map[string]bool)
 	for name, t := range parts {
-		if t.waiting*all.weight > 2*all.waiting*t.weight {
+		if t.waiting*total.weight > 2*total.waiting*t.weight {
 			overShare[name] = true
 		}
 	}

@@ -29,10 +29,7 @@ type backupSource struct {
 func (s *backupSource) ID() string                { return s.replica.id }
 func (s *backupSource) Log() backup.RaftLogReader { return s.replica.raft }
 
-func (s *backupSource) ClusterID() (id string) {
-	s.replica.View(func(st *store.State) { id = st.Meta().Cluster })
-	return id
-}
+func (s *backupSource) ClusterID() string { return s.replica.meta().Cluster }
 
 func (s *backupSource) VerifySnapshot(path string) error {
 	if !s.onDisk { // simulated storage has its own format
@@ -101,11 +98,9 @@ func (s *backupSource) await() {
 		s.writing.Wait()
 		close(written)
 	}()
-	timer := time.NewTimer(time.Second)
-	defer timer.Stop()
 	select {
 	case <-written:
-	case <-timer.C:
+	case <-time.After(time.Second):
 		s.log.Warn("backup writer is blocked")
 	}
 }

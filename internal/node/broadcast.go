@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -15,8 +16,6 @@ func (c *Config) WorkerLabels() []store.Pair {
 }
 
 func (l workflowStepStore) BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error) {
-	retry := time.NewTicker(100 * time.Millisecond)
-	defer retry.Stop()
 	for {
 		res, err := l.runs.peers.request(ctx, "", peerRequest{Broadcast: &l.run})
 		if err != nil {
@@ -25,10 +24,8 @@ func (l workflowStepStore) BroadcastTargets(ctx context.Context) ([]runspec.Broa
 		if res.Broadcast != nil {
 			return res.Broadcast, nil
 		}
-		select { // leadership is changing
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, 100*time.Millisecond) { // leadership is changing
 			return nil, context.Cause(ctx)
-		case <-retry.C:
 		}
 	}
 }

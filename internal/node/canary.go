@@ -31,8 +31,7 @@ func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.Canary
 
 	// Retry on conflict: the leader also updates the record, to count failures.
 	for {
-		put := p
-		res, err := r.Propose(ctx, store.Command{Kind: store.KindPutRecord, Record: &put})
+		res, err := r.Propose(ctx, store.Command{Kind: store.KindPutRecord, Record: new(p)})
 		switch {
 		case err != nil:
 			return err

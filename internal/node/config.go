@@ -29,10 +29,10 @@ type Config struct {
 	Storage       func() (Storage, error)                    // replaces Dir in the simulator
 	Cluster       *cluster.Config                            // nil for a single node
 	TrailingBytes int64                                      // log bytes retained for followers; 0 means the default
-	RunCache      int                                        // bytes of pending runs held decoded; 0 means the default
+	RunCache      int                                        // bytes of pending runs cached in memory; 0 means the default
 	DiskReserve   *int64                                     // available bytes below which runs are rejected; nil means an estimate
 
-	MaxLevel uint16 // highest format level the node agrees to; 0: [store.FormatLevel]
+	MaxLevel uint16 // highest data format version to activate; 0 means [store.FormatLevel]
 
 	// The application's name and release number.
 	App        string
@@ -59,8 +59,8 @@ type Config struct {
 	Offsite       backup.OffsiteUploader // nil if disabled
 	AutoRestore   bool                   // restore the latest backup instead of creating an empty cluster
 
-	// Declare applies the application's declarations. It runs at the end of
-	// startup, after the node has joined and before it accepts calls.
+	// Declare stores the schedules and other settings declared in the application's
+	// code. It runs after the node has joined and before it accepts calls.
 	Declare func(ctx context.Context) error
 	// Undeclared returns a [Node.Health] message for each declaration not yet applied.
 	Undeclared func() []string
@@ -118,5 +118,6 @@ const (
 	keyOption   = "option"
 	keyDropped  = "left_out"
 	keyHandlers = "handlers"
+	keyLocation = "location"
 	keyWithin   = "within"
 )

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 	"github.com/escapement-go/scheduler/store/memstore"
@@ -97,10 +99,7 @@ func openDataDir(ctx context.Context, cfg *Config) (*dataDir, error) {
 }
 
 func openMemory(cfg *Config) (f *dataDir, err error) {
-	f = &dataDir{id: cfg.ID}
-	if f.id == "" {
-		f.id = newID()
-	}
+	f = &dataDir{id: cmp.Or(cfg.ID, newID())}
 	if cfg.Storage == nil {
 		f.storage = memstore.New(memstore.Options{})
 		return f, nil
@@ -117,16 +116,12 @@ const dirLockTimeout = 5 * time.Second
 func openDatabase(ctx context.Context, dir string) (*boltstore.Store, error) {
 	ctx, cancel := context.WithTimeout(ctx, dirLockTimeout)
 	defer cancel()
-	again := time.NewTicker(50 * time.Millisecond)
-	defer again.Stop()
 	for {
 		db, err := boltstore.Open(dir, boltstore.Options{})
 		if !errors.Is(err, boltstore.ErrInUse) {
 			return db, err
 		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, 50*time.Millisecond) {
 			return nil, fmt.Errorf("%w: %s has locked %s; stop it first or use another directory", ErrInUse, boltstore.Owner(dir), dir)
 		}
 	}
@@ -134,8 +129,7 @@ func openDatabase(ctx context.Context, dir string) (*boltstore.Store, error) {
 
 func newID() string { return "node-" + uuid.NewString()[:8] }
 
-// resolveID reads the directory's node ID, or writes one. used means that the
-// directory already holds data.
+// resolveID reads the directory's node ID, or writes one.
 func resolveID(cfg *Config, used bool) (string, error) {
 	path := filepath.Join(cfg.Dir, IDFile)
 	kept, err := os.ReadFile(path)
@@ -149,13 +143,10 @@ func resolveID(cfg *Config, used bool) (string, error) {
 		return id, nil
 	}
 
-	id := cfg.ID
-	if id == "" && used {
+	if cfg.ID == "" && used {
 		return "", fmt.Errorf("%w: file %s is missing", ErrCorrupt, path)
 	}
-	if id == "" {
-		id = newID()
-	}
+	id := cmp.Or(cfg.ID, newID())
 	if err := writeID(path, id); err != nil {
 		return "", fmt.Errorf("data directory: %w", err)
 	}

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
-	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -86,52 +86,13 @@ func (d *diagnosticsCollector) unschedulable() (reasons []string) {
 // logUnschedulable logs unschedulable runs once workers have had time to connect,
 // and then hourly. Such runs, as after renaming a task, never fail and would go unnoticed.
 func (d *diagnosticsCollector) logUnschedulable(ctx context.Context) {
-	read := time.NewTimer(lostAfter)
-	defer read.Stop()
-	for {
-		select {
-		case <-read.C:
-		case <-ctx.Done():
-			return
-		}
+	for delay := lostAfter; clock.Sleep(ctx, delay); delay = time.Hour {
 		for _, reason := range d.unschedulable() {
 			d.log.Warn("no worker for pending runs", keyReason, reason)
 		}
-		read.Reset(time.Hour)
 	}
 }
 
-// queueGauges returns queue metrics on the leader, and nil elsewhere.
-func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
-	if !d.replica.raft.Leading() {
-		return nil
-	}
-	ready := d.dispatch.Ready()
-	var gauges []telemetry.QueueGauge
-	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
-		r := ready[q.Name]
-		gauges = append(gauges, telemetry.QueueGauge{
-			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.Oldest,
-		})
-	}
-	return gauges
-}
-
-// nodeGauges returns follower metrics on the leader, and nil elsewhere.
-func (d *diagnosticsCollector) nodeGauges() []telemetry.NodeGauge {
-	if !d.replica.raft.Leading() {
-		return nil
-	}
-	var gauges []telemetry.NodeGauge
-	for _, m := range d.replica.raft.Members() {
-		if m.ID != d.replica.id && m.Contact >= 0 {
-			gauges = append(gauges, telemetry.NodeGauge{Node: m.ID, Contact: m.Contact, Offset: m.Offset, Drift: m.Drift, Clock: m.Error > 0})
-		}
-	}
-	return gauges
-}
-
-// failedCanaries returns a message for each canary rollout that was stopped.
 func (d *diagnosticsCollector) failedCanaries() (over []string) {
 	for r := range cluster.Walk(d.replica.raft, (*store.State).Records) {
 		var c dispatch.CanaryRollout

@@ -13,5 +13,5 @@
 //
 // The main internal components are lifecycle (startup and shutdown state),
 // localWorker (the handler pool), leaderConnector (the pool's connection to the leader)
-// and backpressure (admission control). No component refers to the Node.
+// and backpressureController (load shedding). No component refers to the Node.
 package node

@@ -129,18 +129,16 @@ func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 		case !errors.Is(err, store.ErrNotFound):
 			return nil, err
 		}
-		if tried := n.Tried; tried != 0 && !r.historyCovers(tried) {
+		retained := true
+		if n.Tried != 0 {
+			r.replica.View(func(st *store.State) { retained = st.Remembers(n.Tried) })
+		}
+		if !retained {
 			return nil, fmt.Errorf("cannot determine whether the run was already enqueued: history does not reach back to %s: %w",
-				time.Unix(0, tried).UTC().Format(time.DateTime+" MST"), store.ErrNotFound)
+				time.Unix(0, n.Tried).UTC().Format(time.DateTime+" MST"), store.ErrNotFound)
 		}
 	}
 	return &e, nil
-}
-
-// historyCovers reports whether all runs enqueued since wall (Unix ns) are retained.
-func (r *RunService) historyCovers(wall int64) (all bool) {
-	r.replica.View(func(st *store.State) { all = st.Remembers(wall) })
-	return all
 }
 
 // RunNow enqueues a run of a schedule. Reusing id returns [store.ErrConflict].

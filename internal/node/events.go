@@ -91,7 +91,7 @@ func (r *RunService) Follow(ctx context.Context, after uint64) iter.Seq2[store.P
 				soon, cancel := context.WithTimeout(detached, followGrace)
 				_ = r.replica.Read(soon) // may time out without a leader
 				cancel()
-				r.replica.View(func(st *store.State) { last = st.Meta().Index })
+				last = r.replica.meta().Index
 				if read(detached, r.localEvents) {
 					yield(store.PackedEvents{}, err)
 				}
@@ -120,7 +120,6 @@ func storedEvents(storage Storage, after uint64) iter.Seq2[store.PackedEvents, e
 	}
 }
 
-// oldestEventIndex returns the log index of the oldest retained event.
 func oldestEventIndex(storage Storage) uint64 {
 	for p := range storage.Events(0) {
 		return p.Index

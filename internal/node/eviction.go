@@ -43,7 +43,7 @@ func loadRun(load payloadLoader, r *store.Run) (*store.Run, error) {
 
 // matchRun returns r if it matches q, and otherwise nil. If r's payloads were
 // evicted from memory, it loads them only when q searches for text, or when the
-// caller requests them by setting whole.
+// caller requests them by setting withPayloads.
 func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *store.Run, err error) {
 	if r.Evicted() && (whole || q.Text != "") {
 		withoutText := *q
@@ -65,9 +65,7 @@ var ErrPayloadLost = fmt.Errorf("%w: %s", ErrCorrupt, store.PayloadLostReason)
 // findPayloads looks for intact copies of corrupt run payloads on the other nodes,
 // and then in local backups. It fails if the backups are inaccessible.
 func (n *Node) findPayloads(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool)) error {
-	var members []store.NodeRecord
-	n.Replica.View(func(st *store.State) { members = st.Meta().Nodes })
-	for _, m := range members {
+	for _, m := range n.Replica.meta().Nodes {
 		if m.ID != n.Replica.id && n.Peers.fetchRuns(ctx, m.ID, runs, found) {
 			return nil
 		}

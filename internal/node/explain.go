@@ -21,7 +21,7 @@ type RunStateExplanation struct {
 	Reason  string
 
 	// Gates are the conditions for a pending run to start, in order. The first
-	// closed one blocks it.
+	// that is not met (not Open) blocks it.
 	Gates []dispatch.RunStartCheckResult
 	Ahead int // runs ahead of it in its queue; see [dispatch.Dispatcher.Ahead]
 
@@ -148,7 +148,7 @@ func (r *RunService) pauseReason(run *store.Run) (reason string) {
 	return reason
 }
 
-// stepsReason describes a running workflow's progress, or returns "" if no step is open.
+// stepsReason describes a running workflow's progress, or returns "" if all steps have finished.
 func (r *RunService) stepsReason(run *store.Run) string {
 	if run.Steps() == nil {
 		return ""

@@ -36,3 +36,18 @@ func optionNotes(run *store.Run) (notes string) {
 	}
 	return notes
 }
+
+// signalNotes describes a run's continue-as-new successor and unread signals.
+func signalNotes(run *store.Run) (notes string) {
+	w := run.Waits()
+	if !w.ContinuedAs.IsZero() {
+		notes += fmt.Sprintf("; "+message.RunContinued, w.ContinuedAs)
+	}
+	if st := run.Steps(); st != nil && len(st.Signals) > 0 && run.State.Final() && !run.IsSignalWait() {
+		notes += fmt.Sprintf("; "+message.SignalNeverRead, st.Signals[0].Name)
+	}
+	if n := len(w.Rejected); n > 0 {
+		notes += fmt.Sprintf("; "+message.SignalSetAside, w.Rejected[n-1].Name)
+	}
+	return notes
+}

@@ -9,17 +9,16 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/message"
-	"github.com/escapement-go/scheduler/store"
 )
 
 // Health is a node's status.
 type Health struct {
 	Node, Role, Leader string
 	LeaderSince        time.Time
-	OK                 bool // calls are accepted and runs are executed
-	Volatile           bool // everything is in memory
-	Applied            uint64
-	Level              int
+	OK                 bool     // calls are accepted and runs are executed
+	Volatile           bool     // everything is in memory
+	Applied            uint64   // index of the last applied log entry
+	Level              int      // active data format version
 	Reasons            []string // problems and warnings
 	Backup             backup.Status
 	Offsite            backup.OffsiteUploadStatus
@@ -56,16 +55,13 @@ func (n *Node) Health() Health {
 	if r := n.observedLeader.Load(); r != nil && r.leader == h.Leader && h.Leader != "" {
 		h.LeaderSince = r.since
 	}
-	var clockUnverified bool
-	n.Replica.View(func(st *store.State) {
-		m := st.Meta()
-		h.Level, clockUnverified = int(m.Level), m.Leap != nil
-	})
+	meta := n.Replica.meta()
+	h.Level = int(meta.Level)
 
 	h.Reasons = append(h.Reasons, blockingProblems(st)...)
 	h.OK = len(h.Reasons) == 0
 
-	if clockUnverified {
+	if meta.Leap != nil {
 		h.Reasons = append(h.Reasons, message.ClockUnverified)
 	}
 	if r := n.pressure.sample(); r != nil {
@@ -172,18 +168,6 @@ func (n *Node) lifecycleHealth() (h Health, available bool) {
 		h.Reasons = []string{message.NodeShutDown}
 	}
 	return h, available
-}
-
-// stuck describes local handlers that ignore cancellation and still hold slots.
-func (h *localWorker) stuck() (reasons []string) {
-	if h.pool == nil {
-		return nil
-	}
-	for _, x := range h.pool.Stuck() {
-		reasons = append(reasons, fmt.Sprintf(message.HandlerStuck,
-			x.Task, x.ID, x.Since.UTC().Format("2006-01-02 15:04 MST")))
-	}
-	return summarize(reasons, message.MoreStuckHandlers)
 }
 
 // summarize returns the first ten health problems in sorted order, and a count of the rest.

@@ -44,7 +44,7 @@ func (s *pointInTimeStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2
 	return s.scan(ctx, q, true)
 }
 
-// scan implements Runs. Unless whole is set, the runs may lack their payloads.
+// scan implements Runs. Unless withPayloads is set, the runs may lack their payloads.
 func (s *pointInTimeStorage) scan(ctx context.Context, q *store.Query, whole bool) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		next, stop := iter.Pull2(s.finished(ctx, q))

@@ -142,10 +142,8 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Nod
 
 	dispatchCfg := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: p.log, LostAfter: lostAfter,
-		Now: func() (wall, elapsed int64) { return p.Replica.raft.Now() },
-		Compile: func(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
-			return p.Triggers.compile(st, sc)
-		},
+		Now:     func() (wall, elapsed int64) { return p.Replica.raft.Now() },
+		Compile: p.Triggers.compile,
 	}
 	s.dispatch(&dispatchCfg)
 	p.connect(dispatch.New(dispatchCfg))
@@ -207,11 +205,9 @@ func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) 
 }
 
 func (r *Replica) historicalMembers() (list []cluster.Member) {
-	r.View(func(st *store.State) {
-		for _, m := range st.Meta().Nodes {
-			list = append(list, cluster.Member{ID: m.ID, Address: m.Address, Voter: !m.Observer, Observer: m.Observer, Contact: -1})
-		}
-	})
+	for _, m := range r.meta().Nodes {
+		list = append(list, cluster.Member{ID: m.ID, Address: m.Address, Voter: !m.Observer, Observer: m.Observer, Contact: -1})
+	}
 	if len(list) == 0 {
 		list = []cluster.Member{{ID: r.id, Voter: true, Leader: true}}
 	}

@@ -57,7 +57,8 @@ func (l *lifecycle) Check() error {
 	return errShutDown
 }
 
-// beginStart enters the starting phase, at most once. Shutdown calls abort to cancel it.
+// beginStart enters the starting phase, at most once. Shutdown calls abort to cancel
+// startup.
 func (l *lifecycle) beginStart(abort context.CancelFunc) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

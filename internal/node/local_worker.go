@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/session"
@@ -62,16 +63,16 @@ func (h *localWorker) releaseUnstarted(ctx context.Context) error {
 	if h.prior == nil || h.prior.Session == 0 {
 		return nil
 	}
-	back := &store.Complete{Session: h.prior.Session}
+	release := &store.Complete{Session: h.prior.Session}
 	for r := range cluster.Walk(h.replica.raft, (*store.State).LeasedRuns) {
 		if r.Session == h.prior.Session && r.Spec.LastChance(r.Crashes) && !h.prior.Started(r.Fence) {
-			back.Reports = append(back.Reports, store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeReleased})
+			release.Reports = append(release.Reports, store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeReleased})
 		}
 	}
-	if len(back.Reports) == 0 {
+	if len(release.Reports) == 0 {
 		return nil
 	}
-	_, err := h.replica.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: back})
+	_, err := h.replica.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: release})
 	return err
 }
 
@@ -129,7 +130,6 @@ func (h *localWorker) open(ctx context.Context) error {
 	return nil
 }
 
-// attach connects the worker pool to the local dispatcher.
 func (h *localWorker) attach() {
 	h.dispatch.Attach(h.session, workerPoolAdapter{h.pool}, slices.Collect(maps.Keys(h.cfg.Handlers)), h.cfg.Slots)
 	h.offer()
@@ -175,14 +175,7 @@ func (h *localWorker) drain(ctx context.Context) error {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		ticker := time.NewTicker(time.Second)
-		defer ticker.Stop()
-		for since := time.Now(); ; {
-			select {
-			case <-ticker.C:
-			case <-ctx.Done():
-				return
-			}
+		for since := time.Now(); clock.Sleep(ctx, time.Second); {
 			if h.replica.raft.Status().LeaderID != "" || h.pool.Running() > 0 {
 				since = time.Now()
 			}
@@ -224,6 +217,7 @@ func (h *localWorker) logUnreachableLimits() {
 	}
 }
 
+// workerPoolAdapter implements [dispatch.Worker] for the local pool.
 type workerPoolAdapter struct{ pool *worker.Pool }
 
 func (w workerPoolAdapter) Assign(grants []dispatch.LeaseGrant) {

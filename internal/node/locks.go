@@ -17,7 +17,7 @@ import (
 // worker. Its handler wakes the caller and returns on Unlock. Ordering, fencing,
 // failover and Explain therefore work as for any run.
 //
-// The handler uses no slot. Otherwise handlers waiting for a lock could fill all
+// The handler uses no worker slot. Otherwise handlers waiting for a lock could fill all
 // slots and deadlock.
 type LockService struct {
 	runs    *RunService
@@ -28,8 +28,8 @@ type LockService struct {
 
 // A DistributedLock is an acquired distributed lock.
 type DistributedLock struct {
-	Fence uint64
-	Ctx   context.Context //nolint:containedctx // canceled before the lock passes on
+	Fence uint64          // fencing token
+	Ctx   context.Context //nolint:containedctx // canceled before another caller can acquire the lock
 
 	cancel   context.CancelCauseFunc // cancels Ctx
 	acquired chan struct{}           // closed when Fence is set
@@ -65,14 +65,14 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 	if _, still := l.waiting.LoadAndDelete(id); still {
 		lock.Unlock()
 		_ = resume(ctx)
-		l.tryGo(func(ctx context.Context) { _ = l.runs.Cancel(ctx, id) }) // if this fails, hold releases the lock at once
+		l.tryGo(func(ctx context.Context) { _ = l.runs.Cancel(ctx, id) }) // if this fails, holdLock releases the lock at once
 		if err == nil {
 			err = fmt.Errorf("lock request (run %v) ended before the lock was acquired: %w", id, worker.ErrCanceled)
 		}
 		return nil, err
 	}
 
-	<-lock.acquired // hold is about to close it
+	<-lock.acquired // holdLock is about to close it
 	if err := resume(ctx); err != nil {
 		lock.Unlock()
 		return nil, err

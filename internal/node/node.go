@@ -261,3 +261,6 @@ func (n *Node) TryGo(f func(ctx context.Context)) bool {
 	}()
 	return true
 }
+
+// Telemetry returns the node's metrics and tracer, for packages such as outbox.
+func (n *Node) Telemetry() *telemetry.Telemetry { return n.tel }

@@ -17,7 +17,7 @@ import (
 // A peerRequest is a read-only query to another node, by default the leader. Nodes
 // ignore fields they do not recognize.
 type peerRequest struct {
-	Gates          *store.RunID         `json:"gates,omitempty"`   // gates of this pending run
+	Gates          *store.RunID         `json:"gates,omitempty"`   // start conditions of this pending run
 	Trigger        *triggereval.Request `json:"trigger,omitempty"` // evaluate a custom trigger; any node
 	Stalled        string               `json:"waits,omitempty"`   // why this schedule's trigger is stalled
 	Running        *runProgressRequest  `json:"running,omitempty"` // progress of local handlers; any node

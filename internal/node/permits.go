@@ -13,8 +13,8 @@ import (
 // handlers. A handler that waits for another run releases its permit, so it can
 // wait for runs in its own full queue without deadlock.
 //
-// The state machine grants the permits. The tracker wakes local handlers whenever
-// theirs may have changed.
+// The state machine assigns the permits. The tracker wakes a local handler whenever
+// its permit may have changed.
 type concurrencyPermitTracker struct {
 	mu    sync.Mutex
 	byRun map[store.RunID]chan struct{} // signaled on a possible change

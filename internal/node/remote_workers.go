@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -51,8 +52,7 @@ func (g *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 
 		// An abandoned request may still be applied, and must not end a newer session.
 		open.Below = below
-		try := open
-		res, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: &try})
+		res, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: new(open)})
 		if err != nil {
 			return 0, callError(err)
 		}
@@ -64,7 +64,7 @@ func (g *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 
 // newestSession returns the named worker's latest session and the next session ID.
 func (g *RemoteWorkerService) newestSession(name string) (newest store.Session, next uint64) {
-	g.replica.View(func(st *store.State) { next = st.Meta().Session + 1 })
+	next = g.replica.meta().Session + 1
 	for ses := range cluster.Walk(g.replica.raft, (*store.State).Sessions) {
 		if ses.Worker && ses.Node == name && ses.ID > newest.ID {
 			newest = ses
@@ -76,13 +76,12 @@ func (g *RemoteWorkerService) newestSession(name string) (newest store.Session, 
 // WorkerSession returns a worker's session, even one just opened through another
 // node. Errors include [store.ErrNotFound].
 func (g *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
-	known := false
-	read := func(st *store.State) { ses, known = st.Session(id) }
-	if g.replica.View(read); !known {
-		if err := g.replica.Read(Linearizable(ctx)); err != nil {
-			return ses, err
-		}
-		g.replica.View(read)
+	known, err := g.replica.checkCaughtUp(ctx, func(st *store.State) (ok bool) {
+		ses, ok = st.Session(id)
+		return ok
+	})
+	if err != nil {
+		return ses, err
 	}
 	if !known || !ses.Worker {
 		return ses, store.ErrNotFound
@@ -93,20 +92,13 @@ func (g *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses
 // CheckLease returns [worker.ErrLeaseLost] unless the session holds the lease. It
 // catches up with the leader before rejecting.
 func (g *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
-	holds := false
-	read := func(st *store.State) {
+	holds, err := g.replica.checkCaughtUp(ctx, func(st *store.State) bool {
 		r := st.LiveRun(run)
-		holds = r != nil && r.State == store.Running && r.Fence == fence && r.Session == session ||
+		return r != nil && r.State == store.Running && r.Fence == fence && r.Session == session ||
 			st.Revoked(store.RevokedLease{Run: run, Fence: fence, Session: session}) // it may still record cleanup steps
-	}
-	if g.replica.View(read); !holds {
-		if err := g.replica.Read(Linearizable(ctx)); err != nil {
-			return err
-		}
-		g.replica.View(read)
-	}
-	if holds {
-		return nil
+	})
+	if holds || err != nil {
+		return err
 	}
 
 	switch r, err := g.runs.Find(run); {
@@ -165,8 +157,6 @@ func (g *RemoteWorkerService) ServeWorker(ctx context.Context, line session.Conn
 func (g *RemoteWorkerService) leader(ctx context.Context) (upstream session.Conn, local bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	again := time.NewTicker(leaderTimeout / 50)
-	defer again.Stop()
 	for {
 		if g.link.term.Load() != 0 {
 			return nil, true, nil
@@ -175,40 +165,8 @@ func (g *RemoteWorkerService) leader(ctx context.Context) (upstream session.Conn
 			return upstream, false, nil
 		}
 
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, leaderTimeout/50) {
 			return nil, false, err
 		}
 	}
-}
-
-// Report commits the results of a worker session's attempts. late[i] is true if
-// reports[i] was rejected because its lease had ended. The slice is nil if all were
-// accepted.
-func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Report) (late []bool, err error) {
-	res, err := r.raft.Repeat(ctx, store.Command{
-		Kind:     store.KindComplete,
-		Complete: &store.Complete{Session: session, Reports: reports},
-	})
-	if err != nil || res.Each == nil {
-		return nil, callError(err)
-	}
-	late = make([]bool, len(reports))
-	for i, code := range res.Each {
-		late[i] = code != store.OK
-	}
-	return late, nil
-}
-
-// Checkpoint commits a checkpoint for later attempts. Errors include [worker.ErrLeaseLost].
-func (r *Replica) Checkpoint(ctx context.Context, c store.Checkpoint) error {
-	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindCheckpoint, Checkpoint: &c})
-	if err != nil {
-		return callError(err)
-	}
-	if res.Code != store.OK {
-		return worker.ErrLeaseLost
-	}
-	return nil
 }

@@ -163,10 +163,7 @@ func (r *archivedLogReplayer) declare(ctx context.Context, n *Node) error {
 		}
 	}
 
-	err := n.declareQueues(ctx)
-	if err == nil && n.cfg.Declare != nil {
-		err = n.cfg.Declare(ctx)
-	}
+	err := n.declareOnce(ctx)
 
 	n.stop()
 	n.loops.Wait()

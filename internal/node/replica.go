@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/suggest"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // A Replica is this node's copy of the state, with its Raft log and storage. All
@@ -64,6 +65,23 @@ func (r *Replica) Raft() *cluster.Node { return r.raft }
 
 // View calls read under the state lock, so it must be quick. Use [Walk] for listings.
 func (r *Replica) View(read func(*store.State)) { r.raft.View(read) }
+
+func (r *Replica) meta() (meta store.Meta) {
+	r.View(func(st *store.State) { meta = st.Meta() })
+	return meta
+}
+
+// checkCaughtUp evaluates cond on the local state. If it is false, which may be due
+// to replication lag, it catches up with the leader and evaluates cond again.
+func (r *Replica) checkCaughtUp(ctx context.Context, cond func(*store.State) bool) (ok bool, err error) {
+	check := func(st *store.State) { ok = cond(st) }
+	if r.View(check); !ok {
+		if err = r.Read(Linearizable(ctx)); err == nil {
+			r.View(check)
+		}
+	}
+	return ok, err
+}
 
 // Walk iterates over a listing of n's state; see [cluster.Walk].
 func Walk[T any](n *Node, list func(*store.State) iter.Seq[T]) iter.Seq[T] {
@@ -246,4 +264,44 @@ func (r *Replica) Remove(ctx context.Context, id string) error {
 		return store.ErrNotFound
 	}
 	return callError(err)
+}
+
+// Report commits the results of a worker session's attempts. late[i] is true if
+// reports[i] was rejected because its lease had ended. The slice is nil if all were
+// accepted.
+func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Report) (late []bool, err error) {
+	res, err := r.raft.Repeat(ctx, store.Command{
+		Kind:     store.KindComplete,
+		Complete: &store.Complete{Session: session, Reports: reports},
+	})
+	if err != nil || res.Each == nil {
+		return nil, callError(err)
+	}
+	late = make([]bool, len(reports))
+	for i, code := range res.Each {
+		late[i] = code != store.OK
+	}
+	return late, nil
+}
+
+// Checkpoint commits a checkpoint for later attempts. Errors include [worker.ErrLeaseLost].
+func (r *Replica) Checkpoint(ctx context.Context, c store.Checkpoint) error {
+	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindCheckpoint, Checkpoint: &c})
+	if err != nil {
+		return callError(err)
+	}
+	if res.Code != store.OK {
+		return worker.ErrLeaseLost
+	}
+	return nil
+}
+
+// AtLevel reports whether the given data format version is active on this node. It
+// must not be called while holding the state's lock.
+func (r *Replica) AtLevel(level uint16) bool { return r.raft.AtLevel(level) }
+
+// RequireLevel returns a *store.LevelError naming the feature unless the given data
+// format version is active in the cluster.
+func (r *Replica) RequireLevel(ctx context.Context, level uint16, feature string) error {
+	return callError(r.raft.RequireLevel(ctx, level, feature))
 }

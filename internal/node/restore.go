@@ -145,7 +145,7 @@ func createFiles(dir, id string, fill StorageInitFunc) (_ string, err error) {
 }
 
 // initCluster turns the state in db into a new single-node cluster and returns the
-// node's ID. The begin callback must initialize the Raft log at the given position
+// node's ID. The initLog callback must initialize the Raft log at the given position
 // and return the encoded cluster membership.
 func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, begin func(at store.Meta, id string) ([]byte, error)) (string, error) {
 	img, err := db.Image()
@@ -171,6 +171,7 @@ func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, 
 	return id, db.Commit(&store.Flush{Meta: meta}, members)
 }
 
+// restoredMeta returns the metadata of a new cluster that continues from a backup.
 func restoredMeta(was store.Meta, now time.Time) store.Meta {
 	m := was
 	m.Index++ // the restore needs its own index to be committed

@@ -22,7 +22,7 @@ func unknownOutcomeError(step *store.Run, remedy string) error {
 
 // checkAtMostOnce returns [ErrNotResumable] if retrying a finished workflow could
 // repeat an at-most-once step that was interrupted. It also checks child workflows.
-// named lists the steps that the user has explicitly allowed to repeat. restarts is
+// allowed lists the steps that the user has explicitly allowed to repeat. restarts is
 // true if the workflow may start over instead of resuming.
 func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, named []store.RunID, restarts bool) error {
 	st, waits := run.Steps(), run.Waits()
@@ -64,8 +64,7 @@ func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, named 
 // latestSteps returns a workflow's steps, except those that a retry has replaced.
 func (r *RunService) latestSteps(ctx context.Context, id store.RunID) (steps []*store.Run, _ error) {
 	latest := make(map[string]uint32) // step numbers by name
-	at := id.Time().UnixMilli()
-	for step, err := range r.List(ctx, &store.Query{Parent: id, From: at, To: at + 1}) {
+	for step, err := range r.allSteps(ctx, id) {
 		if err != nil {
 			return nil, err
 		}

@@ -66,7 +66,7 @@ func (r *RunService) checkResumable(run *store.Run) error {
 // them, in sorted order.
 func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
 	for _, first := range steps {
-		confirms := false // first is named to satisfy checkAtMostOnce, so it may be anywhere
+		confirms := false // an interrupted at-most-once step may be retried wherever it is
 		for id := first; id == first || id != root; {
 			step, err := r.Find(id)
 			switch {

@@ -22,8 +22,7 @@ func (r *RunService) withHandledFailures(ctx context.Context, row *store.Run) (*
 
 	var failed []*store.Run
 	var last *store.Run // the last ordinary step
-	at := row.ID.Time().UnixMilli()
-	for step, err := range r.List(ctx, &store.Query{Parent: row.ID, From: at, To: at + 1}) {
+	for step, err := range r.allSteps(ctx, row.ID) {
 		if err != nil {
 			return nil, err
 		}

@@ -41,7 +41,6 @@ type workerScoringLoop struct {
 	lastWarning time.Time
 }
 
-// A workerScoringResults holds the custom router's worker scores for all tasks.
 type workerScoringResults struct {
 	scores map[string]dispatch.TaskRoutingScores
 	err    error // the last failure
@@ -52,7 +51,6 @@ func (r *workerScoringResults) fail(task string, err error) {
 	r.scores[task] = dispatch.TaskRoutingScores{Error: FirstLine(fmt.Sprint(err))} // Sprint survives a panicking Error method
 }
 
-// failedRound returns worker scoring results in which every task failed with err.
 func failedRound(tasks map[string][]CandidateWorker, err error) workerScoringResults {
 	round := workerScoringResults{scores: make(map[string]dispatch.TaskRoutingScores)}
 	for task := range tasks {

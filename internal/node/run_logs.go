@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -59,15 +60,7 @@ func (l *runLogService) mayOwn(worker store.Session, run *store.Run, fence uint6
 }
 
 func (l *runLogService) pruneHourly(ctx context.Context) {
-	hourly := time.NewTicker(time.Hour)
-	defer hourly.Stop()
-	for {
-		select {
-		case <-hourly.C:
-		case <-ctx.Done():
-			return
-		}
-
+	for clock.Sleep(ctx, time.Hour) {
 		_ = l.prune() // retried in an hour
 	}
 }
@@ -76,8 +69,7 @@ func (l *runLogService) pruneHourly(ctx context.Context) {
 // old enough to have been deleted. It also skips those of the last hour, because a
 // run that a lagging node has not received yet would look deleted.
 func (l *runLogService) prune() error {
-	var m store.Meta
-	l.replica.View(func(st *store.State) { m = st.Meta() })
+	m := l.replica.meta()
 	if m.Dropped == 0 {
 		return nil
 	}
@@ -242,8 +234,7 @@ func (l *runLogService) page(ctx context.Context, q runLogRequest) (runlog.Page,
 	if !q.Wait {
 		_ = l.sender.Flush(ctx) // unwritten lines appear in a later read
 	}
-	soon := time.NewTimer(logPollTimeout)
-	defer soon.Stop()
+	timeout := time.After(logPollTimeout)
 	for {
 		changed := l.store.Changed()
 		page, err := l.store.Read(q.Query)
@@ -255,7 +246,7 @@ func (l *runLogService) page(ctx context.Context, q runLogRequest) (runlog.Page,
 		}
 		select {
 		case <-changed:
-		case <-soon.C:
+		case <-timeout:
 			return page, nil
 		case <-ctx.Done():
 			return page, ctx.Err()

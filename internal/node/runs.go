@@ -28,7 +28,8 @@ type RunService struct {
 	tel        *telemetry.Telemetry
 }
 
-// Get returns a run at the consistency that ctx requires. Errors: [store.ErrNotFound].
+// Get returns a run, after catching up as [Replica.Read] does. Errors:
+// [store.ErrNotFound].
 func (r *RunService) Get(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
@@ -58,6 +59,12 @@ func (r *RunService) inMemory(id store.RunID) (run *store.Run) {
 // liveSteps yields a workflow's unfinished steps, excluding cleanup steps.
 func (r *RunService) liveSteps(id store.RunID) iter.Seq[*store.Run] {
 	return cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.LiveSteps(id) })
+}
+
+// allSteps yields a workflow's steps, finished or not. Their IDs share its timestamp.
+func (r *RunService) allSteps(ctx context.Context, id store.RunID) iter.Seq2[*store.Run, error] {
+	created := id.Time().UnixMilli()
+	return r.List(ctx, &store.Query{Parent: id, From: created, To: created + 1})
 }
 
 // Finished returns, for each ID, the run if it has finished and is still in memory,
@@ -190,7 +197,6 @@ func (r *RunService) Progress(ctx context.Context, run *store.Run) (worker.Runni
 	return handlerOf(run, r.peers.running(ctx, run.Session, run.ID))
 }
 
-// handlerOf finds the handler of the run's current attempt.
 func handlerOf(run *store.Run, all []worker.Running) (worker.Running, bool) {
 	if i := slices.IndexFunc(all, func(h worker.Running) bool { return h.Fence == run.Fence }); i >= 0 {
 		return all[i], true
@@ -256,8 +262,7 @@ func (r *RunService) change(ctx context.Context, kind store.Kind, id store.RunID
 // carries it. The state machine never reads the disk, so a command that changes a
 // finished run must supply the record.
 func (r *RunService) finalRow(ctx context.Context, id store.RunID) (store.RunCommand, error) {
-	c := store.RunCommand{ID: id}
-	r.replica.View(func(st *store.State) { c.AsOf = st.Meta().Index })
+	c := store.RunCommand{ID: id, AsOf: r.replica.meta().Index}
 	if err := r.replica.raft.Flush(ctx); err != nil {
 		return c, callError(err)
 	}
@@ -272,4 +277,24 @@ func (r *RunService) finalRow(ctx context.Context, id store.RunID) (store.RunCom
 	}
 	c.Row, err = r.withHandledFailures(ctx, c.Row)
 	return c, err
+}
+
+// Reschedule changes a pending run. Errors: [store.ErrNotFound]; [store.ErrConflict]
+// if its state does not allow the change.
+func (r *RunService) Reschedule(ctx context.Context, c *store.Reschedule) error {
+	for {
+		err := r.replica.Call(ctx, store.Command{Kind: store.KindReschedule, Reschedule: c})
+		if !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+
+		// Apply sees only live runs. One that is live now was retried in the meantime.
+		run, err := r.Get(Linearizable(ctx), c.ID)
+		if err != nil {
+			return err
+		}
+		if run.State.Final() {
+			return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
+		}
+	}
 }

@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"time"
 
-	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -118,52 +116,6 @@ func (r *RunService) liveSuccessor(origin store.RunID) (run *store.Run) {
 	return run
 }
 
-// Cancel cancels a run, or its latest successor.
-//
-// Errors: [store.ErrNotFound]; [store.ErrConflict] if it has finished.
-func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
-	for {
-		err := r.change(ctx, store.KindCancel, id)
-		if err == nil {
-			r.awaitCanceledHandler(ctx, id)
-		}
-		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
-			return err
-		}
-		run, lookupErr := r.Latest(ctx, id)
-		if lookupErr != nil || run.ID == id {
-			return err
-		}
-		id = run.ID
-	}
-}
-
-// canceledHandlerWait limits how long Cancel waits for a handler to return.
-const canceledHandlerWait = 2 * time.Second
-
-// awaitCanceledHandler waits briefly for a canceled run to finish, because callers
-// of Cancel expect it to be finished and its unique key free. A run stays
-// unfinished until its handler returns if it is debounced, has a key in an ordered
-// queue, or uses inline steps. Runs with cleanup steps are not waited for.
-func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
-	stopping := false
-	r.replica.View(func(st *store.State) {
-		run := st.LiveRun(id)
-		stopping = run != nil && st.BlocksKey(run)
-	})
-	for run := range cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.Tree(id) }) {
-		if run.ID != id && run.Step.When != store.StepNow {
-			return // cleanup steps keep the run live anyway
-		}
-		stopping = stopping || run.Waits().Inline
-	}
-	if stopping {
-		timeout := time.NewTimer(canceledHandlerWait)
-		defer timeout.Stop()
-		_, _ = r.awaitUntil(ctx, id, timeout.C) // the cancel is committed either way
-	}
-}
-
 // ErrStillFinishing means that SignalOrStart gave up waiting and had no effect.
 var ErrStillFinishing = errors.New("the previous run is still finishing")
 
@@ -224,19 +176,4 @@ func (r *RunService) existing(ctx context.Context, spec *store.Spec, n *store.Ne
 	}
 	_, err = r.Latest(ctx, n.ID)
 	return n.ID, err
-}
-
-// signalNotes describes a run's continue-as-new successor and unread signals.
-func signalNotes(run *store.Run) (notes string) {
-	w := run.Waits()
-	if !w.ContinuedAs.IsZero() {
-		notes += fmt.Sprintf("; "+message.RunContinued, w.ContinuedAs)
-	}
-	if st := run.Steps(); st != nil && len(st.Signals) > 0 && run.State.Final() && !run.IsSignalWait() {
-		notes += fmt.Sprintf("; "+message.SignalNeverRead, st.Signals[0].Name)
-	}
-	if n := len(w.Rejected); n > 0 {
-		notes += fmt.Sprintf("; "+message.SignalSetAside, w.Rejected[n-1].Name)
-	}
-	return notes
 }

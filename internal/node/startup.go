@@ -55,11 +55,9 @@ func (n *Node) openLog(ctx context.Context) error {
 	n.alarm = clock.NewTimer()
 	n.Triggers.evaluator.Start(ctx)
 	n.connect(dispatch.New(dispatch.Config{
-		Kick: func() { n.Replica.raft.Kick() },
-		Now:  func() (wall, elapsed int64) { return n.Replica.raft.Now() },
-		Compile: func(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
-			return n.Triggers.compile(st, sc)
-		},
+		Kick:      func() { n.Replica.raft.Kick() },
+		Now:       func() (wall, elapsed int64) { return n.Replica.raft.Now() },
+		Compile:   n.Triggers.compile,
 		Query:     n.Triggers.evaluator.Begin,
 		Random:    rand.Uint64,
 		Steady:    clock.Steady(n.cfg.Clock),
@@ -206,22 +204,22 @@ func (n *Node) startLoops(ctx context.Context) error {
 func (n *Node) declare(ctx context.Context) error {
 	n.worker.logUnreachableLimits()
 
-	pause := time.NewTicker(100 * time.Millisecond)
-	defer pause.Stop()
 	for {
-		err := n.declareQueues(ctx)
-		if err == nil && n.cfg.Declare != nil {
-			err = n.cfg.Declare(ctx)
-		}
+		err := n.declareOnce(ctx)
 		if !errors.Is(err, cluster.ErrOutcomeUnknown) && !errors.Is(err, cluster.ErrOverloaded) {
 			return err
 		}
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, 100*time.Millisecond) {
 			return err
 		}
 	}
+}
+
+func (n *Node) declareOnce(ctx context.Context) error {
+	if err := n.declareQueues(ctx); err != nil || n.cfg.Declare == nil {
+		return err
+	}
+	return n.cfg.Declare(ctx)
 }
 
 // declareQueues stores the settings of the configured queues and tenants. A tenant

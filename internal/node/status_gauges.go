@@ -69,3 +69,33 @@ func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleGauge
 		}
 	}
 }
+
+// queueGauges returns queue metrics on the leader, and nil elsewhere.
+func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
+	if !d.replica.raft.Leading() {
+		return nil
+	}
+	ready := d.dispatch.Ready()
+	var gauges []telemetry.QueueGauge
+	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
+		r := ready[q.Name]
+		gauges = append(gauges, telemetry.QueueGauge{
+			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.Oldest,
+		})
+	}
+	return gauges
+}
+
+// nodeGauges returns follower metrics on the leader, and nil elsewhere.
+func (d *diagnosticsCollector) nodeGauges() []telemetry.NodeGauge {
+	if !d.replica.raft.Leading() {
+		return nil
+	}
+	var gauges []telemetry.NodeGauge
+	for _, m := range d.replica.raft.Members() {
+		if m.ID != d.replica.id && m.Contact >= 0 {
+			gauges = append(gauges, telemetry.NodeGauge{Node: m.ID, Contact: m.Contact, Offset: m.Offset, Drift: m.Drift, Clock: m.Error > 0})
+		}
+	}
+	return gauges
+}

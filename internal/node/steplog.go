@@ -52,9 +52,7 @@ func (l workflowStepStore) Await(ctx context.Context, id store.RunID, timeout ti
 	if timeout == 0 {
 		return l.runs.Await(ctx, id)
 	}
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
-	return l.runs.awaitUntil(ctx, id, timer.C)
+	return l.runs.awaitUntil(ctx, id, time.After(timeout))
 }
 
 func (l workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {

@@ -67,7 +67,7 @@ func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.S
 
 // compile compiles a built-in trigger. The dispatcher evaluates custom triggers
 // asynchronously instead.
-func (t *TriggerService) compile(st *store.State, sc *store.Schedule) (*trigger.CompiledTrigger, error) {
+func (t *TriggerService) compile(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
 	rule, err := trigger.Compile(&sc.Trigger, t.Env(st.Calendar, sc, nil))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)

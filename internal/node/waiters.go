@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -48,18 +49,17 @@ func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	list := w.byRun[id]
-	for i := range list {
-		if list[i] == ch {
-			w.n.Add(-1)
-			if len(list) == 1 {
-				delete(w.byRun, id)
-				return
-			}
-			list[i] = list[len(list)-1]
-			list[len(list)-1] = nil
-			w.byRun[id] = list[:len(list)-1]
-			return
-		}
+	i := slices.Index(list, ch)
+	if i < 0 {
+		return
+	}
+
+	w.n.Add(-1)
+	if last := len(list) - 1; last == 0 {
+		delete(w.byRun, id)
+	} else {
+		list[i], list[last] = list[last], nil
+		w.byRun[id] = list[:last]
 	}
 }
 
@@ -125,11 +125,6 @@ func (w *runWaiters) watch(ctx context.Context, find func(store.RunID) (*store.R
 		}
 		w.notify(ended)
 
-		timer := time.NewTimer(time.Second) // limits the rescan rate
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-		}
-		timer.Stop()
+		clock.Sleep(ctx, time.Second) // limits the rescan rate
 	}
 }

@@ -25,3 +25,15 @@ func (h *localWorker) stalled(st cluster.Status) (reasons []string) {
 	}
 	return reasons
 }
+
+// stuck describes local handlers that ignore cancellation and still hold slots.
+func (h *localWorker) stuck() (reasons []string) {
+	if h.pool == nil {
+		return nil
+	}
+	for _, x := range h.pool.Stuck() {
+		reasons = append(reasons, fmt.Sprintf(message.HandlerStuck,
+			x.Task, x.ID, x.Since.UTC().Format("2006-01-02 15:04 MST")))
+	}
+	return summarize(reasons, message.MoreStuckHandlers)
+}

@@ -17,12 +17,12 @@ const (
 type uncommittedStepBuffer struct {
 	written uint32 // steps that the run has in the log
 	steps   []store.NewStep
-	sent    int // length of the prefix of steps that was sent with unknown outcome
-	size    int // approximate bytes
-	resume  []store.RunID
-	next    *store.Continuation
+	sent    int                 // length of the prefix of steps that was sent with unknown outcome
+	size    int                 // approximate bytes
+	resume  []store.RunID       // child workflows to resume
+	next    *store.Continuation // the continue-as-new run, if any
 
-	resumeAfter []store.NewStep // see [store.WaitUpdate]
+	resumeAfter []store.NewStep // dependencies of the resumed children
 
 	failedOn        lazySet[string] // goroutines whose failed inline steps are buffered
 	failedOnHandler bool            // one of them is the handler's own

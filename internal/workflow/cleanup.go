@@ -30,7 +30,7 @@ func (f *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	if err := f.flushLocked(ctx); !isRejection(err) && !f.interruptedLocked(err) {
 		return found.id, err
 	}
-	return found.id, nil // the next flush reports or salvages the step
+	return found.id, nil // the next flush reports the error, or writes the step without a lease
 }
 
 // announceInlineLocked sets [store.Waits].Inline on the run before the first step

@@ -166,7 +166,7 @@ func (f *StepTracker) succeedLocked(ctx context.Context, next *store.Continuatio
 	if err := f.releaseUnreadLocked(ctx); err != nil {
 		return err
 	}
-	if f.stopVerifier != nil { // signals that are still held would be accepted unchecked
+	if f.stopVerifier != nil { // signals that still await validation would be accepted unchecked
 		if err := f.verifyHeldLocked(ctx); err != nil {
 			return err
 		}

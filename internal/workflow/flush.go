@@ -118,7 +118,7 @@ func (f *StepTracker) commandLocked(ctx context.Context) (*store.AddSteps, error
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
 	}
 	update.Withdraw, err = f.withdrawalsLocked(ctx)
-	first := b.written == 0 && len(add.Steps) > 0 // marks the run as tracked, see store.Waits
+	first := b.written == 0 && len(add.Steps) > 0 // a non-nil Waits shows that the run records its handled failures
 	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil ||
 		!slices.Equal(update.Causes, f.outcomes.savedCauses) {
 		add.Waits = new(update)

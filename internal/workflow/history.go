@@ -21,7 +21,7 @@ type stepHistory struct {
 	total      uint32 // steps that the run had when it was leased
 	caughtUp   bool
 
-	causes   lazySet[store.RunID]       // see [store.Waits].Repeat
+	causes   lazySet[store.RunID]       // failed steps that made the workflow fail, and must be repeated
 	stale    lazySet[store.RunID]       // steps that were cleaned up or repeated, and their dependents
 	lost     lazySet[store.RunID]       // the stale steps whose dependents are repeated by default
 	policies map[string]StepRerunPolicy // by step name
@@ -42,7 +42,7 @@ type stepLookupResult struct {
 	id       store.RunID
 	record   *store.Run  // nil if the step has to be executed
 	previous *store.Run  // the execution that is being repeated, if any
-	first    store.RunID // see [store.Step].First
+	first    store.RunID // the execution whose idempotency key is reused, if any
 	lostNeed bool        // previous depended on a step that was cleaned up
 }
 

@@ -40,7 +40,7 @@ func (f *StepTracker) flushResultLocked(ctx context.Context) error {
 // flushFinalLocked commits the buffered steps of an attempt that is ending.
 func (f *StepTracker) flushFinalLocked(ctx context.Context) error {
 	err := f.flushLocked(ctx)
-	if f.interruptedLocked(err) && f.exited { // salvaged cleanup may start at once
+	if f.interruptedLocked(err) && f.exited { // not earlier, since cleanup steps may start immediately
 		_ = f.salvageLocked(ctx, err) // fails if another attempt has taken over
 	}
 	return err

@@ -18,16 +18,16 @@ const maxCauses = 50_000
 //
 // If the handler continues past a failure, the failure is stored as "handled"
 // before the handler's next durable action. A retry does not repeat such a step,
-// unless it caused the handler itself to fail; see [failureTracker.blame].
+// unless it caused the handler itself to fail; see [failureTracker.selectCauses].
 type failureTracker struct {
 	failures []returnedStepError // in order of observation
-	acted    int                 // how many of them preceded the last declaration
+	acted    int                 // how many of them preceded the handler's last step
 
-	handled     store.StepSet // as stored
-	savedCauses []store.RunID // as stored
-	unsaved     lazySet[uint32]
-	causes      []store.RunID
-	dirty       bool // must be written before the handler blocks or acts
+	handled     store.StepSet   // steps stored as handled
+	savedCauses []store.RunID   // the stored value of causes
+	unsaved     lazySet[uint32] // numbers of handled steps, not stored yet
+	causes      []store.RunID   // steps that made the handler fail
+	dirty       bool            // must be written before the handler blocks or acts
 }
 
 // A returnedStepError is an error that a wait or an inline step returned to the handler.

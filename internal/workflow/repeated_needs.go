@@ -15,8 +15,8 @@ const keyStep = "step" // log attribute
 // machine) or not (a payment under a released lock). By default they are therefore
 // repeated with their original idempotency keys, which suits both.
 //
-// If they are kept instead, whatever follows them still relies on the lock, so it
-// has to wait for the repeated step.
+// With KeepDependents the payment is not repeated, but the steps after it still rely
+// on the lock, so they have to wait for the step that acquires it again.
 
 // A StepRerunPolicy overrides which steps a retry repeats after a Finally step has run.
 type StepRerunPolicy struct {

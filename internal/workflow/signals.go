@@ -33,13 +33,13 @@ type signalWaiter struct {
 type signalWaiterSet struct {
 	all         []*signalWaiter
 	byStep      map[store.RunID]*signalWaiter
-	abandoned   []*signalWaiter // lost a race or missed a deadline
-	withdrawing []*signalWaiter // with the next flush
-	rejecting   []store.Withdrawal
-	withdrawn   store.StepSet // as stored
+	abandoned   []*signalWaiter    // lost a WaitAny or missed a deadline
+	withdrawing []*signalWaiter    // to cancel with the next flush
+	rejecting   []store.Withdrawal // likewise, because their signals are undecodable
+	withdrawn   store.StepSet      // waits whose cancellation is stored
 }
 
-// Kinds of replacement steps.
+// Reasons for replacing a wait's step. They are part of stored step names.
 const (
 	afterRejection   = "retry"
 	afterAbandonment = "reopen"

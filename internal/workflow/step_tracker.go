@@ -24,7 +24,7 @@ type StepTracker struct {
 	x    *worker.Execution
 	run  *store.Run // as leased
 
-	verifier sync.WaitGroup // see startVerifierLocked
+	verifier sync.WaitGroup // the goroutine that validates signal payloads
 
 	mu       sync.Mutex             // guards all below
 	declared map[store.RunID]string // step names used by this attempt
@@ -33,25 +33,25 @@ type StepTracker struct {
 	outcomes failureTracker
 	signals  signalWaiterSet
 	scopes   stepScopeTracker
-	level    uint16 // 0 until queried
-	aborted  error  // see abort
-	misfit   bool   // aborted by Misfit
-	follows  bool   // see Follow
+	level    uint16 // the cluster's data format version; 0 until queried
+	aborted  error  // overrides the handler's result
+	misfit   bool   // aborted because the code does not match the recorded steps
+	follows  bool   // a step's result will be the workflow's result
 
-	idleTimers lazySet[store.RunID] // not seen finished, and not needed by a step
+	idleTimers lazySet[store.RunID] // sleep steps to cancel when the handler returns
 	canceled   lazySet[store.RunID] // by the handler
 	external   lazySet[store.RunID] // other runs whose results this attempt recorded
 	publisher  queryableStatePublisher
 	versions   map[string]int
 
-	repeatedNeeds map[store.RunID][]store.RunID // see noteRepeatedNeedsLocked
+	repeatedNeeds map[store.RunID][]store.RunID // by finished step: its dependencies that have run again since
 	stopVerifier  chan struct{}                 // nil until the verifier starts
 
 	usesInline     bool  // as stored in [store.Waits].Inline
-	wroteCleanup   bool  // see declareCleanupLocked
-	interruption   error // see interruptedLocked
-	exited         bool  // see Exit
-	late           bool  // see salvageLocked
+	wroteCleanup   bool  // a cleanup step was written without buffering
+	interruption   error // why the attempt ended early, once a write has failed
+	exited         bool  // the handler has returned, panicked or been suspended
+	late           bool  // the current flush is made after losing the lease
 	executing      int   // inline steps whose outcome is not recorded yet
 	inlineReturned sync.Cond
 	replay         *determinismCheckAttempt // nil outside of tests

@@ -14,7 +14,7 @@ type StepLog interface {
 	// CatchUp blocks until reads reflect the attempt's own lease, and therefore
 	// everything that earlier attempts wrote.
 	CatchUp(ctx context.Context) error
-	// Level returns the cluster's active format level.
+	// Level returns the cluster's active data format version.
 	Level(ctx context.Context) (uint16, error)
 	// Step returns the latest record of a step, or [store.ErrNotFound].
 	Step(ctx context.Context, id store.RunID) (*store.Run, error)
@@ -49,7 +49,8 @@ type PublicAPIAdapter interface {
 	FailureWithCause(step *store.Run, cause error) error
 	// AttemptError converts err to the attempt's result; overload becomes a snooze.
 	AttemptError(err error) error
-	// ValueSpec returns the spec that inline steps and markers share.
+	// ValueSpec returns the run options of steps that only store a value, such as inline
+	// steps.
 	ValueSpec() *store.Spec
 	// MaxPayload returns the size limit of a result, in bytes.
 	MaxPayload() int

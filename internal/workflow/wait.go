@@ -289,7 +289,7 @@ func (f *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout t
 }
 
 // giveUpLocked records that the handler stopped waiting for the steps in runs.
-// missed is the error that ended the wait. If it is nil, nothing is recorded.
+// waitErr is the error that ended the wait. If it is nil, nothing is recorded.
 func (f *StepTracker) giveUpLocked(missed *returnedStepError, runs []*store.Run) {
 	if missed != nil {
 		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
@@ -329,7 +329,7 @@ func (f *StepTracker) observeLocked(ctx context.Context, r *store.Run) (failed, 
 	if w := f.signals.byStep[r.ID]; w != nil {
 		w.used = true
 		if !f.outcomes.handled.Has(r.Step.Number) {
-			f.outcomes.unsaved.add(r.Step.Number) // not worth an entry of its own
+			f.outcomes.unsaved.add(r.Step.Number) // does not force a flush
 		}
 	}
 	if r.State == store.Succeeded {

@@ -139,8 +139,9 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 	a.BadSegments = append(a.BadSegments, UnreadableSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
 }
 
-// endBefore sets the index and time of the last log entry in p. If next directly
-// follows p, they are copied from h, the header of next. Otherwise p is scanned.
+// endBefore sets the index and time of the segment's last log entry. If next
+// directly follows it, they are copied from h, the header of next. Otherwise the
+// segment is scanned.
 func (p *Segment) endBefore(next *Segment, h segmentHeader) error {
 	if next.prev == p.Index {
 		p.Last, p.To = h.After, time.Unix(0, h.Until).UTC()

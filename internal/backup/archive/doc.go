@@ -6,7 +6,7 @@
 //	7f3a9c21/20261019T030000Z-1234567-a.backup   full backup
 //	7f3a9c21/20261019T020411Z-1230001-a.log      segment
 //
-// A segment holds the live state at its index and the entries that follow, so that
+// A segment holds a state snapshot at its index and the entries that follow, so that
 // rebuilding any time needs only a short replay. Only a node's newest segment
 // grows; the rest are immutable. Entries are identical on all nodes, so readers
 // fill one node's gaps from another's segments.

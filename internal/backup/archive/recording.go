@@ -7,7 +7,6 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -80,7 +79,7 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 	return errors.Join(frame(frames.Digest, digest), out.Flush(), compressed.Close())
 }
 
-// begin starts a recording by writing the header h and a redacted copy of p's state
+// begin starts a recording by writing the header h and a redacted copy of segment's state
 // snapshot to w. It returns the redacted state, decoded from the bytes that it wrote.
 func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segmentHeader) (_ *store.State, err error) {
 	f, file, err := p.open()
@@ -94,15 +93,7 @@ func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segment
 		return nil, err
 	}
 
-	data, err := json.Marshal(h)
-	if err != nil {
-		return nil, err
-	}
-	begin, err := frames.Append([]byte(magic), frames.Head, frames.Bytes(data))
-	if err != nil {
-		return nil, err
-	}
-	if _, err := w.Write(begin); err != nil {
+	if _, err := h.write(w); err != nil {
 		return nil, err
 	}
 

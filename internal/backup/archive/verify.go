@@ -21,7 +21,7 @@ func (a *Archive) Verifiable(node string, maxBytes int64) (list []Segment) {
 	return list
 }
 
-// next returns the archive file whose log continues p's without a gap, or nil.
+// next returns the archive file whose log continues segment's without a gap, or nil.
 func (a *Archive) next(p *Segment) *Segment {
 	for i := range a.Segments {
 		if n := &a.Segments[i]; n.Node == p.Node && n.prev == p.Index && n.Index > p.Index && n.Index <= p.Last {

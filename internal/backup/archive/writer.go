@@ -33,6 +33,18 @@ type segmentHeader struct {
 	To   int64 `json:"to,omitempty"`
 }
 
+// write writes the file signature and the header, and returns their size.
+func (h segmentHeader) write(w io.Writer) (int, error) {
+	data, err := json.Marshal(h)
+	if err == nil {
+		data, err = frames.Append([]byte(magic), frames.Head, frames.Bytes(data))
+	}
+	if err != nil {
+		return 0, err
+	}
+	return w.Write(data)
+}
+
 // SegmentBytes is the minimum size of a segment's entries before rotation.
 const SegmentBytes = 8 << 20
 
@@ -41,14 +53,14 @@ const SegmentBytes = 8 << 20
 type Writer struct {
 	dir, node string
 
-	file *os.File // nil before the first segment
-	end  int64    // offset after the last synced frame
-	torn bool     // a partial write may follow end
-	live int64    // bytes before the entries
-	from uint64   // log index of the segment's snapshot
-	last uint64   // index of the newest entry, or of the snapshot
-	wall int64    // timestamp of last
-	buf  []byte
+	file          *os.File // nil before the first segment
+	end           int64    // offset after the last synced frame
+	torn          bool     // a partial write may follow end
+	entriesOffset int64    // size of the header and snapshot
+	from          uint64   // log index of the segment's snapshot
+	last          uint64   // index of the newest entry, or of the snapshot
+	wall          int64    // timestamp of last
+	buf           []byte
 
 	found uint64 // checksum of the last entry found by Resume, or 0
 }
@@ -93,7 +105,7 @@ func (w *Writer) scan(f *os.File) error {
 		kind, body, err := r.Next()
 		switch {
 		case errors.Is(err, io.EOF), errors.Is(err, frames.ErrTorn):
-			if w.live == 0 {
+			if w.entriesOffset == 0 {
 				return &store.CorruptError{Reason: "archive segment has an incomplete state snapshot"} // not a torn write: it was synced before the rename
 			}
 			w.end = r.End
@@ -110,7 +122,7 @@ func (w *Writer) scan(f *os.File) error {
 			}
 			w.from, w.last, w.wall = meta.Index, meta.Index, meta.Wall
 		case frames.LiveEnd:
-			w.live = r.End
+			w.entriesOffset = r.End
 		case frames.Entry:
 			e, err := decodeEntry(body)
 			if err != nil {
@@ -157,9 +169,9 @@ func (w *Writer) Until() time.Time { return time.Unix(0, w.wall).UTC() }
 // entries must have reached SegmentBytes, and also the size of the snapshot that
 // begins it. This keeps replays short without letting snapshots take more space
 // than the log.
-func (w *Writer) Full() bool { return w.end-w.live >= max(SegmentBytes, w.live) }
+func (w *Writer) Full() bool { return w.end-w.entriesOffset >= max(SegmentBytes, w.entriesOffset) }
 
-// Begin starts a new archive file with the state snapshot live, as encoded by
+// Begin starts a new archive file with a state snapshot, as encoded by
 // [frames.WriteLive]. On error, the previous file stays active.
 func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 	if err := os.MkdirAll(w.dir, 0o700); err != nil {
@@ -192,7 +204,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 	}
 
 	old := w.file
-	*w = Writer{dir: w.dir, node: w.node, file: f, end: size, live: size, from: at.Index, last: at.Index, wall: at.Wall, buf: w.buf}
+	*w = Writer{dir: w.dir, node: w.node, file: f, end: size, entriesOffset: size, from: at.Index, last: at.Index, wall: at.Wall, buf: w.buf}
 	if old != nil {
 		_ = old.Close() // already synced
 	}
@@ -201,19 +213,12 @@ func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 
 // writePreamble writes an archive file's header and snapshot, returning the size.
 func writePreamble(f *os.File, h segmentHeader, live io.Reader) (int64, error) {
-	data, err := json.Marshal(h)
+	headerSize, err := h.write(f)
 	if err != nil {
-		return 0, err
-	}
-	begin, err := frames.Append([]byte(magic), frames.Head, frames.Bytes(data))
-	if err != nil {
-		return 0, err
-	}
-	if _, err := f.Write(begin); err != nil {
 		return 0, err
 	}
 	n, err := io.Copy(f, live)
-	return int64(len(begin)) + n, errors.Join(err, f.Sync())
+	return int64(headerSize) + n, errors.Join(err, f.Sync())
 }
 
 // Append writes consecutive Raft log entries, skipping those already archived.
@@ -287,7 +292,7 @@ func Prune(dir, node string, before uint64) error {
 }
 
 // PruneRemovedNodes deletes the backups and archived logs of nodes that have left
-// the cluster, as reported by the gone function. It deletes a node's files only if
+// the cluster, as reported by isRemoved. It deletes a node's files only if
 // all of them are older than the given time.
 func PruneRemovedNodes(dir string, gone func(node string) bool, before time.Time) error {
 	backups, err := List(dir, BackupSuffix)

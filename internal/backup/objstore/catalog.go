@@ -17,10 +17,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A leaderTermBackup lists the snapshots and log chunks uploaded in one leader term.
+// A leaderTermBackup describes a backup stream: the snapshots and log chunks
+// uploaded in one leader term.
 type leaderTermBackup struct {
-	id, lineage string
-	started     int64 // Unix ns
+	id      string
+	lineage string // shared by a cluster and all clusters restored from it
+	started int64  // Unix ns
 
 	streamManifest
 	manifestErr error // the stream's own snapshots are usable even without a manifest
@@ -30,8 +32,8 @@ type leaderTermBackup struct {
 	head      logPosition       // end of the newest chunk, or Start
 
 	restorable bool // it or an ancestor has a snapshot
-	superseded bool
-	held       bool // a hold marker exempts its latest state from retention
+	superseded bool // a later stream of its lineage has replaced it
+	held       bool // a marker object protects its latest state from pruning
 }
 
 var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// holdText is the contents of every hold marker.
+// holdText is the contents of the marker object that protects a stream from pruning.
 const holdText = "Delete this object to let the backup history of the same name expire.\n"
 
 // holdKey returns the key of the marker object that protects s from pruning. The

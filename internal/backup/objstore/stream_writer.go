@@ -61,7 +61,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 		return nil, nil
 	}
 
-	// Hold first, because the manifest may supersede the streams.
+	// Protect diverged streams first: once the manifest supersedes them, they can expire.
 	if err := u.holdDivergedStreams(ctx, c.ofLineage(s.lineage), &meta); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -23,24 +24,25 @@ const tolerance = int64(time.Second)
 
 // Differences compares the recorded and replayed outcomes, in time order.
 func (s *Trace) Differences(now *OutcomeCollector) (all []DecisionMismatch) {
-	for _, f := range []struct{ one, other *OutcomeCollector }{{s.Recorded, now}, {now, s.Recorded}} {
-		for at := range f.one.ticks {
-			if _, both := f.other.ticks[at]; !both || f.one == s.Recorded {
-				all = s.diffTick(all, at, now)
-			}
-		}
-		for _, id := range f.one.order {
-			if f.other.runs[id] == nil || f.one == s.Recorded {
-				all = s.diffRun(all, id, now)
-			}
+	for tick := range s.Recorded.ticks {
+		all = s.diffTick(all, tick, now)
+	}
+	for _, id := range s.Recorded.order {
+		all = s.diffRun(all, id, now)
+	}
+
+	// Add the ticks and runs that occurred only in the replay.
+	for tick := range now.ticks {
+		if _, recorded := s.Recorded.ticks[tick]; !recorded {
+			all = s.diffTick(all, tick, now)
 		}
 	}
-	slices.SortFunc(all, func(a, b DecisionMismatch) int {
-		if c := a.Time.Compare(b.Time); c != 0 {
-			return c
+	for _, id := range now.order {
+		if s.Recorded.runs[id] == nil {
+			all = s.diffRun(all, id, now)
 		}
-		return a.Run.Compare(b.Run)
-	})
+	}
+	slices.SortFunc(all, func(a, b DecisionMismatch) int { return cmp.Or(a.Time.Compare(b.Time), a.Run.Compare(b.Run)) })
 	return all
 }
 
@@ -65,9 +67,9 @@ func (s *Trace) diffTick(all []DecisionMismatch, at tickKey, now *OutcomeCollect
 	return append(all, d)
 }
 
-func outcome(t store.Tick, was bool) string {
+func outcome(t store.Tick, exists bool) string {
 	switch {
-	case !was:
+	case !exists:
 		return "no tick"
 	case t.To != t.From:
 		return fmt.Sprintf("%v for all ticks up to %s", t.Outcome, time.Unix(0, t.To).UTC().Format(time.DateTime))
@@ -79,11 +81,8 @@ func outcome(t store.Tick, was bool) string {
 // scheduled run that exists in only one of them is reported through its tick.
 func (s *Trace) diffRun(all []DecisionMismatch, id store.RunID, now *OutcomeCollector) []DecisionMismatch {
 	a, b := s.Recorded.runs[id], now.runs[id]
-	r := b
-	if a != nil {
-		r = a
-	}
-	d := DecisionMismatch{Time: s.start.of(r.last), Run: id, Task: r.run.Spec.Task}
+	r := cmp.Or(a, b)
+	d := DecisionMismatch{Time: s.start.wallTime(r.last), Run: id, Task: r.run.Spec.Task}
 	if m := r.run.More; m != nil && m.Schedule != "" {
 		d.Schedule = m.Schedule
 		if m.Nominal != 0 {
@@ -114,7 +113,7 @@ func (s *Trace) diffRun(all []DecisionMismatch, id store.RunID, now *OutcomeColl
 		if i == min(len(a.starts), len(b.starts)) {
 			return all
 		}
-		d.Time = s.start.of(a.starts[i])
+		d.Time = s.start.wallTime(a.starts[i])
 		d.Then, d.Now = s.started(a.starts[i]), s.started(b.starts[i])
 	}
 	return append(all, d)
@@ -128,5 +127,5 @@ func attempts(n int) string {
 }
 
 func (s *Trace) started(elapsed int64) string {
-	return "started at " + s.start.of(elapsed).Format("2006-01-02 15:04:05.000")
+	return "started at " + s.start.wallTime(elapsed).Format("2006-01-02 15:04:05.000")
 }

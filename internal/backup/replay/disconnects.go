@@ -20,9 +20,9 @@ func (c *workerDisconnectDetector) before(st *store.State, b *store.Batch, lease
 		switch x := &b.Commands[i]; {
 		case x.Kind == store.KindEndLease && x.EndLease.Reason == store.WorkerLost:
 			if t := leases[x.EndLease.Fence]; t != nil {
-				const after = 1_000_000 // ns; orders the recorded expiry before the replayed one
+				const margin = 1_000_000 // ns; orders the recorded expiry before the replayed one
 				ses, _ := st.Session(t.session)
-				c.disconnect(&ses, b.Elapsed-cmp.Or(ses.Patience, c.lostAfter)+after)
+				c.disconnect(&ses, b.Elapsed-cmp.Or(ses.Patience, c.lostAfter)+margin)
 			}
 		case x.Kind == store.KindEndSession:
 			ses, _ := st.Session(x.End.ID)

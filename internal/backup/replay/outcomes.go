@@ -78,7 +78,7 @@ func startOf(now *store.Meta, r *store.Run) int64 {
 // An elapsedToWallConverter converts elapsed time to wall time, using the offset at the start of a trace.
 type elapsedToWallConverter struct{ wall, elapsed int64 }
 
-func (t elapsedToWallConverter) of(elapsed int64) time.Time {
+func (t elapsedToWallConverter) wallTime(elapsed int64) time.Time {
 	return time.Unix(0, t.wall+elapsed-t.elapsed).UTC()
 }
 

@@ -29,9 +29,9 @@ type TracePlayer struct {
 	Outcomes   *OutcomeCollector
 	overridden map[string]bool // schedules and queues whose recorded declarations are superseded
 
-	sessions map[uint64]uint64           // recorded ID to replayed ID
-	workers  map[uint64]*simulatedWorker // by replayed session ID
-	attempts map[uint64]*simulatedAttempt
+	sessions map[uint64]uint64            // recorded ID to replayed ID
+	workers  map[uint64]*simulatedWorker  // by replayed session ID
+	attempts map[uint64]*simulatedAttempt // by fencing token
 	granted  map[store.RunID]int
 	actions  actionQueue
 	added    int                       // actions queued so far
@@ -145,11 +145,11 @@ func (p *TracePlayer) Play(target SimulatedScheduler, check func(*store.State) e
 
 func (p *TracePlayer) set(elapsed int64) {
 	p.now = min(elapsed, p.trace.end)
-	p.target.Set(p.trace.start.of(p.now).UnixNano())
+	p.target.Set(p.trace.start.wallTime(p.now).UnixNano())
 }
 
 // enter applies one log entry to the target scheduler. The entry contains the given
-// recorded calls and the worker actions that are now due. enter reports whether any
+// recorded calls and the worker actions that are now due. It reports whether any
 // command was applied.
 func (p *TracePlayer) enter(calls []recordedInputEvent) (applied bool, err error) {
 	var commands []store.Command
@@ -209,24 +209,20 @@ func (p *TracePlayer) rewrite(c store.Command) (_ store.Command, ok bool) {
 	p.target.View(func(st *store.State) { index = st.Meta().Index })
 	switch {
 	case c.Enqueue != nil && c.Enqueue.AsOf != 0:
-		e := *c.Enqueue
-		e.AsOf = index
-		c.Enqueue = &e
+		c.Enqueue = new(*c.Enqueue)
+		c.Enqueue.AsOf = index
 	case c.Run != nil && c.Run.AsOf != 0:
-		r := *c.Run
-		r.AsOf = index
-		c.Run = &r
+		c.Run = new(*c.Run)
+		c.Run.AsOf = index
 	case c.Open != nil:
-		o := *c.Open
-		o.Below = 0
-		c.Open = &o
+		c.Open = new(*c.Open)
+		c.Open.Below = 0
 	case c.End != nil:
-		if now, moved := p.sessions[c.End.ID]; moved {
-			c.End = &store.EndSession{ID: now}
+		if id, moved := p.sessions[c.End.ID]; moved {
+			c.End = &store.EndSession{ID: id}
 		}
 	case c.Schedule != nil: // copied because the leader modifies it
-		s := *c.Schedule
-		c.Schedule = &s
+		c.Schedule = new(*c.Schedule)
 	}
 	return c, true
 }
@@ -316,23 +312,20 @@ func (p *TracePlayer) act(d *scheduledAction) (c store.Command, ok bool) {
 	switch {
 	case c.Complete != nil:
 		rep := c.Complete.Reports[0]
-		rep.Fence, rep.Started, rep.Finished = d.fence, p.trace.start.of(a.began).UnixNano(), p.trace.start.of(p.now).UnixNano()
+		rep.Fence, rep.Started, rep.Finished = d.fence, p.trace.start.wallTime(a.began).UnixNano(), p.trace.start.wallTime(p.now).UnixNano()
 		c.Complete = &store.Complete{Session: a.worker.session, Reports: []store.Report{rep}}
 		a.setYielded(false)
 	case c.EndLease != nil:
-		e := *c.EndLease
-		e.Fence = d.fence
-		c.EndLease = &e
+		c.EndLease = new(*c.EndLease)
+		c.EndLease.Fence = d.fence
 		a.setYielded(false)
 	case c.Steps != nil:
-		s := *c.Steps
-		s.Fence = d.fence
-		c.Steps = &s
+		c.Steps = new(*c.Steps)
+		c.Steps.Fence = d.fence
 	case c.Yield != nil:
-		y := *c.Yield
-		y.Fence = d.fence
-		c.Yield = &y
-		a.setYielded(!y.Back)
+		c.Yield = new(*c.Yield)
+		c.Yield.Fence = d.fence
+		a.setYielded(!c.Yield.Back)
 	}
 	return c, true
 }

@@ -1,0 +1,55 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Cancel cancels a run, or the latest run of its continue-as-new chain.
+//
+// Errors: [store.ErrNotFound]; [store.ErrConflict] if it has finished.
+func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
+	for {
+		err := r.change(ctx, store.KindCancel, id)
+		if err == nil {
+			r.awaitCanceledHandler(ctx, id)
+		}
+		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
+			return err
+		}
+		run, lookupErr := r.Latest(ctx, id)
+		if lookupErr != nil || run.ID == id {
+			return err
+		}
+		id = run.ID
+	}
+}
+
+// canceledHandlerWait limits how long Cancel waits for a handler to return.
+const canceledHandlerWait = 2 * time.Second
+
+// awaitCanceledHandler waits briefly for a canceled run to finish, because callers
+// of Cancel expect it to be finished and its unique key free. A run stays
+// unfinished until its handler returns if it is debounced, has a key in an ordered
+// queue, or uses inline steps. Runs with cleanup steps are not waited for.
+func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
+	stopping := false
+	r.replica.View(func(st *store.State) {
+		run := st.LiveRun(id)
+		stopping = run != nil && st.BlocksKey(run)
+	})
+	for run := range cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.Tree(id) }) {
+		if run.ID != id && run.Step.When != store.StepNow {
+			return // cleanup steps keep the run live anyway
+		}
+		stopping = stopping || run.Waits().Inline
+	}
+	if stopping {
+		_, _ = r.awaitUntil(ctx, id, time.After(canceledHandlerWait)) // the cancel is committed either way
+	}
+}
