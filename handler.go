@@ -56,7 +56,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 				return nil, nil
 			}
 		}
-		if overloaded, is := errors.AsType[*OverloadedError](err); is && overloaded.RetryAfter > 0 && !workflow.IsFinal(err) && !x.Run().Spec.AtMostOnce {
+		if overloaded, is := errors.AsType[*OverloadedError](err); is && overloaded.RetryAfter > 0 && !workflow.IsNonRetryable(err) && !x.Run().Spec.AtMostOnce {
 			return nil, worker.Snooze(overloaded.RetryAfter)
 		}
 		if err != nil {

@@ -140,7 +140,7 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 	}
 
 	if o.repeat != (workflow.StepRerunPolicy{}) {
-		f.SetRepeatPolicy(name, o.repeat)
+		f.SetRerunPolicy(name, o.repeat)
 	}
 	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
 	n.Step.Name, n.Step.Delay = name, int64(set.delay)
@@ -198,7 +198,7 @@ func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]by
 // retried without using up an attempt. On the handler's goroutine, it does
 // not return.
 func (f *workflowAttempt) abortUndecodable(step string, err error) error {
-	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
+	return f.AbortMismatch(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
 }
 
 // A continueAsNewError carries a [Task.ContinueAsNew] request out of a handler.

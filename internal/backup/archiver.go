@@ -31,14 +31,14 @@ type logArchiver struct {
 	clock     clock.Clock
 	backupDir string
 	dataDir   string
-	free      func(dir string) int64 // available bytes
+	freeBytes func(dir string) int64 // available bytes
 	log       *slog.Logger
 
-	safeIndex atomic.Uint64 // the log may be truncated up to this index
-	failure   atomic.Pointer[string]
-	files     atomic.Pointer[archive.Archive] // as of the last segment or backup written
-	started   chan struct{}                   // closed after the first attempt to archive
-	gap       chan struct{}                   // signaled when a new backup is needed
+	safeIndex    atomic.Uint64 // the log may be truncated up to this index
+	failure      atomic.Pointer[string]
+	files        atomic.Pointer[archive.Archive] // as of the last segment or backup written
+	started      chan struct{}                   // closed after the first attempt to archive
+	backupNeeded chan struct{}                   // signaled when a new backup is needed
 
 	stopped chan struct{} // closed when archiving stops
 
@@ -57,7 +57,7 @@ type logArchiver struct {
 
 const (
 	archiveInterval = time.Second
-	archiveBytes    = 1 << 20   // read at a time
+	readBatchBytes  = 1 << 20   // read at a time
 	minFreeBytes    = 256 << 20 // free bytes reserved for the Raft log
 
 	rotationCostRatio = 300 // spend at most 1/300 of the time writing segment snapshots
@@ -71,7 +71,7 @@ const (
 // full disk there is no limit: a gap in the archive loses some history, but a full
 // disk stops the scheduler.
 func (a *logArchiver) archived() uint64 {
-	if a.free(a.dataDir) < minFreeBytes {
+	if a.freeBytes(a.dataDir) < minFreeBytes {
 		return math.MaxUint64
 	}
 	return a.safeIndex.Load()
@@ -82,7 +82,7 @@ func (a *logArchiver) run(ctx context.Context) {
 	defer ticker.Stop()
 	for started := false; ; {
 		err := a.catchUp(ctx)
-		a.report(ctx, err)
+		a.recordResult(ctx, err)
 		if !started && (err != nil || a.safeIndex.Load() != 0) { // otherwise the cluster has no ID yet
 			close(a.started)
 			started = true
@@ -92,7 +92,7 @@ func (a *logArchiver) run(ctx context.Context) {
 		case <-ctx.Done():
 			// Archive the final entries. Shutdown does not wait for this if the disk hangs.
 			last := context.WithoutCancel(ctx)
-			a.report(last, a.catchUp(last))
+			a.recordResult(last, a.catchUp(last))
 			close(a.stopped)
 			a.writeLock <- struct{}{}
 			if a.w != nil {
@@ -103,8 +103,8 @@ func (a *logArchiver) run(ctx context.Context) {
 	}
 }
 
-// report records an archiving attempt's result, and logs failure and recovery.
-func (a *logArchiver) report(ctx context.Context, err error) {
+// recordResult records an archiving attempt's result, and logs failure and recovery.
+func (a *logArchiver) recordResult(ctx context.Context, err error) {
 	if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) || errors.Is(err, store.ErrClosed) {
 		return
 	}
@@ -134,7 +134,7 @@ func (a *logArchiver) catchUp(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		entries, err := a.replica.Log().Entries(a.w.Last(), archiveBytes)
+		entries, err := a.replica.Log().Entries(a.w.Last(), readBatchBytes)
 		if a.w.Last() == 0 || errors.Is(err, cluster.ErrTruncated) {
 			if err := a.beginSegment(ctx, false); err != nil {
 				return err
@@ -258,8 +258,8 @@ func (a *logArchiver) beginSegment(ctx context.Context, contiguous bool) (err er
 			safe = min(safe, a.w.Last())
 		}
 		a.safeIndex.Store(safe)
-		began := time.Now()
-		defer func() { a.rotateCost = time.Since(began) }()
+		start := time.Now()
+		defer func() { a.rotateCost = time.Since(start) }()
 		return frames.WriteLive(spool, img)
 	})
 	if err == nil && contiguous {
@@ -277,7 +277,7 @@ func (a *logArchiver) beginSegment(ctx context.Context, contiguous bool) (err er
 // appendUpTo appends the Raft log through index to the newest archive file.
 func (a *logArchiver) appendUpTo(index uint64) error {
 	for a.w.Last() < index {
-		entries, err := a.replica.Log().Entries(a.w.Last(), archiveBytes)
+		entries, err := a.replica.Log().Entries(a.w.Last(), readBatchBytes)
 		if err != nil {
 			return err
 		}
@@ -317,7 +317,7 @@ func (a *logArchiver) verify(ctx context.Context) {
 	if err != nil {
 		return // the next backup reports this error
 	}
-	if !slices.ContainsFunc(all.Segments, func(p archive.Segment) bool { return p.Path == a.badSegment }) { // it was deleted
+	if !slices.ContainsFunc(all.Segments, func(segment archive.Segment) bool { return segment.Path == a.badSegment }) { // it was deleted
 		a.badSegment = ""
 		a.verifyFailure.Store(nil)
 	}
@@ -326,12 +326,12 @@ func (a *logArchiver) verify(ctx context.Context) {
 		return
 	}
 	a.verifiedAt = time.Now()
-	p := &segments[rand.IntN(len(segments))]
-	if i := slices.IndexFunc(segments, func(p archive.Segment) bool { return p.Path == a.badSegment }); i >= 0 {
-		p = &segments[i]
+	segment := &segments[rand.IntN(len(segments))]
+	if i := slices.IndexFunc(segments, func(segment archive.Segment) bool { return segment.Path == a.badSegment }); i >= 0 {
+		segment = &segments[i]
 	}
 
-	err = all.Verify(ctx, p)
+	err = all.Verify(ctx, segment)
 	if ctx.Err() != nil {
 		return
 	}
@@ -341,8 +341,8 @@ func (a *logArchiver) verify(ctx context.Context) {
 		return
 	}
 	text := fmt.Sprintf(message.ArchiveUnverified,
-		p.From.Format(time.RFC3339), p.To.Format(time.RFC3339), err)
-	a.badSegment = p.Path
+		segment.From.Format(time.RFC3339), segment.To.Format(time.RFC3339), err)
+	a.badSegment = segment.Path
 	a.verifyFailure.Store(&text)
 	a.log.Warn("daily archive verification failed", keyError, err)
 	a.requestBackup()
@@ -396,7 +396,7 @@ func (a *logArchiver) catchUpTo(ctx context.Context, t time.Time) error {
 
 func (a *logArchiver) requestBackup() {
 	select {
-	case a.gap <- struct{}{}:
+	case a.backupNeeded <- struct{}{}:
 	default:
 	}
 }

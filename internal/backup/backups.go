@@ -45,36 +45,36 @@ func (s *Service) runBackups(ctx context.Context) {
 
 	wait := s.untilNext(last)
 	select {
-	case <-s.archiver.gap: // no existing backup can be rolled forward
+	case <-s.archiver.backupNeeded: // no existing backup can be rolled forward
 		wait = 0
 	default:
 	}
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
-	for began := time.Now(); ; {
+	for started := time.Now(); ; {
 		select {
-		case <-s.archiver.gap:
-			timer.Reset(max(time.Minute-time.Since(began), 0)) // at most once a minute, in case gaps recur
+		case <-s.archiver.backupNeeded:
+			timer.Reset(max(time.Minute-time.Since(started), 0)) // at most once a minute, in case gaps recur
 			continue
 		case <-timer.C:
 		case <-ctx.Done():
 			return
 		}
 
-		began = time.Now()
+		started = time.Now()
 		next, err := s.write(ctx)
 		if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) {
 			return
 		}
-		took := time.Since(began)
-		wait = max(s.policy.Every-took, took)
+		duration := time.Since(started)
+		wait = max(s.policy.Every-duration, duration)
 		if err != nil {
 			wait = min(s.policy.Every, max(s.policy.Every/10, time.Minute))
 			s.log.Warn("backup failed", keyError, err, keyNext, wait)
 		} else {
-			s.log.Info("backup written", keyFile, next.File, keyTook, took)
+			s.log.Info("backup written", keyFile, next.File, keyTook, duration)
 		}
-		last = next.after(last, err)
+		last = next.mergedWith(last, err)
 		s.last.Store(last)
 		written := time.Now()
 		s.archiver.verify(s.throttle.Context(ctx))
@@ -105,10 +105,10 @@ func (s *Service) untilNext(last *Status) time.Duration {
 	return max(s.policy.Every-age, 0)
 }
 
-// after returns the status to publish after a backup attempt that returned b and
+// mergedWith returns the status to publish after a backup attempt that returned b and
 // err. If the attempt wrote no file, the file name and time are copied from last,
 // the previous status. last is shared, so it is not modified.
-func (b Status) after(last *Status, err error) *Status {
+func (b Status) mergedWith(last *Status, err error) *Status {
 	if b.File == "" {
 		b.File, b.Time = last.File, last.Time
 	}
@@ -126,42 +126,42 @@ func (s *Service) list() ([]archive.File, error) {
 
 // write atomically writes a backup and prunes old files. If only pruning fails, it
 // returns both the backup and an error.
-func (s *Service) write(ctx context.Context) (done Status, err error) {
+func (s *Service) write(ctx context.Context) (status Status, err error) {
 	dir := clusterDir(s.replica, s.policy.Dir)
 	if dir == "" {
-		return done, errors.New("cluster ID is not assigned yet")
+		return status, errors.New("cluster ID is not assigned yet")
 	}
 	if diverged := s.archiver.diverged.Load(); diverged != nil { // backups of the two histories would be indistinguishable
-		return done, *diverged
+		return status, *diverged
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return done, err
+		return status, err
 	}
 
 	// With a fixed temporary name, crashes leave at most one partial file.
-	began := s.clock.Now().UTC().Truncate(time.Second)
-	part := filepath.Join(dir, archive.Escape(s.replica.ID())+".unfinished")
-	at, err := s.writeFile(ctx, part)
+	started := s.clock.Now().UTC().Truncate(time.Second)
+	tempPath := filepath.Join(dir, archive.Escape(s.replica.ID())+".unfinished")
+	at, err := s.writeFile(ctx, tempPath)
 	if err != nil {
-		_ = os.Remove(part) // the next attempt overwrites it
-		return done, err
+		_ = os.Remove(tempPath) // the next attempt overwrites it
+		return status, err
 	}
-	_ = os.Chtimes(part, began, began) // on failure, the write time is close enough
-	newest := began
+	_ = os.Chtimes(tempPath, started, started) // on failure, the write time is close enough
+	newest := started
 	if last := time.Unix(0, at.Wall); last.After(newest) { // it includes entries applied after it started
 		newest = last
 	}
 	name, err := archive.NextName(dir, archive.BackupSuffix, archive.FileName{Started: newest, Index: at.Index, Node: s.replica.ID()})
 	if err == nil {
-		err = os.Rename(part, filepath.Join(dir, name))
+		err = os.Rename(tempPath, filepath.Join(dir, name))
 	}
 	if err != nil {
-		return done, err
+		return status, err
 	}
-	done.File, done.Time = filepath.Join(dir, name), began
+	status.File, status.Time = filepath.Join(dir, name), started
 	err = errors.Join(disk.SyncDir(dir), s.prune(dir))
 	s.archiver.rescan()
-	return done, err
+	return status, err
 }
 
 // prune deletes the backups in excess of Policy.Keep, and then the archived log
@@ -185,7 +185,7 @@ func (s *Service) prune(dir string) error {
 		backups, times = slices.Delete(backups, i, i+1), slices.Delete(times, i, i+1)
 	}
 	members := s.replica.Log().Members()
-	gone := func(node string) bool {
+	isRemoved := func(node string) bool {
 		return node != s.replica.ID() && !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == node })
 	}
 
@@ -195,24 +195,24 @@ func (s *Service) prune(dir string) error {
 	if planned := s.clock.Now().Add(-s.policy.window()); planned.Before(before) {
 		before = planned
 	}
-	return errors.Join(err, archive.Prune(dir, s.replica.ID(), backups[0].Index), archive.PruneRemovedNodes(dir, gone, before))
+	return errors.Join(err, archive.Prune(dir, s.replica.ID(), backups[0].Index), archive.PruneRemovedNodes(dir, isRemoved, before))
 }
 
 // window returns the time covered by a full set of backups.
-func (b *Policy) window() time.Duration {
-	if b.Every > math.MaxInt64/time.Duration(b.Keep) {
+func (p *Policy) window() time.Duration {
+	if p.Every > math.MaxInt64/time.Duration(p.Keep) {
 		return math.MaxInt64
 	}
-	return b.Every * time.Duration(b.Keep)
+	return p.Every * time.Duration(p.Keep)
 }
 
 // nextToDelete chooses a backup to delete and returns its index in times, which is
 // ordered oldest first. It prefers a backup whose removal leaves a gap of at most
-// b.Every, and otherwise chooses the oldest. This keeps a burst of extra backups,
+// p.Every, and otherwise chooses the oldest. This keeps a burst of extra backups,
 // as after archiving failures, from pushing out all the old ones.
-func (b *Policy) nextToDelete(times []time.Time) int {
+func (p *Policy) nextToDelete(times []time.Time) int {
 	for i := 1; i < len(times)-1; i++ {
-		if apart := times[i+1].Sub(times[i-1]); apart >= 0 && apart <= b.Every { // negative if the clock was set back
+		if gap := times[i+1].Sub(times[i-1]); gap >= 0 && gap <= p.Every { // negative if the clock was set back
 			return i
 		}
 	}

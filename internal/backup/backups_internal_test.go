@@ -43,7 +43,7 @@ func TestPolicy_ExtraBackupsDoNotEvictOldOnes(t *testing.T) {
 
 func TestArchiver_ReleasesLogWhenDiskIsFull(t *testing.T) {
 	free := int64(minFreeBytes)
-	a := &logArchiver{free: func(string) int64 { return free }}
+	a := &logArchiver{freeBytes: func(string) int64 { return free }}
 	a.safeIndex.Store(7)
 	if got := a.archived(); got != 7 {
 		t.Errorf("archived() with free space = %d, want 7", got)

@@ -26,7 +26,7 @@ func (s *Service) ScanPayloads(ctx context.Context, runs []*store.Run, found fun
 func (s *Service) scanUnarchived(found func(data []byte)) error {
 	log := s.replica.Log()
 	for after, last := s.archiver.safeIndex.Load(), log.Status().Applied; after < last; {
-		entries, err := log.Entries(after, archiveBytes)
+		entries, err := log.Entries(after, readBatchBytes)
 		for _, e := range entries {
 			found(e.Data)
 			after = e.Index

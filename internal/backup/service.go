@@ -69,8 +69,8 @@ func New(r ReplicaToBackUp, cfg Config) *Service {
 	return &Service{
 		replica: r, policy: cfg.Policy, clock: cfg.Clock, log: cfg.Logger, throttle: cfg.Throttle,
 		archiver: &logArchiver{
-			replica: r, clock: cfg.Clock, backupDir: cfg.Policy.Dir, dataDir: cfg.DataDir, free: boltstore.Free, log: cfg.Logger,
-			started: make(chan struct{}), gap: make(chan struct{}, 1), stopped: make(chan struct{}), writeLock: make(chan struct{}, 1),
+			replica: r, clock: cfg.Clock, backupDir: cfg.Policy.Dir, dataDir: cfg.DataDir, freeBytes: boltstore.Free, log: cfg.Logger,
+			started: make(chan struct{}), backupNeeded: make(chan struct{}, 1), stopped: make(chan struct{}), writeLock: make(chan struct{}, 1),
 		},
 	}
 }

@@ -181,9 +181,9 @@ func flushState(state *store.State, eviction *store.Eviction, db cluster.Storage
 	if f == nil {
 		return nil
 	}
-	whole, err := eviction.LoadFlush(f)
+	loaded, err := eviction.LoadFlush(f)
 	if err == nil {
-		err = db.Commit(whole, nil)
+		err = db.Commit(loaded, nil)
 	}
 	if err != nil {
 		return err

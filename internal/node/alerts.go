@@ -51,9 +51,9 @@ func newAlertQueue(cfg *Config, runs *RunService, log *slog.Logger) *alertQueue 
 	}
 }
 
-// runEnded queues an alert if r failed permanently, or is its schedule's first
+// addForRun queues an alert if r failed permanently, or is its schedule's first
 // success after failures.
-func (a *alertQueue) runEnded(r *store.Run, wall, elapsed int64) {
+func (a *alertQueue) addForRun(r *store.Run, wall, elapsed int64) {
 	if a == nil {
 		return
 	}
@@ -69,8 +69,8 @@ func (a *alertQueue) runEnded(r *store.Run, wall, elapsed int64) {
 // if that fails, so the error is only logged.
 func (a *alertQueue) withInput(r *store.Run) *store.Run {
 	n := *r
-	if whole, err := a.runs.load(r); err == nil {
-		n.Input = whole.Input
+	if loaded, err := a.runs.load(r); err == nil {
+		n.Input = loaded.Input
 	} else {
 		a.log.Error("cannot load the run's input for an alert callback", keyRun, r.ID, keyError, err)
 		n.Input = nil
@@ -78,20 +78,20 @@ func (a *alertQueue) withInput(r *store.Run) *store.Run {
 	return &n
 }
 
-// tickMissed queues an alert if a schedule's tick was skipped, missed or blocked.
-func (a *alertQueue) tickMissed(sc *store.Schedule, t *store.Tick) {
+// addForTick queues an alert if a schedule's tick was skipped, missed or blocked.
+func (a *alertQueue) addForTick(sc *store.Schedule, t *store.Tick) {
 	if a == nil || a.missed == nil || t.Outcome != store.TickSkipped && t.Outcome != store.TickMissed && t.Outcome != store.TickBlocked {
 		return
 	}
 	a.add(alertCallback{"WithOnMissed", slog.String(keySchedule, sc.ID), func(ctx context.Context) { a.missed(ctx, sc, t) }})
 }
 
-func (a *alertQueue) add(x alertCallback) {
+func (a *alertQueue) add(alert alertCallback) {
 	select {
-	case a.pending <- x:
+	case a.pending <- alert:
 	default:
 		if a.dropped.Add(1) == 1 {
-			a.log.Warn("alert queue is full; dropping alerts", keyOption, x.option)
+			a.log.Warn("alert queue is full; dropping alerts", keyOption, alert.option)
 		}
 	}
 }
@@ -125,8 +125,8 @@ func (a *alertQueue) deliver(ctx context.Context) {
 			}
 		}
 		select {
-		case x := <-a.pending:
-			a.call(ctx, x)
+		case alert := <-a.pending:
+			a.call(ctx, alert)
 		case <-a.closing:
 			if len(a.pending) == 0 {
 				return
@@ -135,14 +135,14 @@ func (a *alertQueue) deliver(ctx context.Context) {
 	}
 }
 
-func (a *alertQueue) call(ctx context.Context, x alertCallback) {
+func (a *alertQueue) call(ctx context.Context, alert alertCallback) {
 	defer func() {
 		if v := recover(); v != nil {
-			a.log.With(x.subject).Error("alert callback panicked",
-				keyOption, x.option, keyError, fmt.Sprint(v), keyStack, string(debug.Stack()))
+			a.log.With(alert.subject).Error("alert callback panicked",
+				keyOption, alert.option, keyError, fmt.Sprint(v), keyStack, string(debug.Stack()))
 		}
 	}()
-	x.call(ctx)
+	alert.call(ctx)
 }
 
 // close waits until all alerts are delivered, or until shortly after ctx is done.

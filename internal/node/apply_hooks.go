@@ -15,7 +15,7 @@ func (n *Node) onLeadership(st *store.State, leading bool) {
 	if leading {
 		term = n.Replica.raft.Term()
 	}
-	n.link.lead(term)
+	n.connector.setLeaderTerm(term)
 }
 
 // onApply is called under the state lock after each log entry is applied.
@@ -44,17 +44,17 @@ func (rec *eventRecorder) record(st *store.State, events []store.Event) {
 		case store.EventEnqueued:
 			rec.tel.Enqueued(e.Run.Spec.Task, 1)
 		case store.EventLeased:
-			rec.leased(st, e.Run)
+			rec.recordLease(st, e.Run)
 		case store.EventTick:
-			rec.ticked(e)
+			rec.recordTick(e)
 		case store.EventRescheduled, store.EventFinished:
-			rec.ended(st, e)
+			rec.recordEnd(st, e)
 		default:
 		}
 	}
 }
 
-func (rec *eventRecorder) leased(st *store.State, r *store.Run) {
+func (rec *eventRecorder) recordLease(st *store.State, r *store.Run) {
 	now := st.Meta()
 	at := now.Elapsed
 	if r.Clock == store.Wall {
@@ -63,32 +63,32 @@ func (rec *eventRecorder) leased(st *store.State, r *store.Run) {
 	rec.tel.Leased(r.Spec.Task, time.Duration(at-r.Due))
 }
 
-func (rec *eventRecorder) ticked(e *store.Event) {
+func (rec *eventRecorder) recordTick(e *store.Event) {
 	rec.tel.Tick(e.Tick.Outcome)
-	rec.alerts.tickMissed(e.Schedule, e.Tick)
+	rec.alerts.addForTick(e.Schedule, e.Tick)
 	if e.Tick.Outcome == store.TickSkipped && e.Schedule.Skips == store.ManySkips {
 		rec.log.Warn("schedule skipped 3 ticks in a row because a run is unfinished; consider scheduler.Timeout",
 			keySchedule, e.Schedule.ID, keyRun, e.Tick.Run, keySince, e.Tick.Run.Time())
 	}
 }
 
-// ended emits the metrics and alerts for a finished attempt, or for a run that
+// recordEnd emits the metrics and alerts for a finished attempt, or for a run that
 // finished while pending.
-func (rec *eventRecorder) ended(st *store.State, e *store.Event) {
+func (rec *eventRecorder) recordEnd(st *store.State, e *store.Event) {
 	now := st.Meta()
 	if e.Outcome != store.OutcomeSucceeded {
 		rec.tel.Failed(e.Run, e.Outcome, time.Duration(max(e.Run.Due-now.Elapsed, 0)))
 	}
-	rec.alerts.runEnded(e.Run, now.Wall, now.Elapsed)
+	rec.alerts.addForRun(e.Run, now.Wall, now.Elapsed)
 
 	switch {
 	case e.Fence != 0:
-		took := time.Duration(0)
+		duration := time.Duration(0)
 		if e.Run.Started != 0 { // as reported by the worker
-			took = time.Duration(max(now.Wall-e.Run.Started, 0))
+			duration = time.Duration(max(now.Wall-e.Run.Started, 0))
 		}
 		rec.tel.LeaseEnded(e.Outcome)
-		rec.tel.Finished(e.Run.Spec.Task, e.Outcome, e.Run.State, took)
+		rec.tel.Finished(e.Run.Spec.Task, e.Outcome, e.Run.State, duration)
 	case e.Kind == store.EventFinished:
 		rec.tel.Finished(e.Run.Spec.Task, 0, e.Run.State, 0)
 	}

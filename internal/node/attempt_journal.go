@@ -38,8 +38,8 @@ var errJournalFull = errors.New("attempt journal: too many concurrent attempts")
 // It does not survive a reboot, so the file records the boot ID. If that differs or
 // is unavailable, every leased attempt counts as started.
 type AttemptJournal struct {
-	f    *os.File
-	boot string
+	f      *os.File
+	bootID string
 
 	mu    sync.Mutex
 	inUse [journalSlots]bool // whether a slot's handler is still running
@@ -62,14 +62,14 @@ func (p *PriorAttempts) Started(fence uint64) bool {
 // contents. The journal is nil on systems without a boot ID.
 func OpenAttemptJournal(path string) (*AttemptJournal, *PriorAttempts, error) {
 	name, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	boot := strings.TrimSpace(string(name))
-	if err != nil || boot == "" || len(boot) > journalHeaderSize-16 {
+	bootID := strings.TrimSpace(string(name))
+	if err != nil || bootID == "" || len(bootID) > journalHeaderSize-16 {
 		return nil, new(PriorAttempts), nil //nolint:nilerr // as on most systems other than Linux
 	}
-	return openJournalForBoot(path, boot)
+	return openJournalForBoot(path, bootID)
 }
 
-func openJournalForBoot(path, boot string) (*AttemptJournal, *PriorAttempts, error) {
+func openJournalForBoot(path, bootID string) (*AttemptJournal, *PriorAttempts, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, nil, fmt.Errorf("attempt journal: %w", err)
@@ -79,12 +79,12 @@ func openJournalForBoot(path, boot string) (*AttemptJournal, *PriorAttempts, err
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, nil, errors.Join(fmt.Errorf("attempt journal: %w", err), f.Close())
 	}
-	return &AttemptJournal{f: f, boot: boot}, parseAttemptJournal(data[:n], boot), nil
+	return &AttemptJournal{f: f, bootID: bootID}, parseAttemptJournal(data[:n], bootID), nil
 }
 
-func parseAttemptJournal(data []byte, boot string) *PriorAttempts {
+func parseAttemptJournal(data []byte, bootID string) *PriorAttempts {
 	p := new(PriorAttempts)
-	if len(data) < journalHeaderSize || string(data[:8]) != journalMagic || strings.TrimRight(string(data[16:journalHeaderSize]), "\x00") != boot {
+	if len(data) < journalHeaderSize || string(data[:8]) != journalMagic || strings.TrimRight(string(data[16:journalHeaderSize]), "\x00") != bootID {
 		return p
 	}
 	p.Session, p.started = binary.LittleEndian.Uint64(data[8:]), make(map[uint64]struct{})
@@ -97,12 +97,12 @@ func parseAttemptJournal(data []byte, boot string) *PriorAttempts {
 }
 
 // SetSession records the worker session's ID, before any of its attempts start.
-func (l *AttemptJournal) SetSession(session uint64) error {
-	head := make([]byte, journalHeaderSize)
-	copy(head, journalMagic)
-	binary.LittleEndian.PutUint64(head[8:], session)
-	copy(head[16:], l.boot)
-	if _, err := l.f.WriteAt(head, 0); err != nil {
+func (j *AttemptJournal) SetSession(session uint64) error {
+	header := make([]byte, journalHeaderSize)
+	copy(header, journalMagic)
+	binary.LittleEndian.PutUint64(header[8:], session)
+	copy(header[16:], j.bootID)
+	if _, err := j.f.WriteAt(header, 0); err != nil {
 		return fmt.Errorf("attempt journal: %w", err)
 	}
 	return nil
@@ -110,24 +110,24 @@ func (l *AttemptJournal) SetSession(session uint64) error {
 
 // Begin records that an attempt is about to start. On error it must not start;
 // otherwise, call End when its handler returns.
-func (l *AttemptJournal) Begin(fence uint64) (slot int, err error) {
-	if slot = l.take(); slot < 0 {
+func (j *AttemptJournal) Begin(fence uint64) (slot int, err error) {
+	if slot = j.reserveSlot(); slot < 0 {
 		return slot, errJournalFull
 	}
-	if _, err := l.f.WriteAt(binary.LittleEndian.AppendUint64(nil, fence), journalHeaderSize+8*int64(slot)); err != nil {
-		l.End(slot)
+	if _, err := j.f.WriteAt(binary.LittleEndian.AppendUint64(nil, fence), journalHeaderSize+8*int64(slot)); err != nil {
+		j.End(slot)
 		return -1, fmt.Errorf("attempt journal: %w", err)
 	}
 	return slot, nil
 }
 
-func (l *AttemptJournal) take() (slot int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (j *AttemptJournal) reserveSlot() (slot int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	for range journalSlots {
-		slot, l.next = l.next, (l.next+1)%journalSlots
-		if !l.inUse[slot] {
-			l.inUse[slot] = true
+		slot, j.next = j.next, (j.next+1)%journalSlots
+		if !j.inUse[slot] {
+			j.inUse[slot] = true
 			return slot
 		}
 	}
@@ -135,15 +135,15 @@ func (l *AttemptJournal) take() (slot int) {
 }
 
 // End frees the journal position that Begin returned for an attempt.
-func (l *AttemptJournal) End(slot int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.inUse[slot] = false
+func (j *AttemptJournal) End(slot int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.inUse[slot] = false
 }
 
 // Close closes the file.
-func (l *AttemptJournal) Close() error {
-	if err := l.f.Close(); err != nil && !errors.Is(err, fs.ErrClosed) {
+func (j *AttemptJournal) Close() error {
+	if err := j.f.Close(); err != nil && !errors.Is(err, fs.ErrClosed) {
 		return fmt.Errorf("attempt journal: %w", err)
 	}
 	return nil

@@ -73,7 +73,7 @@ func (b *backgroundTaskGroup) call(ctx context.Context, f func(ctx context.Conte
 	return f(ctx)
 }
 
-func (b *backgroundTaskGroup) reasons() []string {
+func (b *backgroundTaskGroup) failureMessages() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.failures)
@@ -86,7 +86,7 @@ func (b *backgroundTaskGroup) close(ctx context.Context) error {
 		return nil
 	}
 	b.cancel(worker.ErrShutdown)
-	last, cancel := withGrace(ctx, backgroundGrace)
+	graceCtx, cancel := withGrace(ctx, backgroundGrace)
 	defer cancel()
 
 	var errs []error
@@ -94,7 +94,7 @@ func (b *backgroundTaskGroup) close(ctx context.Context) error {
 		select {
 		case err := <-b.results:
 			errs = append(errs, err)
-		case <-last.Done():
+		case <-graceCtx.Done():
 			b.log.Warn("background function did not return")
 			return errors.Join(errs...)
 		}

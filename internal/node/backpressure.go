@@ -29,12 +29,12 @@ type backpressureController struct {
 	replica *Replica
 	disk    diskMonitor
 
-	current atomic.Pointer[overloadSample] // nil when green
-	armed   atomic.Bool                    // a sample is scheduled
+	current         atomic.Pointer[overloadSample] // nil when green
+	sampleScheduled atomic.Bool                    // a sample is scheduled
 
-	mu    sync.Mutex
-	level overloadLevel
-	below time.Time // since when a lower level would suffice, or zero
+	mu              sync.Mutex
+	level           overloadLevel
+	recoveringSince time.Time // since when a lower level would suffice, or zero
 }
 
 type overloadLevel uint8
@@ -49,33 +49,33 @@ func (l overloadLevel) String() string { return [...]string{"", "yellow", "red"}
 
 // An overloadSample is a load sample taken while the node is overloaded.
 type overloadSample struct {
-	level     overloadLevel
-	reason    string
-	wait      time.Duration   // estimated time to recover
-	overShare map[string]bool // tenant queues with over twice their share of pending runs
+	level      overloadLevel
+	reason     string
+	retryAfter time.Duration   // estimated time to recover
+	overShare  map[string]bool // tenant queues with over twice their share of pending runs
 }
 
 // An overloadMetric is a load measurement and its thresholds.
 type overloadMetric struct {
 	value, yellow, red float64
 	reason             string
-	wait               time.Duration
+	retryAfter         time.Duration
 }
 
 // level returns the overload level with both thresholds multiplied by scale.
-func (m *overloadMetric) level(part float64) overloadLevel {
+func (m *overloadMetric) level(scale float64) overloadLevel {
 	switch {
-	case m.value >= part*m.red:
+	case m.value >= scale*m.red:
 		return red
-	case m.value >= part*m.yellow:
+	case m.value >= scale*m.yellow:
 		return yellow
 	}
 	return green
 }
 
-// worstOf returns the metric with the highest overload level, breaking ties by the
+// worstMetric returns the metric with the highest overload level, breaking ties by the
 // ratio to the top threshold.
-func worstOf(all []overloadMetric) overloadMetric {
+func worstMetric(all []overloadMetric) overloadMetric {
 	return slices.MaxFunc(all, func(m, o overloadMetric) int {
 		return cmp.Or(cmp.Compare(m.level(1), o.level(1)), cmp.Compare(m.value/m.red, o.value/o.red))
 	})
@@ -92,15 +92,15 @@ const (
 //
 // A single slow call, or storage falling behind the log, does not count as
 // overload. A bulk load should be slowed down rather than rejected.
-func (p *backpressureController) metrics() []overloadMetric {
-	waits := p.replica.raft.Strain()
+func (c *backpressureController) metrics() []overloadMetric {
+	latency := c.replica.raft.Strain()
 	all := []overloadMetric{{
-		waits.Seconds(), 1, 10, fmt.Sprintf(message.LogLatency, waits.Round(100*time.Millisecond)), waits,
+		latency.Seconds(), 1, 10, fmt.Sprintf(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
 	}}
 	if used := memlimit.Usage(); used > 0 {
 		all = append(all, overloadMetric{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
 	}
-	if disk := p.disk.metric(); disk != nil {
+	if disk := c.disk.metric(); disk != nil {
 		all = append(all, *disk)
 	}
 	return all
@@ -108,42 +108,42 @@ func (p *backpressureController) metrics() []overloadMetric {
 
 // checkDisk starts backpressure immediately if disk space is short, because a bulk
 // load can exhaust it between two periodic samples.
-func (p *backpressureController) checkDisk() {
-	if m := p.disk.metric(); m != nil && m.level(1) > green {
-		p.sample()
-		p.arm()
+func (c *backpressureController) checkDisk() {
+	if m := c.disk.metric(); m != nil && m.level(1) > green {
+		c.sample()
+		c.scheduleSample()
 	}
 }
 
 // sample measures the load and updates the pressure level. It returns nil unless
 // the node is overloaded.
-func (p *backpressureController) sample() *overloadSample {
-	all := p.metrics()
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (c *backpressureController) sample() *overloadSample {
+	all := c.metrics()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
-	worst, relaxedLevel := worstOf(all), green
+	worst, relaxedLevel := worstMetric(all), green
 	for i := range all {
 		relaxedLevel = max(relaxedLevel, all[i].level(recoveryRatio))
 	}
 	now := time.Now()
 	switch {
-	case worst.level(1) > p.level:
-		p.level, p.below = worst.level(1), time.Time{}
-	case relaxedLevel >= p.level:
-		p.below = time.Time{}
-	case p.below.IsZero():
-		p.below = now
-	case now.Sub(p.below) >= recoveryDelay:
-		p.level, p.below = p.level-1, now
+	case worst.level(1) > c.level:
+		c.level, c.recoveringSince = worst.level(1), time.Time{}
+	case relaxedLevel >= c.level:
+		c.recoveringSince = time.Time{}
+	case c.recoveringSince.IsZero():
+		c.recoveringSince = now
+	case now.Sub(c.recoveringSince) >= recoveryDelay:
+		c.level, c.recoveringSince = c.level-1, now
 	}
 
-	if p.level == green {
-		p.current.Store(nil)
+	if c.level == green {
+		c.current.Store(nil)
 		return nil
 	}
-	r := &overloadSample{p.level, worst.reason, worst.wait, p.overShare()}
-	p.current.Store(r)
+	r := &overloadSample{c.level, worst.reason, worst.retryAfter, c.overShare()}
+	c.current.Store(r)
 	return r
 }
 
@@ -152,21 +152,21 @@ func (p *backpressureController) sample() *overloadSample {
 //
 // Each tenant's count is read only once. If it were read again after computing the
 // total, a sole tenant with a growing backlog could exceed its own share.
-func (p *backpressureController) overShare() map[string]bool {
+func (c *backpressureController) overShare() map[string]bool {
 	type tenantLoad struct{ waiting, weight float64 }
 	var total tenantLoad
-	parts := make(map[string]tenantLoad)
-	for t := range cluster.Walk(p.replica.raft, (*store.State).AllTenants) {
+	loads := make(map[string]tenantLoad)
+	for t := range cluster.Walk(c.replica.raft, (*store.State).AllTenants) {
 		if t.Waiting > 0 {
-			load := tenantLoad{float64(t.Waiting), p.weight(t.Name)}
-			parts[t.Name] = load
+			load := tenantLoad{float64(t.Waiting), c.weight(t.Name)}
+			loads[t.Name] = load
 			total.waiting += load.waiting
 			total.weight += load.weight
 		}
 	}
 
 	overShare := make(map[string]bool)
-	for name, t := range parts {
+	for name, t := range loads {
 		if t.waiting*total.weight > 2*total.waiting*t.weight {
 			overShare[name] = true
 		}
@@ -174,27 +174,27 @@ func (p *backpressureController) overShare() map[string]bool {
 	return overShare
 }
 
-// arm schedules the next load sample. Sampling is on demand, so an idle node does
-// no work and a stopped node can be garbage collected.
-func (p *backpressureController) arm() {
-	if p.armed.Load() || !p.armed.CompareAndSwap(false, true) {
+// scheduleSample schedules the next load sample. Sampling is on demand, so an idle
+// node does no work and a stopped node can be garbage collected.
+func (c *backpressureController) scheduleSample() {
+	if c.sampleScheduled.Load() || !c.sampleScheduled.CompareAndSwap(false, true) {
 		return
 	}
 	time.AfterFunc(sampleInterval, func() {
-		p.armed.Store(false)
-		if p.replica.lifecycle.Check() == nil && p.sample() != nil {
-			p.arm()
-			p.disk.measure(p.replica) // there may be no flush while calls are rejected
+		c.sampleScheduled.Store(false)
+		if c.replica.lifecycle.Check() == nil && c.sample() != nil {
+			c.scheduleSample()
+			c.disk.measure(c.replica) // there may be no flush while calls are rejected
 		}
 	})
 }
 
 // admit returns an error if the node is too overloaded to accept the enqueue.
-func (p *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedError {
-	p.arm()
-	rejected := p.current.Load().check(e)
-	if rejected == nil && p.disk.accept(e) {
-		p.checkDisk()
+func (c *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedError {
+	c.scheduleSample()
+	rejected := c.current.Load().check(e)
+	if rejected == nil && c.disk.addUnflushed(e) {
+		c.checkDisk()
 	}
 	return rejected
 }
@@ -210,15 +210,15 @@ func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
 		return nil //nolint:nilerr // Apply reports the error
 	}
 	for _, spec := range specs {
-		if what := r.rejection(spec); what != "" {
-			return &cluster.OverloadedError{What: what, RetryAfter: jitter(min(max(r.wait, 100*time.Millisecond), time.Minute))}
+		if reason := r.rejectionReason(spec); reason != "" {
+			return &cluster.OverloadedError{What: reason, RetryAfter: jitter(min(max(r.retryAfter, 100*time.Millisecond), time.Minute))}
 		}
 	}
 	return nil
 }
 
-// rejection returns why a run is rejected at this overload level, or "".
-func (r *overloadSample) rejection(spec *store.Spec) (what string) {
+// rejectionReason returns why a run is rejected at this overload level, or "".
+func (r *overloadSample) rejectionReason(spec *store.Spec) (reason string) {
 	switch {
 	case spec.Priority == store.Critical, spec.Task == store.Locks: // work in progress may need a lock to finish
 		return ""
@@ -233,7 +233,7 @@ func (r *overloadSample) rejection(spec *store.Spec) (what string) {
 }
 
 // weight returns a tenant's fair-share weight, given its internal queue name.
-func (p *backpressureController) weight(name string) (w float64) {
-	p.replica.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
+func (c *backpressureController) weight(name string) (w float64) {
+	c.replica.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
 	return w
 }

@@ -19,8 +19,8 @@ func TestBackpressure_UsesHighestLevel(t *testing.T) {
 		{[]overloadMetric{memory, log}, log.reason},
 		{[]overloadMetric{log, full}, full.reason},
 	} {
-		if got := worstOf(test.all); got.reason != test.want {
-			t.Errorf("worstOf(%v) = %q, want %q", test.all, got.reason, test.want)
+		if got := worstMetric(test.all); got.reason != test.want {
+			t.Errorf("worstMetric(%v) = %q, want %q", test.all, got.reason, test.want)
 		}
 	}
 }
@@ -31,9 +31,9 @@ func TestBackpressure_StopsSamplingWithNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		over := newLifecycle()
 		p := &backpressureController{replica: &Replica{lifecycle: over}} // sampling would panic without a log
-		p.arm()
+		p.scheduleSample()
 		time.Sleep(2 * sampleInterval)
-		if p.armed.Load() {
+		if p.sampleScheduled.Load() {
 			t.Error("a sample is still scheduled")
 		}
 	})

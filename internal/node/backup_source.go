@@ -72,14 +72,14 @@ func (r *Replica) WriteSnapshot(ctx context.Context, w io.Writer) (at store.Meta
 		return at, callError(err)
 	}
 
-	until := writerFunc(func(b []byte) (int, error) {
+	cancelable := writerFunc(func(b []byte) (int, error) {
 		if ctx.Err() != nil {
 			return 0, context.Cause(ctx)
 		}
 		return w.Write(b)
 	})
-	if at, _, err = r.storage.Backup(until); r.raft.Repair(ctx, err) { // Backup verifies before it writes
-		at, _, err = r.storage.Backup(until)
+	if at, _, err = r.storage.Backup(cancelable); r.raft.Repair(ctx, err) { // Backup verifies before it writes
+		at, _, err = r.storage.Backup(cancelable)
 	}
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -91,8 +91,8 @@ type writerFunc func(b []byte) (int, error)
 
 func (w writerFunc) Write(b []byte) (int, error) { return w(b) }
 
-// await waits up to a second for backups in progress to stop.
-func (s *backupSource) await() {
+// awaitWriters waits up to a second for backups in progress to stop.
+func (s *backupSource) awaitWriters() {
 	written := make(chan struct{})
 	go func() { // outlives the call only if a writer hangs
 		s.writing.Wait()

@@ -15,9 +15,9 @@ func (c *Config) WorkerLabels() []store.Pair {
 	return runspec.ReplaceLabel(c.Labels, runspec.BroadcastLabel, "1")
 }
 
-func (l workflowStepStore) BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error) {
+func (s workflowStepStore) BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error) {
 	for {
-		res, err := l.runs.peers.request(ctx, "", peerRequest{Broadcast: &l.run})
+		res, err := s.runs.peers.request(ctx, "", peerRequest{Broadcast: &s.run})
 		if err != nil {
 			return nil, callError(err)
 		}

@@ -15,7 +15,7 @@ import (
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if it has finished.
 func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 	for {
-		err := r.change(ctx, store.KindCancel, id)
+		err := r.proposeChange(ctx, store.KindCancel, id)
 		if err == nil {
 			r.awaitCanceledHandler(ctx, id)
 		}

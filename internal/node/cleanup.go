@@ -45,7 +45,7 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 
 	var errs []error
 	for _, c := range failed {
-		if err := r.change(ctx, store.KindRetryNow, c.Run); err != nil {
+		if err := r.proposeChange(ctx, store.KindRetryNow, c.Run); err != nil {
 			errs = append(errs, fmt.Errorf("step %q: %w", c.Name, err))
 		}
 	}

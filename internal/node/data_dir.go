@@ -89,7 +89,7 @@ func openDataDir(ctx context.Context, cfg *Config) (*dataDir, error) {
 		return nil, StorageError(err)
 	}
 	f := &dataDir{storage: db}
-	if f.id, err = resolveID(cfg, db.Configuration() != nil); err == nil {
+	if f.id, err = resolveNodeID(cfg, db.Configuration() != nil); err == nil {
 		f.journal, f.prior, err = OpenAttemptJournal(filepath.Join(cfg.Dir, journalFile))
 	}
 	if err != nil {
@@ -99,7 +99,7 @@ func openDataDir(ctx context.Context, cfg *Config) (*dataDir, error) {
 }
 
 func openMemory(cfg *Config) (f *dataDir, err error) {
-	f = &dataDir{id: cmp.Or(cfg.ID, newID())}
+	f = &dataDir{id: cmp.Or(cfg.ID, newNodeID())}
 	if cfg.Storage == nil {
 		f.storage = memstore.New(memstore.Options{})
 		return f, nil
@@ -127,34 +127,34 @@ func openDatabase(ctx context.Context, dir string) (*boltstore.Store, error) {
 	}
 }
 
-func newID() string { return "node-" + uuid.NewString()[:8] }
+func newNodeID() string { return "node-" + uuid.NewString()[:8] }
 
-// resolveID reads the directory's node ID, or writes one.
-func resolveID(cfg *Config, used bool) (string, error) {
+// resolveNodeID reads the directory's node ID, or writes one.
+func resolveNodeID(cfg *Config, hasData bool) (string, error) {
 	path := filepath.Join(cfg.Dir, IDFile)
-	kept, err := os.ReadFile(path)
+	stored, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("data directory: %w", err)
 	}
-	if id := strings.TrimSpace(string(kept)); id != "" {
+	if id := strings.TrimSpace(string(stored)); id != "" {
 		if cfg.ID != "" && cfg.ID != id {
 			return "", fmt.Errorf("data directory belongs to node %q, not %q: use that ID or omit it: %w", id, cfg.ID, store.ErrInvalid)
 		}
 		return id, nil
 	}
 
-	if cfg.ID == "" && used {
+	if cfg.ID == "" && hasData {
 		return "", fmt.Errorf("%w: file %s is missing", ErrCorrupt, path)
 	}
-	id := cmp.Or(cfg.ID, newID())
-	if err := writeID(path, id); err != nil {
+	id := cmp.Or(cfg.ID, newNodeID())
+	if err := writeNodeID(path, id); err != nil {
 		return "", fmt.Errorf("data directory: %w", err)
 	}
 	return id, nil
 }
 
-// writeID writes the node ID atomically. Opening the log later syncs the directory.
-func writeID(path, id string) error {
+// writeNodeID writes the node ID atomically. Opening the log later syncs the directory.
+func writeNodeID(path, id string) error {
 	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err

@@ -17,7 +17,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// diagnosticsCollector derives health warnings and gauges from the state and the dispatcher.
+// diagnosticsCollector derives health warnings and gauges from the state and the
+// dispatcher.
 type diagnosticsCollector struct {
 	replica  *Replica
 	runs     *RunService
@@ -25,10 +26,10 @@ type diagnosticsCollector struct {
 	log      *slog.Logger
 }
 
-// stalled describes the schedules, queues and runs that cannot make progress. Some
+// describeStalls describes the schedules, queues and runs that cannot make progress. Some
 // are visible only on the leader.
-func (d *diagnosticsCollector) stalled() []string {
-	var blocked, skipping, noUpstream, incompatible, unread, tripped []string
+func (d *diagnosticsCollector) describeStalls() []string {
+	var blocked, skipping, noUpstream, incompatible, undecodable, tripped []string
 	for _, u := range d.dispatch.StalledSchedules() {
 		blocked = append(blocked, fmt.Sprintf(message.ScheduleBlocked, u.Schedule, describeStall(u)))
 	}
@@ -40,10 +41,10 @@ func (d *diagnosticsCollector) stalled() []string {
 		noUpstream = append(noUpstream, fmt.Sprintf(message.ScheduleMissingUpstream, l.Schedule, l.After))
 	}
 	for run := range cluster.Walk(d.replica.raft, (*store.State).Misfits) {
-		incompatible = append(incompatible, fmt.Sprintf(message.StepsIncompatible, run.ID, FirstLine(errorOf(run))))
+		incompatible = append(incompatible, fmt.Sprintf(message.StepsIncompatible, run.ID, FirstLine(lastError(run))))
 	}
 	for u := range cluster.Walk(d.replica.raft, (*store.State).Unread) {
-		unread = append(unread, fmt.Sprintf(message.InputUndecodable, u.Runs, u.Task, FirstLine(u.Error)))
+		undecodable = append(undecodable, fmt.Sprintf(message.InputUndecodable, u.Runs, u.Task, FirstLine(u.Error)))
 	}
 	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
 		if q.TrippedKeys > 0 {
@@ -55,14 +56,14 @@ func (d *diagnosticsCollector) stalled() []string {
 		}
 	}
 
-	return slices.Concat(summarize(tripped, message.MoreBreakers), summarize(d.failedCanaries(), message.MoreCanaries), summarize(blocked, message.MoreBlockedSchedules),
-		d.blockedTicks(), d.unschedulable(), summarize(skipping, message.MoreSkippingSchedules), summarize(noUpstream, message.MoreMissingUpstream),
-		summarize(incompatible, message.MoreIncompatibleRuns), summarize(unread, message.MoreUndecodableTasks))
+	return slices.Concat(summarize(tripped, message.MoreBreakers), summarize(d.describeFailedCanaries(), message.MoreCanaries), summarize(blocked, message.MoreBlockedSchedules),
+		d.describeBlockedTicks(), d.describeUnschedulable(), summarize(skipping, message.MoreSkippingSchedules), summarize(noUpstream, message.MoreMissingUpstream),
+		summarize(incompatible, message.MoreIncompatibleRuns), summarize(undecodable, message.MoreUndecodableTasks))
 }
 
-// blockedTicks describes the schedules whose queued ticks wait for a quota. It
+// describeBlockedTicks describes the schedules whose queued ticks wait for a quota. It
 // returns nil on a follower.
-func (d *diagnosticsCollector) blockedTicks() (reasons []string) {
+func (d *diagnosticsCollector) describeBlockedTicks() (reasons []string) {
 	for _, t := range d.dispatch.BlockedTicks() {
 		format := message.TickAwaitsQueue
 		name, isTenant := t.Queue.OfTenant()
@@ -74,11 +75,11 @@ func (d *diagnosticsCollector) blockedTicks() (reasons []string) {
 	return summarize(reasons, message.MoreBlockedTicks)
 }
 
-// unschedulable describes pending runs that no live worker can execute. It returns
+// describeUnschedulable describes pending runs that no live worker can execute. It returns
 // nil on a follower.
-func (d *diagnosticsCollector) unschedulable() (reasons []string) {
-	for of, runs := range d.dispatch.Unschedulable() {
-		reasons = append(reasons, fmt.Sprintf(message.TaskUnschedulable, runs, of.Task, cmp.Or(of.Why, message.TaskNoHandler)))
+func (d *diagnosticsCollector) describeUnschedulable() (reasons []string) {
+	for group, runs := range d.dispatch.Unschedulable() {
+		reasons = append(reasons, fmt.Sprintf(message.TaskUnschedulable, runs, group.Task, cmp.Or(group.Why, message.TaskNoHandler)))
 	}
 	return summarize(reasons, message.MoreUnschedulableTasks)
 }
@@ -86,20 +87,20 @@ func (d *diagnosticsCollector) unschedulable() (reasons []string) {
 // logUnschedulable logs unschedulable runs once workers have had time to connect,
 // and then hourly. Such runs, as after renaming a task, never fail and would go unnoticed.
 func (d *diagnosticsCollector) logUnschedulable(ctx context.Context) {
-	for delay := lostAfter; clock.Sleep(ctx, delay); delay = time.Hour {
-		for _, reason := range d.unschedulable() {
+	for delay := workerLossTimeout; clock.Sleep(ctx, delay); delay = time.Hour {
+		for _, reason := range d.describeUnschedulable() {
 			d.log.Warn("no worker for pending runs", keyReason, reason)
 		}
 	}
 }
 
-func (d *diagnosticsCollector) failedCanaries() (over []string) {
+func (d *diagnosticsCollector) describeFailedCanaries() (reasons []string) {
 	for r := range cluster.Walk(d.replica.raft, (*store.State).Records) {
 		var c dispatch.CanaryRollout
 		if r.Space == dispatch.Canaries && json.Unmarshal(r.Data, &c) == nil && c.Over() {
-			over = append(over, fmt.Sprintf(message.CanaryStopped,
+			reasons = append(reasons, fmt.Sprintf(message.CanaryStopped,
 				c.Version, r.Key, c.Failed, FirstLine(c.Error)))
 		}
 	}
-	return over
+	return reasons
 }

@@ -33,9 +33,9 @@ func (d *diskMonitor) measure(r *Replica) {
 	d.latest.Store(&space)
 }
 
-// accept adds the size of e's inputs to the bytes that have yet to reach the disk.
+// addUnflushed adds the size of e's inputs to the bytes that have yet to reach the disk.
 // It returns true after each MiB, when the caller should recheck the disk space.
-func (d *diskMonitor) accept(e *store.Enqueue) (recheck bool) {
+func (d *diskMonitor) addUnflushed(e *store.Enqueue) (recheck bool) {
 	var size int64
 	for i := range e.Runs {
 		size += int64(len(e.Runs[i].Input))
@@ -68,7 +68,7 @@ func (d *diskMonitor) metric() *overloadMetric {
 	}
 	return &overloadMetric{
 		value: float64(reserve) / float64(available), yellow: 0.8, red: 1,
-		reason: fmt.Sprintf(message.DiskSpaceLow, available>>20, reserve>>20), wait: recoveryDelay,
+		reason: fmt.Sprintf(message.DiskSpaceLow, available>>20, reserve>>20), retryAfter: recoveryDelay,
 	}
 }
 

@@ -19,16 +19,16 @@ type IDGenerator struct{ last atomic.Uint64 }
 // call with an unknown outcome.
 //
 // IDs ascend even within a millisecond, unless the clock is set back by more than a second.
-func (m *IDGenerator) Next(at time.Time) store.RunID {
+func (g *IDGenerator) Next(at time.Time) store.RunID {
 	const perMilli = 1 << 12
 	now := uint64(max(at.UnixMilli(), 0)) * perMilli
 	for {
-		last := m.last.Load()
+		last := g.last.Load()
 		next := now
 		if last >= now && last-now < 1000*perMilli {
 			next = last + 1
 		}
-		if m.last.CompareAndSwap(last, next) {
+		if g.last.CompareAndSwap(last, next) {
 			return store.NewRunID(time.UnixMilli(int64(next/perMilli)), store.Entropy(uint16(next%perMilli), rand.Uint64()))
 		}
 	}
@@ -74,8 +74,8 @@ func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) 
 // of that check. If the state machine rejects the index as too old, enqueueOnce
 // checks again and retries.
 func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res store.Result, err error) {
-	for read := e.Named; ; read = true {
-		if read {
+	for checkIDs := e.Named; ; checkIDs = true {
+		if checkIDs {
 			if e, err = r.checkUnused(*e); err != nil {
 				return res, err
 			}
@@ -87,8 +87,8 @@ func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res sto
 				return
 			}
 			q, limit := st.Queue(res.Of), int(st.Bounds(res.Of).MaxWaiting)
-			if missing := q.Waiting + len(e.Runs) - limit; limit > 0 && missing > 0 { // otherwise it hit a rate limit, whose delay is exact
-				res.N = uint64(r.retryAfter.estimate(&q, missing, now))
+			if excess := q.Waiting + len(e.Runs) - limit; limit > 0 && excess > 0 { // otherwise it hit a rate limit, whose delay is exact
+				res.N = uint64(r.retryAfter.estimate(&q, excess, now))
 			}
 		})
 		if res.Code != store.OK {

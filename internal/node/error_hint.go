@@ -26,7 +26,7 @@ func IsCorruption(err error) bool {
 // WithRemedy adds a hint to run "escapement verify path" to a corruption error that has
 // no hint yet. Other errors are returned unchanged. path may be empty if unknown.
 func WithRemedy(err error, path string) error {
-	if _, named := errors.AsType[*ErrorWithHint](err); named || !IsCorruption(err) {
+	if _, hasHint := errors.AsType[*ErrorWithHint](err); hasHint || !IsCorruption(err) {
 		return err
 	}
 	return &ErrorWithHint{err, fmt.Sprintf("run `escapement verify %s` for recovery options", ShellQuote(cmp.Or(path, "DATA_DIR")))}

@@ -93,11 +93,11 @@ func callError(err error) error {
 	if errors.Is(err, cluster.ErrNoSession) { // a write while startup waits for a leader
 		return errStarting
 	}
-	if busy, ok := errors.AsType[*cluster.OverloadedError](err); ok {
-		return &OverloadedError{"", busy.What, busy.RetryAfter}
+	if overloaded, ok := errors.AsType[*cluster.OverloadedError](err); ok {
+		return &OverloadedError{"", overloaded.What, overloaded.RetryAfter}
 	}
-	if large, ok := errors.AsType[*cluster.TooLargeError](err); ok {
-		return requestTooLargeError{large}
+	if tooLarge, ok := errors.AsType[*cluster.TooLargeError](err); ok {
+		return requestTooLargeError{tooLarge}
 	}
 	if errors.Is(err, cluster.ErrStorage) { // the cause may be corruption
 		return StorageError(err)
@@ -128,8 +128,8 @@ func ResultError(res store.Result) error {
 		}
 		return store.ErrConflict
 	case store.CodeQuota:
-		of := store.Queue{Name: res.Of}
-		tenant, ok := of.OfTenant()
+		queue := store.Queue{Name: res.Of}
+		tenant, ok := queue.OfTenant()
 		if !ok {
 			tenant = ""
 		}
@@ -149,7 +149,7 @@ func ResultError(res store.Result) error {
 
 // StorageError maps database and log errors to this package's sentinels.
 func StorageError(err error) error {
-	for _, known := range [...]struct{ is, becomes error }{
+	for _, mapping := range [...]struct{ cause, sentinel error }{
 		{boltstore.ErrInUse, ErrInUse},
 		{boltstore.ErrNewer, ErrNewer},
 		{boltstore.ErrCorrupt, ErrCorrupt},
@@ -157,11 +157,11 @@ func StorageError(err error) error {
 		{cluster.ErrDamaged, ErrCorrupt},
 		{store.ErrFormat, ErrCorrupt},
 	} {
-		if errors.Is(err, known.becomes) {
+		if errors.Is(err, mapping.sentinel) {
 			break
 		}
-		if errors.Is(err, known.is) {
-			return fmt.Errorf("%w: %w", known.becomes, err)
+		if errors.Is(err, mapping.cause) {
+			return fmt.Errorf("%w: %w", mapping.sentinel, err)
 		}
 	}
 	return err

@@ -76,20 +76,20 @@ func (r *RunService) Follow(ctx context.Context, after uint64) iter.Seq2[store.P
 		}
 
 		for {
-			news := r.waiters.add(anyEvent) // subscribe before reading
+			applied := r.waiters.add(anyEvent) // subscribe before reading
 			more, err := read(ctx, r.Events), error(nil)
 			if more {
 				time.Sleep(followPause)
-				if _, err = r.receive(ctx, news, nil); ctx.Err() != nil { // cancellation takes precedence
+				if _, err = r.receive(ctx, applied, nil); ctx.Err() != nil { // cancellation takes precedence
 					err = context.Cause(ctx)
 				}
 			}
-			r.waiters.remove(anyEvent, news)
+			r.waiters.remove(anyEvent, applied)
 
 			if err != nil {
 				detached := context.WithoutCancel(ctx)
-				soon, cancel := context.WithTimeout(detached, followGrace)
-				_ = r.replica.Read(soon) // may time out without a leader
+				graceCtx, cancel := context.WithTimeout(detached, followGrace)
+				_ = r.replica.Read(graceCtx) // may time out without a leader
 				cancel()
 				last = r.replica.meta().Index
 				if read(detached, r.localEvents) {

@@ -34,18 +34,18 @@ func loadRun(load payloadLoader, r *store.Run) (*store.Run, error) {
 	if !r.Evicted() {
 		return r, nil
 	}
-	one := []*store.Run{r}
-	if err := load(one); err != nil {
+	runs := []*store.Run{r}
+	if err := load(runs); err != nil {
 		return nil, err
 	}
-	return one[0], nil
+	return runs[0], nil
 }
 
 // matchRun returns r if it matches q, and otherwise nil. If r's payloads were
 // evicted from memory, it loads them only when q searches for text, or when the
 // caller requests them by setting withPayloads.
-func matchRun(load payloadLoader, r *store.Run, q *store.Query, whole bool) (_ *store.Run, err error) {
-	if r.Evicted() && (whole || q.Text != "") {
+func matchRun(load payloadLoader, r *store.Run, q *store.Query, withPayloads bool) (_ *store.Run, err error) {
+	if r.Evicted() && (withPayloads || q.Text != "") {
 		withoutText := *q
 		if withoutText.Text = ""; !withoutText.Matches(r) {
 			return nil, nil

@@ -28,8 +28,8 @@ type RunStateExplanation struct {
 	SignalWait store.RunID // the step waiting for a signal, if any
 }
 
-// block records the named condition as the only reason that the run cannot start.
-func (e *RunStateExplanation) block(name, reason string) {
+// setBlocked records the named condition as the only reason that the run cannot start.
+func (e *RunStateExplanation) setBlocked(name, reason string) {
 	e.Reason, e.Gates = reason, []dispatch.RunStartCheckResult{{Name: name, Reason: reason}}
 }
 
@@ -60,12 +60,12 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 			e.Reason += strings.TrimPrefix(text, phase.String())
 		}
 	case run.State == store.Scheduled && r.pauseReason(run) != "":
-		e.block("paused", r.pauseReason(run))
+		e.setBlocked("paused", r.pauseReason(run))
 	case !run.DebouncedBehind().IsZero():
-		e.block("debounce", fmt.Sprintf(message.DebouncedBehind, run.DebouncedBehind()))
+		e.setBlocked("debounce", fmt.Sprintf(message.DebouncedBehind, run.DebouncedBehind()))
 		e.Gates[0].By = run.DebouncedBehind()
 	case waitsForSteps(run):
-		e.block("needs", r.dependencyReason(run)+r.unreadSignalReason(run))
+		e.setBlocked("needs", r.dependencyReason(run)+r.unreadSignalReason(run))
 		e.Gates[0].Until = r.waitDeadline(run)
 	case phase == store.Running:
 		e.Handler, _ = r.Progress(ctx, run)
@@ -78,7 +78,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 			e.Gates = []dispatch.RunStartCheckResult{{Name: gate, Reason: strings.TrimPrefix(waits, "; ")}}
 		}
 	case phase == store.Assigned:
-		e.block("due", message.RunAssigned)
+		e.setBlocked("due", message.RunAssigned)
 		e.Gates[0].Until = run.Due
 	default:
 		err = r.explainPending(ctx, e)
@@ -91,13 +91,13 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation) error {
 	run := e.Run
 	if reason := r.overlapReason(run); reason != "" {
-		e.block("overlap", reason)
+		e.setBlocked("overlap", reason)
 		return nil
 	}
 	if r.explainOrder(e) {
 		return nil
 	}
-	all, ahead, err := r.peers.gates(ctx, run)
+	all, ahead, err := r.peers.startConditions(ctx, run)
 	if err != nil {
 		return err
 	}
@@ -108,10 +108,10 @@ func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation)
 			explainDue(g, run)
 		}
 	}
-	closed := slices.IndexFunc(e.Gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open })
+	firstUnmet := slices.IndexFunc(e.Gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open })
 	switch {
-	case closed >= 0:
-		e.Reason = e.Gates[closed].Reason
+	case firstUnmet >= 0:
+		e.Reason = e.Gates[firstUnmet].Reason
 	case len(all) > 0:
 		e.Reason = message.RunAboutToStart
 	default: // no longer pending
@@ -127,7 +127,7 @@ func (r *RunService) explainOrder(e *RunStateExplanation) (blocked bool) {
 		run := st.LiveRun(e.Run.ID)
 		if blocked = run != nil && st.AwaitsTurn(run); blocked {
 			by, ahead := st.OrderedBehind(run)
-			e.block("order", fmt.Sprintf(message.KeyOrdered, run.Key, run.Spec.Queue, by))
+			e.setBlocked("order", fmt.Sprintf(message.KeyOrdered, run.Key, run.Spec.Queue, by))
 			e.Gates[0].By, e.Ahead = by, ahead
 		}
 	})
@@ -148,21 +148,22 @@ func (r *RunService) pauseReason(run *store.Run) (reason string) {
 	return reason
 }
 
-// stepsReason describes a running workflow's progress, or returns "" if all steps have finished.
+// stepsReason describes a running workflow's progress, or returns "" if all steps
+// have finished.
 func (r *RunService) stepsReason(run *store.Run) string {
 	if run.Steps() == nil {
 		return ""
 	}
 	var first *store.Run
-	var more, late int
-	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run); late = st.LateSteps(run.ID) })
+	var more, cleanupSteps int
+	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run); cleanupSteps = st.LateSteps(run.ID) })
 	if first == nil || first.Step.When != store.StepNow {
 		return ""
 	}
 	if run.More.Revived > 0 { // the total includes steps from before the retry, so omit it
-		return "; " + fmt.Sprintf(message.FinishesAfter, describeSteps(first, more-late))
+		return "; " + fmt.Sprintf(message.FinishesAfter, describeSteps(first, more-cleanupSteps))
 	}
-	all, open := int(run.Steps().Added)-late, more+1-late
+	all, open := int(run.Steps().Added)-cleanupSteps, more+1-cleanupSteps
 	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + retryReason(first)
 }
 
@@ -194,14 +195,14 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 	var first *store.Run
 	var more int
 	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run) })
-	which := describeSteps(first, more)
+	description := describeSteps(first, more)
 
 	steps := run.Steps()
 	switch {
 	case steps != nil && steps.Ending != 0 && len(steps.Revoked) > 0 && (first == nil || first.Step.When != store.StepNow):
 		return fmt.Sprintf(message.CleanupWaitsForHandler, steps.Revoked[0].Run)
 	case steps != nil && steps.Ending == store.Succeeded:
-		return fmt.Sprintf(message.HandlerReturned, which)
+		return fmt.Sprintf(message.HandlerReturned, description)
 	case steps != nil && steps.Ending != 0:
 		reason := finalMessages[steps.Ending]
 		if steps.Ending == store.Failed {
@@ -210,36 +211,36 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 			reason += strings.TrimPrefix(displayError(run), steps.Ending.String())
 		}
 		if first != nil && first.Step.When == store.StepUndo {
-			return reason + "; " + fmt.Sprintf(message.Compensating, which)
+			return reason + "; " + fmt.Sprintf(message.Compensating, description)
 		}
-		return reason + "; " + fmt.Sprintf(message.FinishesAfter, which)
+		return reason + "; " + fmt.Sprintf(message.FinishesAfter, description)
 	case steps != nil && len(steps.Awaits) > 0:
-		return fmt.Sprintf(message.WaitingFor, which)
+		return fmt.Sprintf(message.WaitingFor, description)
 	case run.Step.Kind == store.StepSignal && first == nil:
 		return fmt.Sprintf(message.WaitingForSignal, run.Spec.Task)
 	case run.Answer() != nil:
-		return fmt.Sprintf(message.SignalReceived, cmp.Or(run.Answer().By, "somebody"), which)
+		return fmt.Sprintf(message.SignalReceived, cmp.Or(run.Answer().By, "somebody"), description)
 	case run.Step.Kind == store.StepSleep:
 		return message.Sleeping
 	case run.Step.When != store.StepNow:
 		return message.StepDeferred
 	}
-	return fmt.Sprintf(message.DependsOn, which)
+	return fmt.Sprintf(message.DependsOn, description)
 }
 
 // describeSteps names the first workflow step, if known, and counts the rest.
 func describeSteps(first *store.Run, more int) string {
-	which, again := message.OtherSteps, ""
+	description, retryNote := message.OtherSteps, ""
 	if first != nil {
-		which, again = fmt.Sprintf(message.NamedStep, first.Step.Name), retryReason(first)
+		description, retryNote = fmt.Sprintf(message.NamedStep, first.Step.Name), retryReason(first)
 		if first.Step.Kind == store.StepSignal {
-			which = fmt.Sprintf(message.NamedSignal, first.Spec.Task)
+			description = fmt.Sprintf(message.NamedSignal, first.Spec.Task)
 		}
 	}
 	if more > 0 {
-		which = fmt.Sprintf(message.AndMore, which, more)
+		description = fmt.Sprintf(message.AndMore, description, more)
 	}
-	return which + again
+	return description + retryNote
 }
 
 // waitDeadline returns when a run's sleep or signal wait expires, in elapsed ns, or 0.
@@ -263,12 +264,12 @@ func (r *RunService) unreadSignalReason(run *store.Run) string {
 		return ""
 	}
 
-	requested := make(map[string]bool) // includes waits still blocked by dependencies
+	awaited := make(map[string]bool) // includes waits still blocked by dependencies
 	for step := range r.liveSteps(run.ID) {
-		requested[step.Spec.Task] = requested[step.Spec.Task] || step.Step.Kind == store.StepSignal
+		awaited[step.Spec.Task] = awaited[step.Spec.Task] || step.Step.Kind == store.StepSignal
 	}
 	for _, signal := range run.Steps().Signals {
-		if !requested[signal.Name] {
+		if !awaited[signal.Name] {
 			return fmt.Sprintf("; "+message.UnreadSignal, signal.Name)
 		}
 	}
@@ -285,9 +286,9 @@ func (r *RunService) openSignalWait(run *store.Run) store.RunID {
 		return run.ID
 	}
 
-	asks := false
-	r.replica.View(func(st *store.State) { asks = st.Asks(run.ID) })
-	if !asks { // avoid scanning a large workflow
+	awaitsSignal := false
+	r.replica.View(func(st *store.State) { awaitsSignal = st.Asks(run.ID) })
+	if !awaitsSignal { // avoid scanning a large workflow
 		return store.RunID{}
 	}
 	for step := range r.liveSteps(run.ID) {
@@ -378,9 +379,9 @@ var finalMessages = map[store.RunState]string{
 }
 
 // displayError returns the first line of a run's last error, worded for display.
-func displayError(run *store.Run) string { return message.Display(FirstLine(errorOf(run))) }
+func displayError(run *store.Run) string { return message.Display(FirstLine(lastError(run))) }
 
-func errorOf(run *store.Run) string {
+func lastError(run *store.Run) string {
 	if run.More == nil {
 		return ""
 	}

@@ -64,13 +64,13 @@ func (n *Node) Health() Health {
 	if meta.Leap != nil {
 		h.Reasons = append(h.Reasons, message.ClockUnverified)
 	}
-	if r := n.pressure.sample(); r != nil {
+	if r := n.backpressure.sample(); r != nil {
 		h.Pressure = r.level.String()
-		takes := message.SheddingLow
+		shedding := message.SheddingLow
 		if r.level == red {
-			takes = message.SheddingAll
+			shedding = message.SheddingAll
 		}
-		h.Reasons = append(h.Reasons, fmt.Sprintf(message.Backpressure, r.reason, takes))
+		h.Reasons = append(h.Reasons, fmt.Sprintf(message.Backpressure, r.reason, shedding))
 	}
 	h.Reasons = append(h.Reasons, unreachableVoters(n.Replica.raft.Members())...)
 	if n.cfg.Undeclared != nil {
@@ -81,7 +81,7 @@ func (n *Node) Health() Health {
 		h.Offsite, offsiteReasons = n.cfg.Offsite.Status()
 	}
 	h.Backup, backupReasons = n.backups.Status()
-	h.Reasons = slices.Concat(h.Reasons, backupReasons, offsiteReasons, n.background.reasons(), n.worker.stuck(), n.worker.stalled(st), n.diagnostics.stalled())
+	h.Reasons = slices.Concat(h.Reasons, backupReasons, offsiteReasons, n.background.failureMessages(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
 	n.healthChecks.Range(func(_, check any) bool {
 		h.Reasons = append(h.Reasons, check.(func() []string)()...)
 		return true
@@ -114,15 +114,15 @@ func unreachableVoters(members []cluster.Member) (reasons []string) {
 	const threshold = 10 * time.Second // tolerates restarts during a deploy
 
 	members = slices.DeleteFunc(members, func(m cluster.Member) bool { return !m.Voter })
-	spare := (len(members) - 1) / 2
+	tolerableFailures := (len(members) - 1) / 2
 	for _, m := range members {
 		if m.Silent >= threshold {
-			spare--
+			tolerableFailures--
 			reasons = append(reasons, fmt.Sprintf(message.NodeUnreachable, m.ID, time.Now().Add(-m.Silent).UTC().Format("2006-01-02 15:04:05 MST")))
 		}
 	}
 	for i := range reasons {
-		if spare <= 0 {
+		if tolerableFailures <= 0 {
 			reasons[i] += "; " + message.QuorumAtRisk
 		}
 	}
@@ -131,7 +131,7 @@ func unreachableVoters(members []cluster.Member) (reasons []string) {
 
 // AddHealthCheck adds f's messages to Health until the returned function is called.
 // f must not block.
-func (n *Node) AddHealthCheck(f func() []string) (end func()) {
+func (n *Node) AddHealthCheck(f func() []string) (remove func()) {
 	key := new(byte)
 	n.healthChecks.Store(key, f)
 	return func() { n.healthChecks.Delete(key) }

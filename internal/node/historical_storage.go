@@ -28,12 +28,14 @@ func (*pointInTimeStorage) Backup(io.Writer) (store.Meta, []byte, error) {
 }
 func (*pointInTimeStorage) Close() error { return nil }
 
-// existed reports whether r had finished by log index s.upTo.
-func (s *pointInTimeStorage) existed(r *store.Run) bool { return r.State.Final() && r.Index <= s.upTo }
+// hadFinished reports whether r had finished by log index s.upTo.
+func (s *pointInTimeStorage) hadFinished(r *store.Run) bool {
+	return r.State.Final() && r.Index <= s.upTo
+}
 
 func (s *pointInTimeStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
 	r, at, err := s.Storage.FinalRun(id)
-	if r != nil && !s.existed(r) {
+	if r != nil && !s.hadFinished(r) {
 		return nil, store.SegmentKey{}, nil
 	}
 	return r, at, err
@@ -45,7 +47,7 @@ func (s *pointInTimeStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2
 }
 
 // scan implements Runs. Unless withPayloads is set, the runs may lack their payloads.
-func (s *pointInTimeStorage) scan(ctx context.Context, q *store.Query, whole bool) iter.Seq2[*store.Run, error] {
+func (s *pointInTimeStorage) scan(ctx context.Context, q *store.Query, withPayloads bool) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		next, stop := iter.Pull2(s.finished(ctx, q))
 		defer stop()
@@ -64,7 +66,7 @@ func (s *pointInTimeStorage) scan(ctx context.Context, q *store.Query, whole boo
 				yield(nil, err)
 				return
 			}
-			r, err := matchRun(s.eviction.Load, live, q, whole)
+			r, err := matchRun(s.eviction.Load, live, q, withPayloads)
 			if !yieldFinishedAbove(live.ID) || (r != nil || err != nil) && !yield(r, err) {
 				return
 			}
@@ -78,12 +80,12 @@ func (s *pointInTimeStorage) finished(ctx context.Context, q *store.Query) iter.
 	if !q.Wants(store.Final) {
 		return func(func(*store.Run, error) bool) {}
 	}
-	ended := *q
-	ended.Retrying = false
-	if ended.States &= store.Final; ended.States == 0 {
-		ended.States = store.Final
+	finalQuery := *q
+	finalQuery.Retrying = false
+	if finalQuery.States &= store.Final; finalQuery.States == 0 {
+		finalQuery.States = store.Final
 	}
-	return filterRows(s.Storage.Runs(ctx, &ended), s.existed)
+	return filterRows(s.Storage.Runs(ctx, &finalQuery), s.hadFinished)
 }
 
 // Count scans the runs, because stored counts reflect the present.

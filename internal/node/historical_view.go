@@ -94,7 +94,7 @@ func (f fixedClock) Now() time.Time { return time.Time(f) }
 // historicalView returns a read-only node that serves state, the state as of time
 // t. It reads the history up to the given log index from n's storage.
 func (n *Node) historicalView(ctx context.Context, state *store.State, eviction *store.Eviction, index uint64, t time.Time) (*Node, error) {
-	p, err := newOfflineNode(ctx, n.cfg, &offlineNodeConfig{
+	view, err := newOfflineNode(ctx, n.cfg, &offlineNodeConfig{
 		id: n.Replica.id, state: state, clock: fixedClock(t),
 		storage:  &pointInTimeStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano(), eviction: eviction},
 		setup:    func(s *cluster.Setup) { s.Eviction = eviction },
@@ -103,15 +103,15 @@ func (n *Node) historicalView(ctx context.Context, state *store.State, eviction 
 	if err != nil {
 		return nil, err
 	}
-	p.live = n
-	for ses := range state.Sessions() {
-		if !ses.Ended && len(ses.Tasks) > 0 {
-			p.dispatch.Attach(ses.ID, noopWorker{}, ses.Tasks, int(ses.Slots))
-			p.dispatch.SetCapacity(ses.ID, int(ses.Slots), 0)
+	view.live = n
+	for session := range state.Sessions() {
+		if !session.Ended && len(session.Tasks) > 0 {
+			view.dispatch.Attach(session.ID, noopWorker{}, session.Tasks, int(session.Slots))
+			view.dispatch.SetCapacity(session.ID, int(session.Slots), 0)
 		}
 	}
-	p.Replica.View(func(st *store.State) { p.dispatch.Lead(st, true) })
-	return p, nil
+	view.Replica.View(func(st *store.State) { view.dispatch.Lead(st, true) })
+	return view, nil
 }
 
 // offlineNodeConfig configures a node that has no Raft log.
@@ -130,34 +130,34 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Nod
 	cfg.Dir, cfg.Backups, cfg.Clock = "", backup.Policy{}, s.clock
 	cfg.LogHandler, cfg.Meters, cfg.Tracers = slog.DiscardHandler, nil, nil
 	cfg.Failed, cfg.Recovered, cfg.Missed, cfg.Undeclared = nil, nil, nil, nil
-	p, err := New(cfg)
+	view, err := New(cfg)
 	if err != nil {
 		return nil, err
 	}
-	p.Replica.historical, p.Replica.id, p.Replica.storage = true, s.id, s.storage
-	p.runCtx, p.stop = context.WithCancel(context.WithoutCancel(ctx))
-	p.snapshots.runCtx = p.runCtx
-	p.Triggers.evaluator.Start(ctx)
-	p.waiters.close() // unfinished runs never finish here
+	view.Replica.historical, view.Replica.id, view.Replica.storage = true, s.id, s.storage
+	view.runCtx, view.stop = context.WithCancel(context.WithoutCancel(ctx))
+	view.snapshots.runCtx = view.runCtx
+	view.Triggers.evaluator.Start(ctx)
+	view.waiters.close() // unfinished runs never finish here
 
 	dispatchCfg := dispatch.Config{
-		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: p.log, LostAfter: lostAfter,
-		Now:     func() (wall, elapsed int64) { return p.Replica.raft.Now() },
-		Compile: p.Triggers.compile,
+		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: view.log, LostAfter: workerLossTimeout,
+		Now:     func() (wall, elapsed int64) { return view.Replica.raft.Now() },
+		Compile: view.Triggers.compile,
 	}
 	s.dispatch(&dispatchCfg)
-	p.connect(dispatch.New(dispatchCfg))
+	view.setDispatcher(dispatch.New(dispatchCfg))
 
-	setup := cluster.Setup{ID: p.Replica.id, Storage: p.Replica.storage, Clock: cfg.Clock, Logger: p.log}
+	setup := cluster.Setup{ID: view.Replica.id, Storage: view.Replica.storage, Clock: cfg.Clock, Logger: view.log}
 	if s.setup != nil {
 		s.setup(&setup)
 	}
-	if p.Replica.raft, err = cluster.Still(ctx, setup, s.state, errReadOnly); err != nil {
+	if view.Replica.raft, err = cluster.Still(ctx, setup, s.state, errReadOnly); err != nil {
 		return nil, err
 	}
-	p.lifecycle.phase = running
-	close(p.lifecycle.ready)
-	return p, nil
+	view.lifecycle.phase = running
+	close(view.lifecycle.ready)
+	return view, nil
 }
 
 // noopWorker stands in for a worker in a point-in-time view, so that Explain can

@@ -20,12 +20,12 @@ import (
 // network session. It also serves the leader's end of sessions, which even a single
 // node needs for remote workers.
 type leaderConnector struct {
-	replica *Replica
-	worker  *localWorker
-	log     *slog.Logger
-	server  *session.Server
-	client  *session.Client // nil on a single node or one without a worker
-	woken   chan struct{}   // signaled when the leader may have changed
+	replica       *Replica
+	worker        *localWorker
+	log           *slog.Logger
+	server        *session.Server
+	client        *session.Client // nil on a single node or one without a worker
+	leaderChanged chan struct{}   // signaled when the leader may have changed
 
 	serving     context.Context //nolint:containedctx // canceled when shutdown begins
 	stopServing context.CancelFunc
@@ -38,7 +38,7 @@ type leaderConnector struct {
 }
 
 func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *leaderConnector {
-	l := &leaderConnector{replica: r, worker: h, log: log, woken: make(chan struct{}, 1)}
+	l := &leaderConnector{replica: r, worker: h, log: log, leaderChanged: make(chan struct{}, 1)}
 	l.serving, l.stopServing = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by stepDown
 	l.server = session.NewServer(session.ServerConfig{
 		Dispatcher: h.dispatch, Term: l.term.Load, View: r.View,
@@ -47,61 +47,61 @@ func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *leaderCon
 	return l
 }
 
-// open creates the worker pool's client for the leader. The pool and its session
+// newClient creates the worker pool's client for the leader. The pool and its session
 // must exist.
-func (l *leaderConnector) open() *session.Client {
-	l.client = session.NewClient(session.ClientConfig{
-		Dial:    l.dialLeader,
-		Session: func() uint64 { return l.worker.session },
-		Pool:    l.worker.pool,
-		Tasks:   slices.Sorted(maps.Keys(l.worker.cfg.Handlers)),
-		Slots:   l.worker.cfg.Slots,
-		Now:     l.replica.clock.Now,
-		Logger:  l.log,
+func (c *leaderConnector) newClient() *session.Client {
+	c.client = session.NewClient(session.ClientConfig{
+		Dial:    c.dialLeader,
+		Session: func() uint64 { return c.worker.session },
+		Pool:    c.worker.pool,
+		Tasks:   slices.Sorted(maps.Keys(c.worker.cfg.Handlers)),
+		Slots:   c.worker.cfg.Slots,
+		Now:     c.replica.clock.Now,
+		Logger:  c.log,
 	})
-	return l.client
+	return c.client
 }
 
-func (l *leaderConnector) dialLeader(ctx context.Context) (session.Conn, error) {
-	conn, err := l.replica.raft.DialLeader(ctx)
+func (c *leaderConnector) dialLeader(ctx context.Context) (session.Conn, error) {
+	conn, err := c.replica.raft.DialLeader(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return session.NewConn(conn, 0), nil
 }
 
-// lead records a leadership change, under the state lock. term is 0 if this node
+// setLeaderTerm records a leadership change, under the state lock. term is 0 if this node
 // does not lead.
-func (l *leaderConnector) lead(term uint64) {
-	l.mu.Lock()
-	if l.endTerm != nil {
-		l.endTerm()
-		l.termCtx, l.endTerm = nil, nil
+func (c *leaderConnector) setLeaderTerm(term uint64) {
+	c.mu.Lock()
+	if c.endTerm != nil {
+		c.endTerm()
+		c.termCtx, c.endTerm = nil, nil
 	}
 	if term != 0 {
-		l.termCtx, l.endTerm = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by the next call, which shutdown guarantees
+		c.termCtx, c.endTerm = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by the next call, which shutdown guarantees
 	}
-	l.mu.Unlock()
-	l.term.Store(term)
-	l.wake()
+	c.mu.Unlock()
+	c.term.Store(term)
+	c.wake()
 }
 
 // wake signals the run loop that the leader may have changed.
-func (l *leaderConnector) wake() { wake(l.woken) }
+func (c *leaderConnector) wake() { wake(c.leaderChanged) }
 
 // serve handles another node's worker session.
-func (l *leaderConnector) serve(ctx context.Context, conn net.Conn, from string) {
-	if err := l.serveStream(ctx, session.NewConn(conn, 0)); err != nil {
-		l.log.Debug("worker session ended", keyPeer, from, keyError, err)
+func (c *leaderConnector) serve(ctx context.Context, conn net.Conn, from string) {
+	if err := c.serveStream(ctx, session.NewConn(conn, 0)); err != nil {
+		c.log.Debug("worker session ended", keyPeer, from, keyError, err)
 	}
 }
 
 // serveStream handles a worker session until ctx is done, the stream closes or
 // leadership is lost.
-func (l *leaderConnector) serveStream(ctx context.Context, line session.Conn) error {
-	l.mu.Lock()
-	termCtx := l.termCtx
-	l.mu.Unlock()
+func (c *leaderConnector) serveStream(ctx context.Context, conn session.Conn) error {
+	c.mu.Lock()
+	termCtx := c.termCtx
+	c.mu.Unlock()
 	if termCtx == nil {
 		return cluster.ErrNotLeader
 	}
@@ -110,47 +110,47 @@ func (l *leaderConnector) serveStream(ctx context.Context, line session.Conn) er
 	defer cancel()
 	stop := context.AfterFunc(termCtx, cancel) //nolint:contextcheck // merges two contexts
 	defer stop()
-	return l.server.Serve(ctx, line)
+	return c.server.Serve(ctx, conn)
 }
 
 // run keeps the worker pool connected to the leader until ctx is done.
-func (l *leaderConnector) run(ctx context.Context) {
+func (c *leaderConnector) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		if l.term.Load() == 0 {
-			l.attachRemote(ctx)
+		if c.term.Load() == 0 {
+			c.attachRemote(ctx)
 			continue
 		}
-		l.worker.pool.StartUntil(time.Time{})
-		l.worker.attach()
-		read := time.NewTicker(time.Second) // the heartbeat interval of remote sessions
-		for l.term.Load() != 0 && ctx.Err() == nil {
+		c.worker.pool.StartUntil(time.Time{})
+		c.worker.attach()
+		heartbeat := time.NewTicker(time.Second) // the heartbeat interval of remote sessions
+		for c.term.Load() != 0 && ctx.Err() == nil {
 			select {
-			case <-l.woken:
-			case <-read.C:
-				l.worker.dispatch.SetHealth(l.worker.session, l.worker.pool.Health())
+			case <-c.leaderChanged:
+			case <-heartbeat.C:
+				c.worker.dispatch.SetHealth(c.worker.session, c.worker.pool.Health())
 			case <-ctx.Done():
 			}
 		}
-		read.Stop()
-		l.worker.dispatch.Detach(l.worker.session)
+		heartbeat.Stop()
+		c.worker.dispatch.Detach(c.worker.session)
 	}
 }
 
 // attachRemote keeps the worker pool attached to a remote leader until this node is
 // the leader.
-func (l *leaderConnector) attachRemote(ctx context.Context) {
+func (c *leaderConnector) attachRemote(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
-	var kept sync.WaitGroup
-	kept.Go(func() { l.client.Run(ctx) })
-	for l.term.Load() == 0 && ctx.Err() == nil {
+	var wg sync.WaitGroup
+	wg.Go(func() { c.client.Run(ctx) })
+	for c.term.Load() == 0 && ctx.Err() == nil {
 		select {
-		case <-l.woken:
-			l.client.Redial()
+		case <-c.leaderChanged:
+			c.client.Redial()
 		case <-ctx.Done():
 		}
 	}
 	cancel()
-	kept.Wait()
+	wg.Wait()
 }
 
 // retire asks the leader to stop leasing runs to this node's worker pool. The pool
@@ -158,19 +158,19 @@ func (l *leaderConnector) attachRemote(ctx context.Context) {
 //
 // The request may continue in the background. The returned function aborts it and
 // waits for it to end. cancel must be the cancel function of ctx.
-func (l *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
-	if l.client == nil {
+func (c *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
+	if c.client == nil {
 		return func() {}
 	}
 	retired := make(chan struct{})
 	go func() {
 		defer close(retired)
-		_ = l.client.Retire(ctx)
+		_ = c.client.Retire(ctx)
 	}()
-	if l.term.Load() == 0 {
+	if c.term.Load() == 0 {
 		<-retired
 	} else {
-		_ = l.retireSession(ctx, l.worker.session) // the leadership transfer reports the same error
+		_ = c.retireSession(ctx, c.worker.session) // the leadership transfer reports the same error
 	}
 	return func() { cancel(); <-retired }
 }
@@ -180,10 +180,10 @@ func (l *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc)
 //
 // Once it returns, the session gets no further leases, so the worker can release
 // all that it has not started.
-func (l *leaderConnector) retireSession(ctx context.Context, session uint64) error {
-	_, err := l.replica.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
+func (c *leaderConnector) retireSession(ctx context.Context, session uint64) error {
+	_, err := c.replica.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	if err != nil {
 		return err
 	}
-	return l.worker.dispatch.AwaitDeliveries(ctx)
+	return c.worker.dispatch.AwaitDeliveries(ctx)
 }

@@ -125,7 +125,7 @@ func (l *lifecycle) status() (lifecyclePhase, string) {
 // passed to stop is canceled once any caller's ctx is done.
 func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop func(drain context.Context)) error {
 	inHandler := worker.InHandler()
-	if _, bounded := ctx.Deadline(); inHandler && !bounded {
+	if _, hasDeadline := ctx.Deadline(); inHandler && !hasDeadline {
 		return ErrInHandler
 	}
 
@@ -139,7 +139,7 @@ func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop f
 
 	// Stop waiting when ctx is done in two cases: an aborted Start cleans up
 	// regardless of ctx, and a handler cannot wait for itself.
-	leave := inHandler || l.phase == starting
+	returnOnCancel := inHandler || l.phase == starting
 	switch l.phase {
 	case starting:
 		l.phase = stopping // Start cleans up
@@ -158,7 +158,7 @@ func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop f
 		unhook := context.AfterFunc(ctx, func() { cancelDrain(context.Cause(ctx)) })
 		defer unhook()
 	}
-	if !leave {
+	if !returnOnCancel {
 		<-l.done
 		return l.err
 	}

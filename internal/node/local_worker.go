@@ -45,78 +45,78 @@ type localWorker struct {
 }
 
 // openSession releases the previous process's unstarted runs and opens a new session.
-func (h *localWorker) openSession(ctx context.Context) error {
-	if err := h.releaseUnstarted(ctx); err != nil {
+func (w *localWorker) openSession(ctx context.Context) error {
+	if err := w.releaseUnstarted(ctx); err != nil {
 		return err
 	}
 	var err error
-	if h.session, err = h.replica.raft.OpenSession(ctx, h.sessionRequest()); err != nil || h.journal == nil {
+	if w.session, err = w.replica.raft.OpenSession(ctx, w.sessionRequest()); err != nil || w.journal == nil {
 		return err
 	}
-	return h.journal.SetSession(h.session)
+	return w.journal.SetSession(w.session)
 }
 
 // releaseUnstarted requeues the runs that the previous process had leased but,
 // according to its [AttemptJournal], never started. It covers only runs that would
 // otherwise fail permanently because of the crash, such as at-most-once runs.
-func (h *localWorker) releaseUnstarted(ctx context.Context) error {
-	if h.prior == nil || h.prior.Session == 0 {
+func (w *localWorker) releaseUnstarted(ctx context.Context) error {
+	if w.prior == nil || w.prior.Session == 0 {
 		return nil
 	}
-	release := &store.Complete{Session: h.prior.Session}
-	for r := range cluster.Walk(h.replica.raft, (*store.State).LeasedRuns) {
-		if r.Session == h.prior.Session && r.Spec.LastChance(r.Crashes) && !h.prior.Started(r.Fence) {
+	release := &store.Complete{Session: w.prior.Session}
+	for r := range cluster.Walk(w.replica.raft, (*store.State).LeasedRuns) {
+		if r.Session == w.prior.Session && r.Spec.LastChance(r.Crashes) && !w.prior.Started(r.Fence) {
 			release.Reports = append(release.Reports, store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeReleased})
 		}
 	}
 	if len(release.Reports) == 0 {
 		return nil
 	}
-	_, err := h.replica.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: release})
+	_, err := w.replica.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: release})
 	return err
 }
 
-func (h *localWorker) sessionRequest() store.OpenSession {
-	open := store.OpenSession{Node: h.replica.id, App: h.cfg.App, Gen: h.cfg.Generation}
-	handled := slices.Sorted(maps.Keys(h.cfg.Handlers))
-	requested := slices.Clone(h.cfg.Tasks)
-	if h.cfg.hasWorker() {
-		open.Tasks, open.Slots, open.Packs = handled, uint32(min(h.cfg.Slots, math.MaxInt32)), h.cfg.Batches
-		open.Labels, open.Resources = h.cfg.WorkerLabels(), h.cfg.Resources
+func (w *localWorker) sessionRequest() store.OpenSession {
+	open := store.OpenSession{Node: w.replica.id, App: w.cfg.App, Gen: w.cfg.Generation}
+	handled := slices.Sorted(maps.Keys(w.cfg.Handlers))
+	enqueued := slices.Clone(w.cfg.Tasks)
+	if w.cfg.hasWorker() {
+		open.Tasks, open.Slots, open.Packs = handled, uint32(min(w.cfg.Slots, math.MaxInt32)), w.cfg.Batches
+		open.Labels, open.Resources = w.cfg.WorkerLabels(), w.cfg.Resources
 	} else {
-		requested = append(requested, handled...)
+		enqueued = append(enqueued, handled...)
 	}
 
-	open.Uses = slices.Compact(slices.Sorted(slices.Values(h.cfg.HandlerQueues)))
-	slices.Sort(requested)
-	open.Asks = slices.DeleteFunc(slices.Compact(requested), func(name string) bool { return slices.Contains(open.Tasks, name) })
+	open.Uses = slices.Compact(slices.Sorted(slices.Values(w.cfg.HandlerQueues)))
+	slices.Sort(enqueued)
+	open.Asks = slices.DeleteFunc(slices.Compact(enqueued), func(name string) bool { return slices.Contains(open.Tasks, name) })
 	return open
 }
 
 // open creates the worker pool, which gets no runs until it is attached.
-func (h *localWorker) open(ctx context.Context) error {
-	if !h.cfg.hasWorker() {
+func (w *localWorker) open(ctx context.Context) error {
+	if !w.cfg.hasWorker() {
 		return nil
 	}
-	cfg := h.cfg.Pool(h.tel)
-	cfg.Log = h.logSender
-	if h.journal != nil {
+	cfg := w.cfg.Pool(w.tel)
+	cfg.Log = w.logSender
+	if w.journal != nil {
 		for task, f := range cfg.Handlers {
-			cfg.Handlers[task] = h.journaled(f)
+			cfg.Handlers[task] = w.withJournal(f)
 		}
 	}
-	cfg.Checkpoint = h.replica.Checkpoint
-	reporting := h.stalls.Loop("reporting results")
+	cfg.Checkpoint = w.replica.Checkpoint
+	reporting := w.stalls.Loop("reporting results")
 	cfg.Report = func(ctx context.Context, reports []store.Report) error {
 		return reporting.Try(func() error {
-			_, err := h.replica.Report(ctx, h.session, reports)
+			_, err := w.replica.Report(ctx, w.session, reports)
 			return err
 		})
 	}
-	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
-		return h.permits.yield(ctx, h.replica, r, back)
+	cfg.Yield = func(ctx context.Context, r *store.Run, resume <-chan struct{}) error {
+		return w.permits.yield(ctx, w.replica, r, resume)
 	}
-	cfg.OnCapacity = func(int) { h.offer() }
+	cfg.OnCapacity = func(int) { w.reportCapacity() }
 	pool, err := worker.New(cfg)
 	if err != nil {
 		return err
@@ -126,35 +126,35 @@ func (h *localWorker) open(ctx context.Context) error {
 	if err := pool.Open(ctx); err != nil {
 		return err
 	}
-	h.pool = pool
+	w.pool = pool
 	return nil
 }
 
-func (h *localWorker) attach() {
-	h.dispatch.Attach(h.session, workerPoolAdapter{h.pool}, slices.Collect(maps.Keys(h.cfg.Handlers)), h.cfg.Slots)
-	h.offer()
+func (w *localWorker) attach() {
+	w.dispatch.Attach(w.session, workerPoolAdapter{w.pool}, slices.Collect(maps.Keys(w.cfg.Handlers)), w.cfg.Slots)
+	w.reportCapacity()
 }
 
-// offer reports worker capacity to the local and the leader's dispatcher.
-func (h *localWorker) offer() {
-	if !h.replica.singleNode {
-		h.client.NotifyCapacity()
+// reportCapacity reports worker capacity to the local and the leader's dispatcher.
+func (w *localWorker) reportCapacity() {
+	if !w.replica.singleNode {
+		w.client.NotifyCapacity()
 	}
-	h.dispatch.SetSlots(h.session, h.pool.Slots())
-	h.dispatch.SetCapacity(h.session, h.pool.Capacity(), h.pool.Reserved())
+	w.dispatch.SetSlots(w.session, w.pool.Slots())
+	w.dispatch.SetCapacity(w.session, w.pool.Capacity(), w.pool.Reserved())
 }
 
 // cancelWhenParked cancels all attempts if the node stops permanently, as after
 // removal from the cluster. Their results could not be committed, and other nodes
 // rerun them.
-func (h *localWorker) cancelWhenParked(ctx context.Context) {
+func (w *localWorker) cancelWhenParked(ctx context.Context) {
 	select {
-	case <-h.replica.raft.Parked():
+	case <-w.replica.raft.Parked():
 	case <-ctx.Done():
 		return
 	}
-	for _, held := range h.pool.Held() {
-		h.pool.Cancel(held.Run, held.Fence, worker.ErrLeaseLost)
+	for _, lease := range w.pool.Held() {
+		w.pool.Cancel(lease.Run, lease.Fence, worker.ErrLeaseLost)
 	}
 }
 
@@ -167,52 +167,52 @@ const leaderlessDrainTimeout = 10 * time.Second
 // When a whole cluster shuts down, the last nodes have no quorum. Once their
 // handlers have returned they eventually discard the uncommitted results, and those
 // runs execute again.
-func (h *localWorker) drain(ctx context.Context) error {
-	if h.replica.singleNode {
-		return h.pool.Drain(ctx)
+func (w *localWorker) drain(ctx context.Context) error {
+	if w.replica.singleNode {
+		return w.pool.Drain(ctx)
 	}
 
-	ctx, giveUp := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		for since := time.Now(); clock.Sleep(ctx, time.Second); {
-			if h.replica.raft.Status().LeaderID != "" || h.pool.Running() > 0 {
+			if w.replica.raft.Status().LeaderID != "" || w.pool.Running() > 0 {
 				since = time.Now()
 			}
 			if time.Since(since) >= leaderlessDrainTimeout {
-				giveUp(cluster.ErrNotLeader)
+				cancel(cluster.ErrNotLeader)
 			}
 		}
 	})
 
-	err := h.pool.Drain(ctx)
-	giveUp(nil)
+	err := w.pool.Drain(ctx)
+	cancel(nil)
 	watching.Wait()
 	return err
 }
 
-// running returns the progress of a run's local handler, or of all handlers if id is zero.
-func (h *localWorker) running(id store.RunID) []worker.Running {
-	if h.pool == nil {
+// progress returns the progress of a run's local handler, or of all handlers if id is zero.
+func (w *localWorker) progress(id store.RunID) []worker.Running {
+	if w.pool == nil {
 		return nil
 	}
 	if id.IsZero() {
-		return h.pool.Snapshot().Running
+		return w.pool.Snapshot().Running
 	}
-	if at, ok := h.pool.Find(id); ok {
+	if at, ok := w.pool.Find(id); ok {
 		return []worker.Running{at}
 	}
 	return nil
 }
 
 // logUnreachableLimits warns about queue limits that exceed a single node's concurrency.
-func (h *localWorker) logUnreachableLimits() {
-	if h.pool == nil || !h.replica.singleNode {
+func (w *localWorker) logUnreachableLimits() {
+	if w.pool == nil || !w.replica.singleNode {
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(h.cfg.Queues)) {
-		if limit := h.cfg.Queues[name].Limit; limit > uint32(h.cfg.Slots) {
-			h.log.Warn("queue concurrency limit exceeds this node's worker concurrency: raise WithConcurrency", keyQueue, name, keyLimit, limit, keySlots, h.cfg.Slots)
+	for _, name := range slices.Sorted(maps.Keys(w.cfg.Queues)) {
+		if limit := w.cfg.Queues[name].Limit; limit > uint32(w.cfg.Slots) {
+			w.log.Warn("queue concurrency limit exceeds this node's worker concurrency: raise WithConcurrency", keyQueue, name, keyLimit, limit, keySlots, w.cfg.Slots)
 		}
 	}
 }
@@ -243,19 +243,19 @@ func (w workerPoolAdapter) Preempt(run *store.Run, fence uint64) {
 	w.pool.Cancel(run.ID, fence, worker.ErrPreempted)
 }
 
-// journaled wraps f to record the start of an attempt in the [AttemptJournal]. Runs
+// withJournal wraps f to record the start of an attempt in the [AttemptJournal]. Runs
 // that can be retried after a crash need no record and skip the journal.
-func (h *localWorker) journaled(f worker.Handler) worker.Handler {
+func (w *localWorker) withJournal(f worker.Handler) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		if r := x.Run(); !r.Spec.LastChance(r.Crashes) {
 			return f(ctx, x)
 		}
-		permit, err := h.journal.Begin(x.Fence())
+		slot, err := w.journal.Begin(x.Fence())
 		if err != nil {
-			h.log.Warn("run postponed: cannot record its start on disk", keyRun, x.ID(), keyError, err)
+			w.log.Warn("run postponed: cannot record its start on disk", keyRun, x.ID(), keyError, err)
 			return nil, worker.Snooze(time.Second)
 		}
-		defer h.journal.End(permit)
+		defer w.journal.End(slot)
 		return f(ctx, x)
 	}
 }

@@ -58,11 +58,11 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 	if x := worker.Current(ctx); x != nil {
 		resume = x.Yield() //nolint:contextcheck // uses the attempt's context
 	}
-	err := l.runs.Enqueue(waiting, store.Locks, l.lockRun(id, name))
+	err := l.runs.Enqueue(waiting, store.Locks, l.newLockRun(id, name))
 	if err == nil {
 		_, err = l.runs.Await(waiting, id)
 	}
-	if _, still := l.waiting.LoadAndDelete(id); still {
+	if _, stillWaiting := l.waiting.LoadAndDelete(id); stillWaiting {
 		lock.Unlock()
 		_ = resume(ctx)
 		l.tryGo(func(ctx context.Context) { _ = l.runs.Cancel(ctx, id) }) // if this fails, holdLock releases the lock at once
@@ -80,8 +80,8 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 	return lock, nil
 }
 
-// lockRun builds the run that represents a distributed lock for this process.
-func (l *LockService) lockRun(id store.RunID, name string) *store.Enqueue {
+// newLockRun builds the run that represents a distributed lock for this process.
+func (l *LockService) newLockRun(id store.RunID, name string) *store.Enqueue {
 	spec := &store.Spec{
 		Task: store.Locks, Queue: store.Locks, Tenant: store.Locks, Priority: store.Normal, Exclusive: true,
 		Retry:  store.Retry{Factor: 1, Attempts: 1},
@@ -95,11 +95,11 @@ type lockWaiter struct {
 	endWait context.CancelCauseFunc
 }
 
-// hold is the handler of the run that represents a distributed lock. It wakes the
+// holdLock is the handler of the run that represents a distributed lock. It wakes the
 // caller of Lock and blocks until Unlock.
-func (l *LockService) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
-	found, waits := l.waiting.LoadAndDelete(x.ID())
-	if !waits {
+func (l *LockService) holdLock(ctx context.Context, x *worker.Execution) ([]byte, error) {
+	found, isWaiting := l.waiting.LoadAndDelete(x.ID())
+	if !isWaiting {
 		return nil, nil // the caller gave up
 	}
 	lock := found.(lockWaiter)

@@ -37,20 +37,20 @@ type Node struct {
 	log       *slog.Logger
 	lifecycle *lifecycle
 
-	alarm       *clock.Timer
-	dispatch    *dispatch.Dispatcher
-	worker      *localWorker
-	link        *leaderConnector
-	waiters     *runWaiters
-	permits     *concurrencyPermitTracker
-	pressure    *backpressureController
-	logs        *runLogService
-	snapshots   *backupSource
-	backups     *backup.Service
-	alerts      *alertQueue // nil if no callbacks are configured
-	events      *eventRecorder
-	diagnostics *diagnosticsCollector
-	background  backgroundTaskGroup
+	alarm        *clock.Timer
+	dispatch     *dispatch.Dispatcher
+	worker       *localWorker
+	connector    *leaderConnector
+	waiters      *runWaiters
+	permits      *concurrencyPermitTracker
+	backpressure *backpressureController
+	logs         *runLogService
+	snapshots    *backupSource
+	backups      *backup.Service
+	alerts       *alertQueue // nil if no callbacks are configured
+	events       *eventRecorder
+	diagnostics  *diagnosticsCollector
+	background   backgroundTaskGroup
 
 	observedLeader atomic.Pointer[observedLeader]
 	healthChecks   sync.Map            // of func() []string; see AddHealthCheck
@@ -70,11 +70,11 @@ func New(cfg Config) (*Node, error) {
 	}
 	n := &Node{
 		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(), throttle: newThrottle(),
-		waiters: &runWaiters{missed: make(chan struct{}, 1)}, permits: new(concurrencyPermitTracker),
+		waiters: &runWaiters{rescan: make(chan struct{}, 1)}, permits: new(concurrencyPermitTracker),
 	}
 	replica := &Replica{id: cfg.ID, singleNode: cfg.Cluster == nil, app: cfg.author(), clock: cfg.Clock, lifecycle: n.lifecycle}
 	n.Replica = replica
-	n.pressure = &backpressureController{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
+	n.backpressure = &backpressureController{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
 	stalls := new(stall.Tracker)
@@ -94,7 +94,7 @@ func New(cfg Config) (*Node, error) {
 	n.Locks = &LockService{runs: n.Runs, worker: n.worker, tryGo: n.TryGo}
 	if cfg.hasWorker() {
 		n.cfg.Handlers = maps.Clone(cfg.Handlers)
-		n.cfg.Handlers[store.Locks] = n.Locks.hold
+		n.cfg.Handlers[store.Locks] = n.Locks.holdLock
 	}
 
 	n.snapshots = &backupSource{replica: replica, lifecycle: n.lifecycle, log: n.log, onDisk: cfg.Dir != ""}
@@ -153,14 +153,14 @@ type lifecycleStep struct {
 // Start opens the node and returns once it is ready. ctx limits only startup. On
 // error, everything is closed again.
 func (n *Node) Start(ctx context.Context) error {
-	opening, abort := context.WithCancel(ctx)
+	startCtx, abort := context.WithCancel(ctx)
 	defer abort()
 	if err := n.lifecycle.beginStart(abort); err != nil {
 		return err
 	}
 
 	n.tel.Start()
-	err := n.runSteps(opening, n.startupSteps())
+	err := n.runSteps(startCtx, n.startupSteps())
 	err = n.lifecycle.finishStart(err, func() {
 		if n.alerts != nil {
 			n.alerts.start(ctx) // only now, since callbacks may call the scheduler
@@ -220,12 +220,12 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	}
 	return n.lifecycle.shutdown(ctx, n.tel.Close, func(drain context.Context) {
 		n.logStopping(ctx)
-		go n.finish(drain) // Shutdown waits for it
+		go n.finishShutdown(drain) // Shutdown waits for it
 	})
 }
 
-// finish shuts down a running node. ctx limits the drain.
-func (n *Node) finish(ctx context.Context) {
+// finishShutdown shuts down a running node. ctx limits the drain.
+func (n *Node) finishShutdown(ctx context.Context) {
 	err := n.close(ctx)
 	n.log.Info("scheduler stopped", keyNode, n.Replica.id)
 	n.lifecycle.markStopped(errors.Join(err, n.tel.Close()))
@@ -236,8 +236,8 @@ func (n *Node) logStopping(ctx context.Context) {
 	if pool := n.worker.pool; pool != nil {
 		attrs = append(attrs, keyHandlers, pool.Running())
 	}
-	if end, bounded := ctx.Deadline(); bounded {
-		attrs = append(attrs, keyWithin, max(time.Until(end), 0).Round(time.Millisecond))
+	if deadline, hasDeadline := ctx.Deadline(); hasDeadline {
+		attrs = append(attrs, keyWithin, max(time.Until(deadline), 0).Round(time.Millisecond))
 	}
 	n.log.Info("scheduler stopping", attrs...)
 }

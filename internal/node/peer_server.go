@@ -69,58 +69,58 @@ type peerServer struct {
 	health    func() MemberHealth
 }
 
-func (p *peerServer) serve(requested []byte) ([]byte, error) {
-	var q peerRequest
-	if err := json.Unmarshal(requested, &q); err != nil {
+func (p *peerServer) serve(data []byte) ([]byte, error) {
+	var req peerRequest
+	if err := json.Unmarshal(data, &req); err != nil {
 		return nil, fmt.Errorf("decode peer request: %w", err)
 	}
 
-	var a peerResponse
-	if q.Gates != nil {
+	var res peerResponse
+	if req.Gates != nil {
 		var r *store.Run
-		p.replica.View(func(st *store.State) { r = st.LiveRun(*q.Gates) })
+		p.replica.View(func(st *store.State) { r = st.LiveRun(*req.Gates) })
 		if r != nil {
-			a.Gates, _ = p.dispatch.Explain(r)
-			a.Ahead = p.dispatch.Ahead(r)
+			res.Gates, _ = p.dispatch.Explain(r)
+			res.Ahead = p.dispatch.Ahead(r)
 		}
 	}
-	if q.Trigger != nil {
-		a.Trigger = p.evaluator.Handle(q.Trigger)
+	if req.Trigger != nil {
+		res.Trigger = p.evaluator.Handle(req.Trigger)
 	}
-	if q.Stalled != "" {
-		a.Stalled = stallReason(p.dispatch, q.Stalled)
+	if req.Stalled != "" {
+		res.Stalled = stallReason(p.dispatch, req.Stalled)
 	}
-	if q.Running != nil {
-		a.Running = p.worker.running(q.Running.Run)
+	if req.Running != nil {
+		res.Running = p.worker.progress(req.Running.Run)
 	}
-	if q.Ready {
-		a.Ready = p.dispatch.Ready()
+	if req.Ready {
+		res.Ready = p.dispatch.Ready()
 	}
-	if q.RemoteProgress != 0 {
-		a.RemoteProgress = p.sessions.Progress(q.RemoteProgress)
+	if req.RemoteProgress != 0 {
+		res.RemoteProgress = p.sessions.Progress(req.RemoteProgress)
 	}
-	if q.Workers {
-		a.Workers = p.dispatch.Attached()
+	if req.Workers {
+		res.Workers = p.dispatch.Attached()
 	}
-	if q.Broadcast != nil {
-		p.replica.View(func(st *store.State) { a.Broadcast = p.dispatch.BroadcastTargets(st, *q.Broadcast) })
+	if req.Broadcast != nil {
+		p.replica.View(func(st *store.State) { res.Broadcast = p.dispatch.BroadcastTargets(st, *req.Broadcast) })
 	}
-	if q.Run != nil {
-		a.Run = p.encodedRun(*q.Run)
+	if req.Run != nil {
+		res.Run = p.encodedRun(*req.Run)
 	}
-	if q.HandlerWaits {
-		a.HandlerWaits = p.deadlocks.localWaits()
+	if req.HandlerWaits {
+		res.HandlerWaits = p.deadlocks.localWaits()
 	}
-	if q.Health {
-		a.Health = p.health()
+	if req.Health {
+		res.Health = p.health()
 	}
-	if q.Log != nil {
+	if req.Log != nil {
 		var err error
 		ctx := context.Background() //nolint:forbidigo // waits at most a second, or until the store closes
-		if a.Log, err = p.logs.page(ctx, *q.Log); err != nil {
+		if res.Log, err = p.logs.page(ctx, *req.Log); err != nil {
 			return nil, err
 		}
 	}
 
-	return json.Marshal(a)
+	return json.Marshal(res)
 }

@@ -42,15 +42,15 @@ func (p *PeerClient) remoteProgress(ctx context.Context, session uint64) (list [
 
 // request sends q to a node, or to the leader if node is empty.
 func (p *PeerClient) request(ctx context.Context, node string, q peerRequest) (a peerResponse, err error) {
-	requested, err := json.Marshal(q)
+	encoded, err := json.Marshal(q)
 	if err != nil {
 		return a, err
 	}
 	var received []byte
 	if node == "" {
-		received, err = p.replica.raft.Ask(ctx, requested)
+		received, err = p.replica.raft.Ask(ctx, encoded)
 	} else {
-		received, err = p.replica.raft.AskNode(ctx, node, requested)
+		received, err = p.replica.raft.AskNode(ctx, node, encoded)
 	}
 	if err != nil {
 		return a, err
@@ -73,30 +73,30 @@ func (p *PeerClient) tryRequest(ctx context.Context, node string, q peerRequest)
 	return a
 }
 
-// running returns the progress of a session's handlers, or nil if unavailable.
-func (p *PeerClient) running(ctx context.Context, session uint64, id store.RunID) []worker.Running {
+// progress returns the progress of a session's handlers, or nil if unavailable.
+func (p *PeerClient) progress(ctx context.Context, session uint64, id store.RunID) []worker.Running {
 	if p.replica.historical || p.replica.lifecycle.Check() != nil { // progress is not stored
 		return nil
 	}
 	if session == p.worker.session {
-		return p.worker.running(id)
+		return p.worker.progress(id)
 	}
-	var of store.Session
-	p.replica.View(func(st *store.State) { of, _ = st.Session(session) })
-	if of.Node == "" || of.Ended {
+	var owner store.Session
+	p.replica.View(func(st *store.State) { owner, _ = st.Session(session) })
+	if owner.Node == "" || owner.Ended {
 		return nil
 	}
-	if of.Worker {
+	if owner.Worker {
 		return p.remoteProgress(ctx, session)
 	}
-	return p.tryRequest(ctx, of.Node, peerRequest{Running: &runProgressRequest{id}}).Running
+	return p.tryRequest(ctx, owner.Node, peerRequest{Running: &runProgressRequest{id}}).Running
 }
 
-// gates queries the leader for a run's start preconditions (nil if it is no longer
-// pending) and the number of runs ahead of it. Errors: [cluster.ErrNotLeader]; the
-// context's error.
-func (p *PeerClient) gates(ctx context.Context, r *store.Run) (all []dispatch.RunStartCheckResult, ahead int, err error) {
-	if all, leads := p.dispatch.Explain(r); leads {
+// startConditions queries the leader for a run's start preconditions (nil if it is
+// no longer pending) and the number of runs ahead of it. Errors:
+// [cluster.ErrNotLeader]; the context's error.
+func (p *PeerClient) startConditions(ctx context.Context, r *store.Run) (all []dispatch.RunStartCheckResult, ahead int, err error) {
+	if all, isLeader := p.dispatch.Explain(r); isLeader {
 		return all, p.dispatch.Ahead(r), nil
 	}
 	a, err := p.request(ctx, "", peerRequest{Gates: &r.ID})

@@ -95,34 +95,34 @@ const longWait = time.Second
 func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, r *store.Run, resume <-chan struct{}) error {
 	changed := p.watch(r.ID)
 	defer p.unwatch(r.ID, changed)
-	pause, began := time.NewTimer(longWait), time.Now()
-	defer pause.Stop()
+	timer, started := time.NewTimer(longWait), time.Now()
+	defer timer.Stop()
 
-	wanted := false
+	resuming := false
 	for {
 		permit, limited, held := replica.permitState(r)
-		var again <-chan time.Time // nil if no timer is needed
-		switch long := longWait - time.Since(began); {
+		var timerC <-chan time.Time // nil if no timer is needed
+		switch untilLongWait := longWait - time.Since(started); {
 		case !held:
 			return worker.ErrLeaseLost
-		case wanted && permit == store.PlaceHeld:
+		case resuming && permit == store.PlaceHeld:
 			return nil
-		case !wanted && permit == store.PlaceHeld && !limited && long > 0:
-			pause.Reset(long)
-			again = pause.C
-		case wanted && permit == store.PlaceYielded, !wanted && permit == store.PlaceHeld:
-			if replica.commitYield(ctx, store.Yield{Run: r.ID, Fence: r.Fence, Back: wanted}) {
+		case !resuming && permit == store.PlaceHeld && !limited && untilLongWait > 0:
+			timer.Reset(untilLongWait)
+			timerC = timer.C
+		case resuming && permit == store.PlaceYielded, !resuming && permit == store.PlaceHeld:
+			if replica.commitYield(ctx, store.Yield{Run: r.ID, Fence: r.Fence, Back: resuming}) {
 				continue
 			}
-			pause.Reset(yieldRetryDelay)
-			again = pause.C
+			timer.Reset(yieldRetryDelay)
+			timerC = timer.C
 		}
 
 		select {
 		case <-resume:
-			wanted, resume = true, nil
+			resuming, resume = true, nil
 		case <-changed:
-		case <-again:
+		case <-timerC:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -136,12 +136,12 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, 
 // It uses only run.ID and run.Fence, because remote workers send nothing else.
 func (r *Replica) permitState(run *store.Run) (permit store.RunPlace, limited, held bool) {
 	r.View(func(st *store.State) {
-		now := st.LiveRun(run.ID)
+		current := st.LiveRun(run.ID)
 		switch {
 		case st.Meta().Fence < run.Fence: // the lease's entry is not applied yet; it will wake the handler
 			held = true
-		case now != nil && now.State == store.Running && now.Fence == run.Fence:
-			permit, limited, held = now.Place, isLimited(st, now), true
+		case current != nil && current.State == store.Running && current.Fence == run.Fence:
+			permit, limited, held = current.Place, isLimited(st, current), true
 		}
 	})
 	return permit, limited, held

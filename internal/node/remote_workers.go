@@ -26,21 +26,21 @@ type RemoteWorkerService struct {
 var ErrReplaced = errors.New("another process has taken the worker's name")
 
 // MaxPayload returns the size limit of an input, result or checkpoint in bytes.
-func (g *RemoteWorkerService) MaxPayload() int { return g.maxPayload }
+func (s *RemoteWorkerService) MaxPayload() int { return s.maxPayload }
 
 // OpenWorker opens a worker session and returns its ID. last is the process's
 // previous session, or 0.
 //
 // If two processes share a name, the newer one wins. When the older one reconnects
 // it gets [ErrReplaced], so that the two do not keep evicting each other.
-func (g *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
+func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
 	open.Worker = true
 	for {
-		if err := g.replica.Read(Linearizable(ctx)); err != nil {
+		if err := s.replica.Read(Linearizable(ctx)); err != nil {
 			return 0, err
 		}
 
-		newest, below := g.newestSession(open.Node)
+		newest, nextID := s.newestSession(open.Node)
 		if newest.ID > last && !newest.Ended {
 			switch {
 			case newest.Process == open.Process:
@@ -51,8 +51,8 @@ func (g *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 		}
 
 		// An abandoned request may still be applied, and must not end a newer session.
-		open.Below = below
-		res, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: new(open)})
+		open.Below = nextID
+		res, err := s.replica.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: new(open)})
 		if err != nil {
 			return 0, callError(err)
 		}
@@ -63,9 +63,9 @@ func (g *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 }
 
 // newestSession returns the named worker's latest session and the next session ID.
-func (g *RemoteWorkerService) newestSession(name string) (newest store.Session, next uint64) {
-	next = g.replica.meta().Session + 1
-	for ses := range cluster.Walk(g.replica.raft, (*store.State).Sessions) {
+func (s *RemoteWorkerService) newestSession(name string) (newest store.Session, next uint64) {
+	next = s.replica.meta().Session + 1
+	for ses := range cluster.Walk(s.replica.raft, (*store.State).Sessions) {
 		if ses.Worker && ses.Node == name && ses.ID > newest.ID {
 			newest = ses
 		}
@@ -75,8 +75,8 @@ func (g *RemoteWorkerService) newestSession(name string) (newest store.Session, 
 
 // WorkerSession returns a worker's session, even one just opened through another
 // node. Errors include [store.ErrNotFound].
-func (g *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
-	known, err := g.replica.checkCaughtUp(ctx, func(st *store.State) (ok bool) {
+func (s *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
+	known, err := s.replica.checkCaughtUp(ctx, func(st *store.State) (ok bool) {
 		ses, ok = st.Session(id)
 		return ok
 	})
@@ -91,8 +91,8 @@ func (g *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses
 
 // CheckLease returns [worker.ErrLeaseLost] unless the session holds the lease. It
 // catches up with the leader before rejecting.
-func (g *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
-	holds, err := g.replica.checkCaughtUp(ctx, func(st *store.State) bool {
+func (s *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
+	holds, err := s.replica.checkCaughtUp(ctx, func(st *store.State) bool {
 		r := st.LiveRun(run)
 		return r != nil && r.State == store.Running && r.Fence == fence && r.Session == session ||
 			st.Revoked(store.RevokedLease{Run: run, Fence: fence, Session: session}) // it may still record cleanup steps
@@ -101,7 +101,7 @@ func (g *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, ru
 		return err
 	}
 
-	switch r, err := g.runs.Find(run); {
+	switch r, err := s.runs.Find(run); {
 	case err != nil && !errors.Is(err, store.ErrNotFound):
 		return err
 	case err == nil && r.Session == session && r.AcceptsLateSteps(fence):
@@ -111,8 +111,8 @@ func (g *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, ru
 }
 
 // CloseWorker ends the session of a drained worker.
-func (g *RemoteWorkerService) CloseWorker(ctx context.Context, session uint64) error {
-	_, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: session}})
+func (s *RemoteWorkerService) CloseWorker(ctx context.Context, session uint64) error {
+	_, err := s.replica.raft.Repeat(ctx, store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: session}})
 	return callError(err)
 }
 
@@ -120,12 +120,12 @@ func (g *RemoteWorkerService) CloseWorker(ctx context.Context, session uint64) e
 // If resume is false, it releases the permit and blocks until ctx is done. If
 // resume is true, it blocks until the run holds a permit again. Errors:
 // [worker.ErrLeaseLost]; the cause of ctx.
-func (g *RemoteWorkerService) YieldPermit(ctx context.Context, r *store.Run, resume bool) error {
-	wanted := make(chan struct{})
+func (s *RemoteWorkerService) YieldPermit(ctx context.Context, r *store.Run, resume bool) error {
+	resumed := make(chan struct{})
 	if resume {
-		close(wanted)
+		close(resumed)
 	}
-	return g.permits.yield(ctx, g.replica, r, wanted)
+	return s.permits.yield(ctx, s.replica, r, resumed)
 }
 
 // leaderTimeout is how long a connecting worker waits for a leader: about one election.
@@ -134,34 +134,34 @@ const leaderTimeout = time.Second
 // ServeWorker serves a worker's session, or relays it to the leader. It returns
 // when ctx is done, the stream closes, the leader changes or shutdown begins. The
 // worker then reconnects.
-func (g *RemoteWorkerService) ServeWorker(ctx context.Context, line session.Conn) error {
+func (s *RemoteWorkerService) ServeWorker(ctx context.Context, conn session.Conn) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(g.link.serving, cancel) //nolint:contextcheck // merges two contexts
+	stop := context.AfterFunc(s.link.serving, cancel) //nolint:contextcheck // merges two contexts
 	defer stop()
 
-	upstream, local, err := g.leader(ctx)
+	upstream, local, err := s.connectToLeader(ctx)
 	switch {
 	case err != nil:
-		return line.Send(&session.RejectionFrame{Reason: session.RefusedNotLeading})
+		return conn.Send(&session.RejectionFrame{Reason: session.RefusedNotLeading})
 	case local:
-		return g.link.serveStream(ctx, line)
+		return s.link.serveStream(ctx, conn)
 	}
-	hangUp := context.AfterFunc(ctx, func() { _ = line.Close() })
-	defer hangUp()
-	return session.Relay(line, upstream)
+	stopClosing := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stopClosing()
+	return session.Relay(conn, upstream)
 }
 
-// leader returns a stream to the leader, or reports that this node leads. It waits
+// connectToLeader returns a stream to the leader, or reports that this node leads. It waits
 // up to leaderTimeout.
-func (g *RemoteWorkerService) leader(ctx context.Context) (upstream session.Conn, local bool, err error) {
+func (s *RemoteWorkerService) connectToLeader(ctx context.Context) (upstream session.Conn, local bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	for {
-		if g.link.term.Load() != 0 {
+		if s.link.term.Load() != 0 {
 			return nil, true, nil
 		}
-		if upstream, err = g.link.dialLeader(ctx); err == nil {
+		if upstream, err = s.link.dialLeader(ctx); err == nil {
 			return upstream, false, nil
 		}
 

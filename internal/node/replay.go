@@ -78,7 +78,7 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 			s.Prepare = func(b *store.Batch, st *store.State) { n.dispatch.Prepare(b, st) }
 			s.OnApply = func(st *store.State, _ uint64, b *store.Batch, results []store.Result, events []store.Event) {
 				n.dispatch.Applied(st, b, results, events)
-				r.applied(st, b, events)
+				r.onApply(st, b, events)
 			}
 		},
 	})
@@ -112,15 +112,15 @@ func (r *archivedLogReplayer) loadTrace() error {
 	if err != nil {
 		return err
 	}
-	r.trace, err = replay.NewTrace(state, r.recording.Entries(state.Meta().Index), r.recording.To, lostAfter, r.check)
+	r.trace, err = replay.NewTrace(state, r.recording.Entries(state.Meta().Index), r.recording.To, workerLossTimeout, r.check)
 	r.mismatch = err == nil && !r.recording.Matches(state)
 	return err
 }
 
-// applied is called after each log entry of a replay. The program's own
+// onApply is called after each log entry of a replay. The program's own
 // declarations become overrides of the recorded configuration. For other entries,
 // it collects the outcomes to compare with the recording.
-func (r *archivedLogReplayer) applied(st *store.State, b *store.Batch, events []store.Event) {
+func (r *archivedLogReplayer) onApply(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
 		r.player.Override(b)
 		return
@@ -151,14 +151,14 @@ func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismat
 func (r *archivedLogReplayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
 	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))
-	asks := store.OpenSession{Node: n.Replica.id, App: n.cfg.App, Gen: n.cfg.Generation}
+	open := store.OpenSession{Node: n.Replica.id, App: n.cfg.App, Gen: n.cfg.Generation}
 	for task := range n.cfg.Handlers {
 		if !slices.Contains(known, task) {
-			asks.Asks = append(asks.Asks, task)
+			open.Asks = append(open.Asks, task)
 		}
 	}
-	if len(asks.Asks) > 0 { // an unneeded session would shift later session IDs
-		if _, err := n.Replica.raft.Enter(store.Command{Kind: store.KindOpenSession, Open: &asks}); err != nil {
+	if len(open.Asks) > 0 { // an unneeded session would shift later session IDs
+		if _, err := n.Replica.raft.Enter(store.Command{Kind: store.KindOpenSession, Open: &open}); err != nil {
 			return err
 		}
 	}

@@ -50,18 +50,18 @@ func CreateDataDir(dir, id string, fill StorageInitFunc) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
-	mark := filepath.Join(dir, restoringFile)
-	if err := removeLeftovers(dir, mark); err != nil {
+	marker := filepath.Join(dir, restoringFile)
+	if err := removeLeftovers(dir, marker); err != nil {
 		return "", err
 	}
-	if err := os.WriteFile(mark, nil, 0o600); err != nil {
+	if err := os.WriteFile(marker, nil, 0o600); err != nil {
 		return "", err
 	}
 	id, err := createFiles(dir, id, fill)
 	if err != nil {
 		return "", err
 	}
-	return id, errors.Join(os.Remove(mark), disk.SyncDir(dir))
+	return id, errors.Join(os.Remove(marker), disk.SyncDir(dir))
 }
 
 // CheckRestoreFinished returns [ErrCorrupt] for a partly restored data directory.
@@ -81,8 +81,8 @@ const (
 	FencedFile        = "fenced"
 )
 
-// leftovers matches the files that an interrupted restore may leave.
-var leftovers = []string{
+// leftoverPatterns matches the files that an interrupted restore may leave.
+var leftoverPatterns = []string{
 	restoringFile, StateFile, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
 	journalFile, RunLogsFile, ScratchDir, RecoveredFromFile,
 }
@@ -91,21 +91,21 @@ var leftovers = []string{
 // there is any other file, which could be someone's only backup.
 //
 // Errors: [store.ErrConflict]; [boltstore.ErrInUse] if that restore is still running.
-func removeLeftovers(dir, mark string) error {
+func removeLeftovers(dir, marker string) error {
 	files, err := os.ReadDir(dir)
 	files = slices.DeleteFunc(files, func(f os.DirEntry) bool { return f.Name() == disk.LostAndFound }) // present on a new volume
 	if err != nil || len(files) == 0 {
 		return err
 	}
-	if _, err := os.Lstat(mark); err != nil {
+	if _, err := os.Lstat(marker); err != nil {
 		return fmt.Errorf("target directory is not empty: %w", store.ErrConflict)
 	}
 	for _, f := range files {
-		left := func(pattern string) bool {
+		matches := func(pattern string) bool {
 			ok, _ := filepath.Match(pattern, f.Name())
 			return ok
 		}
-		if !slices.ContainsFunc(leftovers, left) {
+		if !slices.ContainsFunc(leftoverPatterns, matches) {
 			return fmt.Errorf("directory contains unexpected file %s: %w", f.Name(), store.ErrConflict)
 		}
 	}
@@ -141,13 +141,13 @@ func createFiles(dir, id string, fill StorageInitFunc) (_ string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return id, writeID(filepath.Join(dir, IDFile), id)
+	return id, writeNodeID(filepath.Join(dir, IDFile), id)
 }
 
 // initCluster turns the state in db into a new single-node cluster and returns the
 // node's ID. The initLog callback must initialize the Raft log at the given position
 // and return the encoded cluster membership.
-func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, begin func(at store.Meta, id string) ([]byte, error)) (string, error) {
+func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, initLog func(at store.Meta, id string) ([]byte, error)) (string, error) {
 	img, err := db.Image()
 	if err != nil {
 		return "", err
@@ -157,11 +157,11 @@ func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, 
 			return "", err
 		}
 	}
-	id = cmp.Or(id, newID())
+	id = cmp.Or(id, newNodeID())
 
 	meta := restoredMeta(img.Meta, time.Now())
 	meta.Fence, meta.Session = max(meta.Fence, issued.Fence), max(meta.Session, issued.Session) // the clock may be behind
-	members, err := begin(meta, id)
+	members, err := initLog(meta, id)
 	if errors.Is(err, cluster.ErrConflict) {
 		return "", fmt.Errorf("%w: %w", store.ErrConflict, err)
 	}
@@ -172,10 +172,10 @@ func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, 
 }
 
 // restoredMeta returns the metadata of a new cluster that continues from a backup.
-func restoredMeta(was store.Meta, now time.Time) store.Meta {
-	m := was
+func restoredMeta(original store.Meta, now time.Time) store.Meta {
+	m := original
 	m.Index++ // the restore needs its own index to be committed
-	m.Origin = &store.Origin{Cluster: was.Cluster, Index: was.Index}
+	m.Origin = &store.Origin{Cluster: original.Cluster, Index: original.Index}
 	m.Cluster, m.Nodes = uuid.NewString(), nil
 
 	// An unknown number of fences and sessions were issued since the backup,

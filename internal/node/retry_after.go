@@ -16,32 +16,32 @@ type retryAfterEstimator struct {
 }
 
 type queueDrainRate struct {
-	since    int64         // ns elapsed
-	left     uint64        // [store.QueueStats.Left] at that time
-	interval time.Duration // mean time between departures in the previous window
+	since      int64         // ns elapsed
+	departures uint64        // [store.QueueStats.Left] at that time
+	interval   time.Duration // mean time between departures in the previous window
 }
 
 // maxTrackedQueues limits the estimator's memory.
 const maxTrackedQueues = 1000
 
 // estimate predicts how long q needs to free capacity for the given number of runs.
-func (r *retryAfterEstimator) estimate(q *store.QueueStats, missing int, now int64) time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	l := r.rates[q.Name]
-	if l == nil || now-l.since > int64(time.Minute) || q.Left < l.left { // a snapshot install resets the counter
-		if r.rates == nil || len(r.rates) >= maxTrackedQueues {
-			r.rates = make(map[string]*queueDrainRate)
+func (e *retryAfterEstimator) estimate(q *store.QueueStats, excess int, now int64) time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	rate := e.rates[q.Name]
+	if rate == nil || now-rate.since > int64(time.Minute) || q.Left < rate.departures { // a snapshot install resets the counter
+		if e.rates == nil || len(e.rates) >= maxTrackedQueues {
+			e.rates = make(map[string]*queueDrainRate)
 		}
-		l = &queueDrainRate{now, q.Left, time.Second / time.Duration(missing)} // initial guess
-		r.rates[q.Name] = l
+		rate = &queueDrainRate{now, q.Left, time.Second / time.Duration(excess)} // initial guess
+		e.rates[q.Name] = rate
 	}
 
-	if spent := now - l.since; spent >= int64(time.Second) {
-		l.interval = time.Duration(spent) / time.Duration(max(q.Left-l.left, 1))
-		l.since, l.left = now, q.Left
+	if window := now - rate.since; window >= int64(time.Second) {
+		rate.interval = time.Duration(window) / time.Duration(max(q.Left-rate.departures, 1))
+		rate.since, rate.departures = now, q.Left
 	}
-	wait := min(max(float64(l.interval)*float64(missing), float64(100*time.Millisecond)), float64(time.Minute))
+	wait := min(max(float64(rate.interval)*float64(excess), float64(100*time.Millisecond)), float64(time.Minute))
 	return jitter(time.Duration(wait))
 }
 

@@ -24,7 +24,7 @@ func unknownOutcomeError(step *store.Run, remedy string) error {
 // repeat an at-most-once step that was interrupted. It also checks child workflows.
 // allowed lists the steps that the user has explicitly allowed to repeat. restarts is
 // true if the workflow may start over instead of resuming.
-func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, named []store.RunID, restarts bool) error {
+func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, allowed []store.RunID, restarts bool) error {
 	st, waits := run.Steps(), run.Waits()
 	switch {
 	case st == nil, st.Undone && !restarts: // Apply rejects a compensated run
@@ -41,19 +41,19 @@ func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, named 
 		// Whether a cleaned-up dependency restarts a child depends on options that
 		// only the handler has, so assume that it does.
 		cleanedUp := restarts || step.Step.When == store.StepFinally || slices.Contains(st.Tidied, step.ID) || len(st.Tidied) > 0 && len(step.Step.Needs) > 0
-		isNamed := slices.Contains(named, step.ID)
+		isAllowed := slices.Contains(allowed, step.ID)
 		repeats := cleanedUp
 		if step.State != store.Succeeded {
-			repeats = restarts || isNamed || step.CanceledWithParent() || !waits.Handled.Has(step.Step.Number) ||
+			repeats = restarts || isAllowed || step.CanceledWithParent() || !waits.Handled.Has(step.Step.Number) ||
 				slices.Contains(waits.Causes, step.ID) || slices.Contains(waits.Repeat, step.ID)
 		}
 
 		switch {
 		case !repeats:
-		case interruptedAtMostOnce(step) && !isNamed:
+		case interruptedAtMostOnce(step) && !isAllowed:
 			return unknownOutcomeError(step, `pass its ID to RetrySteps or "escapement runs retry-steps"`)
 		case step.Steps() != nil:
-			if err := r.checkAtMostOnce(ctx, step, named, cleanedUp || step.Steps().Undone); err != nil {
+			if err := r.checkAtMostOnce(ctx, step, allowed, cleanedUp || step.Steps().Undone); err != nil {
 				return err
 			}
 		}

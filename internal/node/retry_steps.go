@@ -28,14 +28,14 @@ func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []sto
 			return err
 		}
 
-		c, err := r.finalRow(ctx, id)
+		c, err := r.finishedRunCommand(ctx, id)
 		if err != nil {
 			return err
 		}
 		if err := r.checkAtMostOnce(ctx, c.Row, forced, false); err != nil {
 			return err
 		}
-		if c.Row, err = r.withForced(c.Row, forced); err != nil {
+		if c.Row, err = r.withForcedSteps(c.Row, forced); err != nil {
 			return err
 		}
 		if err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &c}); !errors.Is(err, errOutdated) {
@@ -66,14 +66,14 @@ func (r *RunService) checkResumable(run *store.Run) error {
 // them, in sorted order.
 func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
 	for _, first := range steps {
-		confirms := false // an interrupted at-most-once step may be retried wherever it is
+		interrupted := false // an interrupted at-most-once step may be retried wherever it is
 		for id := first; id == first || id != root; {
 			step, err := r.Find(id)
 			switch {
 			case err != nil:
 				return nil, fmt.Errorf("step %v: %w", id, err)
-			case step.Step != nil && (confirms || interruptedAtMostOnce(step)):
-				confirms = true
+			case step.Step != nil && (interrupted || interruptedAtMostOnce(step)):
+				interrupted = true
 			case step.Step == nil || step.Step.When != store.StepNow:
 				return nil, fmt.Errorf("run %v is a cleanup step, or is not a step of this workflow or its children: %w", first, store.ErrInvalid)
 			case step.State == store.Succeeded:
@@ -86,9 +86,9 @@ func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all [
 	return slices.Compact(all), nil
 }
 
-// withForced returns a copy of a finished workflow's record, marked so that the
+// withForcedSteps returns a copy of a finished workflow's record, marked so that the
 // next retry repeats the given steps, including steps of child workflows.
-func (r *RunService) withForced(row *store.Run, forced []store.RunID) (*store.Run, error) {
+func (r *RunService) withForcedSteps(row *store.Run, forced []store.RunID) (*store.Run, error) {
 	if len(forced) == 0 || row.Steps() == nil {
 		return row, nil
 	}

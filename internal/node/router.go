@@ -51,7 +51,7 @@ func (r *workerScoringResults) fail(task string, err error) {
 	r.scores[task] = dispatch.TaskRoutingScores{Error: FirstLine(fmt.Sprint(err))} // Sprint survives a panicking Error method
 }
 
-func failedRound(tasks map[string][]CandidateWorker, err error) workerScoringResults {
+func failAllTasks(tasks map[string][]CandidateWorker, err error) workerScoringResults {
 	round := workerScoringResults{scores: make(map[string]dispatch.TaskRoutingScores)}
 	for task := range tasks {
 		round.fail(task, err)
@@ -97,25 +97,25 @@ func (l *workerScoringLoop) candidates(ctx context.Context) map[string][]Candida
 // refresh rescores the workers. After a timeout it clears the scores, but keeps
 // waiting for the router until ctx is done, so that calls never overlap.
 func (l *workerScoringLoop) refresh(ctx context.Context, tasks map[string][]CandidateWorker) {
-	limited, cancel := context.WithTimeout(ctx, routerInterval)
+	roundCtx, cancel := context.WithTimeout(ctx, routerInterval)
 	defer cancel()
 	done := make(chan workerScoringResults, 1)
 	go func() { // abandoned at shutdown if the router ignores its context
 		var round workerScoringResults
 		defer func() {
 			if round.scores == nil {
-				round = failedRound(tasks, errGoexit)
+				round = failAllTasks(tasks, errGoexit)
 			}
 			done <- round
 		}()
-		round = l.scoreAll(limited, tasks)
+		round = l.scoreAll(roundCtx, tasks)
 	}()
 
 	select {
 	case round := <-done:
 		l.publish(ctx, round)
-	case <-limited.Done():
-		l.publish(ctx, failedRound(tasks, errRouterTimeout))
+	case <-roundCtx.Done():
+		l.publish(ctx, failAllTasks(tasks, errRouterTimeout))
 		select {
 		case <-done:
 		case <-ctx.Done():
@@ -129,7 +129,7 @@ func (l *workerScoringLoop) scoreAll(ctx context.Context, tasks map[string][]Can
 	for _, task := range slices.Sorted(maps.Keys(tasks)) {
 		switch scores, err := router.score(ctx, task, tasks[task]); {
 		case ctx.Err() != nil:
-			return failedRound(tasks, errRouterTimeout)
+			return failAllTasks(tasks, errRouterTimeout)
 		case err != nil:
 			round.fail(task, err)
 		default:
@@ -140,13 +140,13 @@ func (l *workerScoringLoop) scoreAll(ctx context.Context, tasks map[string][]Can
 }
 
 // score calls the custom router to score a task's workers, and checks the result.
-func (r WorkerScoreFunc) score(ctx context.Context, task string, candidates []CandidateWorker) (bySession map[uint64]float64, err error) {
+func (f WorkerScoreFunc) score(ctx context.Context, task string, candidates []CandidateWorker) (bySession map[uint64]float64, err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
 		}
 	}()
-	scores, err := r(ctx, task, candidates)
+	scores, err := f(ctx, task, candidates)
 	switch {
 	case err != nil || len(scores) == 0:
 		return nil, err

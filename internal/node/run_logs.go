@@ -103,23 +103,23 @@ func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) i
 			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.Position),
 			query: runLogRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
 		}
-		for again, sure := true, false; ; {
+		for readAgain, confirmed := true, false; ; {
 			// Check before reading: if the run has finished, this read is complete.
 			ended := !f.Follow || l.ended(id)
-			r.query.Wait = !again && !ended
+			r.query.Wait = !readAgain && !ended
 			more, err := r.next(ctx)
 			if err != nil {
 				yield(runlog.Entry{}, err)
 				return
 			}
 
-			lines, held := r.merger.Next(sure)
+			lines, held := r.merger.Next(confirmed)
 			for _, line := range lines {
 				if !yield(line, nil) {
 					return
 				}
 			}
-			if again, sure = more || held, held; ended && !again {
+			if readAgain, confirmed = more || held, held; ended && !readAgain {
 				break
 			}
 		}
@@ -158,8 +158,8 @@ const (
 // When long-polling, it returns as soon as any node has new lines or the run finishes.
 func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	fetchCtx, stop := context.WithCancel(ctx)
-	var requested sync.WaitGroup
-	defer requested.Wait()
+	var fetches sync.WaitGroup
+	defer fetches.Wait()
 	defer stop()
 
 	type logPageResult struct {
@@ -168,13 +168,13 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 		err  error
 	}
 	nodes := append([]string{r.replica.id}, r.replica.otherNodes()...)
-	answers := make(chan logPageResult, len(nodes)) // one per node
+	results := make(chan logPageResult, len(nodes)) // one per node
 	for _, node := range nodes {
 		q := r.query
 		q.After = r.cursors[node]
-		requested.Go(func() {
+		fetches.Go(func() {
 			page, err := r.fetch(fetchCtx, node, q)
-			answers <- logPageResult{node, page, err}
+			results <- logPageResult{node, page, err}
 		})
 	}
 
@@ -184,34 +184,34 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 		defer r.logs.waiters.remove(r.query.Run, ended)
 	}
 	r.merger.Unreachable = nil
-	for left := len(nodes); left > 0; {
-		var a logPageResult
+	for remaining := len(nodes); remaining > 0; {
+		var res logPageResult
 		select {
 		case <-ended:
 			ended = nil
 			stop()
 			continue
-		case a = <-answers:
-			left--
+		case res = <-results:
+			remaining--
 		}
 
 		switch {
 		case ctx.Err() != nil:
 			return false, ctx.Err()
-		case a.err == nil:
-			r.merger.Add(&a.page)
-			r.cursors[a.node] = a.page.End
-			more = more || a.page.More
-			if r.query.Wait && len(a.page.Chunks) > 0 {
+		case res.err == nil:
+			r.merger.Add(&res.page)
+			r.cursors[res.node] = res.page.End
+			more = more || res.page.More
+			if r.query.Wait && len(res.page.Chunks) > 0 {
 				stop()
 			}
-		case a.node == r.replica.id && errors.Is(a.err, errShutDown):
-			return false, a.err
+		case res.node == r.replica.id && errors.Is(res.err, errShutDown):
+			return false, res.err
 		case fetchCtx.Err() != nil: // the next call fetches this page again
-		case a.node == r.replica.id:
-			return false, a.err
+		case res.node == r.replica.id:
+			return false, res.err
 		default:
-			r.merger.Unreachable = append(r.merger.Unreachable, a.node)
+			r.merger.Unreachable = append(r.merger.Unreachable, res.node)
 		}
 	}
 	r.query.Last = 0 // applies only to the first page
@@ -224,8 +224,8 @@ func (r *logReader) fetch(ctx context.Context, node string, q runLogRequest) (ru
 	}
 	ctx, cancel := context.WithTimeout(ctx, logPeerTimeout)
 	defer cancel()
-	a, err := r.logs.peers.request(ctx, node, peerRequest{Log: &q})
-	return a.Log, err
+	res, err := r.logs.peers.request(ctx, node, peerRequest{Log: &q})
+	return res.Log, err
 }
 
 // page reads a page of a run's log from this node. Unless long-polling, it flushes

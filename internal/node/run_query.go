@@ -16,7 +16,7 @@ import (
 func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		// Read memory first: any run not found there is already in storage.
-		recent := runsToMerge(ctx, n, maxMergedForList)
+		unflushed := runsToMerge(ctx, n, maxMergedForList)
 
 		for r, err := range s.Runs(ctx, q) {
 			if err != nil {
@@ -25,13 +25,13 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 				}
 				continue
 			}
-			for len(recent) > 0 && recent[0].ID.Compare(r.ID) > 0 {
-				if !yieldIfMatch(n, recent[0].Run, q, yield) {
+			for len(unflushed) > 0 && unflushed[0].ID.Compare(r.ID) > 0 {
+				if !yieldIfMatch(n, unflushed[0].Run, q, yield) {
 					return
 				}
-				recent = recent[1:]
+				unflushed = unflushed[1:]
 			}
-			if len(recent) > 0 && recent[0].ID == r.ID {
+			if len(unflushed) > 0 && unflushed[0].ID == r.ID {
 				continue // the stored version is stale
 			}
 			if !yield(r, nil) {
@@ -39,7 +39,7 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 			}
 		}
 
-		for _, c := range recent {
+		for _, c := range unflushed {
 			if !yieldIfMatch(n, c.Run, q, yield) {
 				return
 			}
@@ -49,12 +49,12 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 
 // countRuns counts the runs that listRuns would yield.
 func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, by store.Field) (store.Tally, error) {
-	recent := runsToMerge(ctx, n, maxMergedForCount)
-	tally, err := s.Count(ctx, q, by, recent)
+	unflushed := runsToMerge(ctx, n, maxMergedForCount)
+	tally, err := s.Count(ctx, q, by, unflushed)
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range recent {
+	for _, c := range unflushed {
 		r, err := matchRun(n.LoadPayloads, c.Run, q, false)
 		if err != nil {
 			return nil, err
@@ -99,9 +99,9 @@ func runsToMerge(ctx context.Context, n *cluster.Node, limit int) []store.Unflus
 		if ctx.Value(staleReadContextKey{}) != nil {
 			return nil
 		}
-		soon, cancel := context.WithTimeout(ctx, queryFlushTimeout)
+		flushCtx, cancel := context.WithTimeout(ctx, queryFlushTimeout)
 		defer cancel()
-		if n.Flush(soon) == nil {
+		if n.Flush(flushCtx) == nil {
 			return nil
 		}
 	}

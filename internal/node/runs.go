@@ -72,9 +72,9 @@ func (r *RunService) allSteps(ctx context.Context, id store.RunID) iter.Seq2[*st
 func (r *RunService) Finished(ids []store.RunID) []*store.Run {
 	const chunkSize = 4096 // limits how long the state lock is held
 	all := make([]*store.Run, 0, len(ids))
-	for some := range slices.Chunk(ids, chunkSize) {
+	for chunk := range slices.Chunk(ids, chunkSize) {
 		r.replica.View(func(st *store.State) {
-			for _, id := range some {
+			for _, id := range chunk {
 				run := st.Run(id)
 				if run != nil && !run.State.Final() || run.Evicted() {
 					run = nil
@@ -102,8 +102,8 @@ func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan
 	}
 
 	// Subscribe before reading, so that a completion in between is not missed.
-	ended := r.waiters.add(id)
-	defer r.waiters.remove(id, ended)
+	finished := r.waiters.add(id)
+	defer r.waiters.remove(id, finished)
 	run, err := r.Get(ctx, id)
 	if err != nil || run.State.Final() {
 		return run, err
@@ -117,7 +117,7 @@ func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan
 	if wait.Fence != 0 && stop == nil {
 		waitCtx, unwatch = r.deadlocks.watch(ctx, wait)
 	}
-	run, err = r.receive(waitCtx, ended, stop)
+	run, err = r.receive(waitCtx, finished, stop)
 	unwatch()
 	if err != nil {
 		return nil, err
@@ -152,17 +152,17 @@ func (r *RunService) receive(ctx context.Context, received <-chan *store.Run, st
 // List yields matching runs, newest ID first, with the guarantees of listRuns.
 func (r *RunService) List(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
-		rest := *q
+		remaining := *q
 		for run, err := range listRuns(ctx, r.replica.raft, r.replica.storage, q) {
 			if r.replica.raft.Repair(ctx, err) {
-				r.List(ctx, &rest)(yield)
+				r.List(ctx, &remaining)(yield)
 				return
 			}
 			if err != nil {
 				yield(nil, StorageError(err))
 				return
 			}
-			if rest.Before = run.ID; !yield(run, nil) {
+			if remaining.Before = run.ID; !yield(run, nil) {
 				return
 			}
 		}
@@ -183,21 +183,21 @@ func (r *RunService) Count(ctx context.Context, q *store.Query, by store.Field) 
 func (r *RunService) ProgressLookup(ctx context.Context) func(*store.Run) (worker.Running, bool) {
 	cache := make(map[uint64][]worker.Running) // by session
 	return func(run *store.Run) (worker.Running, bool) {
-		all, requested := cache[run.Session]
-		if !requested {
-			all = r.peers.running(ctx, run.Session, store.RunID{})
+		all, cached := cache[run.Session]
+		if !cached {
+			all = r.peers.progress(ctx, run.Session, store.RunID{})
 			cache[run.Session] = all
 		}
-		return handlerOf(run, all)
+		return findCurrentHandler(run, all)
 	}
 }
 
 // Progress returns the progress of a run's handler, if its node responds.
 func (r *RunService) Progress(ctx context.Context, run *store.Run) (worker.Running, bool) {
-	return handlerOf(run, r.peers.running(ctx, run.Session, run.ID))
+	return findCurrentHandler(run, r.peers.progress(ctx, run.Session, run.ID))
 }
 
-func handlerOf(run *store.Run, all []worker.Running) (worker.Running, bool) {
+func findCurrentHandler(run *store.Run, all []worker.Running) (worker.Running, bool) {
 	if i := slices.IndexFunc(all, func(h worker.Running) bool { return h.Fence == run.Fence }); i >= 0 {
 		return all[i], true
 	}
@@ -219,7 +219,7 @@ func (r *RunService) Retry(ctx context.Context, id store.RunID) error {
 	if handled, err := r.retryCleanup(ctx, run); handled {
 		return err
 	}
-	return r.change(ctx, store.KindRetryNow, id)
+	return r.proposeChange(ctx, store.KindRetryNow, id)
 }
 
 // Pause pauses or resumes a run. Errors: [store.ErrNotFound]; [store.ErrConflict]
@@ -229,10 +229,10 @@ func (r *RunService) Pause(ctx context.Context, id store.RunID, pause bool) erro
 	if pause {
 		kind = store.KindPauseRun
 	}
-	return r.change(ctx, kind, id)
+	return r.proposeChange(ctx, kind, id)
 }
 
-func (r *RunService) change(ctx context.Context, kind store.Kind, id store.RunID) error {
+func (r *RunService) proposeChange(ctx context.Context, kind store.Kind, id store.RunID) error {
 	for {
 		c := store.RunCommand{ID: id}
 		run, err := r.Get(ctx, id)
@@ -242,7 +242,7 @@ func (r *RunService) change(ctx context.Context, kind store.Kind, id store.RunID
 		case run.State.Final() && (kind != store.KindRetryNow || run.State == store.Succeeded):
 			return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
 		case run.State.Final():
-			if c, err = r.finalRow(ctx, id); err != nil {
+			if c, err = r.finishedRunCommand(ctx, id); err != nil {
 				return err
 			}
 			if err := r.checkAtMostOnce(ctx, c.Row, nil, false); err != nil {
@@ -258,10 +258,10 @@ func (r *RunService) change(ctx context.Context, kind store.Kind, id store.RunID
 	}
 }
 
-// finalRow reads a finished run's record from disk and returns a command that
+// finishedRunCommand reads a finished run's record from disk and returns a command that
 // carries it. The state machine never reads the disk, so a command that changes a
 // finished run must supply the record.
-func (r *RunService) finalRow(ctx context.Context, id store.RunID) (store.RunCommand, error) {
+func (r *RunService) finishedRunCommand(ctx context.Context, id store.RunID) (store.RunCommand, error) {
 	c := store.RunCommand{ID: id, AsOf: r.replica.meta().Index}
 	if err := r.replica.raft.Flush(ctx); err != nil {
 		return c, callError(err)

@@ -33,16 +33,16 @@ func (n *Node) stepDown(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepDownTimeout)
 	defer cancel()
-	n.link.stopServing()
+	n.connector.stopServing()
 	if n.Replica.singleNode {
 		if n.worker.pool != nil {
-			_ = n.link.retireSession(ctx, n.worker.session) // if the log has failed, the drain fails too
+			_ = n.connector.retireSession(ctx, n.worker.session) // if the log has failed, the drain fails too
 		}
 		return nil
 	}
 
-	settle := n.link.retire(ctx, cancel)
-	defer settle()
+	awaitRetired := n.connector.retire(ctx, cancel)
+	defer awaitRetired()
 	if err := n.Replica.raft.StepAside(ctx); err != nil {
 		n.log.Warn("leadership transfer failed", keyError, err)
 	}
@@ -64,7 +64,7 @@ func (n *Node) stopLoops(context.Context) error {
 	if n.stop != nil {
 		n.stop()
 	}
-	n.snapshots.await()
+	n.snapshots.awaitWriters()
 	n.loops.Wait()
 	n.Triggers.evaluator.Close()
 	return nil
@@ -75,9 +75,9 @@ const closeTimeout = 10 * time.Second
 
 func (n *Node) closeLog(ctx context.Context) (err error) {
 	if n.Replica.raft != nil {
-		last, cancel := withGrace(ctx, closeTimeout)
+		graceCtx, cancel := withGrace(ctx, closeTimeout)
 		defer cancel()
-		err = n.Replica.raft.Shutdown(last) // closes the storage too
+		err = n.Replica.raft.Shutdown(graceCtx) // closes the storage too
 	} else if n.Replica.storage != nil {
 		err = n.Replica.storage.Close()
 	}
@@ -92,9 +92,9 @@ func (n *Node) closeLog(ctx context.Context) (err error) {
 // d from now.
 func withGrace(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	end := time.Now().Add(d)
-	last, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	graceCtx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
 		time.AfterFunc(time.Until(end), func() { cancel(context.Cause(ctx)) })
 	})
-	return last, func() { stop(); cancel(nil) }
+	return graceCtx, func() { stop(); cancel(nil) }
 }

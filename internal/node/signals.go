@@ -38,7 +38,7 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 		owner := run
 		if run.IsSignalWait() {
 			if parent, err := r.Latest(ctx, run.Step.Parent); err == nil {
-				owner, run = parent, r.replacement(parent, run)
+				owner, run = parent, r.currentSignalWait(parent, run)
 			}
 		}
 
@@ -78,10 +78,10 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 	return nil
 }
 
-// replacement returns the step that should receive a signal addressed to the step
+// currentSignalWait returns the step that should receive a signal addressed to the step
 // wait. If the parent workflow has withdrawn that step and is waiting again in a
 // new one, it returns the new step. Otherwise it returns wait.
-func (r *RunService) replacement(parent, wait *store.Run) *store.Run {
+func (r *RunService) currentSignalWait(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
 			if step.OriginalWait() == wait.OriginalWait() {
@@ -132,7 +132,7 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 
 	var finished store.RunID
 	for lookup := ctx; ; lookup = Linearizable(ctx) {
-		id, err := r.existing(lookup, specs[0], &e.Runs[0])
+		id, err := r.findExisting(lookup, specs[0], &e.Runs[0])
 		if errors.Is(err, store.ErrNotFound) {
 			start := *e // the log may still read the previous command
 			start.Runs = slices.Clone(e.Runs)
@@ -161,8 +161,8 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 	}
 }
 
-// existing returns the ID of the run that already has n's unique key or ID.
-func (r *RunService) existing(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
+// findExisting returns the ID of the run that already has n's unique key or ID.
+func (r *RunService) findExisting(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return id, err
 	}

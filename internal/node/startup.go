@@ -30,22 +30,22 @@ func (n *Node) startupSteps() []lifecycleStep {
 	}
 }
 
-// lostAfter is how long a disconnected worker retains its leases.
-const lostAfter = 10 * time.Second
+// workerLossTimeout is how long a disconnected worker retains its leases.
+const workerLossTimeout = 10 * time.Second
 
 // trailingBytes is how much flushed log a single node retains: one large segment,
 // so that space is reclaimed quickly.
 const trailingBytes = 64 << 20
 
 func (n *Node) openDataDir(ctx context.Context) error {
-	f, err := openDataDir(ctx, &n.cfg)
+	dir, err := openDataDir(ctx, &n.cfg)
 	if err != nil {
 		return err
 	}
-	n.Replica.setID(f.id)
-	n.Replica.storage = f.storage
-	n.snapshots.startedEmpty = f.storage.Configuration() == nil
-	n.worker.journal, n.worker.prior = f.journal, f.prior
+	n.Replica.setID(dir.id)
+	n.Replica.storage = dir.storage
+	n.snapshots.startedEmpty = dir.storage.Configuration() == nil
+	n.worker.journal, n.worker.prior = dir.journal, dir.prior
 	return nil
 }
 
@@ -54,7 +54,7 @@ func (n *Node) openDataDir(ctx context.Context) error {
 func (n *Node) openLog(ctx context.Context) error {
 	n.alarm = clock.NewTimer()
 	n.Triggers.evaluator.Start(ctx)
-	n.connect(dispatch.New(dispatch.Config{
+	n.setDispatcher(dispatch.New(dispatch.Config{
 		Kick:      func() { n.Replica.raft.Kick() },
 		Now:       func() (wall, elapsed int64) { return n.Replica.raft.Now() },
 		Compile:   n.Triggers.compile,
@@ -64,7 +64,7 @@ func (n *Node) openLog(ctx context.Context) error {
 		Alarm:     n.alarm,
 		Logger:    n.log,
 		Retention: n.cfg.Retention,
-		LostAfter: lostAfter,
+		LostAfter: workerLossTimeout,
 	}))
 
 	// Open invokes callbacks before it returns, so the replica gets its Raft node
@@ -73,21 +73,21 @@ func (n *Node) openLog(ctx context.Context) error {
 		n.Replica.setRaft(nil)
 		return StorageError(err)
 	}
-	n.pressure.disk.measure(n.Replica)
+	n.backpressure.disk.measure(n.Replica)
 	return nil
 }
 
-func (n *Node) connect(d *dispatch.Dispatcher) {
+func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 	n.dispatch, n.worker.dispatch = d, d
-	n.link = newLeaderConnector(n.Replica, n.worker, n.log)
-	n.RemoteWorkers.link = n.link
-	n.Peers.dispatch, n.Peers.sessions = d, n.link.server
+	n.connector = newLeaderConnector(n.Replica, n.worker, n.log)
+	n.RemoteWorkers.link = n.connector
+	n.Peers.dispatch, n.Peers.sessions = d, n.connector.server
 	n.diagnostics = &diagnosticsCollector{replica: n.Replica, runs: n.Runs, dispatch: d, log: n.log}
 }
 
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
-		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.link.server, logs: n.logs,
+		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
 		health: n.localHealth, deadlocks: n.Runs.deadlocks,
 	}
 	setup := cluster.Setup{
@@ -102,7 +102,7 @@ func (n *Node) setup() cluster.Setup {
 		Logger:    n.log,
 		Opened:    n.Replica.setRaft,
 		Prepare:   n.dispatch.Prepare,
-		Admit:     n.pressure.admit,
+		Admit:     n.backpressure.admit,
 		OnApply:   n.onApply,
 		OnLead:    n.onLeadership,
 		OnDrop:    n.dispatch.Dropped,
@@ -110,15 +110,15 @@ func (n *Node) setup() cluster.Setup {
 		OnReplace: func() { n.waiters.wake(); n.permits.wakeAll() },
 		Observe: cluster.Observe{
 			Batch: n.tel.Committed,
-			Flush: func(rows int, took time.Duration, err error) {
-				n.tel.Flushed(rows, took, err)
-				n.pressure.disk.measure(n.Replica)
-				n.pressure.checkDisk()
+			Flush: func(rows int, duration time.Duration, err error) {
+				n.tel.Flushed(rows, duration, err)
+				n.backpressure.disk.measure(n.Replica)
+				n.backpressure.checkDisk()
 			},
 			Leader: func(id string, _ uint64) {
 				n.observedLeader.Store(&observedLeader{leader: id, since: n.Replica.clock.Now()})
 				n.tel.Leader(id == n.Replica.id)
-				n.link.wake()
+				n.connector.wake()
 			},
 		},
 	}
@@ -133,7 +133,7 @@ func (n *Node) setup() cluster.Setup {
 		setup.TrailingBytes = trailingBytes // there are no followers to catch up
 		return setup
 	}
-	setup.Cluster, setup.OnSession, setup.TrailingBytes = n.cfg.Cluster, n.link.serve, n.cfg.TrailingBytes
+	setup.Cluster, setup.OnSession, setup.TrailingBytes = n.cfg.Cluster, n.connector.serve, n.cfg.TrailingBytes
 	return setup
 }
 
@@ -179,7 +179,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 	}
 	if pool := n.worker.pool; pool != nil {
 		if !n.Replica.singleNode {
-			n.worker.client = n.link.open()
+			n.worker.client = n.connector.newClient()
 		}
 		n.Go(func(ctx context.Context) { _ = pool.Run(ctx) }) // the drain stops it and returns its error
 		n.tel.ObserveWorker(pool.Gauge)
@@ -249,7 +249,7 @@ func (n *Node) attachWorker() {
 	case n.Replica.singleNode:
 		n.worker.attach()
 	default:
-		n.Go(n.link.run)
+		n.Go(n.connector.run)
 		n.Go(n.worker.cancelWhenParked)
 	}
 }

@@ -26,17 +26,17 @@ func (r *RunService) StepLog(run store.RunID) workflow.StepLog {
 	return workflowStepStore{r.replica, r, run}
 }
 
-func (l workflowStepStore) CatchUp(ctx context.Context) error {
-	return l.replica.Read(Linearizable(ctx))
+func (s workflowStepStore) CatchUp(ctx context.Context) error {
+	return s.replica.Read(Linearizable(ctx))
 }
 
-func (l workflowStepStore) Level(ctx context.Context) (uint16, error) {
-	if l.replica.AtLevel(store.FormatLevel) {
+func (s workflowStepStore) Level(ctx context.Context) (uint16, error) {
+	if s.replica.AtLevel(store.FormatLevel) {
 		return store.FormatLevel, nil
 	}
-	err := l.replica.RequireLevel(ctx, store.FormatLevel, "")
-	if lower, ok := errors.AsType[*store.LevelError](err); ok {
-		return lower.Active, nil
+	err := s.replica.RequireLevel(ctx, store.FormatLevel, "")
+	if levelErr, ok := errors.AsType[*store.LevelError](err); ok {
+		return levelErr.Active, nil
 	}
 	if err != nil {
 		return 0, err
@@ -44,29 +44,29 @@ func (l workflowStepStore) Level(ctx context.Context) (uint16, error) {
 	return store.FormatLevel, nil
 }
 
-func (l workflowStepStore) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
-	return l.runs.Get(ctx, id)
+func (s workflowStepStore) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
+	return s.runs.Get(ctx, id)
 }
 
-func (l workflowStepStore) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
+func (s workflowStepStore) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
 	if timeout == 0 {
-		return l.runs.Await(ctx, id)
+		return s.runs.Await(ctx, id)
 	}
-	return l.runs.awaitUntil(ctx, id, time.After(timeout))
+	return s.runs.awaitUntil(ctx, id, time.After(timeout))
 }
 
-func (l workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
+func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
 	if steps.Waits != nil && len(steps.Waits.Resume) > 0 {
-		if steps, err = l.withChildRows(ctx, *steps); err != nil {
+		if steps, err = s.withChildRecords(ctx, *steps); err != nil {
 			return false, err
 		}
 	}
 	if steps.Late != nil {
-		if steps, err = l.withOwnRow(ctx, *steps); err != nil {
+		if steps, err = s.withWorkflowRecord(ctx, *steps); err != nil {
 			return false, err
 		}
 	}
-	res, err := l.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
+	res, err := s.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, callError(err)
 	}
@@ -74,23 +74,24 @@ func (l workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 	case store.OK:
 		return false, nil
 	case store.CodeOutdated:
-		return true, l.replica.Read(ctx)
+		return true, s.replica.Read(ctx)
 	case store.CodeStale:
 		return false, worker.ErrLeaseLost
 	default:
-		return false, fmt.Errorf("steps of run %v: %w", l.run, ResultError(res))
+		return false, fmt.Errorf("steps of run %v: %w", s.run, ResultError(res))
 	}
 }
 
-// withOwnRow adds the workflow's stored record to the command if the workflow has finished.
-func (l workflowStepStore) withOwnRow(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
-	late := store.RunCommand{ID: l.run}
-	run, err := l.runs.Get(Linearizable(ctx), l.run)
+// withWorkflowRecord adds the workflow's stored record to the command if the
+// workflow has finished.
+func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
+	late := store.RunCommand{ID: s.run}
+	run, err := s.runs.Get(Linearizable(ctx), s.run)
 	if err == nil && !run.AcceptsLateSteps(add.Fence) {
 		return nil, worker.ErrLeaseLost
 	}
 	if err == nil && run.State.Final() {
-		late, err = l.runs.finalRow(ctx, l.run)
+		late, err = s.runs.finishedRunCommand(ctx, s.run)
 	}
 	if errors.Is(err, store.ErrNotFound) { // retried, or dropped by retention
 		return nil, worker.ErrLeaseLost
@@ -99,36 +100,36 @@ func (l workflowStepStore) withOwnRow(ctx context.Context, add store.AddSteps) (
 	return &add, err
 }
 
-// withChildRows returns the command with the stored records of the child workflows
+// withChildRecords returns the command with the stored records of the child workflows
 // that it resumes, because the state machine cannot read them from disk. The
 // command may be a retry, so children that have already resumed are omitted.
-func (l workflowStepStore) withChildRows(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
-	parent, err := l.runs.Get(Linearizable(ctx), l.run)
+func (s workflowStepStore) withChildRecords(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
+	parent, err := s.runs.Get(Linearizable(ctx), s.run)
 	if err != nil {
 		return nil, err
 	}
-	asOf := l.replica.raft.Applied()
-	if err := l.replica.raft.Flush(ctx); err != nil {
+	asOf := s.replica.raft.Applied()
+	if err := s.replica.raft.Flush(ctx); err != nil {
 		return nil, callError(err)
 	}
 
 	update := *add.Waits
 	update.Resume = nil
 	for _, c := range add.Waits.Resume {
-		row, segment, err := l.replica.storage.FinalRun(c.ID)
+		row, segment, err := s.replica.storage.FinalRun(c.ID)
 		switch {
 		case err != nil:
 			return nil, StorageError(err)
-		case row == nil && l.runs.inMemory(c.ID) == nil:
+		case row == nil && s.runs.inMemory(c.ID) == nil:
 			return nil, fmt.Errorf("resume step %v: %w", c.ID, store.ErrNotFound)
 		case row == nil, parent.More == nil, row.Step != nil && row.Step.More != nil && row.Step.More.Resumed == parent.More.Revived:
 			continue
 		}
-		if row, err = l.runs.withHandledFailures(ctx, row); err != nil {
+		if row, err = s.runs.withHandledFailures(ctx, row); err != nil {
 			return nil, err
 		}
 		if w := parent.Waits(); w.ForcedIn == parent.More.Revived {
-			if row, err = l.runs.withForced(row, w.Forced); err != nil {
+			if row, err = s.runs.withForcedSteps(row, w.Forced); err != nil {
 				return nil, err
 			}
 		}
@@ -138,8 +139,8 @@ func (l workflowStepStore) withChildRows(ctx context.Context, add store.AddSteps
 	return &add, nil
 }
 
-func (l workflowStepStore) Live(_ context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
-	for r := range l.runs.liveSteps(l.run) {
+func (s workflowStepStore) Live(_ context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
+	for r := range s.runs.liveSteps(s.run) {
 		if r.Step.Number <= after || r.Step.Nested {
 			continue
 		}
@@ -150,8 +151,8 @@ func (l workflowStepStore) Live(_ context.Context, after uint32) (ids []store.Ru
 	return ids, 0, nil
 }
 
-func (l workflowStepStore) Cancel(ctx context.Context, id store.RunID) error {
-	err := l.replica.Call(ctx, store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id, Dropped: true}})
+func (s workflowStepStore) Cancel(ctx context.Context, id store.RunID) error {
+	err := s.replica.Call(ctx, store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id, Dropped: true}})
 	if errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrNotFound) {
 		return nil
 	}

@@ -29,11 +29,11 @@ func newTriggerService(r *Replica, peers *PeerClient, funcs map[string]triggerev
 		Calendars: &t.calendars,
 		Peers:     r.otherNodes,
 		CallPeer: func(ctx context.Context, node string, q *triggereval.Request) (*triggereval.Response, error) {
-			a, err := peers.request(ctx, node, peerRequest{Trigger: q})
+			res, err := peers.request(ctx, node, peerRequest{Trigger: q})
 			if err != nil {
 				return nil, err
 			}
-			return a.Trigger, nil
+			return res.Trigger, nil
 		},
 		OnResult: deliver,
 	})
@@ -68,11 +68,11 @@ func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.S
 // compile compiles a built-in trigger. The dispatcher evaluates custom triggers
 // asynchronously instead.
 func (t *TriggerService) compile(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
-	rule, err := trigger.Compile(&sc.Trigger, t.Env(st.Calendar, sc, nil))
+	compiled, err := trigger.Compile(&sc.Trigger, t.Env(st.Calendar, sc, nil))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)
 	}
-	return rule, nil
+	return compiled, nil
 }
 
 // FirstTick evaluates a new schedule's custom trigger for its first tick. Errors:

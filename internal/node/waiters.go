@@ -19,8 +19,8 @@ var anyEvent store.RunID
 // runWaiters wakes callers that wait for a run to finish, or for [anyEvent]. It is
 // event-driven, so runs without waiters cost nothing.
 type runWaiters struct {
-	n      atomic.Int64  // number of waiters, readable without mu
-	missed chan struct{} // signaled when runs may have finished without an event
+	count  atomic.Int64  // number of waiters, readable without mu
+	rescan chan struct{} // signaled when runs may have finished without an event
 
 	mu     sync.Mutex
 	byRun  map[store.RunID][]chan *store.Run
@@ -41,7 +41,7 @@ func (w *runWaiters) add(id store.RunID) chan *store.Run {
 		w.byRun = make(map[store.RunID][]chan *store.Run)
 	}
 	w.byRun[id] = append(w.byRun[id], ch)
-	w.n.Add(1)
+	w.count.Add(1)
 	return ch
 }
 
@@ -54,7 +54,7 @@ func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
 		return
 	}
 
-	w.n.Add(-1)
+	w.count.Add(-1)
 	if last := len(list) - 1; last == 0 {
 		delete(w.byRun, id)
 	} else {
@@ -65,7 +65,7 @@ func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
 
 // notify wakes the callers that wait for a run that finished in events, or for any event.
 func (w *runWaiters) notify(events []store.Event) {
-	if w.n.Load() == 0 {
+	if w.count.Load() == 0 {
 		return
 	}
 	w.mu.Lock()
@@ -81,7 +81,7 @@ func (w *runWaiters) notify(events []store.Event) {
 func (w *runWaiters) sendLocked(id store.RunID, run *store.Run) {
 	for _, ch := range w.byRun[id] {
 		ch <- run
-		w.n.Add(-1)
+		w.count.Add(-1)
 	}
 	delete(w.byRun, id)
 }
@@ -98,14 +98,14 @@ func (w *runWaiters) close() {
 }
 
 // wake rechecks awaited runs after a snapshot install, which emits no events.
-func (w *runWaiters) wake() { wake(w.missed) }
+func (w *runWaiters) wake() { wake(w.rescan) }
 
 // watch notifies the waiters of runs that finished without an event. It rescans
 // after each call to wake, until ctx is done.
 func (w *runWaiters) watch(ctx context.Context, find func(store.RunID) (*store.Run, error)) {
 	for {
 		select {
-		case <-w.missed:
+		case <-w.rescan:
 		case <-ctx.Done():
 			return
 		}
@@ -114,16 +114,16 @@ func (w *runWaiters) watch(ctx context.Context, find func(store.RunID) (*store.R
 		ids := slices.Collect(maps.Keys(w.byRun))
 		w.mu.Unlock()
 
-		var ended []store.Event
+		var finished []store.Event
 		for _, id := range ids {
 			switch r, err := find(id); {
 			case err == nil && r.State.Final():
-				ended = append(ended, store.Event{Kind: store.EventFinished, Run: r})
+				finished = append(finished, store.Event{Kind: store.EventFinished, Run: r})
 			case err != nil && !errors.Is(err, store.ErrNotFound):
 				w.wake() // retry the read
 			}
 		}
-		w.notify(ended)
+		w.notify(finished)
 
 		clock.Sleep(ctx, time.Second) // limits the rescan rate
 	}

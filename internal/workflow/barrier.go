@@ -11,8 +11,8 @@ import (
 // Clients call the functions in this file so that a handler never notices that
 // its steps are buffered. Outside of a workflow handler they have no effect.
 
-// current returns the StepTracker of the handler that ctx belongs to, or nil.
-func current(ctx context.Context) *StepTracker {
+// currentTracker returns the StepTracker of the handler that ctx belongs to, or nil.
+func currentTracker(ctx context.Context) *StepTracker {
 	if x := worker.Current(ctx); x != nil && !x.Ended() {
 		if holder, ok := x.Flow(nil).(interface{ self() *StepTracker }); ok {
 			return holder.self()
@@ -22,55 +22,55 @@ func current(ctx context.Context) *StepTracker {
 }
 
 // self gives access to the StepTracker embedded in another type.
-func (f *StepTracker) self() *StepTracker { return f }
+func (t *StepTracker) self() *StepTracker { return t }
 
 // Sync commits the buffered workflow steps of the handler that ctx belongs to. Call
 // it before an operation that blocks or may refer to those steps.
 func Sync(ctx context.Context) error {
-	if f := current(ctx); f != nil {
-		return f.beforeBlocking(ctx)
+	if f := currentTracker(ctx); f != nil {
+		return f.flushBeforeBlocking(ctx)
 	}
 	return nil
 }
 
-func (f *StepTracker) beforeBlocking(ctx context.Context) error {
-	return f.locked(ctx, func(op context.Context) error {
-		if !f.batch.hasDeclared() && !f.outcomes.dirty {
+func (t *StepTracker) flushBeforeBlocking(ctx context.Context) error {
+	return t.withLock(ctx, func(logCtx context.Context) error {
+		if !t.batch.hasRunnable() && !t.outcomes.dirty {
 			return nil
 		}
-		return f.flushLocked(op)
+		return t.flushLocked(logCtx)
 	})
 }
 
 // SyncFor is like [Sync], but flushes only if ids includes the handler's run or one
 // of its steps.
 func SyncFor(ctx context.Context, ids ...store.RunID) error {
-	f := current(ctx)
+	f := currentTracker(ctx)
 	if f == nil || !slices.ContainsFunc(ids, func(id store.RunID) bool { return id == f.run.ID || f.Has(id) }) {
 		return nil
 	}
-	return f.beforeBlocking(ctx)
+	return f.flushBeforeBlocking(ctx)
 }
 
 // Cancel cancels run id using the given function. If the run is a step of the
 // calling workflow, the cancellation is also recorded in that workflow. A retry
 // then does not restart the step, and a replayed call returns the same result.
 func Cancel(ctx context.Context, id store.RunID, cancel func(context.Context, store.RunID) error) error {
-	f := current(ctx)
+	f := currentTracker(ctx)
 	if f == nil || !f.Has(id) {
 		if err := SyncFor(ctx, id); err != nil {
 			return err
 		}
 		return cancel(ctx, id)
 	}
-	if err := f.beforeBlocking(ctx); err != nil {
+	if err := f.flushBeforeBlocking(ctx); err != nil {
 		return err
 	}
 
 	var replayed bool
-	err := f.locked(ctx, func(op context.Context) error {
+	err := f.withLock(ctx, func(logCtx context.Context) error {
 		id = f.signals.current(id)
-		r, err := f.log.Step(op, id)
+		r, err := f.log.Step(logCtx, id)
 		if err != nil {
 			return err
 		}
@@ -79,8 +79,8 @@ func Cancel(ctx context.Context, id store.RunID, cancel func(context.Context, st
 		if r.State == store.Succeeded {
 			return nil
 		}
-		f.outcomes.keep(stepRef{id, r.Step.Number})
-		return f.flushLocked(op)
+		f.outcomes.markHandled(stepRef{id, r.Step.Number})
+		return f.flushLocked(logCtx)
 	})
 	if err != nil || replayed {
 		return err

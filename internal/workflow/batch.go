@@ -37,19 +37,19 @@ type uncommittedStepBuffer struct {
 
 // add buffers a step. Its tenant and priority default to those of parent.
 func (b *uncommittedStepBuffer) add(n store.NewStep, spec, parent *store.Spec) {
-	at, ok := b.index[spec]
+	specIndex, ok := b.index[spec]
 	if !ok {
 		if b.index == nil {
 			b.index = make(map[*store.Spec]uint32)
 		}
-		at = uint32(len(b.specs))
-		b.index[spec] = at
+		specIndex = uint32(len(b.specs))
+		b.index[spec] = specIndex
 		if b.lastSpec != spec {
-			b.lastSpec, b.lastEncoded = spec, inherit(*spec, parent).Encode()
+			b.lastSpec, b.lastEncoded = spec, inheritOptions(*spec, parent).Encode()
 		}
 		b.specs = append(b.specs, b.lastEncoded)
 	}
-	n.Run.Spec = at
+	n.Run.Spec = specIndex
 	b.steps = append(b.steps, n)
 	b.size += variableSize(&n)
 }
@@ -83,8 +83,8 @@ func (b *uncommittedStepBuffer) find(id store.RunID) *store.NewStep {
 	return nil
 }
 
-// hasDeclared reports whether any buffered step still has to execute.
-func (b *uncommittedStepBuffer) hasDeclared() bool {
+// hasRunnable reports whether any buffered step still has to execute.
+func (b *uncommittedStepBuffer) hasRunnable() bool {
 	return len(b.resume) > 0 || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
 }
 
@@ -135,9 +135,9 @@ func variableSize(n *store.NewStep) int {
 	return size
 }
 
-// inherit returns a step's options with the parent's tenant and priority as
+// inheritOptions returns a step's options with the parent's tenant and priority as
 // defaults. It clears the concurrency key, which is stored with each step.
-func inherit(spec store.Spec, parent *store.Spec) *store.Spec {
+func inheritOptions(spec store.Spec, parent *store.Spec) *store.Spec {
 	spec.Key = ""
 	if spec.Tenant == "" {
 		spec.Tenant = parent.Tenant

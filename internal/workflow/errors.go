@@ -34,7 +34,7 @@ type errorTypeAndMessage struct {
 	Text string `json:"text"`
 }
 
-func keyOf(err error) errorTypeAndMessage {
+func errorKey(err error) errorTypeAndMessage {
 	return errorTypeAndMessage{reflect.TypeOf(err).String(), worker.CutError(fmt.Sprint(err))}
 }
 
@@ -55,7 +55,7 @@ func recordNode(err error, budget *int) *recordedError {
 		return new(*e)
 	}
 
-	r := &recordedError{errorTypeAndMessage: keyOf(err)}
+	r := &recordedError{errorTypeAndMessage: errorKey(err)}
 	v := reflect.Indirect(reflect.ValueOf(err))
 	if !v.IsValid() { // a nil pointer, whose methods may panic
 		return r
@@ -117,7 +117,7 @@ func (r *recordedError) Unwrap() []error {
 // Is reports whether the original error matches target. It compares types and
 // messages, because pointer identity does not survive a restart.
 func (r *recordedError) Is(target error) bool {
-	key := keyOf(target)
+	key := errorKey(target)
 	if r.Type == "" {
 		return r.Text == key.Text || strings.HasSuffix(r.Text, ": "+key.Text)
 	}
@@ -158,13 +158,13 @@ func (r *recordedError) As(target any) bool {
 	return true
 }
 
-func walk(err error, visit func(error)) {
+func walkErrors(err error, visit func(error)) {
 	if err == nil {
 		return
 	}
 	visit(err)
 	for _, child := range unwrap(err) {
-		walk(child, visit)
+		walkErrors(child, visit)
 	}
 }
 

@@ -9,68 +9,68 @@ import (
 // WaitExternal calls await to wait for a run outside this workflow. It records
 // the outcome for replays, because that run may later be retried or deleted.
 // Nothing is written for a handler that has no steps.
-func (f *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await func() ([]byte, error)) (value []byte, err error) {
-	var failed error
+func (t *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await func() ([]byte, error)) (value []byte, err error) {
+	var runErr error
 	replayed, subject := false, "run "+id.String()
-	if f.history.total > 0 {
-		err = f.locked(ctx, func(op context.Context) error {
-			missed, err := f.replayFailedWaitLocked(op, f.scopes.of(ctx), subject)
+	if t.history.total > 0 {
+		err = t.withLock(ctx, func(logCtx context.Context) error {
+			waitErr, err := t.replayFailedWaitLocked(logCtx, t.scopes.current(ctx), subject)
 			if err != nil {
 				return err
 			}
-			if missed != nil {
-				f.outcomes.observe(*missed)
-				replayed, failed = true, missed.err
+			if waitErr != nil {
+				t.outcomes.observe(*waitErr)
+				replayed, runErr = true, waitErr.err
 				return nil
 			}
-			r, err := f.findMarkerLocked(op, internalName("result", subject))
+			r, err := t.findMarkerLocked(logCtx, internalName("result", subject))
 			if replayed = r != nil; replayed {
-				value, err = f.host.Result(op, r)
+				value, err = t.host.Result(logCtx, r)
 			}
 			return err
 		})
 	}
 	if err == nil && !replayed {
-		if err = f.beforeBlocking(ctx); err == nil {
-			value, failed = await()
-			err = f.recordExternal(ctx, id, subject, value, failed)
+		if err = t.flushBeforeBlocking(ctx); err == nil {
+			value, runErr = await()
+			err = t.recordExternal(ctx, id, subject, value, runErr)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	return value, failed
+	return value, runErr
 }
 
-func (f *StepTracker) recordExternal(ctx context.Context, id store.RunID, subject string, value []byte, failed error) error {
-	return f.locked(ctx, func(op context.Context) error {
-		hasSteps := len(f.declared) > 0
+func (t *StepTracker) recordExternal(ctx context.Context, id store.RunID, subject string, value []byte, runErr error) error {
+	return t.withLock(ctx, func(logCtx context.Context) error {
+		hasSteps := len(t.declared) > 0
 		switch {
-		case f.x.Ended() && hasSteps:
-			return failed // an interruption is not an outcome
-		case f.x.Ended(), f.batch.full() && !hasSteps: // bounds the memory of ordinary handlers
+		case t.attempt.Ended() && hasSteps:
+			return runErr // an interruption is not an outcome
+		case t.attempt.Ended(), t.batch.full() && !hasSteps: // bounds the memory of ordinary handlers
 			return nil
-		case failed != nil && f.canceledByPeer(ctx):
+		case runErr != nil && t.canceledBySibling(ctx):
 			return nil
-		case f.batch.full():
-			if err := f.flushLocked(op); err != nil {
+		case t.batch.full():
+			if err := t.flushLocked(logCtx); err != nil {
 				return err
 			}
 		}
 
-		in := f.scopes.of(ctx)
-		if failed != nil {
-			missed, err := f.recordFailedWaitLocked(op, in, subject, failed)
-			f.giveUpLocked(missed, nil)
+		scope := t.scopes.current(ctx)
+		if runErr != nil {
+			waitErr, err := t.recordFailedWaitLocked(logCtx, scope, subject, runErr)
+			t.observeFailedWaitLocked(waitErr, nil)
 			return err
 		}
-		if in != nil || f.external[id] { // an inline step records its own result
+		if scope != nil || t.external[id] { // an inline step records its own result
 			return nil
 		}
-		data, err := f.x.Seal(op, value)
-		if err == nil && len(data) <= f.host.MaxPayload() { // another cluster may allow more
-			f.external.add(id)
-			f.addMarkerLocked(internalName("result", subject), data)
+		data, err := t.attempt.Seal(logCtx, value)
+		if err == nil && len(data) <= t.host.MaxPayload() { // another cluster may allow more
+			t.external.add(id)
+			t.addMarkerLocked(internalName("result", subject), data)
 		}
 		return err
 	})

@@ -36,80 +36,80 @@ func (e *NonRetryableError) Unwrap() error { return e.err }
 // Follow makes the workflow use the result of step id as its own result. If the
 // step has finished, Follow returns the step's record and error. Otherwise it
 // returns nil without waiting.
-func (f *StepTracker) Follow(ctx context.Context, id store.RunID) (r *store.Run, err error) {
-	err = f.locked(ctx, func(op context.Context) (err error) {
-		if err := f.guardLocked(op, id); err != nil {
+func (t *StepTracker) Follow(ctx context.Context, id store.RunID) (r *store.Run, err error) {
+	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
+		if err := t.enableValidationLocked(logCtx, id); err != nil {
 			return err
 		}
 		result := store.NewStep{Step: store.Step{Needs: []store.RunID{id}}}
-		if err := f.bindNeedsLocked(op, &result); err != nil {
+		if err := t.bindNeedsLocked(logCtx, &result); err != nil {
 			return err
 		}
-		if id, f.follows = result.Step.Needs[0], true; !f.batch.has(id) {
-			r, err = f.log.Step(op, id)
+		if id, t.follows = result.Step.Needs[0], true; !t.batch.has(id) {
+			r, err = t.log.Step(logCtx, id)
 		}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	f.x.Follow(id, r != nil && r.State == store.Succeeded)
+	t.attempt.Follow(id, r != nil && r.State == store.Succeeded)
 	if r == nil || !r.State.Final() {
 		return nil, nil
 	}
-	return r, f.deliver(ctx, r)
+	return r, t.observe(ctx, r)
 }
 
 // Finish completes the attempt after the handler has returned err, and returns
 // the error to report. If next is not nil, the run continues as that new run.
-func (f *StepTracker) Finish(ctx context.Context, err error, next *store.Continuation) error {
+func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continuation) error {
 	ctx, cancel := FinalContext(ctx)
 	defer cancel()
-	f.mu.Lock() // the handler may have left goroutines behind
-	defer f.mu.Unlock()
+	t.mu.Lock() // the handler may have left goroutines behind
+	defer t.mu.Unlock()
 
 	switch {
-	case f.misfit:
-		return f.aborted
-	case err == nil && f.aborted == nil:
-		return f.succeedLocked(ctx, next)
-	case err == nil || !f.x.Ended():
-		err = cmp.Or(f.aborted, err)
+	case t.mismatch:
+		return t.abortErr
+	case err == nil && t.abortErr == nil:
+		return t.succeedLocked(ctx, next)
+	case err == nil || !t.attempt.Ended():
+		err = cmp.Or(t.abortErr, err)
 	}
 
-	wrapped := f.outcomes.wrappedBy(err)
+	wrapped := t.outcomes.wrappedBy(err)
 	causes := wrapped
 	if len(causes) == 0 {
-		causes = f.outcomes.quotedBy(fmt.Sprint(err))
+		causes = t.outcomes.quotedBy(fmt.Sprint(err))
 	}
-	dropped := f.discardLocked()
+	dropped := t.discardLocked()
 
 	// If an earlier inline step returned the same sentinel, err may or may not come
 	// from it. Replay the handler to find out: replayed errors are distinct values.
 	ambiguous := len(wrapped) > 0 && !slices.ContainsFunc(wrapped, func(i int) bool {
-		return !f.outcomes.failures[i].original || dropped[f.outcomes.failures[i].steps[0].id]
-	}) && !f.x.Ended() && f.x.OnOwnGoroutine()
+		return !t.outcomes.failures[i].original || dropped[t.outcomes.failures[i].steps[0].id]
+	}) && !t.attempt.Ended() && t.attempt.OnOwnGoroutine()
 	if !ambiguous {
-		f.outcomes.blame(causes, dropped, f.history.replaying())
+		t.outcomes.selectCauses(causes, dropped, t.history.replaying())
 	}
-	if lost := f.flushFinalLocked(ctx); lost != nil {
+	if flushErr := t.flushFinalLocked(ctx); flushErr != nil {
 		// Do not wrap err: if it is permanent, no further attempt would write the
 		// cleanup steps.
-		return fmt.Errorf("%w; the handler had failed: %v", lost, err)
+		return fmt.Errorf("%w; the handler had failed: %v", flushErr, err)
 	}
 	if ambiguous {
-		f.x.Leave(nil, f.outcomes.failures[wrapped[0]].steps[0].id)
+		t.attempt.Leave(nil, t.outcomes.failures[wrapped[0]].steps[0].id)
 	}
-	return f.outcomes.finalize(err, wrapped, dropped)
+	return t.outcomes.finalize(err, wrapped, dropped)
 }
 
 // finalize makes err permanent if it wraps a stored step failure, and rewrites
 // its message to name the failed steps.
-func (o *failureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
+func (t *failureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
 	var recorded int
 	var renames []string
 	for _, i := range wrapped {
-		if f := o.failures[i]; !f.original && !dropped[f.steps[0].id] {
+		if f := t.failures[i]; !f.original && !dropped[f.steps[0].id] {
 			recorded++
 			if old := f.err.Error(); f.text != "" && old != "" {
 				renames = append(renames, old, f.text)
@@ -127,78 +127,78 @@ func (o *failureTracker) finalize(err error, wrapped []int, dropped lazySet[stor
 	return worker.Permanent(&NonRetryableError{err, text})
 }
 
-// IsFinal reports whether err wraps a [NonRetryableError].
-func IsFinal(err error) bool {
+// IsNonRetryable reports whether err wraps a [NonRetryableError].
+func IsNonRetryable(err error) bool {
 	_, ok := errors.AsType[*NonRetryableError](err)
 	return ok
 }
 
 // Fail completes an attempt whose handler did not return, as after a panic. It
 // writes inline results and cleanup steps. Other buffered steps never start.
-func (f *StepTracker) Fail(ctx context.Context) error {
+func (t *StepTracker) Fail(ctx context.Context) error {
 	ctx, cancel := FinalContext(ctx)
 	defer cancel()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.misfit {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.mismatch {
 		return nil
 	}
-	f.outcomes.blame(nil, f.discardLocked(), f.x.Ended() || f.history.replaying())
-	return f.flushFinalLocked(ctx)
+	t.outcomes.selectCauses(nil, t.discardLocked(), t.attempt.Ended() || t.history.replaying())
+	return t.flushFinalLocked(ctx)
 }
 
-func (f *StepTracker) discardLocked() lazySet[store.RunID] {
-	if f.batch.sent == 0 {
-		f.signals.withdrawing, f.signals.rejecting = nil, nil
+func (t *StepTracker) discardLocked() lazySet[store.RunID] {
+	if t.batch.sent == 0 {
+		t.signals.withdrawing, t.signals.rejecting = nil, nil
 	}
-	f.publisher.pending = nil
-	return f.batch.discard()
+	t.publisher.pending = nil
+	return t.batch.discard()
 }
 
-func (f *StepTracker) succeedLocked(ctx context.Context, next *store.Continuation) error {
-	if len(f.declared) == 0 {
-		f.batch.discard() // outcomes of other runs, which no step depends on
+func (t *StepTracker) succeedLocked(ctx context.Context, next *store.Continuation) error {
+	if len(t.declared) == 0 {
+		t.batch.discard() // outcomes of other runs, which no step depends on
 	}
-	f.batch.next = next
-	if err := f.flushFinalLocked(ctx); err != nil {
+	t.batch.next = next
+	if err := t.flushFinalLocked(ctx); err != nil {
 		return err
 	}
-	if err := f.releaseUnreadLocked(ctx); err != nil {
+	if err := t.releaseUnreadLocked(ctx); err != nil {
 		return err
 	}
-	if f.stopVerifier != nil { // signals that still await validation would be accepted unchecked
-		if err := f.verifyHeldLocked(ctx); err != nil {
+	if t.stopValidator != nil { // signals that still await validation would be accepted unchecked
+		if err := t.validateSignalsLocked(ctx); err != nil {
 			return err
 		}
 	}
-	if f.history.total == 0 && len(f.idleTimers) == 0 {
+	if t.history.total == 0 && len(t.idleTimers) == 0 {
 		return nil
 	}
-	return f.cancelUnusedLocked(ctx)
+	return t.cancelUnusedLocked(ctx)
 }
 
 // cancelUnusedLocked cancels the steps that the handler's code no longer declares,
 // and the timers that nothing waits for.
-func (f *StepTracker) cancelUnusedLocked(ctx context.Context) error {
-	if err := f.history.catchUp(ctx); err != nil {
+func (t *StepTracker) cancelUnusedLocked(ctx context.Context) error {
+	if err := t.history.catchUp(ctx); err != nil {
 		return err
 	}
 	for after := uint32(0); ; {
-		live, last, err := f.log.Live(ctx, after)
+		live, last, err := t.log.Live(ctx, after)
 		if err != nil {
 			return err
 		}
-		live = slices.DeleteFunc(live, func(id store.RunID) bool { return f.declared[id] != "" && !f.idleTimers[id] })
+		live = slices.DeleteFunc(live, func(id store.RunID) bool { return t.declared[id] != "" && !t.idleTimers[id] })
 
 		// An empty command verifies the lease, which proves that none of these
 		// steps belongs to a later attempt.
 		if len(live) > 0 {
-			if _, err := f.log.Add(ctx, &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: f.batch.written}); err != nil {
+			if _, err := t.log.Add(ctx, &store.AddSteps{Run: t.run.ID, Fence: t.attempt.Fence(), Before: t.batch.written}); err != nil {
 				return err
 			}
 		}
 		for _, id := range live {
-			if err := f.log.Cancel(ctx, id); err != nil {
+			if err := t.log.Cancel(ctx, id); err != nil {
 				return err
 			}
 		}

@@ -52,8 +52,8 @@ type fixture struct {
 	effects []string
 }
 
-// everywhere runs a test on a node, and again with a remote worker and client.
-func everywhere(t *testing.T, test func(t *testing.T, f *fixture)) {
+// onNodeAndRemoteWorker runs a test on a node, and again with a remote worker and client.
+func onNodeAndRemoteWorker(t *testing.T, test func(t *testing.T, f *fixture)) {
 	for _, where := range []string{"node", "remote"} {
 		t.Run(where, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { test(t, &fixture{t: t, remote: where == "remote"}) })
@@ -135,8 +135,8 @@ func (f *fixture) must(err error) {
 	}
 }
 
-// breaks replaces the set of effects that fail.
-func (f *fixture) breaks(names ...string) {
+// failSteps replaces the set of effects that fail.
+func (f *fixture) failSteps(names ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.broken = names
@@ -182,8 +182,8 @@ func (f *fixture) explain() scheduler.Explanation {
 	return e
 }
 
-// finishes waits for the run and checks its final state.
-func (f *fixture) finishes(want scheduler.RunState) scheduler.Run {
+// wantState waits for the run and checks its final state.
+func (f *fixture) wantState(want scheduler.RunState) scheduler.Run {
 	f.t.Helper()
 	ctx, cancel := context.WithTimeout(f.t.Context(), 10*time.Minute)
 	defer cancel()
@@ -194,9 +194,9 @@ func (f *fixture) finishes(want scheduler.RunState) scheduler.Run {
 	return run
 }
 
-func (f *fixture) returns(want string) {
+func (f *fixture) wantResult(want string) {
 	f.t.Helper()
-	f.finishes(scheduler.Succeeded)
+	f.wantState(scheduler.Succeeded)
 	if got, err := parent.Future(f.client, f.id).Wait(f.t.Context()); got != want || err != nil {
 		f.t.Errorf("result = %q, %v, want %q", got, err, want)
 	}
@@ -205,8 +205,8 @@ func (f *fixture) returns(want string) {
 // retry waits for the given state, repairs all but some effects and retries.
 func (f *fixture) retry(after scheduler.RunState, stillBroken ...string) {
 	f.t.Helper()
-	f.finishes(after)
-	f.breaks(stillBroken...)
+	f.wantState(after)
+	f.failSteps(stillBroken...)
 	f.must(f.s.RetryNow(f.t.Context(), f.id))
 }
 

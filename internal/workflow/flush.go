@@ -16,31 +16,31 @@ const maxResends = 3
 
 // Flush writes the buffered steps and records which failures the handler has
 // handled. Errors pass through [StepTracker.Check].
-func (f *StepTracker) Flush(ctx context.Context) error { return f.locked(ctx, f.flushLocked) }
+func (t *StepTracker) Flush(ctx context.Context) error { return t.withLock(ctx, t.flushLocked) }
 
 // flushLocked writes all buffered workflow changes to the log.
 //
 // If the outcome of a write is unknown, exactly the same steps are resent, and
 // newer steps go in a separate command. The state machine detects a duplicate
 // command by its starting step number, so it would ignore steps appended to one.
-func (f *StepTracker) flushLocked(ctx context.Context) error {
-	if err := f.flushPublishedLocked(ctx); err != nil {
+func (t *StepTracker) flushLocked(ctx context.Context) error {
+	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
-	for f.bufferedLocked() || f.outcomes.dirty {
+	for t.hasBufferedLocked() || t.outcomes.dirty {
 		if err := ctx.Err(); err != nil {
 			return err // unsent steps can still be discarded
 		}
-		resend := f.batch.sent > 0
-		add, err := f.commandLocked(ctx)
+		resend := t.batch.sent > 0
+		add, err := t.buildCommandLocked(ctx)
 		if err != nil {
 			return err
 		}
 
-		outdated, err := f.sendLocked(ctx, add)
+		outdated, err := t.sendLocked(ctx, add)
 		if err != nil {
 			if !isRejection(err) && !errors.Is(err, worker.ErrLeaseLost) {
-				f.batch.sent = len(add.Steps)
+				t.batch.sent = len(add.Steps)
 			}
 			return err
 		}
@@ -48,44 +48,44 @@ func (f *StepTracker) flushLocked(ctx context.Context) error {
 			continue
 		}
 
-		f.batch.commit(len(add.Steps))
+		t.batch.commit(len(add.Steps))
 		if !resend { // the update of a duplicate is ignored
-			f.batch.resume, f.batch.resumeAfter, f.batch.next = nil, nil, nil
-			f.outcomes.commit(add.Waits)
-			f.signals.commit(add.Waits)
+			t.batch.resume, t.batch.resumeAfter, t.batch.next = nil, nil, nil
+			t.outcomes.commit(add.Waits)
+			t.signals.commit(add.Waits)
 		}
 	}
 	return nil
 }
 
 // resendLocked resends the last write of steps if its outcome is unknown.
-func (f *StepTracker) resendLocked(ctx context.Context) error {
-	if f.batch.sent == 0 {
+func (t *StepTracker) resendLocked(ctx context.Context) error {
+	if t.batch.sent == 0 {
 		return nil
 	}
-	return f.flushLocked(ctx)
+	return t.flushLocked(ctx)
 }
 
 // updateWaitsLocked commits u, a change to the workflow's wait state. It leaves
 // unsent steps in the buffer, because writing them would start them early.
-func (f *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
-	if err := f.resendLocked(ctx); err != nil {
+func (t *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
+	if err := t.resendLocked(ctx); err != nil {
 		return err
 	}
-	u.Causes = f.outcomes.savedCauses
-	_, err := f.sendLocked(ctx, &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: f.batch.written, Waits: &u})
+	u.Causes = t.outcomes.savedCauses
+	_, err := t.sendLocked(ctx, &store.AddSteps{Run: t.run.ID, Fence: t.attempt.Fence(), Before: t.batch.written, Waits: &u})
 	return err
 }
 
-func (f *StepTracker) bufferedLocked() bool {
-	return len(f.batch.steps)+len(f.batch.resume)+len(f.signals.withdrawing) > 0 || f.batch.next != nil
+func (t *StepTracker) hasBufferedLocked() bool {
+	return len(t.batch.steps)+len(t.batch.resume)+len(t.signals.withdrawing) > 0 || t.batch.next != nil
 }
 
-// commandLocked builds an AddSteps command from the buffered changes. The data it
+// buildCommandLocked builds an AddSteps command from the buffered changes. The data it
 // references must not be modified while its log entry is in flight.
-func (f *StepTracker) commandLocked(ctx context.Context) (*store.AddSteps, error) {
-	b := &f.batch
-	add := &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: b.written, Specs: b.specs, Steps: slices.Clip(b.steps)}
+func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, error) {
+	b := &t.batch
+	add := &store.AddSteps{Run: t.run.ID, Fence: t.attempt.Fence(), Before: b.written, Specs: b.specs, Steps: slices.Clip(b.steps)}
 	if b.sent > 0 {
 		add.Steps = slices.Clone(b.steps[:b.sent])
 	}
@@ -94,11 +94,11 @@ func (f *StepTracker) commandLocked(ctx context.Context) (*store.AddSteps, error
 		all = slices.Concat(all, b.resumeAfter)
 		add.Steps = all[:count]
 	}
-	if err := f.resolveNeedsLocked(ctx, all); err != nil {
+	if err := t.resolveNeedsLocked(ctx, all); err != nil {
 		return nil, err
 	}
 
-	upgraded, err := f.upgradedLocked(ctx)
+	upgraded, err := t.atLevel2Locked(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -110,17 +110,17 @@ func (f *StepTracker) commandLocked(ctx context.Context) (*store.AddSteps, error
 		return add, nil
 	}
 
-	if f.late {
-		add.Late = &store.RunCommand{ID: f.run.ID}
+	if t.withoutLease {
+		add.Late = &store.RunCommand{ID: t.run.ID}
 	}
-	update := store.WaitUpdate{Handled: f.outcomes.newlyHandled(add), Causes: f.outcomes.causes, Next: b.next, ResumeAfter: all[count:]}
+	update := store.WaitUpdate{Handled: t.outcomes.newlyHandled(add), Causes: t.outcomes.causes, Next: b.next, ResumeAfter: all[count:]}
 	for _, id := range b.resume {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
 	}
-	update.Withdraw, err = f.withdrawalsLocked(ctx)
+	update.Withdraw, err = t.withdrawalsLocked(ctx)
 	first := b.written == 0 && len(add.Steps) > 0 // a non-nil Waits shows that the run records its handled failures
 	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil ||
-		!slices.Equal(update.Causes, f.outcomes.savedCauses) {
+		!slices.Equal(update.Causes, t.outcomes.savedCauses) {
 		add.Waits = new(update)
 	}
 	return add, err
@@ -128,15 +128,15 @@ func (f *StepTracker) commandLocked(ctx context.Context) (*store.AddSteps, error
 
 // sendLocked writes a command unless it is empty. Losing the connection to the leader
 // is not the handler's failure, so the command is resent.
-func (f *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
+func (t *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
 	if len(add.Steps) == 0 && add.Waits == nil && add.Publish == nil {
 		return false, nil
 	}
 	for resends := 0; ; resends++ {
-		outdated, err = f.log.Add(ctx, add)
+		outdated, err = t.log.Add(ctx, add)
 		if !errors.Is(err, cluster.ErrOutcomeUnknown) || resends == maxResends || ctx.Err() != nil {
 			if resends > 0 && (outdated || err != nil) { // an earlier entry may still be read
-				f.batch.steps = slices.Clone(f.batch.steps)
+				t.batch.steps = slices.Clone(t.batch.steps)
 			}
 			return outdated, err
 		}
@@ -146,13 +146,13 @@ func (f *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outd
 // resolveNeedsLocked prepares steps for writing by checking their dependencies. It
 // moves finished dependencies to the front of Step.Needs and counts them in the Met
 // field. A step is marked as skipped if a dependency finished without succeeding.
-func (f *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewStep) error {
+func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewStep) error {
 	if !slices.ContainsFunc(steps, func(n store.NewStep) bool { return len(n.Step.Needs) > 0 }) {
 		return nil
 	}
 
 	adding := make(map[store.RunID]*store.NewStep, len(steps))
-	for _, id := range f.batch.resume {
+	for _, id := range t.batch.resume {
 		adding[id] = new(store.NewStep)
 	}
 	for i := range steps {
@@ -163,25 +163,25 @@ func (f *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 		}
 
 		n.Skipped = ""
-		met, open := make([]store.RunID, 0, len(n.Step.Needs)), []store.RunID(nil)
+		met, unmet := make([]store.RunID, 0, len(n.Step.Needs)), []store.RunID(nil)
 		for _, id := range n.Step.Needs {
 			if other := adding[id]; other != nil {
 				if other.Skipped != "" {
 					n.Skipped = fmt.Sprintf("step %q skipped", other.Step.Name)
 				}
-				open = append(open, id)
+				unmet = append(unmet, id)
 				continue
 			}
 
-			r, err := f.log.Step(ctx, id)
+			r, err := t.log.Step(ctx, id)
 			switch {
 			case err != nil:
 				return fmt.Errorf("step %q needs run %v: %w", n.Step.Name, id, err)
-			case (r.Step == nil || r.Step.Parent != f.run.ID) && r.State != store.Succeeded:
+			case (r.Step == nil || r.Step.Parent != t.run.ID) && r.State != store.Succeeded:
 				return fmt.Errorf("step %q needs run %v, which is not a step of this run and has not succeeded: wait for it first: %w",
 					n.Step.Name, id, store.ErrInvalid)
 			case !r.State.Final():
-				open = append(open, id)
+				unmet = append(unmet, id)
 				continue
 			case r.State != store.Succeeded:
 				n.Skipped = r.Fault()
@@ -190,7 +190,7 @@ func (f *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 		}
 
 		n.Met = uint32(len(met))
-		if n.Step.Needs = append(met, open...); n.Skipped != "" {
+		if n.Step.Needs = append(met, unmet...); n.Skipped != "" {
 			n.Met = uint32(len(n.Step.Needs))
 		}
 	}

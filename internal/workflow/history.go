@@ -23,7 +23,7 @@ type stepHistory struct {
 
 	causes   lazySet[store.RunID]       // failed steps that made the workflow fail, and must be repeated
 	stale    lazySet[store.RunID]       // steps that were cleaned up or repeated, and their dependents
-	lost     lazySet[store.RunID]       // the stale steps whose dependents are repeated by default
+	reverted lazySet[store.RunID]       // the stale steps whose dependents are repeated by default
 	policies map[string]StepRerunPolicy // by step name
 
 	replayProgress
@@ -39,11 +39,11 @@ const (
 )
 
 type stepLookupResult struct {
-	id       store.RunID
-	record   *store.Run  // nil if the step has to be executed
-	previous *store.Run  // the execution that is being repeated, if any
-	first    store.RunID // the execution whose idempotency key is reused, if any
-	lostNeed bool        // previous depended on a step that was cleaned up
+	id           store.RunID
+	record       *store.Run  // nil if the step has to be executed
+	previous     *store.Run  // the execution that is being repeated, if any
+	first        store.RunID // the execution whose idempotency key is reused, if any
+	revertedNeed bool        // previous depended on a step that was cleaned up
 }
 
 func newHistory(run *store.Run, log StepLog) stepHistory {
@@ -84,7 +84,7 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 		return stepLookupResult{id: latest.ID, record: latest}, nil
 	}
 
-	found.previous, found.lostNeed = latest, h.hasLostNeed(latest)
+	found.previous, found.revertedNeed = latest, h.hasRevertedNeed(latest)
 	if st := latest.Steps(); !h.cleanedUp(latest) && (st == nil || !st.Undone) {
 		found.first = cmp.Or(latest.Step.First, latest.ID)
 	}
@@ -111,8 +111,8 @@ func (h *stepHistory) latest(ctx context.Context, name string, order stepNumberi
 			h.stale.add(latest.ID)
 			order = inserted
 		}
-		if g != h.generation && !h.policies[name].KeepDependents && (slices.Contains(h.run.Steps().Tidied, r.ID) || h.hasLostNeed(r)) {
-			h.lost.add(r.ID)
+		if g != h.generation && !h.policies[name].KeepDependents && (slices.Contains(h.run.Steps().Tidied, r.ID) || h.hasRevertedNeed(r)) {
+			h.reverted.add(r.ID)
 		}
 		h.advance(r.Step, order)
 		latest, generation = r, g
@@ -128,7 +128,7 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 		return false
 	case r.State == store.Succeeded:
 		// The marker of a failed wait is itself a successful step.
-		return h.cleanedUp(r) || h.hasLostNeed(r) && !r.Spec.AtMostOnce || r.Step.Kind == store.StepValue && h.causes[r.ID]
+		return h.cleanedUp(r) || h.hasRevertedNeed(r) && !r.Spec.AtMostOnce || r.Step.Kind == store.StepValue && h.causes[r.ID]
 	default:
 		return h.causes[r.ID] || r.CanceledWithParent() || !waits.Handled.Has(r.Step.Number)
 	}
@@ -148,8 +148,8 @@ func (h *stepHistory) hasStaleNeed(r *store.Run) bool {
 	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.stale[need] })
 }
 
-func (h *stepHistory) hasLostNeed(r *store.Run) bool {
-	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.lost[need] })
+func (h *stepHistory) hasRevertedNeed(r *store.Run) bool {
+	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.reverted[need] })
 }
 
 func (h *stepHistory) catchUp(ctx context.Context) error {
@@ -166,7 +166,7 @@ func (h *stepHistory) catchUp(ctx context.Context) error {
 // a restart would execute them twice.
 func (l *stepLookupResult) resumable(spec *store.Spec) bool {
 	r := l.previous
-	return !l.first.IsZero() && !l.lostNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
+	return !l.first.IsZero() && !l.revertedNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
 }
 
 // stepID derives the ID of a step.

@@ -27,144 +27,144 @@ type InlineStepResult struct {
 //
 // A successful result is stored before Inline returns. An error from fn is stored
 // only if the handler continues past it. Otherwise a retry calls fn again.
-func (f *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
-	var in *inlineStepScope
+func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
+	var scope *inlineStepScope
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
-	err = f.locked(ctx, func(op context.Context) error {
-		found, err := f.claimLocked(op, name, sequential)
+	err = t.withLock(ctx, func(logCtx context.Context) error {
+		found, err := t.reserveNameLocked(logCtx, name, sequential)
 		if err != nil {
 			return err
 		}
-		f.outcomes.act()
+		t.outcomes.markProgress()
 		if found.record != nil {
-			out, err = f.replayInlineLocked(op, f.scopes.of(ctx), found.record)
+			out, err = t.replayInlineLocked(logCtx, t.scopes.current(ctx), found.record)
 			return err
 		}
-		if err := f.prepareInlineLocked(op); err != nil {
+		if err := t.prepareInlineLocked(logCtx); err != nil {
 			return err
 		}
-		if err := f.announceInlineLocked(op); err != nil {
+		if err := t.markUsesInlineLocked(logCtx); err != nil {
 			return err
 		}
-		n.Run.ID, in = found.id, f.scopes.enter(ctx)
-		f.executing++
+		n.Run.ID, scope = found.id, t.scopes.enter(ctx)
+		t.executing++
 		return nil
 	})
 	if err != nil || out.Replayed {
 		return out, err
 	}
 
-	if out, err = f.executeInline(ctx, in, n, fn); err == nil && out.Err == nil {
-		f.forceReplay(ctx, n.Run.ID)
+	if out, err = t.executeInline(ctx, scope, n, fn); err == nil && out.Err == nil {
+		t.forceReplay(ctx, n.Run.ID)
 	}
 	return out, err
 }
 
 // executeInline runs a step's function in the handler and records its outcome.
-func (f *StepTracker) executeInline(ctx context.Context, in *inlineStepScope, n store.NewStep, fn InlineStepFunc) (out InlineStepResult, err error) {
-	defer f.inlineDone()
+func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, fn InlineStepFunc) (out InlineStepResult, err error) {
+	defer t.inlineDone()
 	name := n.Step.Name
-	value, failed := callInScope(ctx, in, fn)
-	if failed == nil {
-		if n.Result, err = f.host.EncodeResult(ctx, value); err != nil {
-			return out, f.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
+	value, stepErr := callInScope(ctx, scope, fn)
+	if stepErr == nil {
+		if n.Result, err = t.host.EncodeResult(ctx, value); err != nil {
+			return out, t.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
 		}
-		if size, limit := len(n.Result), f.host.MaxPayload(); size > limit {
-			value, failed = nil, worker.Permanent(fmt.Errorf("scheduler: step %q: %w", name, &worker.SizeError{What: "result", Size: size, Limit: limit}))
+		if size, limit := len(n.Result), t.host.MaxPayload(); size > limit {
+			value, stepErr = nil, worker.Permanent(fmt.Errorf("scheduler: step %q: %w", name, &worker.SizeError{What: "result", Size: size, Limit: limit}))
 		}
 	}
-	if failed != nil {
-		return f.failInline(ctx, in, n, value, failed)
+	if stepErr != nil {
+		return t.failInline(ctx, scope, n, value, stepErr)
 	}
 
 	// The work is done, so its result is buffered even if the attempt was aborted.
-	f.mu.Lock()
-	f.outcomes.act()
-	f.addInlineLocked(in, n)
-	f.mu.Unlock()
-	return out, f.locked(ctx, f.flushResultLocked)
+	t.mu.Lock()
+	t.outcomes.markProgress()
+	t.addInlineLocked(scope, n)
+	t.mu.Unlock()
+	return out, t.withLock(ctx, t.flushResultLocked)
 }
 
 // prepareInlineLocked flushes buffered changes before a step runs inside the
 // handler. Cleanup steps and the outcomes that the handler has seen must be durable
 // by then. The failure of a concurrent inline step does not force a flush, because
 // storing it would prevent that step's retry.
-func (f *StepTracker) prepareInlineLocked(ctx context.Context) error {
-	if f.interruption != nil {
-		return f.interruption
+func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
+	if t.interruption != nil {
+		return t.interruption
 	}
-	if err := f.flushPublishedLocked(ctx); err != nil {
+	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
-	b := &f.batch
-	required := f.outcomes.dirty || b.hasCleanup() ||
+	b := &t.batch
+	required := t.outcomes.dirty || b.hasCleanup() ||
 		slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Marker }) ||
-		len(b.failedOn) > 0 && (b.failedOn[goroutineName()] || b.failedOnHandler || f.x.OnOwnGoroutine())
-	if !required && !b.hasDeclared() {
+		len(b.failedOn) > 0 && (b.failedOn[goroutineName()] || b.failedOnHandler || t.attempt.OnOwnGoroutine())
+	if !required && !b.hasRunnable() {
 		return nil
 	}
-	if err := f.flushLocked(ctx); required || !isRejection(err) {
+	if err := t.flushLocked(ctx); required || !isRejection(err) {
 		return err
 	}
 	return nil // the next flush reports the invalid step
 }
 
-func (f *StepTracker) addInlineLocked(in *inlineStepScope, n store.NewStep) {
-	f.scopes.exit(in)
-	if len(in.positions) > 0 {
-		n.Step.More = &store.StepMore{Positions: slices.Clone(in.positions)}
+func (t *StepTracker) addInlineLocked(scope *inlineStepScope, n store.NewStep) {
+	t.scopes.exit(scope)
+	if len(scope.positions) > 0 {
+		n.Step.More = &store.StepMore{Positions: slices.Clone(scope.positions)}
 	}
-	f.signals.withdrawAbandoned(func(w *signalWaiter) bool { return w.scope == in }) // a replay would not find them
-	f.addLocked(n, f.host.ValueSpec())
+	t.signals.withdrawAbandoned(func(w *signalWaiter) bool { return w.scope == scope }) // a replay would not find them
+	t.addLocked(n, t.host.ValueSpec())
 }
 
 // failInline buffers the error of a step that ran inside the handler.
-func (f *StepTracker) failInline(ctx context.Context, in *inlineStepScope, n store.NewStep, value []byte, failed error) (InlineStepResult, error) {
-	if f.x.Ended() || errors.Is(failed, worker.ErrLeaseLost) { // a shutdown is not the step's failure
-		return InlineStepResult{Err: f.abort(ctx, failed)}, nil
+func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, value []byte, stepErr error) (InlineStepResult, error) {
+	if t.attempt.Ended() || errors.Is(stepErr, worker.ErrLeaseLost) { // a shutdown is not the step's failure
+		return InlineStepResult{Err: t.abort(ctx, stepErr)}, nil
 	}
 
-	rec := stepFailureRecord{Error: recordError(failed), Value: value}
+	rec := stepFailureRecord{Error: recordError(stepErr), Value: value}
 	n.Error = cmp.Or(rec.Error.Text, "error without a text")
 
-	err := f.locked(ctx, func(op context.Context) (err error) {
+	err := t.withLock(ctx, func(logCtx context.Context) (err error) {
 		steps := []stepRef{{id: n.Run.ID}}
-		for _, i := range f.outcomes.wrappedBy(failed) {
-			if inner := f.outcomes.failures[i]; !inner.original || inner.scope == in {
+		for _, i := range t.outcomes.wrappedBy(stepErr) {
+			if inner := t.outcomes.failures[i]; !inner.original || inner.scope == scope {
 				steps = append(steps, inner.steps...)
 			}
 		}
 		for _, s := range steps[1:] {
 			rec.Steps = append(rec.Steps, s.id)
 		}
-		if n.Result, err = f.sealFailure(op, rec); err != nil {
+		if n.Result, err = t.encodeFailure(logCtx, rec); err != nil {
 			return err
 		}
 
-		f.addInlineLocked(in, n)
-		f.batch.failedOn.add(goroutineName())
-		f.batch.failedOnHandler = f.batch.failedOnHandler || f.x.OnOwnGoroutine()
-		f.outcomes.observe(returnedStepError{err: failed, steps: steps, original: true, scope: in.parent})
+		t.addInlineLocked(scope, n)
+		t.batch.failedOn.add(goroutineName())
+		t.batch.failedOnHandler = t.batch.failedOnHandler || t.attempt.OnOwnGoroutine()
+		t.outcomes.observe(returnedStepError{err: stepErr, steps: steps, original: true, scope: scope.parent})
 		return nil
 	})
-	return InlineStepResult{Err: failed}, err
+	return InlineStepResult{Err: stepErr}, err
 }
 
-func (f *StepTracker) replayInlineLocked(ctx context.Context, in *inlineStepScope, r *store.Run) (InlineStepResult, error) {
+func (t *StepTracker) replayInlineLocked(ctx context.Context, scope *inlineStepScope, r *store.Run) (InlineStepResult, error) {
 	if r.Step.Kind != store.StepValue {
-		return InlineStepResult{}, misfitf("step %q was a run of task %q, but this release executes it inline", r.Step.Name, r.Spec.Task)
+		return InlineStepResult{}, mismatchErrorf("step %q was a run of task %q, but this release executes it inline", r.Step.Name, r.Spec.Task)
 	}
 	if more := r.Step.More; more != nil {
 		for _, p := range more.Positions {
-			f.scopes.advance(in, p.Sequence, p.Count)
+			t.scopes.advance(scope, p.Sequence, p.Count)
 		}
 	}
 	if r.State == store.Succeeded {
-		value, err := f.host.Result(ctx, r)
+		value, err := t.host.Result(ctx, r)
 		return InlineStepResult{Replayed: true, Value: value}, err
 	}
 
-	rec, err := f.openFailure(ctx, r)
+	rec, err := t.decodeFailure(ctx, r)
 	if err != nil {
 		return InlineStepResult{}, err
 	}
@@ -172,12 +172,12 @@ func (f *StepTracker) replayInlineLocked(ctx context.Context, in *inlineStepScop
 	for _, id := range rec.Steps {
 		steps = append(steps, stepRef{id: id})
 	}
-	var failed error = rec.Error
+	var stepErr error = rec.Error
 	if len(r.More.Result) == 0 {
 		// Earlier releases stored only the message and replayed it as a failed
 		// run. Do the same, since the handler may have acted on that error.
-		failed = f.host.FailureWithCause(r, rec.Error)
+		stepErr = t.host.FailureWithCause(r, rec.Error)
 	}
-	f.outcomes.observe(returnedStepError{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
-	return InlineStepResult{Replayed: true, Value: rec.Value, Err: failed}, nil
+	t.outcomes.observe(returnedStepError{err: stepErr, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
+	return InlineStepResult{Replayed: true, Value: rec.Value, Err: stepErr}, nil
 }

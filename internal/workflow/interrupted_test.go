@@ -28,7 +28,7 @@ func (contextCodec) Encode(ctx context.Context, _ scheduler.Run, plain []byte) (
 func TestUndo_DeclaredAfterInterruptedChargeRuns(t *testing.T) {
 	for _, variant := range []string{"task", "inline", "return", "child", "timeout", "codec", "restart", "pending cleanup"} {
 		t.Run(variant, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				order := func(ctx context.Context, _ string) (string, error) {
 					if variant == "pending cleanup" {
 						effect.Step(ctx, "unlock", "unlock", scheduler.Finally())
@@ -70,7 +70,7 @@ func TestUndo_DeclaredAfterInterruptedChargeRuns(t *testing.T) {
 					f.restart()
 				}
 				time.Sleep(20 * time.Second)
-				f.finishes(want)
+				f.wantState(want)
 				f.wantEffects("charge", "refund charge", "unlock")
 				if variant != "child" {
 					apitest.WantErr(t, "RetryNow", f.s.RetryNow(t.Context(), f.id), scheduler.ErrConflict)
@@ -81,7 +81,7 @@ func TestUndo_DeclaredAfterInterruptedChargeRuns(t *testing.T) {
 }
 
 func TestRetry_KeepsInlineResultOfCanceledRun(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk()
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			if _, err := f.chargeSlowly(ctx); err != nil {
@@ -94,13 +94,13 @@ func TestRetry_KeepsInlineResultOfCanceledRun(t *testing.T) {
 		f.restart()
 		f.wantEffects("charge")
 		f.retry(scheduler.Canceled)
-		f.returns("ship")
+		f.wantResult("ship")
 		f.wantEffects("charge", "ship")
 	})
 }
 
 func TestContinueAsNew_CancelDuringFinallyEndsChain(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk()
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			effect.Step(ctx, "unlock", "unlock", scheduler.Finally(), scheduler.In(10*time.Second))
@@ -111,15 +111,15 @@ func TestContinueAsNew_CancelDuringFinallyEndsChain(t *testing.T) {
 		})
 		f.must(f.client.Cancel(t.Context(), f.id))
 		f.restart()
-		f.id = f.finishes(scheduler.Succeeded).ContinuedAs
-		f.finishes(scheduler.Canceled)
+		f.id = f.wantState(scheduler.Succeeded).ContinuedAs
+		f.wantState(scheduler.Canceled)
 		f.wantEffects("charge", "unlock")
 	})
 }
 
 // On a remote worker, the cancel meets each write of the handler in flight.
 func TestUndo_RunsWheneverCancelArrives(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		charging := make(chan struct{})
 		f.serve(func(ctx context.Context, _ string) (string, error) {
 			_, _ = scheduler.Step(ctx, "charge", func(ctx context.Context) (string, error) {
@@ -157,7 +157,7 @@ func (f *fixture) chargeThenUndo(ctx context.Context, _ string) (string, error) 
 func TestUndo_DeclaredAfterCancelBlocksOverlappingRuns(t *testing.T) {
 	for _, by := range []string{"Unique", "KeyLimit", "OverlapReplace"} {
 		t.Run(by, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				f.node = append(f.node, scheduler.WithQueue("default", scheduler.Queue{KeyLimit: 1}))
 				f.serve(f.chargeThenUndo)
 				switch by {
@@ -190,8 +190,8 @@ func TestUndo_DeclaredAfterCancelBlocksOverlappingRuns(t *testing.T) {
 func TestUndo_DeclaredAfterCancelIsReportedIfItFails(t *testing.T) {
 	for _, work := range []string{"inline step", "no step"} {
 		t.Run(work, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
-				f.breaks("refund")
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				f.failSteps("refund")
 				f.run(func(ctx context.Context, _ string) (string, error) {
 					if work == "inline step" {
 						return f.chargeThenUndo(ctx, "")
@@ -236,7 +236,7 @@ func TestUndo_DeclaredAfterCancelSurvivesCrash(t *testing.T) {
 }
 
 func TestCancel_FinishesRunWithInlineSteps(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.serve(func(ctx context.Context, _ string) (string, error) {
 			return scheduler.Step(ctx, "work", func(ctx context.Context) (string, error) {
 				<-ctx.Done()

@@ -27,20 +27,20 @@ func internalName(kind, subject string) string {
 
 // addMarkerLocked buffers a marker, an internal step that only stores result. An
 // unflushed marker is discarded if the handler fails.
-func (f *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
+func (t *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
 	n := store.NewStep{
-		Run:    store.NewRun{ID: f.history.id(name)},
+		Run:    store.NewRun{ID: t.history.id(name)},
 		Step:   store.Step{Name: name, Kind: store.StepValue, Marker: true},
 		Result: result,
 	}
-	f.addLocked(n, f.host.ValueSpec())
+	t.addLocked(n, t.host.ValueSpec())
 	return n.Run.ID
 }
 
 // findMarkerLocked returns the internal step in which an earlier attempt stored a
 // value for replay, or nil.
-func (f *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
-	found, err := f.history.find(ctx, f.history.id(name), name, inserted)
+func (t *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
+	found, err := t.history.find(ctx, t.history.id(name), name, inserted)
 	return found.record, err
 }
 
@@ -51,26 +51,26 @@ type stepFailureRecord struct {
 	Steps []store.RunID   `json:"steps,omitempty"` // whose failures the error wraps
 }
 
-// sealFailure encodes a step's failure, with less detail if it is too large. It
+// encodeFailure encodes a step's failure, with less detail if it is too large. It
 // returns nil if even the message does not fit.
-func (f *StepTracker) sealFailure(ctx context.Context, rec stepFailureRecord) ([]byte, error) {
+func (t *StepTracker) encodeFailure(ctx context.Context, rec stepFailureRecord) ([]byte, error) {
 	for _, r := range [...]stepFailureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: rec.Error.Text}}}} {
 		data, err := json.Marshal(r)
 		if err == nil {
-			data, err = f.x.Seal(ctx, data)
+			data, err = t.attempt.Seal(ctx, data)
 		}
-		if err != nil || len(data) <= f.host.MaxPayload() {
+		if err != nil || len(data) <= t.host.MaxPayload() {
 			return data, err
 		}
 	}
 	return nil, nil
 }
 
-// openFailure decodes the stored error of a failed step. Earlier releases stored
+// decodeFailure decodes the stored error of a failed step. Earlier releases stored
 // only the message.
-func (f *StepTracker) openFailure(ctx context.Context, r *store.Run) (rec stepFailureRecord, err error) {
+func (t *StepTracker) decodeFailure(ctx context.Context, r *store.Run) (rec stepFailureRecord, err error) {
 	rec.Error = &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: r.More.Error}}
-	data, err := f.host.Result(ctx, r)
+	data, err := t.host.Result(ctx, r)
 	if err == nil && len(data) > 0 {
 		err = json.Unmarshal(data, &rec)
 	}
@@ -84,72 +84,72 @@ type failedWaitError struct{ error }
 
 func (e *failedWaitError) Unwrap() error { return e.error }
 
-// failedWaits returns a counter name for subject, a step or run. A handler may wait
+// failedWaitCounter returns a counter name for subject, a step or run. A handler may wait
 // for the same subject several times, so its failed waits are numbered for replay.
 // A successful wait needs no number, since all later waits succeed too.
-func failedWaits(subject string) string { return internalName("wait", subject) }
+func failedWaitCounter(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {
-	return failedWaits(subject) + " #" + strconv.Itoa(int(position))
+	return failedWaitCounter(subject) + " #" + strconv.Itoa(int(position))
 }
 
 // replayFailedWaitLocked makes a wait for subject, a step or run, fail as it did in
 // an earlier attempt. It returns the recorded error, or nil if this wait has no
 // recorded failure.
-func (f *StepTracker) replayFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string) (*returnedStepError, error) {
-	sequence := failedWaits(subject)
-	r, err := f.findMarkerLocked(ctx, failedWaitName(subject, f.scopes.positions[sequence]+1))
+func (t *StepTracker) replayFailedWaitLocked(ctx context.Context, scope *inlineStepScope, subject string) (*returnedStepError, error) {
+	sequence := failedWaitCounter(subject)
+	r, err := t.findMarkerLocked(ctx, failedWaitName(subject, t.scopes.positions[sequence]+1))
 	if r == nil {
 		return nil, err
 	}
-	rec, err := f.openFailure(ctx, r)
+	rec, err := t.decodeFailure(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	f.scopes.advance(in, sequence, 1)
+	t.scopes.advance(scope, sequence, 1)
 	return &returnedStepError{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
 }
 
 // recordFailedWaitLocked buffers a record that waiting for subject failed, so that
 // a replay returns the same error.
-func (f *StepTracker) recordFailedWaitLocked(ctx context.Context, in *inlineStepScope, subject string, cause error) (*returnedStepError, error) {
-	data, err := f.sealFailure(ctx, stepFailureRecord{Error: recordError(cause)})
+func (t *StepTracker) recordFailedWaitLocked(ctx context.Context, scope *inlineStepScope, subject string, cause error) (*returnedStepError, error) {
+	data, err := t.encodeFailure(ctx, stepFailureRecord{Error: recordError(cause)})
 	if err != nil {
 		return nil, err
 	}
-	id := f.addMarkerLocked(failedWaitName(subject, f.scopes.advance(in, failedWaits(subject), 1)), data)
+	id := t.addMarkerLocked(failedWaitName(subject, t.scopes.advance(scope, failedWaitCounter(subject), 1)), data)
 	return &returnedStepError{err: cause, steps: []stepRef{{id: id}}}, nil
 }
 
 // Version returns which version of the named code change this workflow run must
 // follow. The first call stores the choice for replays. It chooses latest, unless
 // an earlier attempt passed this point before the call was added; that run gets 0.
-func (f *StepTracker) Version(ctx context.Context, change string, latest int) (version int, err error) {
-	err = f.locked(ctx, func(op context.Context) error {
+func (t *StepTracker) Version(ctx context.Context, change string, latest int) (version int, err error) {
+	err = t.withLock(ctx, func(logCtx context.Context) error {
 		var ok bool
-		if version, ok = f.versions[change]; ok {
+		if version, ok = t.versions[change]; ok {
 			return nil
 		}
 		name := internalName("version", change)
-		found, err := f.claimLocked(op, name, inserted)
+		found, err := t.reserveNameLocked(logCtx, name, inserted)
 		if err != nil {
 			return err
 		}
 
 		if r := found.record; r == nil {
-			if f.history.laterStep() == 0 {
+			if t.history.laterStep() == 0 {
 				version = latest
 			}
-			f.addMarkerLocked(name, strconv.AppendInt(nil, int64(version), 10))
-			err = f.flushLocked(op)
+			t.addMarkerLocked(name, strconv.AppendInt(nil, int64(version), 10))
+			err = t.flushLocked(logCtx)
 		} else if r.More == nil || json.Unmarshal(r.More.Result, &version) != nil || version > latest {
-			return misfitf("the run recorded version %d of change %q, but this release supports at most %d", version, change, latest)
+			return mismatchErrorf("the run recorded version %d of change %q, but this release supports at most %d", version, change, latest)
 		}
 
-		if f.versions == nil {
-			f.versions = make(map[string]int)
+		if t.versions == nil {
+			t.versions = make(map[string]int)
 		}
-		f.versions[change] = version
+		t.versions[change] = version
 		return err
 	})
 	return version, err

@@ -39,9 +39,9 @@ func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
 		visitFields(addressable, "", maxMatcherDepth, func(path string, field reflect.Value) {
 			if data := plainJSON(field); data != nil {
 				r.Matcher.Fields[path] = data
-			} else if held, ok := reflect.TypeAssert[error](field); ok && !field.IsZero() {
+			} else if fieldErr, ok := reflect.TypeAssert[error](field); ok && !field.IsZero() {
 				// A sentinel cannot be rebuilt, so it is tested now.
-				walk(held, func(e error) { targets = append(targets, e) })
+				walkErrors(fieldErr, func(e error) { targets = append(targets, e) })
 				if field.Kind() == reflect.Pointer {
 					r.Matcher.Fields[path] = json.RawMessage("{}")
 				}
@@ -51,7 +51,7 @@ func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
 
 	for _, target := range targets {
 		if tryIs(m, target) {
-			r.Matches = append(r.Matches, keyOf(target))
+			r.Matches = append(r.Matches, errorKey(target))
 		}
 	}
 }

@@ -21,7 +21,7 @@ const maxCauses = 50_000
 // unless it caused the handler itself to fail; see [failureTracker.selectCauses].
 type failureTracker struct {
 	failures []returnedStepError // in order of observation
-	acted    int                 // how many of them preceded the handler's last step
+	passed   int                 // how many of them preceded the handler's last step
 
 	handled     store.StepSet   // steps stored as handled
 	savedCauses []store.RunID   // the stored value of causes
@@ -50,31 +50,31 @@ type stepRef struct {
 	number uint32
 }
 
-func (o *failureTracker) observe(f returnedStepError) {
-	o.failures = append(o.failures, f)
-	o.keep(f.steps...)
+func (t *failureTracker) observe(f returnedStepError) {
+	t.failures = append(t.failures, f)
+	t.markHandled(f.steps...)
 }
 
-// keep marks failed steps as handled, so that a retry does not repeat them.
-func (o *failureTracker) keep(steps ...stepRef) {
+// markHandled marks failed steps as handled, so that a retry does not repeat them.
+func (t *failureTracker) markHandled(steps ...stepRef) {
 	for _, s := range steps {
-		if s.number != 0 && !o.handled.Has(s.number) {
-			o.unsaved.add(s.number)
-			o.dirty = true
+		if s.number != 0 && !t.handled.Has(s.number) {
+			t.unsaved.add(s.number)
+			t.dirty = true
 		}
 	}
 }
 
-// act records that the handler has continued past all step failures so far, by
+// markProgress records that the handler has continued past all step failures so far, by
 // declaring or completing another step.
-func (o *failureTracker) act() { o.acted = len(o.failures) }
+func (t *failureTracker) markProgress() { t.passed = len(t.failures) }
 
 // newlyHandled returns the numbers of the failed steps that the given command must
 // mark as handled, so that a retry does not repeat them. They include any failed
 // steps that the command itself adds.
-func (o *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
-	if len(o.unsaved) > 0 {
-		numbers = slices.Sorted(maps.Keys(o.unsaved))
+func (t *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
+	if len(t.unsaved) > 0 {
+		numbers = slices.Sorted(maps.Keys(t.unsaved))
 	}
 	for i := range add.Steps {
 		if add.Steps[i].Error != "" {
@@ -86,24 +86,24 @@ func (o *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 
 // commit updates the tracker after a successful write, marking the step failures in
 // u as stored. u may be nil.
-func (o *failureTracker) commit(u *store.WaitUpdate) {
-	o.unsaved, o.dirty = nil, false
+func (t *failureTracker) commit(u *store.WaitUpdate) {
+	t.unsaved, t.dirty = nil, false
 	if u != nil {
-		o.handled, o.savedCauses = o.handled.With(u.Handled...), u.Causes
+		t.handled, t.savedCauses = t.handled.With(u.Handled...), u.Causes
 	}
 }
 
 // wrappedBy finds the step failures that err wraps, and returns their indexes in
-// o.failures in ascending order. If several inline steps returned the same error
+// t.failures in ascending order. If several inline steps returned the same error
 // value, it is attributed to the most recent step.
-func (o *failureTracker) wrappedBy(err error) (indexes []int) {
-	if len(o.failures) == 0 {
+func (t *failureTracker) wrappedBy(err error) (indexes []int) {
+	if len(t.failures) == 0 {
 		return nil
 	}
 	counts := make(map[any]int)
-	walk(err, func(e error) { counts[identity(e)]++ })
-	for i, f := range slices.Backward(o.failures) {
-		key := identity(f.err)
+	walkErrors(err, func(e error) { counts[errorIdentity(e)]++ })
+	for i, f := range slices.Backward(t.failures) {
+		key := errorIdentity(f.err)
 		if n, ok := counts[key]; n > 0 || ok && !f.original {
 			counts[key]--
 			indexes = append(indexes, i)
@@ -115,8 +115,8 @@ func (o *failureTracker) wrappedBy(err error) (indexes []int) {
 
 // quotedBy returns the indexes of the failed steps whose IDs appear in text, as
 // they do when a handler formats their errors with %v.
-func (o *failureTracker) quotedBy(text string) (indexes []int) {
-	for i, f := range o.failures {
+func (t *failureTracker) quotedBy(text string) (indexes []int) {
+	for i, f := range t.failures {
 		if strings.Contains(text, f.steps[0].id.String()) {
 			indexes = append(indexes, i)
 		}
@@ -124,40 +124,40 @@ func (o *failureTracker) quotedBy(text string) (indexes []int) {
 	return indexes
 }
 
-// blame decides which failed steps caused the handler to fail, so that a retry
+// selectCauses decides which failed steps caused the handler to fail, so that a retry
 // repeats them. It always selects the failures in the handler's error, whose
-// indexes in o.failures are passed as returned.
+// indexes in t.failures are passed as returned.
 //
 // It also selects the failures seen since the handler's last step, with two
 // exceptions. Failures older than returned[0] are left out. During a replay, so are
 // failures already stored as handled.
-func (o *failureTracker) blame(returned []int, dropped lazySet[store.RunID], replaying bool) {
-	from := o.acted
+func (t *failureTracker) selectCauses(returned []int, dropped lazySet[store.RunID], replaying bool) {
+	from := t.passed
 	if len(returned) > 0 {
 		from = max(from, returned[0])
 	}
 
-	o.causes = nil
-	for i, f := range o.failures {
+	t.causes = nil
+	for i, f := range t.failures {
 		_, isCause := slices.BinarySearch(returned, i)
 		if !isCause && i < from {
 			continue
 		}
 		for _, s := range f.steps {
-			delete(o.unsaved, s.number)
-			stored := o.handled.Has(s.number) || s.number == 0 && !dropped[s.id]
-			if stored && (isCause || !replaying) && len(o.causes) < maxCauses {
-				o.causes = append(o.causes, s.id)
+			delete(t.unsaved, s.number)
+			stored := t.handled.Has(s.number) || s.number == 0 && !dropped[s.id]
+			if stored && (isCause || !replaying) && len(t.causes) < maxCauses {
+				t.causes = append(t.causes, s.id)
 			}
 		}
 	}
-	o.dirty = len(o.unsaved) > 0 || !slices.Equal(o.causes, o.savedCauses)
+	t.dirty = len(t.unsaved) > 0 || !slices.Equal(t.causes, t.savedCauses)
 }
 
-// identity returns a map key for an error, which may not be comparable.
-func identity(err error) any {
+// errorIdentity returns a map key for an error, which may not be comparable.
+func errorIdentity(err error) any {
 	if reflect.ValueOf(err).Comparable() {
 		return err
 	}
-	return keyOf(err)
+	return errorKey(err)
 }

@@ -69,13 +69,13 @@ func TestRetry_KeepsHandledFailures(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
-				f.breaks("card", "ship")
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				f.failSteps("card", "ship")
 				f.run(handler(f), scheduler.WithHandler(child, checkout(step, step)))
 				f.retry(scheduler.Failed, "ship")
 				_ = reply.Send(t.Context(), f.s, f.id, "card") // too late either way
 				f.retry(scheduler.Failed)
-				f.returns("ship")
+				f.wantResult("ship")
 				f.wantEffects("wallet", "ship")
 			})
 		})
@@ -83,9 +83,9 @@ func TestRetry_KeepsHandledFailures(t *testing.T) {
 }
 
 func TestRetry_KeepsHandledFailureAfterCancel(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk()
-		f.breaks("card")
+		f.failSteps("card")
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			return child.Step(ctx, "order", "").Wait(ctx)
 		}, scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
@@ -96,7 +96,7 @@ func TestRetry_KeepsHandledFailureAfterCancel(t *testing.T) {
 		f.retry(scheduler.Canceled)
 		time.Sleep(time.Second)
 		f.restart()
-		f.returns("ship")
+		f.wantResult("ship")
 		f.wantEffects("wallet", "ship")
 	})
 }
@@ -104,8 +104,8 @@ func TestRetry_KeepsHandledFailureAfterCancel(t *testing.T) {
 func TestRetry_RepeatsReturnedFailureAfterReportingIt(t *testing.T) {
 	for _, kind := range []string{"task", "inline", "task within inline", "quoted"} {
 		t.Run(kind, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
-				f.breaks("ship")
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				f.failSteps("ship")
 				f.run(func(ctx context.Context, _ string) (out string, err error) {
 					switch kind {
 					case "inline":
@@ -123,7 +123,7 @@ func TestRetry_RepeatsReturnedFailureAfterReportingIt(t *testing.T) {
 					return out, err
 				})
 				f.retry(scheduler.Failed)
-				f.returns("ship")
+				f.wantResult("ship")
 				f.wantEffects("alert", "ship")
 			})
 		})
@@ -131,8 +131,8 @@ func TestRetry_RepeatsReturnedFailureAfterReportingIt(t *testing.T) {
 }
 
 func TestRetry_RepeatsAllFailuresOfAFanOut(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
-		f.breaks("a", "b")
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("a", "b")
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			a, b := effect.Step(ctx, "a", "a"), effect.Step(ctx, "b", "b", scheduler.In(time.Second))
 			_, errA := a.Wait(ctx)
@@ -142,14 +142,14 @@ func TestRetry_RepeatsAllFailuresOfAFanOut(t *testing.T) {
 			return "done", nil
 		})
 		f.retry(scheduler.Failed)
-		f.returns("done")
+		f.wantResult("done")
 		f.wantEffects("a", "b")
 	})
 }
 
 func TestRetry_DoesNotBlameStepForSharedSentinel(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
-		f.breaks("card", "ship")
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("card", "ship")
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			_, err := scheduler.Step(ctx, "card", func(ctx context.Context) (string, error) {
 				out, err := f.do(ctx, "card")
@@ -161,29 +161,29 @@ func TestRetry_DoesNotBlameStepForSharedSentinel(t *testing.T) {
 			return f.do(ctx, "ship")
 		})
 		f.retry(scheduler.Failed)
-		f.returns("ship")
+		f.wantResult("ship")
 		f.wantEffects("wallet", "ship")
 	})
 }
 
 func TestStep_RecordsFailureBeforeFallbackRuns(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
-		f.breaks("card")
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("card")
 		f.run(checkout(f.inline, func(ctx context.Context, name string) (string, error) {
 			return scheduler.Step(ctx, name, func(ctx context.Context) (string, error) {
-				if f.breaks(); scheduler.Current(ctx).Attempt() == 1 {
+				if f.failSteps(); scheduler.Current(ctx).Attempt() == 1 {
 					panic("the wallet may have been charged")
 				}
 				return f.do(ctx, name)
 			})
 		}))
-		f.returns("ship")
+		f.wantResult("ship")
 		f.wantEffects("wallet", "ship")
 	})
 }
 
 func TestStep_RetriesConcurrentFailures(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			var wg sync.WaitGroup
 			errs := make([]error, 3)
@@ -201,7 +201,7 @@ func TestStep_RetriesConcurrentFailures(t *testing.T) {
 			wg.Wait()
 			return "done", errors.Join(errs...)
 		})
-		f.returns("done")
+		f.wantResult("done")
 	})
 }
 
@@ -215,7 +215,7 @@ func TestStep_ReplaysErrors(t *testing.T) {
 		io.EOF, fmt.Errorf("read: %w", io.EOF), fmt.Errorf("read: %v", io.EOF), errors.Join(errBroken, context.DeadlineExceeded),
 		&fs.PathError{Op: "open", Path: "a", Err: syscall.ENOENT}, &statusError{500}, &statusError{404}, scheduler.Permanent(io.EOF),
 	}
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var seen apitest.LineRecorder
 		f.codec = flakyCodec{}
 		f.run(func(ctx context.Context, _ string) (string, error) {
@@ -232,13 +232,13 @@ func TestStep_ReplaysErrors(t *testing.T) {
 		})
 		first := seen.Take()
 		f.send("go")
-		f.returns("go")
+		f.wantResult("go")
 		apitest.WantLines(t, "replay", seen.Take(), first...)
 	})
 }
 
 func TestWait_ReplaysMissedDeadlines(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			paid := reply.Next(ctx)
 			for missed := 0; ; missed++ {
@@ -249,12 +249,12 @@ func TestWait_ReplaysMissedDeadlines(t *testing.T) {
 		})
 		time.Sleep(11 * time.Second)
 		f.send("paid")
-		f.returns("2 <nil>")
+		f.wantResult("2 <nil>")
 	})
 }
 
 func TestWait_ReplaysResultAfterItsDeadline(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		due := time.Now().Add(10 * time.Second)
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			untilDue, cancel := context.WithDeadline(ctx, due)
@@ -262,14 +262,14 @@ func TestWait_ReplaysResultAfterItsDeadline(t *testing.T) {
 			out, err := step(untilDue, "card")
 			return fmt.Sprint(out, " ", err), scheduler.Sleep(ctx, "pause", long)
 		})
-		f.returns("card <nil>")
+		f.wantResult("card <nil>")
 	})
 }
 
 func TestWait_ReplaysOutcomeOfAnotherRun(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		other := scheduler.NewRunID()
-		f.breaks("card")
+		f.failSteps("card")
 		f.serve(func(ctx context.Context, _ string) (string, error) {
 			card := effect.Future(scheduler.Current(ctx).Client(), other)
 			_, before := card.Wait(ctx)
@@ -281,19 +281,19 @@ func TestWait_ReplaysOutcomeOfAnotherRun(t *testing.T) {
 		})
 		apitest.Enqueue(t, f.s, effect, "card", scheduler.WithID(other))
 		f.enqueue()
-		f.breaks()
+		f.failSteps()
 		f.must(f.s.RetryNow(t.Context(), other))
 		f.send("1", "2")
-		f.returns("true card")
+		f.wantResult("true card")
 	})
 }
 
 func TestWait_HidesCodecFailureFromHandler(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var decoded atomic.Int32 // first the step's input, then its result
 		f.codec = flakyCodec{func(data []byte) bool { return string(data) == `"card"` && decoded.Add(1) == 2 }}
 		f.run(checkout(step, step))
-		f.returns("ship")
+		f.wantResult("ship")
 		f.wantEffects("card", "ship")
 	})
 }
@@ -325,21 +325,21 @@ func TestDeclaredStep_ExistsForLaterCalls(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				f.run(func(ctx context.Context, _ string) (string, error) {
 					id := effect.Step(ctx, "later", "later", scheduler.In(time.Second)).ID()
 					err := call(ctx, scheduler.Current(ctx).Client(), id)
 					_, outside := f.s.Get(t.Context(), id)
 					return fmt.Sprint(err, outside), nil
 				})
-				f.returns("<nil> <nil>")
+				f.wantResult("<nil> <nil>")
 			})
 		})
 	}
 }
 
 func TestDeclaredStep_SurvivesReplayOfEnclosingInlineStep(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			_, _ = scheduler.Step(ctx, "outer", func(ctx context.Context) (int, error) {
 				effect.Step(ctx, "mail", "mail", scheduler.In(10*time.Second))
@@ -348,13 +348,13 @@ func TestDeclaredStep_SurvivesReplayOfEnclosingInlineStep(t *testing.T) {
 			return reply.Next(ctx).Wait(ctx)
 		})
 		f.send("go")
-		f.returns("go")
+		f.wantResult("go")
 		f.wantEffects("mail")
 	})
 }
 
 func TestVersion_DependsOnProgressOfRun(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var latest atomic.Int32
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			var versions []int
@@ -377,12 +377,12 @@ func TestVersion_DependsOnProgressOfRun(t *testing.T) {
 			t.Errorf("state after a rollback = %v, want it to wait", run.State)
 		}
 		latest.Store(3)
-		f.returns("[0 0 2 2]")
+		f.wantResult("[0 0 2 2]")
 	})
 }
 
 func TestVersion_IgnoresStepsInsertedBeforeIt(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var released atomic.Bool
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			var passed int
@@ -399,18 +399,18 @@ func TestVersion_IgnoresStepsInsertedBeforeIt(t *testing.T) {
 		})
 		released.Store(true)
 		f.send("go")
-		f.returns("0 1")
+		f.wantResult("0 1")
 
 		f.enqueue()
 		f.send("go")
-		f.returns("1 1")
+		f.wantResult("1 1")
 	})
 }
 
 func TestLevel1_RejectsNewFeaturesAndUpgradesInFlight(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk(apitest.WithMaxLevel(1))
-		f.breaks("card", "ship")
+		f.failSteps("card", "ship")
 		f.run(checkout(step, func(ctx context.Context, name string) (string, error) {
 			if _, err := reply.Receive(ctx, "approve "+name).Wait(ctx); err != nil {
 				return "", err
@@ -433,15 +433,15 @@ func TestLevel1_RejectsNewFeaturesAndUpgradesInFlight(t *testing.T) {
 		f.restart()
 		f.send("yes")
 		f.retry(scheduler.Failed)
-		f.returns("ship")
+		f.wantResult("ship")
 		f.wantEffects("wallet", "ship")
 	})
 }
 
 func TestRetry_InfersHandledFailuresOfLevel1Runs(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk(apitest.WithMaxLevel(1))
-		f.breaks("card", "ship")
+		f.failSteps("card", "ship")
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			if _, err := f.inline(ctx, "card"); err == nil {
 				return "", nil
@@ -454,14 +454,14 @@ func TestRetry_InfersHandledFailuresOfLevel1Runs(t *testing.T) {
 		}, scheduler.WithHandler(child, checkout(step, step)))
 		f.restart()
 		f.retry(scheduler.Failed)
-		f.returns("ship")
+		f.wantResult("ship")
 		f.wantEffects("wallet", "alert", "ship")
 	})
 }
 
 func TestRetry_RepeatsUnobservedFailures(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
-		f.breaks("label", "pack")
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("label", "pack")
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			label := effect.Step(ctx, "label", "label")
 			_ = scheduler.Sleep(ctx, "pause", time.Second)
@@ -471,7 +471,7 @@ func TestRetry_RepeatsUnobservedFailures(t *testing.T) {
 			return label.Wait(ctx)
 		})
 		f.retry(scheduler.Failed)
-		f.returns("label")
+		f.wantResult("label")
 	})
 }
 
@@ -480,25 +480,25 @@ func TestStep_ReturnsOriginalError(t *testing.T) {
 		"errno": &fs.PathError{Err: syscall.ENOENT}, "gRPC": grpcstatus.Error(codes.NotFound, "no card"), "custom Is": &statusError{500},
 	} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				f.run(func(ctx context.Context, _ string) (string, error) {
 					_, got := scheduler.Step(ctx, "card", func(context.Context) (int, error) { return 0, want })
 					return fmt.Sprint(got == want), nil //nolint:errorlint // identity is the point
 				})
-				f.returns("true")
+				f.wantResult("true")
 			})
 		})
 	}
 }
 
 func TestStep_ReplaysIsMethodTestedAfterLaterSteps(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			_, declined := scheduler.Step(ctx, "card", func(context.Context) (int, error) { return 0, &statusError{500} })
 			err := scheduler.Sleep(ctx, "pause", long)
 			return fmt.Sprint(errors.Is(declined, errBroken)), err
 		})
-		f.returns("true")
+		f.wantResult("true")
 	})
 }
 
@@ -516,11 +516,11 @@ func TestRetrySteps_RepeatsOnlyNamedFailures(t *testing.T) {
 		"step of a child": func(ctx context.Context, _ string) (string, error) { return child.Step(ctx, "order", "").Wait(ctx) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
-				f.breaks("card", "ship")
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				f.failSteps("card", "ship")
 				f.run(handler, scheduler.WithHandler(child, order))
 				f.retry(scheduler.Failed)
-				f.finishes(scheduler.Failed)
+				f.wantState(scheduler.Failed)
 
 				ids := make(map[string]scheduler.RunID)
 				for run, err := range f.s.Runs(t.Context(), scheduler.RunFilter{}) {
@@ -531,7 +531,7 @@ func TestRetrySteps_RepeatsOnlyNamedFailures(t *testing.T) {
 				apitest.WantErr(t, "the run itself", f.s.RetrySteps(t.Context(), f.id, f.id), scheduler.ErrInvalid)
 				apitest.WantErr(t, "successful step", f.s.RetrySteps(t.Context(), f.id, ids["wallet"]), scheduler.ErrConflict)
 				f.must(f.s.RetrySteps(t.Context(), f.id, ids["ship"]))
-				f.returns("ship")
+				f.wantResult("ship")
 				f.wantEffects("wallet", "alert", "ship")
 			})
 		})

@@ -7,7 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A queryableStatePublisher tracks the queryable state that a handler publishes during one attempt.
+// A queryableStatePublisher tracks the queryable state that a handler publishes
+// during one attempt.
 type queryableStatePublisher struct {
 	calls   uint64
 	stored  []byte           // the last value that this attempt wrote
@@ -19,15 +20,15 @@ type queryableStatePublisher struct {
 // A replay repeats earlier Publish calls, which must not overwrite a newer value. A
 // call that is known to be outdated is skipped. If that is uncertain, the write is
 // deferred until the handler blocks or executes a new step.
-func (f *StepTracker) Publish(ctx context.Context, value []byte) error {
-	if err := f.RequireLevel2(ctx, "Publish"); err != nil {
+func (t *StepTracker) Publish(ctx context.Context, value []byte) error {
+	if err := t.RequireLevel2(ctx, "Publish"); err != nil {
 		return err
 	}
-	return f.locked(ctx, func(op context.Context) error {
-		p, earlier := &f.publisher, f.run.Published()
+	return t.withLock(ctx, func(logCtx context.Context) error {
+		p, earlier := &t.publisher, t.run.Published()
 		p.calls++
-		repeated := earlier != nil && p.calls <= earlier.Seq && f.history.total > 0 && f.batch.written == f.history.total && f.executing == 0
-		if repeated && f.history.generation == 0 && f.history.replaying() {
+		repeated := earlier != nil && p.calls <= earlier.Seq && t.history.total > 0 && t.batch.written == t.history.total && t.executing == 0
+		if repeated && t.history.generation == 0 && t.history.replaying() {
 			return nil
 		}
 
@@ -35,25 +36,25 @@ func (f *StepTracker) Publish(ctx context.Context, value []byte) error {
 		if repeated && p.calls < earlier.Seq {
 			return nil
 		}
-		return f.flushPublishedLocked(op)
+		return t.flushPublishedLocked(logCtx)
 	})
 }
 
-func (f *StepTracker) flushPublishedLocked(ctx context.Context) error {
-	p := &f.publisher
+func (t *StepTracker) flushPublishedLocked(ctx context.Context) error {
+	p := &t.publisher
 	next := p.pending
 	if next == nil {
 		return nil
 	}
 	p.pending = nil
-	if earlier := f.run.Published(); p.stored == nil && earlier != nil {
+	if earlier := t.run.Published(); p.stored == nil && earlier != nil {
 		p.stored = earlier.Value
 	}
 	if bytes.Equal(next.Value, p.stored) {
 		return nil
 	}
 
-	_, err := f.sendLocked(ctx, &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Publish: next})
+	_, err := t.sendLocked(ctx, &store.AddSteps{Run: t.run.ID, Fence: t.attempt.Fence(), Publish: next})
 	if err == nil {
 		p.stored = next.Value
 	}

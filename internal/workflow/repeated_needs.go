@@ -24,62 +24,62 @@ type StepRerunPolicy struct {
 	WithNeeds      bool // start over with a new idempotency key if a dependency was cleaned up
 }
 
-// SetRepeatPolicy sets the [StepRerunPolicy] of the named step. It must be called
+// SetRerunPolicy sets the [StepRerunPolicy] of the named step. It must be called
 // before the step is declared.
-func (f *StepTracker) SetRepeatPolicy(name string, p StepRerunPolicy) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.history.policies == nil {
-		f.history.policies = make(map[string]StepRerunPolicy)
+func (t *StepTracker) SetRerunPolicy(name string, p StepRerunPolicy) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.history.policies == nil {
+		t.history.policies = make(map[string]StepRerunPolicy)
 	}
-	f.history.policies[name] = p
+	t.history.policies[name] = p
 }
 
 // idempotencyKeyLocked returns the original idempotency key of a step that a retry
 // repeats, or zero if there is no key to reuse. It logs a warning if completed work
 // is being repeated because a dependency was cleaned up.
-func (f *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
+func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
 	switch r := found.previous; {
 	case step.Kind != store.StepTask || step.When != store.StepNow:
-	case r == nil && f.run.Step != nil && !f.run.Step.First.IsZero() && !f.history.policies[step.Name].WithNeeds:
+	case r == nil && t.run.Step != nil && !t.run.Step.First.IsZero() && !t.history.policies[step.Name].WithNeeds:
 		// A child workflow that started over with its original key passes that on.
-		if ok, err := f.upgradedLocked(ctx); !ok {
+		if ok, err := t.atLevel2Locked(ctx); !ok {
 			return found.first, err
 		}
-		return stepID(f.run.Step.First, step.Name, 0), nil
-	case found.lostNeed && !found.first.IsZero() && (r.State == store.Succeeded || r.Steps() != nil):
-		f.x.PoolLogger().WarnContext(ctx, "workflow retry repeats a step because a step it depends on was cleaned up; see KeepDependents", keyStep, step.Name)
+		return stepID(t.run.Step.First, step.Name, 0), nil
+	case found.revertedNeed && !found.first.IsZero() && (r.State == store.Succeeded || r.Steps() != nil):
+		t.attempt.PoolLogger().WarnContext(ctx, "workflow retry repeats a step because a step it depends on was cleaned up; see KeepDependents", keyStep, step.Name)
 	}
 	return found.first, nil
 }
 
 // noteRepeatedNeedsLocked records which dependencies of the finished step r have
 // been executed again since r ran.
-func (f *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID) {
-	if f.history.generation == 0 || len(needs) == 0 || !r.State.Final() || r.State == store.Skipped {
+func (t *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID) {
+	if t.history.generation == 0 || len(needs) == 0 || !r.State.Final() || r.State == store.Skipped {
 		return
 	}
 	var original lazySet[store.RunID]
 	for _, id := range r.Step.Needs {
 		original.add(id)
 	}
-	repeated := slices.DeleteFunc(slices.Clone(needs), func(id store.RunID) bool { return original[id] || f.declared[id] == "" })
+	repeated := slices.DeleteFunc(slices.Clone(needs), func(id store.RunID) bool { return original[id] || t.declared[id] == "" })
 	if len(repeated) == 0 {
 		return
 	}
-	if f.repeatedNeeds == nil {
-		f.repeatedNeeds = make(map[store.RunID][]store.RunID)
+	if t.repeatedNeeds == nil {
+		t.repeatedNeeds = make(map[store.RunID][]store.RunID)
 	}
-	f.repeatedNeeds[r.ID] = repeated
+	t.repeatedNeeds[r.ID] = repeated
 }
 
 // withRepeatedNeedsLocked extends needs, a step's dependency list, with the
 // indirect dependencies that a retry has restarted. The step would otherwise not
 // wait for them, because its direct dependency has already finished.
-func (f *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
+func (t *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
 	all := slices.Clip(needs)
 	for _, id := range needs {
-		all = append(all, f.repeatedNeeds[id]...)
+		all = append(all, t.repeatedNeeds[id]...)
 	}
 	if len(all) == len(needs) {
 		return needs
@@ -92,17 +92,17 @@ func (f *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID
 // fails, so does the run: the handler must not mistake that for a failure of id.
 //
 //nolint:contextcheck // the caller's deadline must not change a replayed outcome
-func (f *StepTracker) awaitRepeatedNeeds(ctx context.Context, id store.RunID) error {
-	f.mu.Lock()
-	needs := f.repeatedNeeds[id]
-	f.mu.Unlock()
+func (t *StepTracker) awaitRepeatedNeeds(ctx context.Context, id store.RunID) error {
+	t.mu.Lock()
+	needs := t.repeatedNeeds[id]
+	t.mu.Unlock()
 	for _, need := range needs {
-		runs, _, err := f.waitFirst(f.x.Context(), need, []store.RunID{need})
+		runs, _, err := t.waitFirst(t.attempt.Context(), need, []store.RunID{need})
 		if err != nil {
 			return err
 		}
 		if runs[0].State != store.Succeeded {
-			return f.abort(ctx, worker.Permanent(f.host.Failure(runs[0])))
+			return t.abort(ctx, worker.Permanent(t.host.Failure(runs[0])))
 		}
 	}
 	return nil

@@ -39,9 +39,9 @@ func TestRetry_KeepsChargeThatNeededCleanedUpStep(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				f.onDisk()
-				f.breaks("ship")
+				f.failSteps("ship")
 				f.run(handler, scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
 					_, _ = step(ctx, "card")
 					_, _ = step(ctx, "book")
@@ -51,7 +51,7 @@ func TestRetry_KeepsChargeThatNeededCleanedUpStep(t *testing.T) {
 				f.retry(scheduler.Failed)
 				time.Sleep(time.Second)
 				f.restart()
-				f.returns("ship")
+				f.wantResult("ship")
 				f.wantEffects("lock", "card", "book", "unlock", "lock", "ship", "unlock")
 			})
 		})
@@ -59,8 +59,8 @@ func TestRetry_KeepsChargeThatNeededCleanedUpStep(t *testing.T) {
 }
 
 func TestRepeatWithNeeds_RepeatsOnlyMarkedSteps(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
-		f.breaks("ship")
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			_, _ = effect.Step(ctx, "plan", "plan", scheduler.RepeatWithNeeds()).Wait(ctx)
 			paid := effect.Step(ctx, "card", "card", lock(ctx))
@@ -68,7 +68,7 @@ func TestRepeatWithNeeds_RepeatsOnlyMarkedSteps(t *testing.T) {
 			return effect.Step(ctx, "ship", "ship", scheduler.Needs(installed)).Wait(ctx)
 		})
 		f.retry(scheduler.Failed)
-		f.returns("ship")
+		f.wantResult("ship")
 		f.wantEffects("plan", "lock", "card", "install", "unlock", "lock", "install", "ship", "unlock")
 	})
 }
@@ -88,14 +88,14 @@ schedules:
 	synctest.Test(t, func(t *testing.T) {
 		f, path := &fixture{t: t}, filepath.Join(t.TempDir(), "schedules.yaml")
 		f.must(os.WriteFile(path, []byte(file), 0o600))
-		f.breaks("ship")
+		f.failSteps("ship")
 		f.serve(step, scheduler.WithScheduleFile(path))
 
 		var err error
 		f.id, err = f.s.RunNow(t.Context(), "order")
 		f.must(err)
 		f.retry(scheduler.Failed)
-		f.finishes(scheduler.Succeeded)
+		f.wantState(scheduler.Succeeded)
 		f.wantEffects("lock", "card", "install", "unlock", "lock", "install", "ship", "unlock")
 	})
 }
@@ -109,9 +109,9 @@ func TestRetry_RepeatsDependentsWithOriginalKeys(t *testing.T) {
 	}
 	for _, where := range []string{"parent", "successful child", "failed child"} {
 		t.Run(where, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				var keys sync.Map
-				f.breaks("ship")
+				f.failSteps("ship")
 				f.run(func(ctx context.Context, _ string) (string, error) {
 					locked := scheduler.Needs(effect.Step(ctx, "lock", "lock", scheduler.In(long)))
 					effect.Step(ctx, "unlock", "unlock", locked, scheduler.Finally())
@@ -137,7 +137,7 @@ func TestRetry_RepeatsDependentsWithOriginalKeys(t *testing.T) {
 				}))
 				f.retry(scheduler.Failed, "ship")
 				f.retry(scheduler.Failed)
-				f.returns("ship")
+				f.wantResult("ship")
 				f.wantEffects(strings.Fields("lock card install unlock lock install unlock lock install ship unlock")...)
 			})
 		})

@@ -36,44 +36,44 @@ type replayedRun struct {
 
 // A determinismCheckAttempt tracks one attempt that a [Replayer] may restart.
 type determinismCheckAttempt struct {
-	past     *replayedRun
+	run      *replayedRun
 	report   func(missing []string)
 	declared []string // names that a replay must declare again
 }
 
 // UseReplayer enables test restarts of the handler if ctx has a [Replayer]. It must
 // be called before any other method.
-func (f *StepTracker) UseReplayer(ctx context.Context) {
+func (t *StepTracker) UseReplayer(ctx context.Context) {
 	r, ok := ctx.Value(replayerContextKey{}).(*Replayer)
 	if !ok {
 		return
 	}
-	past, _ := r.runs.LoadOrStore(f.run.ID, new(replayedRun))
-	f.replay = &determinismCheckAttempt{past: past.(*replayedRun), report: func(missing []string) {
-		r.Report(fmt.Errorf("task %q is nondeterministic: a replay of run %v did not declare steps %q", f.run.Spec.Task, f.run.ID, missing))
+	run, _ := r.runs.LoadOrStore(t.run.ID, new(replayedRun))
+	t.replay = &determinismCheckAttempt{run: run.(*replayedRun), report: func(missing []string) {
+		r.Report(fmt.Errorf("task %q is nondeterministic: a replay of run %v did not declare steps %q", t.run.Spec.Task, t.run.ID, missing))
 	}}
 }
 
 // noteDeclaredLocked records a step's name, so that a [Replayer] can check that the
 // restarted handler declares the step again. Internal and nested steps are ignored.
-func (f *StepTracker) noteDeclaredLocked(name string) {
-	if f.replay != nil && f.executing == 0 && !strings.HasPrefix(name, "$") {
-		f.replay.declared = append(f.replay.declared, name)
+func (t *StepTracker) noteDeclaredLocked(name string) {
+	if t.replay != nil && t.executing == 0 && !strings.HasPrefix(name, "$") {
+		t.replay.declared = append(t.replay.declared, name)
 	}
 }
 
 // forceReplay tests a handler's determinism by restarting it after step id has
 // finished, once per step. It does nothing without a [Replayer], or if a restart
 // would repeat an inline step's function or reset a deadline.
-func (f *StepTracker) forceReplay(ctx context.Context, id store.RunID) {
-	if f.replay == nil || f.replay.past.wasForced(id) || f.x.Bounded(ctx) || !f.x.OnOwnGoroutine() || f.x.Left() {
+func (t *StepTracker) forceReplay(ctx context.Context, id store.RunID) {
+	if t.replay == nil || t.replay.run.wasForced(id) || t.attempt.Bounded(ctx) || !t.attempt.OnOwnGoroutine() || t.attempt.Left() {
 		return
 	}
-	f.mu.Lock()
-	restart := f.executing == 0 && f.replay.past.claim(id, f.declared)
-	f.mu.Unlock()
+	t.mu.Lock()
+	restart := t.executing == 0 && t.replay.run.claimRestart(id, t.declared)
+	t.mu.Unlock()
 	if restart {
-		f.x.Leave(nil, id)
+		t.attempt.Leave(nil, id)
 	}
 }
 
@@ -83,9 +83,9 @@ func (r *replayedRun) wasForced(id store.RunID) bool {
 	return r.forced[id]
 }
 
-// claim reports whether to restart the handler after step id. A nondeterministic
+// claimRestart reports whether to restart the handler after step id. A nondeterministic
 // handler is not restarted, since it might declare new steps forever.
-func (r *replayedRun) claim(id store.RunID, declared map[store.RunID]string) bool {
+func (r *replayedRun) claimRestart(id store.RunID, declared map[store.RunID]string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.missingLocked(declared)) > 0 {
@@ -107,16 +107,16 @@ func (r *replayedRun) missingLocked(declared map[store.RunID]string) []string {
 // suspended, later attempts are expected to declare the same steps. If it
 // succeeded, missing steps are reported. If it failed, the expected steps are cleared.
 func (a *determinismCheckAttempt) exit(declared map[store.RunID]string, succeeded, suspended bool) {
-	a.past.mu.Lock()
-	defer a.past.mu.Unlock()
+	a.run.mu.Lock()
+	defer a.run.mu.Unlock()
 	if suspended {
 		for _, name := range a.declared {
-			a.past.expected.add(name)
+			a.run.expected.add(name)
 		}
 		return
 	}
-	if missing := a.past.missingLocked(declared); succeeded && len(missing) > 0 {
+	if missing := a.run.missingLocked(declared); succeeded && len(missing) > 0 {
 		a.report(missing)
 	}
-	a.past.expected = nil
+	a.run.expected = nil
 }

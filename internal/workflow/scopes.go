@@ -27,22 +27,22 @@ type inlineStepScope struct {
 type stepScopeContextKey struct{}
 
 func (s *stepScopeTracker) enter(ctx context.Context) *inlineStepScope {
-	in := &inlineStepScope{parent: s.of(ctx)}
-	s.active = append(s.active, in)
-	return in
+	scope := &inlineStepScope{parent: s.current(ctx)}
+	s.active = append(s.active, scope)
+	return scope
 }
 
-func (s *stepScopeTracker) exit(in *inlineStepScope) {
-	s.active = slices.DeleteFunc(s.active, func(other *inlineStepScope) bool { return other == in })
+func (s *stepScopeTracker) exit(scope *inlineStepScope) {
+	s.active = slices.DeleteFunc(s.active, func(other *inlineStepScope) bool { return other == scope })
 }
 
-// of returns the scope of the inline step that the caller is running in, or nil.
-func (s *stepScopeTracker) of(ctx context.Context) *inlineStepScope {
+// current returns the scope of the inline step that the caller is running in, or nil.
+func (s *stepScopeTracker) current(ctx context.Context) *inlineStepScope {
 	if len(s.active) == 0 {
 		return nil
 	}
-	if in, ok := ctx.Value(stepScopeContextKey{}).(*inlineStepScope); ok {
-		return in
+	if scope, ok := ctx.Value(stepScopeContextKey{}).(*inlineStepScope); ok {
+		return scope
 	}
 	if calledInScope() { // the function uses the handler's context instead of its own
 		return s.active[len(s.active)-1]
@@ -52,13 +52,13 @@ func (s *stepScopeTracker) of(ctx context.Context) *inlineStepScope {
 
 // advance adds n to a counter that numbers unnamed waits, and returns the new
 // value. The increment is also recorded in every enclosing inline step.
-func (s *stepScopeTracker) advance(in *inlineStepScope, sequence string, n uint32) uint32 {
-	for ; in != nil; in = in.parent {
-		i := slices.IndexFunc(in.positions, func(p store.Position) bool { return p.Sequence == sequence })
+func (s *stepScopeTracker) advance(scope *inlineStepScope, sequence string, n uint32) uint32 {
+	for ; scope != nil; scope = scope.parent {
+		i := slices.IndexFunc(scope.positions, func(p store.Position) bool { return p.Sequence == sequence })
 		if i < 0 {
-			i, in.positions = len(in.positions), append(in.positions, store.Position{Sequence: sequence})
+			i, scope.positions = len(scope.positions), append(scope.positions, store.Position{Sequence: sequence})
 		}
-		in.positions[i].Count += n
+		scope.positions[i].Count += n
 	}
 	if s.positions == nil {
 		s.positions = make(map[string]uint32)
@@ -71,8 +71,8 @@ func (s *stepScopeTracker) advance(in *inlineStepScope, sequence string, n uint3
 // because calledInScope searches the stack for it.
 //
 //go:noinline
-func callInScope(ctx context.Context, in *inlineStepScope, fn InlineStepFunc) ([]byte, error) {
-	return fn(context.WithValue(ctx, stepScopeContextKey{}, in))
+func callInScope(ctx context.Context, scope *inlineStepScope, fn InlineStepFunc) ([]byte, error) {
+	return fn(context.WithValue(ctx, stepScopeContextKey{}, scope))
 }
 
 func calledInScope() bool {

@@ -11,102 +11,102 @@ import (
 // This file keeps undecodable signals from starting the steps that depend on a
 // wait. See [store.SignalGuard] for the state machine's side.
 
-// heldSignalPoll is how often a running handler checks for signals that await its
+// signalValidationInterval is how often a running handler checks for signals that await its
 // validation. The state machine wakes a suspended handler immediately.
-const heldSignalPoll = time.Second
+const signalValidationInterval = time.Second
 
-// guardLocked enables payload validation for step id, if that step waits for a
+// enableValidationLocked enables payload validation for step id, if that step waits for a
 // signal. Call it before another step depends on id, so that an undecodable signal
 // cannot start the dependent step. A signal already received is validated too.
-func (f *StepTracker) guardLocked(ctx context.Context, id store.RunID) error {
-	w := f.signals.byStep[id]
-	if w == nil || w.used || f.x.Ended() {
+func (t *StepTracker) enableValidationLocked(ctx context.Context, id store.RunID) error {
+	w := t.signals.byStep[id]
+	if w == nil || w.used || t.attempt.Ended() {
 		return nil
 	}
-	if ok, err := f.upgradedLocked(ctx); !ok {
+	if ok, err := t.atLevel2Locked(ctx); !ok {
 		return err
 	}
-	f.startVerifierLocked(ctx)
+	t.startValidatorLocked(ctx)
 
 	for {
-		if err := f.resendLocked(ctx); err != nil {
+		if err := t.resendLocked(ctx); err != nil {
 			return err
 		}
-		if n := f.batch.find(w.id); n != nil {
+		if n := t.batch.find(w.id); n != nil {
 			n.Step.More = n.Step.More.Clone()
 			n.Step.More.Guard = w.decoder.Guard
 			return nil
 		}
-		r, err := f.log.Step(ctx, w.id)
+		r, err := t.log.Step(ctx, w.id)
 		if err == nil && !r.State.Final() && r.Step.Guard() == store.GuardNone {
-			r, err = f.guardStoredLocked(ctx, w, r)
+			r, err = t.enableStoredValidationLocked(ctx, w, r)
 		}
-		if err != nil || f.history.replaying() {
+		if err != nil || t.history.replaying() {
 			return err
 		}
-		if replaced, err := f.screenLocked(ctx, r); !replaced || err != nil {
+		if replaced, err := t.replaceIfUnusableLocked(ctx, r); !replaced || err != nil {
 			return err
 		}
 	}
 }
 
-// guardStoredLocked enables payload validation for r, a stored step that waits for
-// a signal. It rereads and returns the step, because a signal may have completed it
-// in the meantime.
-func (f *StepTracker) guardStoredLocked(ctx context.Context, w *signalWaiter, r *store.Run) (*store.Run, error) {
+// enableStoredValidationLocked enables payload validation for r, a stored step that
+// waits for a signal. It rereads and returns the step, because a signal may have
+// completed it in the meantime.
+func (t *StepTracker) enableStoredValidationLocked(ctx context.Context, w *signalWaiter, r *store.Run) (*store.Run, error) {
 	guard := store.WaitGuard{Step: r.ID, Guard: w.decoder.Guard}
 	if r.Step.More == nil || r.Step.More.Shape != w.template.Step.More.Shape { // declared by another release
 		guard.Guard = max(guard.Guard, store.GuardHandler)
 	}
-	if err := f.updateWaitsLocked(ctx, store.WaitUpdate{Guard: &guard}); err != nil {
+	if err := t.updateWaitsLocked(ctx, store.WaitUpdate{Guard: &guard}); err != nil {
 		return nil, err
 	}
-	return f.log.Step(ctx, r.ID)
+	return t.log.Step(ctx, r.ID)
 }
 
-// verifyHeldLocked validates the signals that the run holds pending a payload
+// validateSignalsLocked validates the signals that the run holds pending a payload
 // check. It accepts a signal if the payload decodes, and rejects it otherwise. A
 // signal is skipped if the handler has not yet declared the step that waits for it.
-func (f *StepTracker) verifyHeldLocked(ctx context.Context) error {
+func (t *StepTracker) validateSignalsLocked(ctx context.Context) error {
 	for done := lazySet[uint64](nil); ; {
-		run, err := f.log.Step(ctx, f.run.ID)
+		run, err := t.log.Step(ctx, t.run.ID)
 		if err != nil {
 			return err
 		}
-		at := slices.IndexFunc(run.Waits().Held, func(h store.HeldSignal) bool { return f.signals.byStep[h.Step] != nil && !done[h.Number] })
+		at := slices.IndexFunc(run.Waits().Held, func(h store.HeldSignal) bool { return t.signals.byStep[h.Step] != nil && !done[h.Number] })
 		if at < 0 {
 			return nil
 		}
 		held := run.Waits().Held[at]
 		done.add(held.Number)
 
-		wait, err := f.log.Step(ctx, held.Step)
+		wait, err := t.log.Step(ctx, held.Step)
 		if err != nil || wait.Answer() == nil {
 			return err
 		}
 		wait = new(*wait)
 		wait.More = &store.RunMore{Meta: wait.More.Meta, Result: wait.Answer().Value}
-		value, err := f.host.Result(ctx, wait)
+		value, err := t.host.Result(ctx, wait)
 		if err != nil {
 			return err
 		}
-		verdict := store.SignalVerdict{Number: held.Number, Rejected: !f.signals.byStep[held.Step].decoder.accepts(value)}
-		if err := f.updateWaitsLocked(ctx, store.WaitUpdate{Verdict: &verdict}); err != nil {
+		verdict := store.SignalVerdict{Number: held.Number, Rejected: !t.signals.byStep[held.Step].decoder.accepts(value)}
+		if err := t.updateWaitsLocked(ctx, store.WaitUpdate{Verdict: &verdict}); err != nil {
 			return err
 		}
 	}
 }
 
-// startVerifierLocked validates incoming signals in the background until
+// startValidatorLocked validates incoming signals in the background until
 // [StepTracker.Exit], because the handler may be busy or blocked on a dependent step.
-func (f *StepTracker) startVerifierLocked(ctx context.Context) {
-	if f.stopVerifier != nil || f.exited {
+func (t *StepTracker) startValidatorLocked(ctx context.Context) {
+	if t.stopValidator != nil || t.exited {
 		return
 	}
 	stop := make(chan struct{})
-	f.stopVerifier = stop
-	f.verifier.Go(func() {
-		ticker := time.NewTicker(heldSignalPoll)
+	t.stopValidator = stop
+	t.validator.Go(func() {
+		ticker := time.NewTicker(signalValidationInterval)
 		defer ticker.Stop()
 		for {
 			select {
@@ -114,11 +114,11 @@ func (f *StepTracker) startVerifierLocked(ctx context.Context) {
 				return
 			case <-ticker.C:
 			}
-			f.mu.Lock()
-			if !f.exited && f.batch.sent == 0 {
-				_ = f.verifyHeldLocked(ctx) // the next tick or replay retries
+			t.mu.Lock()
+			if !t.exited && t.batch.sent == 0 {
+				_ = t.validateSignalsLocked(ctx) // the next tick or replay retries
 			}
-			f.mu.Unlock()
+			t.mu.Unlock()
 		}
 	})
 }

@@ -31,7 +31,7 @@ func (f *fixture) paysOnlyFor(good, bad string) {
 	f.rawReply(good)
 	time.Sleep(3 * time.Second)
 	f.wantEffects("pay")
-	f.returns("pay")
+	f.wantResult("pay")
 	f.wantUnread("undecodable", "undecodable")
 }
 
@@ -49,7 +49,7 @@ func TestSignal_UndecodableTypeReleasesNoStep(t *testing.T) {
 		"codec":         {payAfter[string], `"yes"`, `1`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				if name == "codec" {
 					if f.codec = (flakyCodec{}); !f.remote {
 						t.Skip("a node with the codec rejects the value when it is sent")
@@ -65,7 +65,7 @@ func TestSignal_UndecodableTypeReleasesNoStep(t *testing.T) {
 func TestSignal_ValidatedInEveryHandlerState(t *testing.T) {
 	for _, state := range []string{"not declared", "no dependents yet", "existing wait", "suspended", "returned", "static graph"} {
 		t.Run(state, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				f.serve(func(ctx context.Context, _ string) (string, error) {
 					switch state {
 					case "not declared":
@@ -102,7 +102,7 @@ func TestSignal_ValidatedInEveryHandlerState(t *testing.T) {
 func TestSignal_HeldPastExpiryCountsOnlyIfValid(t *testing.T) {
 	for value, want := range map[string]scheduler.RunState{"255": scheduler.Succeeded, "256": scheduler.Failed} {
 		t.Run(value, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				f.onDisk()
 				f.run(func(ctx context.Context, _ string) (string, error) {
 					return payAfter[uint8](ctx, scheduler.ExpireAfter(long+5*time.Second)).Wait(ctx)
@@ -113,7 +113,7 @@ func TestSignal_HeldPastExpiryCountsOnlyIfValid(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				f.restart()
 				f.must(f.s.ResumeRun(t.Context(), f.id))
-				f.finishes(want)
+				f.wantState(want)
 			})
 		})
 	}
@@ -122,7 +122,7 @@ func TestSignal_HeldPastExpiryCountsOnlyIfValid(t *testing.T) {
 func TestSignal_DoesNotReplayReturnedHandler(t *testing.T) {
 	for name, sendAfter := range map[string]time.Duration{"before return": 0, "after return": 10 * time.Second} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				f.run(func(ctx context.Context, _ string) (string, error) {
 					time.Sleep(5 * time.Second)
 					payAfter[uint8](ctx)
@@ -131,7 +131,7 @@ func TestSignal_DoesNotReplayReturnedHandler(t *testing.T) {
 				f.rawReply("256")
 				time.Sleep(sendAfter)
 				f.rawReply("255")
-				f.returns("announce")
+				f.wantResult("announce")
 				f.wantEffects("announce", "pay")
 				f.wantUnread("undecodable")
 			})

@@ -85,10 +85,10 @@ func (s *signalWaiterSet) current(id store.RunID) store.RunID {
 }
 
 // NextWaitName returns the step name of the next unnamed wait for a signal.
-func (f *StepTracker) NextWaitName(ctx context.Context, signal string) string {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if n := f.scopes.advance(f.scopes.of(ctx), signal, 1); n > 1 {
+func (t *StepTracker) NextWaitName(ctx context.Context, signal string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if n := t.scopes.advance(t.scopes.current(ctx), signal, 1); n > 1 {
 		return fmt.Sprintf("%s %d", signal, n)
 	}
 	return signal
@@ -97,39 +97,39 @@ func (f *StepTracker) NextWaitName(ctx context.Context, signal string) string {
 // DeclareSignal is like [StepTracker.Declare] for a step that waits for a signal.
 // n.Step.More must be set. If decoder rejects a signal's payload, the signal is set
 // aside and the wait continues.
-func (f *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
-	err = f.locked(ctx, func(op context.Context) error {
-		w := &signalWaiter{template: n, spec: spec, decoder: decoder, scope: f.scopes.of(ctx), index: len(f.signals.all)}
+func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
+	err = t.withLock(ctx, func(logCtx context.Context) error {
+		w := &signalWaiter{template: n, spec: spec, decoder: decoder, scope: t.scopes.current(ctx), index: len(t.signals.all)}
 		w.template.Step.Nested = w.scope != nil
-		if id, err = f.backWaitLocked(op, w, w.template, sequential); err == nil {
-			f.signals.all = append(f.signals.all, w)
+		if id, err = t.declareWaitStepLocked(logCtx, w, w.template, sequential); err == nil {
+			t.signals.all = append(t.signals.all, w)
 		}
 		return err
 	})
 	return id, err
 }
 
-// backWaitLocked declares n as the step that receives w's signal, and returns its
+// declareWaitStepLocked declares n as the step that receives w's signal, and returns its
 // ID. If an earlier attempt rejected that step's signal, w moves on to the step
 // that replaced it.
-func (f *StepTracker) backWaitLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepNumberingMode) (store.RunID, error) {
-	found, err := f.declareLocked(ctx, n, w.spec, order)
+func (t *StepTracker) declareWaitStepLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepNumberingMode) (store.RunID, error) {
+	found, err := t.declareLocked(ctx, n, w.spec, order)
 	if err != nil {
 		return found.id, err
 	}
-	if f.signals.byStep == nil {
-		f.signals.byStep = make(map[store.RunID]*signalWaiter)
+	if t.signals.byStep == nil {
+		t.signals.byStep = make(map[store.RunID]*signalWaiter)
 	}
-	w.id, w.withdrawn, f.signals.byStep[found.id] = found.id, nil, w
+	w.id, w.withdrawn, t.signals.byStep[found.id] = found.id, nil, w
 
-	if r := found.record; r != nil && f.signals.withdrawn.Has(r.Step.Number) {
+	if r := found.record; r != nil && t.signals.withdrawn.Has(r.Step.Number) {
 		var next *store.Run
-		if next, _, err = f.history.latest(ctx, w.replacementName(afterRejection), inserted); next != nil {
-			err = f.replaceLocked(ctx, w, r, afterRejection)
+		if next, _, err = t.history.latest(ctx, w.replacementName(afterRejection), inserted); next != nil {
+			err = t.replaceWaitStepLocked(ctx, w, r, afterRejection)
 		}
 	} else if r != nil && !r.State.Final() && r.Step.Guard() != store.GuardNone {
-		if f.startVerifierLocked(ctx); r.Answer() != nil {
-			err = f.verifyHeldLocked(ctx)
+		if t.startValidatorLocked(ctx); r.Answer() != nil {
+			err = t.validateSignalsLocked(ctx)
 		}
 	}
 	return found.id, err
@@ -139,24 +139,24 @@ func (w *signalWaiter) replacementName(kind string) string {
 	return fmt.Sprintf("%s #%d", internalName(kind, w.template.Step.Name), w.replacements+1)
 }
 
-// replaceLocked declares a new step to receive w's signal in place of old. The new
+// replaceWaitStepLocked declares a new step to receive w's signal in place of old. The new
 // step keeps the old deadline, unless the run was retried since.
-func (f *StepTracker) replaceLocked(ctx context.Context, w *signalWaiter, old *store.Run, kind string) error {
+func (t *StepTracker) replaceWaitStepLocked(ctx context.Context, w *signalWaiter, old *store.Run, kind string) error {
 	n := w.template
 	n.Step.Name, n.Step.More = w.replacementName(kind), new(*n.Step.More)
 	n.Step.More.Replaces = old.OriginalWait()
-	if old.More != nil && old.ID == f.history.id(old.Step.Name) {
+	if old.More != nil && old.ID == t.history.id(old.Step.Name) {
 		n.Step.More.ExpireAt = old.More.ExpireAt
 	}
 	w.replacements++
-	_, err := f.backWaitLocked(ctx, w, n, inserted)
+	_, err := t.declareWaitStepLocked(ctx, w, n, inserted)
 	return err
 }
 
-// activateLocked makes the signal waits among ids ready to receive. It withdraws
+// activateWaitsLocked makes the signal waits among ids ready to receive. It withdraws
 // older, abandoned waits for the same signal, which would otherwise consume it.
-func (f *StepTracker) activateLocked(ctx context.Context, ids []store.RunID) error {
-	s := &f.signals
+func (t *StepTracker) activateWaitsLocked(ctx context.Context, ids []store.RunID) error {
+	s := &t.signals
 	if len(s.all) == 0 {
 		return nil
 	}
@@ -170,13 +170,13 @@ func (f *StepTracker) activateLocked(ctx context.Context, ids []store.RunID) err
 
 	for _, w := range active {
 		if slices.Contains(s.withdrawing, w) {
-			if err := f.flushLocked(ctx); err != nil {
+			if err := t.flushLocked(ctx); err != nil {
 				return err
 			}
 		}
 		if w.withdrawn != nil {
 			w.index = len(s.all) // it is the newest wait now
-			if err := f.replaceLocked(ctx, w, w.withdrawn, afterAbandonment); err != nil {
+			if err := t.replaceWaitStepLocked(ctx, w, w.withdrawn, afterAbandonment); err != nil {
 				return err
 			}
 		}
@@ -188,17 +188,17 @@ func (f *StepTracker) activateLocked(ctx context.Context, ids []store.RunID) err
 // bindNeedsLocked prepares the timers and signal waits that step n depends on. It
 // marks them as used, so that they are not canceled when the handler returns. If a
 // wait's step was replaced, n is changed to depend on the replacement.
-func (f *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
-	if len(f.signals.all)+len(f.idleTimers) == 0 {
+func (t *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
+	if len(t.signals.all)+len(t.idleTimers) == 0 {
 		return nil
 	}
-	if err := f.activateLocked(ctx, n.Step.Needs); err != nil {
+	if err := t.activateWaitsLocked(ctx, n.Step.Needs); err != nil {
 		return err
 	}
 	n.Step.Needs = slices.Clone(n.Step.Needs)
 	for i, id := range n.Step.Needs {
-		delete(f.idleTimers, id)
-		if w := f.signals.byStep[id]; w != nil {
+		delete(t.idleTimers, id)
+		if w := t.signals.byStep[id]; w != nil {
 			w.used, n.Step.Needs[i] = true, w.id
 		}
 	}
@@ -207,19 +207,19 @@ func (f *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) err
 
 // BindInput rewrites a step's encoded input so that references to replaced signal
 // wait steps use the new IDs. needs lists the step's dependencies.
-func (f *StepTracker) BindInput(ctx context.Context, input []byte, needs []store.RunID) ([]byte, error) {
+func (t *StepTracker) BindInput(ctx context.Context, input []byte, needs []store.RunID) ([]byte, error) {
 	if len(needs) == 0 {
 		return input, nil
 	}
-	err := f.locked(ctx, func(op context.Context) error {
-		if err := f.activateLocked(op, needs); err != nil {
+	err := t.withLock(ctx, func(logCtx context.Context) error {
+		if err := t.activateWaitsLocked(logCtx, needs); err != nil {
 			return err
 		}
 		for _, id := range needs {
-			if err := f.guardLocked(op, id); err != nil {
+			if err := t.enableValidationLocked(logCtx, id); err != nil {
 				return err
 			}
-			if current := f.signals.current(id); current != id {
+			if current := t.signals.current(id); current != id {
 				input = bytes.ReplaceAll(input, []byte(id.String()), []byte(current.String()))
 			}
 		}
@@ -228,62 +228,62 @@ func (f *StepTracker) BindInput(ctx context.Context, input []byte, needs []store
 	return input, err
 }
 
-// screenLocked checks r, a finished step that waited for a signal. If the wait was
-// withdrawn or the signal cannot be decoded, it declares a new step to keep waiting
-// and returns true.
-func (f *StepTracker) screenLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
-	w := f.signals.byStep[r.ID]
+// replaceIfUnusableLocked checks r, a finished step that waited for a signal. If the
+// wait was withdrawn or the signal cannot be decoded, it declares a new step to keep
+// waiting and returns true.
+func (t *StepTracker) replaceIfUnusableLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
+	w := t.signals.byStep[r.ID]
 	switch {
 	case w == nil:
 		return false, nil
 	case w.id != r.ID: // by another goroutine
 		return true, nil
-	case f.signals.withdrawn.Has(r.Step.Number):
-		return true, f.replaceLocked(ctx, w, r, afterAbandonment)
+	case t.signals.withdrawn.Has(r.Step.Number):
+		return true, t.replaceWaitStepLocked(ctx, w, r, afterAbandonment)
 	case r.State != store.Succeeded:
 		return false, nil
-	case f.outcomes.handled.Has(r.Step.Number), r.Step.More == nil && f.history.replaying():
+	case t.outcomes.handled.Has(r.Step.Number), r.Step.More == nil && t.history.replaying():
 		// An earlier attempt used the signal, so a decoding error means incompatible
 		// code. Format level 1 does not record which signals were used.
 		return false, nil
 	}
 
-	value, err := f.host.Result(ctx, r)
+	value, err := t.host.Result(ctx, r)
 	if err != nil || w.decoder.accepts(value) {
 		return false, err
 	}
-	if ok, err := f.upgradedLocked(ctx); !ok {
+	if ok, err := t.atLevel2Locked(ctx); !ok {
 		return false, err
 	}
-	rejection := withdrawal(r)
+	rejection := newWithdrawal(r)
 	rejection.Rejected = true
-	f.signals.rejecting = append(f.signals.rejecting, rejection)
-	return true, f.replaceLocked(ctx, w, r, afterRejection)
+	t.signals.rejecting = append(t.signals.rejecting, rejection)
+	return true, t.replaceWaitStepLocked(ctx, w, r, afterRejection)
 }
 
 // withdrawalsLocked returns the signal waits to cancel in the next write. A wait is
 // not canceled if the handler has already consumed its signal, or if the signal was
 // addressed to that specific step.
-func (f *StepTracker) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
-	list := slices.Clone(f.signals.rejecting)
-	for _, w := range f.signals.withdrawing {
-		r, err := f.log.Step(ctx, w.id)
+func (t *StepTracker) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
+	list := slices.Clone(t.signals.rejecting)
+	for _, w := range t.signals.withdrawing {
+		r, err := t.log.Step(ctx, w.id)
 		if err != nil {
 			return nil, err
 		}
 		w.withdrawn = nil
 		switch answer := r.Answer(); {
-		case f.signals.withdrawn.Has(r.Step.Number):
+		case t.signals.withdrawn.Has(r.Step.Number):
 			w.withdrawn = r
-		case f.outcomes.handled.Has(r.Step.Number), answer != nil && (answer.Direct || r.State != store.Succeeded):
+		case t.outcomes.handled.Has(r.Step.Number), answer != nil && (answer.Direct || r.State != store.Succeeded):
 		case r.State == store.Succeeded, !r.State.Final():
-			w.withdrawn, list = r, append(list, withdrawal(r))
+			w.withdrawn, list = r, append(list, newWithdrawal(r))
 		}
 	}
 	return list, nil
 }
 
-func withdrawal(r *store.Run) store.Withdrawal {
+func newWithdrawal(r *store.Run) store.Withdrawal {
 	w := store.Withdrawal{Step: r.ID, Number: r.Step.Number}
 	if r.State == store.Succeeded {
 		w.Signal = new(*r.Answer())
@@ -295,10 +295,10 @@ func withdrawal(r *store.Run) store.Withdrawal {
 // releaseUnreadLocked returns signals that the handler never read to the run's
 // inbox. There they remain visible, or pass to the next run after a
 // continue-as-new. The caller must first flush any buffered steps.
-func (f *StepTracker) releaseUnreadLocked(ctx context.Context) error {
-	f.signals.withdrawAbandoned(func(*signalWaiter) bool { return true })
-	if !f.follows { // otherwise the run waits for its remaining signals
-		f.signals.withdrawing = slices.DeleteFunc(slices.Clone(f.signals.all), func(w *signalWaiter) bool { return w.used })
+func (t *StepTracker) releaseUnreadLocked(ctx context.Context) error {
+	t.signals.withdrawAbandoned(func(*signalWaiter) bool { return true })
+	if !t.follows { // otherwise the run waits for its remaining signals
+		t.signals.withdrawing = slices.DeleteFunc(slices.Clone(t.signals.all), func(w *signalWaiter) bool { return w.used })
 	}
-	return f.flushLocked(ctx)
+	return t.flushLocked(ctx)
 }

@@ -44,7 +44,7 @@ func collect(n int) handlerFunc {
 }
 
 func TestSignal_InsideInlineStepIsNotReused(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			a, _ := scheduler.Step(ctx, "own context", func(ctx context.Context) (string, error) {
 				return scheduler.Step(ctx, "inner", func(ctx context.Context) (string, error) { return collect(2)(ctx, "") })
@@ -53,12 +53,12 @@ func TestSignal_InsideInlineStepIsNotReused(t *testing.T) {
 			return collect(1)(ctx, b)
 		})
 		f.send("1", "2", "3", "4")
-		f.returns("1234")
+		f.wantResult("1234")
 	})
 }
 
 func TestSignal_NamedWaitSurvivesRemovalOfAnother(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var removed atomic.Bool
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			if !removed.Load() {
@@ -69,7 +69,7 @@ func TestSignal_NamedWaitSurvivesRemovalOfAnother(t *testing.T) {
 		f.send("yes")
 		removed.Store(true)
 		f.send("no")
-		f.returns("no")
+		f.wantResult("no")
 	})
 }
 
@@ -77,7 +77,7 @@ func TestSignal_UndecodableValueBlocksNothing(t *testing.T) {
 	number := scheduler.NewSignal[int](reply.Name())
 	for name, codec := range map[string]scheduler.Codec{"plain": nil, "encoded": flakyCodec{}} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				f.codec = codec
 				f.run(func(ctx context.Context, _ string) (string, error) {
 					_ = scheduler.Sleep(ctx, "prepare", 2*time.Second)
@@ -94,7 +94,7 @@ func TestSignal_UndecodableValueBlocksNothing(t *testing.T) {
 				f.must(number.Send(t.Context(), f.client, f.id, 3))
 				time.Sleep(time.Second)
 				f.must(reply.Send(t.Context(), f.client, wait, "good"))
-				f.returns("good")
+				f.wantResult("good")
 				f.wantUnread("undecodable", "undecodable")
 			})
 		})
@@ -102,7 +102,7 @@ func TestSignal_UndecodableValueBlocksNothing(t *testing.T) {
 }
 
 func TestSignal_UndecodableValueDoesNotExtendExpiry(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			return reply.Next(ctx, scheduler.ExpireAfter(10*time.Second)).Wait(ctx)
 		})
@@ -113,7 +113,7 @@ func TestSignal_UndecodableValueDoesNotExtendExpiry(t *testing.T) {
 		f.retry(scheduler.Failed)
 		time.Sleep(5 * time.Second)
 		f.send("good")
-		f.returns("good")
+		f.wantResult("good")
 	})
 }
 
@@ -126,7 +126,7 @@ func TestSignal_ValidatedForDependentSteps(t *testing.T) {
 		At    time.Time
 	}
 	placed := scheduler.NewSignal[order]("placed")
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			return effect.Step(ctx, "ship", "ship", scheduler.Needs(placed.Next(ctx))).Wait(ctx)
 		})
@@ -135,12 +135,12 @@ func TestSignal_ValidatedForDependentSteps(t *testing.T) {
 		}
 		good := `{"paid":null,"items":[{"N":1}],"Rates":{"a":1},"ID":"7","At":"2000-01-01T00:00:00Z","extra":1}`
 		f.must(f.client.Signal(t.Context(), f.id, "placed", json.RawMessage(good)))
-		f.returns("ship")
+		f.wantResult("ship")
 	})
 }
 
 func TestSignal_AlreadyReadIsNotSetAsideAfterTypeChange(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var changed atomic.Bool
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			if changed.Load() {
@@ -152,18 +152,18 @@ func TestSignal_AlreadyReadIsNotSetAsideAfterTypeChange(t *testing.T) {
 		changed.Store(true)
 		f.send("2")
 		changed.Store(false)
-		f.returns("12")
+		f.wantResult("12")
 	})
 }
 
 func TestSignal_UnreadStaysVisible(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			reply.Next(ctx) // never awaited
 			return "", scheduler.Sleep(ctx, "pause", 10*time.Second)
 		})
 		f.send("1", "2")
-		f.returns("")
+		f.wantResult("")
 		f.wantUnread("1", "2")
 		if got, want := f.explain().Reason, fmt.Sprintf(message.SignalNeverRead, reply.Name()); !strings.Contains(got, want) {
 			t.Errorf("Reason = %q, want it to contain %q", got, want)
@@ -172,7 +172,7 @@ func TestSignal_UnreadStaysVisible(t *testing.T) {
 }
 
 func TestSignal_PassesAbandonedWaits(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, all string) (string, error) {
 			first := reply.Next(ctx)
 			_, _ = waitBriefly(ctx, first)
@@ -187,12 +187,12 @@ func TestSignal_PassesAbandonedWaits(t *testing.T) {
 			time.Sleep(12 * time.Second)
 			f.send(v)
 		}
-		f.returns("123")
+		f.wantResult("123")
 	})
 }
 
 func TestSignal_KeyDeduplicates(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk()
 		f.run(collect(2))
 		wait := f.explain().Question
@@ -202,7 +202,7 @@ func TestSignal_KeyDeduplicates(t *testing.T) {
 		f.must(errors.Join(send(wait, "a"), send(wait, "a")))
 		f.restart()
 		f.must(errors.Join(send(f.id, "a"), send(f.id, "b"), send(f.id, "b")))
-		f.returns("ab")
+		f.wantResult("ab")
 		f.must(send(f.id, "b"))
 		apitest.WantErr(t, "new key", send(f.id, "c"), scheduler.ErrConflict)
 		apitest.WantErr(t, "long key", send(f.id, strings.Repeat("k", 256)), scheduler.ErrInvalid)
@@ -211,7 +211,7 @@ func TestSignal_KeyDeduplicates(t *testing.T) {
 }
 
 func TestSendOrStart_StartsOneRun(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.codec = flakyCodec{}
 		f.serve(func(ctx context.Context, in string) (string, error) {
 			effect.Step(ctx, "close", "close", scheduler.Finally(), scheduler.In(40*time.Second))
@@ -230,11 +230,11 @@ func TestSendOrStart_StartsOneRun(t *testing.T) {
 		next, err := reply.SendOrStart(t.Context(), f.client, call, "1")
 		f.must(err)
 		for _, f.id = range ids {
-			f.returns(">xxxx")
+			f.wantResult(">xxxx")
 		}
 		f.id = next
 		f.send("2", "3", "4")
-		f.returns(">1234")
+		f.wantResult(">1234")
 
 		_, err = reply.SendOrStart(t.Context(), f.client, parent.With("", scheduler.WithID(next)), "")
 		apitest.WantErr(t, "finished ID", err, scheduler.ErrConflict)
@@ -246,7 +246,7 @@ func TestSendOrStart_StartsOneRun(t *testing.T) {
 }
 
 func TestContinueAsNew_CarriesSignalsAndKeys(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk()
 		f.codec = flakyCodec{}
 		f.serve(func(ctx context.Context, in string) (string, error) {
@@ -269,14 +269,14 @@ func TestContinueAsNew_CarriesSignalsAndKeys(t *testing.T) {
 		_, err = reply.WithKey("k").SendOrStart(t.Context(), f.client, call, "1")
 		f.must(err)
 		f.must(reply.Send(t.Context(), f.client, f.explain().Run.ContinuedAs, "5"))
-		f.returns("12345")
+		f.wantResult("12345")
 		f.wantEffects("1", "12", "123", "1234")
 		f.wantUnread()
 	})
 }
 
 func TestContinueAsNew_CancelReachesSuccessor(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			_ = scheduler.Sleep(ctx, "pause", time.Second)
 			return "", parent.ContinueAsNew(ctx, "")
@@ -289,12 +289,12 @@ func TestContinueAsNew_CancelReachesSuccessor(t *testing.T) {
 }
 
 func TestContinueAsNew_RejectsMisuse(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			apitest.WantErr(t, "another task", child.ContinueAsNew(ctx, ""), scheduler.ErrInvalid)
 			return child.Step(ctx, "child", "").Wait(ctx)
 		}, scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) { return "", child.ContinueAsNew(ctx, "") }))
-		f.finishes(scheduler.Failed)
+		f.wantState(scheduler.Failed)
 		apitest.WantErr(t, "outside a handler", parent.ContinueAsNew(t.Context(), ""), scheduler.ErrInvalid)
 	})
 }
@@ -302,10 +302,10 @@ func TestContinueAsNew_RejectsMisuse(t *testing.T) {
 func TestWaitAny_KeepsWinner(t *testing.T) {
 	for winner, name := range []string{"task", "signal", "timer"} {
 		t.Run(name, func(t *testing.T) {
-			everywhere(t, func(t *testing.T, f *fixture) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				delays := []time.Duration{10 * time.Second, 10 * time.Second, 10 * time.Second}
 				delays[winner] = 2 * time.Second
-				f.breaks("ship")
+				f.failSteps("ship")
 				f.run(func(ctx context.Context, _ string) (string, error) {
 					i, err := scheduler.WaitAny(ctx, "race",
 						effect.Step(ctx, "task", "task", scheduler.In(delays[0])), reply.Next(ctx), scheduler.Timer(ctx, "timer", delays[2]))
@@ -316,7 +316,7 @@ func TestWaitAny_KeepsWinner(t *testing.T) {
 				time.Sleep(delays[1])
 				f.send("x")
 				f.retry(scheduler.Failed)
-				f.returns(fmt.Sprint(winner, nil))
+				f.wantResult(fmt.Sprint(winner, nil))
 				f.wantEffects("task", "ship")
 			})
 		})
@@ -325,7 +325,7 @@ func TestWaitAny_KeepsWinner(t *testing.T) {
 
 func TestWaitAny_LoopReceivesEverySignalOnce(t *testing.T) {
 	other := scheduler.NewSignal[string]("other")
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk()
 		f.run(func(ctx context.Context, all string) (string, error) {
 			_ = scheduler.Sleep(ctx, "buffer", 5*time.Second)
@@ -347,13 +347,13 @@ func TestWaitAny_LoopReceivesEverySignalOnce(t *testing.T) {
 			f.must(signal.Send(t.Context(), f.client, f.id, fmt.Sprint(i)))
 			time.Sleep(time.Second)
 		}
-		f.returns("01234567")
+		f.wantResult("01234567")
 		f.wantUnread()
 	})
 }
 
 func TestWaitAny_LoserCanBeAwaitedLater(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var calls atomic.Int32
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			calls.Add(1)
@@ -367,7 +367,7 @@ func TestWaitAny_LoserCanBeAwaitedLater(t *testing.T) {
 		wait := f.explain().Question
 		time.Sleep(long + 5*time.Second)
 		f.must(reply.Send(t.Context(), f.client, wait, "yes"))
-		f.returns("yes")
+		f.wantResult("yes")
 		if got := calls.Load(); got != 3 {
 			t.Errorf("handler calls = %d, want 3", got)
 		}
@@ -375,7 +375,7 @@ func TestWaitAny_LoserCanBeAwaitedLater(t *testing.T) {
 }
 
 func TestWaitAny_RejectsMisuse(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) {
 			for name, futures := range map[string][]scheduler.AnyFuture{
 				"empty": nil, "nil": {nil}, "foreign": {effect.Future(f.s, scheduler.NewRunID())},
@@ -387,12 +387,12 @@ func TestWaitAny_RejectsMisuse(t *testing.T) {
 			i, err := scheduler.WaitAny(ctx, "value", reply.Next(ctx), scheduler.Value(0))
 			return fmt.Sprint(i), err
 		})
-		f.returns("1")
+		f.wantResult("1")
 	})
 }
 
 func TestSignal_LargeInboxFitsInResponse(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (string, error) { return "", scheduler.Sleep(ctx, "pause", long) })
 		large := strings.Repeat("x", 60<<10)
 		f.send(large, large, large, large, large, "small")
@@ -401,7 +401,7 @@ func TestSignal_LargeInboxFitsInResponse(t *testing.T) {
 }
 
 func TestSignal_UndecodableEncodedValueReleasesNoStep(t *testing.T) {
-	everywhere(t, func(t *testing.T, f *fixture) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		if f.codec = (flakyCodec{}); f.remote {
 			f.node = append(f.node, scheduler.WithCodec(f.codec))
 		}
@@ -414,7 +414,7 @@ func TestSignal_UndecodableEncodedValueReleasesNoStep(t *testing.T) {
 		time.Sleep(2 * long)
 		apitest.WantErr(t, "Send", wrong.Send(t.Context(), f.client, f.id, 2), scheduler.ErrInvalid)
 		f.send("card")
-		f.returns("card")
+		f.wantResult("card")
 		if unread := f.explain().Run.UnreadSignals; len(unread) != 1 || !unread[0].Undecodable {
 			t.Errorf("UnreadSignals = %+v, want one that is undecodable", unread)
 		}

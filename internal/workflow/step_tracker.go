@@ -19,12 +19,12 @@ import (
 //
 // A StepTracker is safe for concurrent use.
 type StepTracker struct {
-	log  StepLog
-	host PublicAPIAdapter
-	x    *worker.Execution
-	run  *store.Run // as leased
+	log     StepLog
+	host    PublicAPIAdapter
+	attempt *worker.Execution
+	run     *store.Run // as leased
 
-	verifier sync.WaitGroup // the goroutine that validates signal payloads
+	validator sync.WaitGroup // the goroutine that validates signal payloads
 
 	mu       sync.Mutex             // guards all below
 	declared map[store.RunID]string // step names used by this attempt
@@ -34,8 +34,8 @@ type StepTracker struct {
 	signals  signalWaiterSet
 	scopes   stepScopeTracker
 	level    uint16 // the cluster's data format version; 0 until queried
-	aborted  error  // overrides the handler's result
-	misfit   bool   // aborted because the code does not match the recorded steps
+	abortErr error  // overrides the handler's result
+	mismatch bool   // aborted because the code does not match the recorded steps
 	follows  bool   // a step's result will be the workflow's result
 
 	idleTimers lazySet[store.RunID] // sleep steps to cancel when the handler returns
@@ -45,25 +45,25 @@ type StepTracker struct {
 	versions   map[string]int
 
 	repeatedNeeds map[store.RunID][]store.RunID // by finished step: its dependencies that have run again since
-	stopVerifier  chan struct{}                 // nil until the verifier starts
+	stopValidator chan struct{}                 // nil until the validator starts
 
 	usesInline     bool  // as stored in [store.Waits].Inline
 	wroteCleanup   bool  // a cleanup step was written without buffering
 	interruption   error // why the attempt ended early, once a write has failed
 	exited         bool  // the handler has returned, panicked or been suspended
-	late           bool  // the current flush is made after losing the lease
+	withoutLease   bool  // the current flush is made after losing the lease
 	executing      int   // inline steps whose outcome is not recorded yet
 	inlineReturned sync.Cond
 	replay         *determinismCheckAttempt // nil outside of tests
 }
 
 // NewStepTracker returns the StepTracker of an attempt.
-func NewStepTracker(x *worker.Execution, log StepLog, host PublicAPIAdapter) *StepTracker {
-	return newStepTracker(x, x.Run(), log, host)
+func NewStepTracker(attempt *worker.Execution, log StepLog, host PublicAPIAdapter) *StepTracker {
+	return newStepTracker(attempt, attempt.Run(), log, host)
 }
 
-func newStepTracker(x *worker.Execution, run *store.Run, log StepLog, host PublicAPIAdapter) *StepTracker {
-	f := &StepTracker{log: log, host: host, x: x, run: run, declared: make(map[store.RunID]string), history: newHistory(run, log)}
+func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host PublicAPIAdapter) *StepTracker {
+	f := &StepTracker{log: log, host: host, attempt: attempt, run: run, declared: make(map[store.RunID]string), history: newHistory(run, log)}
 	f.inlineReturned.L = &f.mu
 	waits := run.Waits()
 	f.batch.written = f.history.total
@@ -76,158 +76,158 @@ func newStepTracker(x *worker.Execution, run *store.Run, log StepLog, host Publi
 // Declare declares a step unless the run already has it, and returns its ID. Steps
 // with equal options should share one spec value.
 //
-// Errors: [store.ErrDuplicate], [store.ErrInvalid]; see also [StepTracker.Misfit].
-func (f *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (id store.RunID, err error) {
-	err = f.locked(ctx, func(op context.Context) error {
-		n.Step.Nested = n.Step.Kind != store.StepSleep && f.scopes.of(ctx) != nil
+// Errors: [store.ErrDuplicate], [store.ErrInvalid]; see also [StepTracker.AbortMismatch].
+func (t *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (id store.RunID, err error) {
+	err = t.withLock(ctx, func(logCtx context.Context) error {
+		n.Step.Nested = n.Step.Kind != store.StepSleep && t.scopes.current(ctx) != nil
 		if n.Step.When != store.StepNow {
-			id, err = f.declareCleanupLocked(op, n, spec)
+			id, err = t.declareCleanupLocked(logCtx, n, spec)
 			return err
 		}
-		found, err := f.declareLocked(op, n, spec, sequential)
+		found, err := t.declareLocked(logCtx, n, spec, sequential)
 		id = found.id
 		return err
 	})
 	return id, err
 }
 
-func (f *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepNumberingMode) (stepLookupResult, error) {
-	found, err := f.claimLocked(ctx, n.Step.Name, order)
+func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepNumberingMode) (stepLookupResult, error) {
+	found, err := t.reserveNameLocked(ctx, n.Step.Name, order)
 	if err != nil {
 		return found, err
 	}
 	if needs := len(n.Step.Needs); needs > store.MaxNeeds {
 		return found, fmt.Errorf("a step can depend on at most %d others, got %d: declare it after WaitAll: %w", store.MaxNeeds, needs, store.ErrInvalid)
 	}
-	if err := f.bindNeedsLocked(ctx, &n); err != nil {
+	if err := t.bindNeedsLocked(ctx, &n); err != nil {
 		return found, err
 	}
 	if n.Step.When == store.StepNow {
-		f.outcomes.act()
-		n.Step.Needs = f.withRepeatedNeedsLocked(n.Step.Needs)
+		t.outcomes.markProgress()
+		n.Step.Needs = t.withRepeatedNeedsLocked(n.Step.Needs)
 	}
 	if n.Step.Kind == store.StepSleep {
-		f.idleTimers.add(found.id)
+		t.idleTimers.add(found.id)
 	}
 
 	if r := found.record; r != nil {
 		if r.Spec.Task != spec.Task {
-			return found, misfitf("step %q was a run of task %q, but this release declares task %q", n.Step.Name, r.Spec.Task, spec.Task)
+			return found, mismatchErrorf("step %q was a run of task %q, but this release declares task %q", n.Step.Name, r.Spec.Task, spec.Task)
 		}
-		f.noteRepeatedNeedsLocked(r, n.Step.Needs)
+		t.noteRepeatedNeedsLocked(r, n.Step.Needs)
 		return found, nil
 	}
 
 	resume := false
 	if found.resumable(spec) {
-		if resume, err = f.upgradedLocked(ctx); err != nil {
+		if resume, err = t.atLevel2Locked(ctx); err != nil {
 			return found, err
 		}
 	}
 	if resume {
 		found.id = found.previous.ID
-		f.declared[found.id] = n.Step.Name
-		f.batch.addResume(found.previous, n.Step.Needs)
+		t.declared[found.id] = n.Step.Name
+		t.batch.addResume(found.previous, n.Step.Needs)
 	} else {
 		n.Run.ID = found.id
-		if n.Step.First, err = f.idempotencyKeyLocked(ctx, &n.Step, found); err != nil {
+		if n.Step.First, err = t.idempotencyKeyLocked(ctx, &n.Step, found); err != nil {
 			return found, err
 		}
-		f.addLocked(n, spec)
+		t.addLocked(n, spec)
 	}
-	if f.batch.full() {
-		return found, f.flushLocked(ctx)
+	if t.batch.full() {
+		return found, t.flushLocked(ctx)
 	}
 	return found, nil
 }
 
-func (f *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
-	if later := f.history.laterStep(); later != 0 {
+func (t *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
+	if later := t.history.laterStep(); later != 0 {
 		n.Step.More = n.Step.More.Clone()
 		n.Step.More.Precedes = later
 	}
-	f.batch.add(n, spec, f.run.Spec)
+	t.batch.add(n, spec, t.run.Spec)
 }
 
-// claimLocked reserves a step name for this attempt and finds any stored step.
-func (f *StepTracker) claimLocked(ctx context.Context, name string, order stepNumberingMode) (stepLookupResult, error) {
-	id := f.history.id(name)
-	if _, twice := f.declared[id]; twice {
+// reserveNameLocked reserves a step name for this attempt and finds any stored step.
+func (t *StepTracker) reserveNameLocked(ctx context.Context, name string, order stepNumberingMode) (stepLookupResult, error) {
+	id := t.history.id(name)
+	if _, duplicate := t.declared[id]; duplicate {
 		return stepLookupResult{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
 	}
-	if len(f.declared) >= store.MaxSteps {
+	if len(t.declared) >= store.MaxSteps {
 		return stepLookupResult{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
 	}
-	f.declared[id] = name
-	f.noteDeclaredLocked(name)
+	t.declared[id] = name
+	t.noteDeclaredLocked(name)
 
-	found, err := f.history.find(ctx, id, name, order)
+	found, err := t.history.find(ctx, id, name, order)
 	if found.id != id {
-		f.declared[found.id] = name
+		t.declared[found.id] = name
 	}
 	return found, err
 }
 
 // Has reports whether this attempt has declared the step.
-func (f *StepTracker) Has(id store.RunID) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	_, ok := f.declared[id]
+func (t *StepTracker) Has(id store.RunID) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	_, ok := t.declared[id]
 	return ok
 }
 
 // RequireLevel2 returns a [*store.LevelError] unless data format 2 is active.
-func (f *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
-	return f.locked(ctx, func(op context.Context) error {
-		if ok, err := f.upgradedLocked(op); ok || err != nil {
+func (t *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
+	return t.withLock(ctx, func(logCtx context.Context) error {
+		if ok, err := t.atLevel2Locked(logCtx); ok || err != nil {
 			return err
 		}
-		return &store.LevelError{Feature: feature, Required: store.Level2, Active: f.level}
+		return &store.LevelError{Feature: feature, Required: store.Level2, Active: t.level}
 	})
 }
 
-// upgradedLocked reports whether the cluster's data format version 2 is active. The
+// atLevel2Locked reports whether the cluster's data format version 2 is active. The
 // result does not change during an attempt.
-func (f *StepTracker) upgradedLocked(ctx context.Context) (ok bool, err error) {
-	if f.level == 0 {
-		f.level, err = f.log.Level(ctx)
+func (t *StepTracker) atLevel2Locked(ctx context.Context) (ok bool, err error) {
+	if t.level == 0 {
+		t.level, err = t.log.Level(ctx)
 	}
-	return f.level >= store.Level2, err
+	return t.level >= store.Level2, err
 }
 
-// locked calls do with f.mu held, and passes its error through [StepTracker.Check].
-func (f *StepTracker) locked(ctx context.Context, do func(op context.Context) error) error {
-	return f.Check(ctx, func() error {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		if f.aborted != nil && !f.x.Ended() { // deferred calls may still declare cleanup
-			return f.aborted
+// withLock calls do with t.mu held, and passes its error through [StepTracker.Check].
+func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Context) error) error {
+	return t.Check(ctx, func() error {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.abortErr != nil && !t.attempt.Ended() { // deferred calls may still declare cleanup
+			return t.abortErr
 		}
-		return do(f.logContext(ctx))
+		return do(t.logContext(ctx))
 	}())
 }
 
 // logContext chooses the context for [StepLog] calls. It normally returns the
 // attempt's context, so that a deadline on ctx cannot change the outcome of a
 // replay. It returns ctx only if the attempt has ended and ctx is not done.
-func (f *StepTracker) logContext(ctx context.Context) context.Context {
-	if f.x.Ended() && ctx.Err() == nil {
+func (t *StepTracker) logContext(ctx context.Context) context.Context {
+	if t.attempt.Ended() && ctx.Err() == nil {
 		return ctx
 	}
-	return f.x.Context()
+	return t.attempt.Context()
 }
 
 // Check returns err unchanged if it is nil or means that the call was invalid. Any
 // other error, such as a lost leader or a failing codec, aborts the attempt, so
 // that the handler cannot mistake it for a failed step.
-func (f *StepTracker) Check(ctx context.Context, err error) error {
-	if err == nil || isRejection(err) && !f.x.Ended() {
+func (t *StepTracker) Check(ctx context.Context, err error) error {
+	if err == nil || isRejection(err) && !t.attempt.Ended() {
 		return err
 	}
-	if misfit, ok := errors.AsType[replayMismatchError](err); ok {
-		return f.Misfit(errors.New(string(misfit)))
+	if mismatch, ok := errors.AsType[replayMismatchError](err); ok {
+		return t.AbortMismatch(errors.New(string(mismatch)))
 	}
-	return f.abort(ctx, err)
+	return t.abort(ctx, err)
 }
 
 // isRejection reports whether a call was invalid and had no effect.
@@ -248,42 +248,42 @@ func isRejection(err error) bool {
 //
 // When called on the handler's goroutine, abort does not return. On other
 // goroutines it returns the error, which later overrides the handler's result.
-func (f *StepTracker) abort(ctx context.Context, err error) error {
-	err = f.host.AttemptError(err)
-	if f.x.OnOwnGoroutine() {
-		_ = f.Fail(ctx) // this may be the last attempt, so cleanup steps must be written
-		f.x.Leave(err)
+func (t *StepTracker) abort(ctx context.Context, err error) error {
+	err = t.host.AttemptError(err)
+	if t.attempt.OnOwnGoroutine() {
+		_ = t.Fail(ctx) // this may be the last attempt, so cleanup steps must be written
+		t.attempt.Leave(err)
 	}
 
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	err = cmp.Or(err, context.Cause(f.x.Context())) //nolint:contextcheck // the attempt's context, not the caller's
-	f.aborted = cmp.Or(f.aborted, err)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	err = cmp.Or(err, context.Cause(t.attempt.Context())) //nolint:contextcheck // the attempt's context, not the caller's
+	t.abortErr = cmp.Or(t.abortErr, err)
 	return err
 }
 
-// Misfit ends the attempt because the handler's code does not match the run's
+// AbortMismatch ends the attempt because the handler's code does not match the run's
 // recorded steps. When called on the handler's goroutine, it does not return. On
 // other goroutines it returns the error, which later overrides the handler's result.
-func (f *StepTracker) Misfit(err error) error {
+func (t *StepTracker) AbortMismatch(err error) error {
 	err = worker.Misfit(err)
-	if f.x.OnOwnGoroutine() {
-		f.x.Leave(err)
+	if t.attempt.OnOwnGoroutine() {
+		t.attempt.Leave(err)
 	}
 
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.aborted, f.misfit = err, true
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.abortErr, t.mismatch = err, true
 	return err
 }
 
 // A replayMismatchError reports that the handler's code does not match the recorded
-// steps. [StepTracker.Check] passes it to [StepTracker.Misfit].
+// steps. [StepTracker.Check] passes it to [StepTracker.AbortMismatch].
 type replayMismatchError string
 
 func (e replayMismatchError) Error() string { return string(e) }
 
-func misfitf(format string, args ...any) error {
+func mismatchErrorf(format string, args ...any) error {
 	return replayMismatchError(fmt.Sprintf(format, args...))
 }
 

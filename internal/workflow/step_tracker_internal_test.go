@@ -54,7 +54,7 @@ func (l *fakeLog) Add(_ context.Context, add *store.AddSteps) (outdated bool, er
 	return false, err
 }
 
-func testFlow(log StepLog) *StepTracker {
+func newTestTracker(log StepLog) *StepTracker {
 	return newStepTracker(new(worker.Execution), &store.Run{ID: testRun, Spec: new(store.Spec)}, log, nil)
 }
 
@@ -66,7 +66,7 @@ func declare(t *testing.T, f *StepTracker, name string, needs ...store.RunID) {
 }
 
 func TestDeclare_EnforcesLimits(t *testing.T) {
-	f := testFlow(nil)
+	f := newTestTracker(nil)
 	n := store.NewStep{Step: store.Step{Name: "join", Needs: make([]store.RunID, store.MaxNeeds+1)}}
 	if _, err := f.Declare(t.Context(), n, testSpec); !errors.Is(err, store.ErrInvalid) {
 		t.Errorf("too many needs: got %v, want ErrInvalid", err)
@@ -84,7 +84,7 @@ func TestDeclare_EnforcesLimits(t *testing.T) {
 func TestFlush_FitsLargeJoinsInLogEntries(t *testing.T) {
 	const steps = 30
 	log := new(fakeLog)
-	f, needs := testFlow(log), make([]store.RunID, store.MaxNeeds)
+	f, needs := newTestTracker(log), make([]store.RunID, store.MaxNeeds)
 	for i := range needs {
 		needs[i] = store.RunID{2, byte(i), byte(i >> 8)}
 	}
@@ -104,7 +104,7 @@ func TestFlush_FitsLargeJoinsInLogEntries(t *testing.T) {
 func TestFlush_KeepsStepsAfterLostResponse(t *testing.T) {
 	for _, lost := range []error{context.DeadlineExceeded, cluster.ErrOutcomeUnknown} {
 		log := &fakeLog{firstErr: lost}
-		f := testFlow(log)
+		f := newTestTracker(log)
 		for _, name := range []string{"bill", "pay"} {
 			declare(t, f, name)
 			wantErr := name == "bill" && !errors.Is(lost, cluster.ErrOutcomeUnknown) // which is resent
@@ -122,7 +122,7 @@ func TestFlush_KeepsStepsAfterLostResponse(t *testing.T) {
 func TestFlush_NeverModifiesSentCommands(t *testing.T) {
 	first, second := store.RunID{2}, store.RunID{3}
 	log := &fakeLog{firstErr: context.DeadlineExceeded, succeeded: map[store.RunID]bool{second: true}}
-	f := testFlow(log)
+	f := newTestTracker(log)
 	declare(t, f, "join", first, second)
 	if err := f.flushLocked(t.Context()); err == nil {
 		t.Fatal("first flush succeeded, want an error")
@@ -167,7 +167,7 @@ func (l *supersededLog) Cancel(context.Context, store.RunID) error {
 
 func TestFinish_LeavesStepsOfLaterAttempts(t *testing.T) {
 	log := new(supersededLog)
-	f := testFlow(log)
+	f := newTestTracker(log)
 	f.history.total = 1
 	if err := f.Finish(t.Context(), nil, nil); !errors.Is(err, worker.ErrLeaseLost) || log.canceled != 1 {
 		t.Errorf("Finish = %v with %d steps canceled, want ErrLeaseLost with 1", err, log.canceled)
@@ -185,7 +185,7 @@ func (fakeHost) FailureWithCause(_ *store.Run, cause error) error {
 }
 
 func TestInline_ReplaysErrorOfEarlierReleaseAsRunFailure(t *testing.T) {
-	f := testFlow(nil)
+	f := newTestTracker(nil)
 	f.host = fakeHost{}
 	out, err := f.replayInlineLocked(t.Context(), nil, &store.Run{
 		State: store.Failed, Step: &store.Step{Kind: store.StepValue}, More: &store.RunMore{Error: errors.ErrUnsupported.Error()},

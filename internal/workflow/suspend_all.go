@@ -12,10 +12,10 @@ import (
 // return. On a goroutine other than the handler's own, it blocks instead.
 //
 // Unlike [StepTracker.Wait], it does not mark failed steps as seen by the handler.
-func (f *StepTracker) SuspendUntilFinished(ctx context.Context, ids []store.RunID) (runs []*store.Run, err error) {
+func (t *StepTracker) SuspendUntilFinished(ctx context.Context, ids []store.RunID) (runs []*store.Run, err error) {
 	var unfinished []store.RunID
-	err = f.locked(ctx, func(op context.Context) (err error) {
-		if runs, err = f.recordsLocked(op, ids); err != nil {
+	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
+		if runs, err = t.readStepsLocked(logCtx, ids); err != nil {
 			return err
 		}
 		for _, r := range runs {
@@ -23,18 +23,18 @@ func (f *StepTracker) SuspendUntilFinished(ctx context.Context, ids []store.RunI
 				unfinished = append(unfinished, r.ID)
 			}
 		}
-		return f.flushLocked(op)
+		return t.flushLocked(logCtx)
 	})
 	if err != nil || len(unfinished) == 0 {
 		return runs, err
 	}
-	if f.x.OnOwnGoroutine() {
-		f.x.Leave(nil, unfinished...)
+	if t.attempt.OnOwnGoroutine() {
+		t.attempt.Leave(nil, unfinished...)
 	}
 
 	// Middleware has moved the handler to a goroutine that cannot suspend the run.
 	for i := range runs {
-		if finished, err := f.block(ctx, runs[i:i+1]); !finished {
+		if finished, err := t.block(ctx, runs[i:i+1]); !finished {
 			return nil, cmp.Or(err, context.Cause(ctx))
 		}
 	}

@@ -17,88 +17,88 @@ import (
 // suspended. A short wait costs a goroutine, and a suspension costs a replay.
 const suspendAfter = time.Minute
 
-// maxRacersInMemory is the number of steps above which WaitAny suspends the handler
+// maxAwaitedInMemory is the number of steps above which WaitAny suspends the handler
 // immediately. Each awaited step costs a goroutine and, on a remote worker, an RPC.
-const maxRacersInMemory = 32
+const maxAwaitedInMemory = 32
 
 // Wait waits for a step and returns its record, or an error unless it succeeded.
 // If the wait is long or the attempt is interrupted, the handler is suspended
 // until the step finishes. It is never suspended if ctx has its own deadline.
-func (f *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
-	runs, _, err := f.waitFirst(ctx, id, []store.RunID{id})
+func (t *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
+	runs, _, err := t.waitFirst(ctx, id, []store.RunID{id})
 	if err == nil {
-		err = f.awaitRepeatedNeeds(ctx, runs[0].ID)
+		err = t.awaitRepeatedNeeds(ctx, runs[0].ID)
 	}
 	if err != nil {
 		return nil, err
 	}
-	f.forceReplay(ctx, runs[0].ID)
-	return runs[0], f.deliver(ctx, runs[0])
+	t.forceReplay(ctx, runs[0].ID)
+	return runs[0], t.observe(ctx, runs[0])
 }
 
 // WaitAny returns the index of the step that finished first, and records it
 // under the given name.
-func (f *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunID) (winner int, err error) {
-	if err := f.RequireLevel2(ctx, "WaitAny"); err != nil {
+func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunID) (winner int, err error) {
+	if err := t.RequireLevel2(ctx, "WaitAny"); err != nil {
 		return -1, err
 	}
 	var race stepLookupResult
-	err = f.locked(ctx, func(op context.Context) (err error) {
-		if race, err = f.claimLocked(op, name, sequential); race.record != nil {
-			winner, err = f.replayRaceLocked(op, race.record, ids)
+	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
+		if race, err = t.reserveNameLocked(logCtx, name, sequential); race.record != nil {
+			winner, err = t.replayWaitAnyLocked(logCtx, race.record, ids)
 		}
 		return err
 	})
 	if err == nil && race.record != nil {
-		err = f.awaitRepeatedNeeds(ctx, ids[winner])
+		err = t.awaitRepeatedNeeds(ctx, ids[winner])
 	}
 	if err != nil || race.record != nil {
 		return winner, err
 	}
 
-	runs, winner, err := f.waitFirst(ctx, race.id, ids)
+	runs, winner, err := t.waitFirst(ctx, race.id, ids)
 	if err != nil {
 		return -1, err
 	}
-	err = f.locked(ctx, func(op context.Context) error {
-		if err := f.settleRaceLocked(op, runs, winner); err != nil {
+	err = t.withLock(ctx, func(logCtx context.Context) error {
+		if err := t.finishWaitAnyLocked(logCtx, runs, winner); err != nil {
 			return err
 		}
-		result, _ := json.Marshal(f.declared[ids[winner]]) // a string always encodes
-		f.addMarkerLocked(name, result)
-		return f.flushLocked(op)
+		result, _ := json.Marshal(t.declared[ids[winner]]) // a string always encodes
+		t.addMarkerLocked(name, result)
+		return t.flushLocked(logCtx)
 	})
 	if err == nil {
-		f.forceReplay(ctx, race.id)
+		t.forceReplay(ctx, race.id)
 	}
 	return winner, err
 }
 
-func (f *StepTracker) replayRaceLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {
+func (t *StepTracker) replayWaitAnyLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {
 	var name string
 	if !marker.Step.Marker || json.Unmarshal(marker.More.Result, &name) != nil {
-		return -1, misfitf("step %q was recorded as another kind of step, but this release uses its name for WaitAny", marker.Step.Name)
+		return -1, mismatchErrorf("step %q was recorded as another kind of step, but this release uses its name for WaitAny", marker.Step.Name)
 	}
-	winner := slices.IndexFunc(ids, func(id store.RunID) bool { return f.declared[id] == name })
+	winner := slices.IndexFunc(ids, func(id store.RunID) bool { return t.declared[id] == name })
 	if winner < 0 {
-		return -1, misfitf("step %q finished first in WaitAny %q, but this release no longer passes it to WaitAny", name, marker.Step.Name)
+		return -1, mismatchErrorf("step %q finished first in WaitAny %q, but this release no longer passes it to WaitAny", name, marker.Step.Name)
 	}
 
-	if err := f.activateLocked(ctx, ids); err != nil {
+	if err := t.activateWaitsLocked(ctx, ids); err != nil {
 		return -1, err
 	}
-	runs, err := f.recordsLocked(ctx, ids)
+	runs, err := t.readStepsLocked(ctx, ids)
 	if err != nil {
 		return -1, err
 	}
-	return winner, f.settleRaceLocked(ctx, runs, winner)
+	return winner, t.finishWaitAnyLocked(ctx, runs, winner)
 }
 
-func (f *StepTracker) settleRaceLocked(ctx context.Context, runs []*store.Run, winner int) (err error) {
+func (t *StepTracker) finishWaitAnyLocked(ctx context.Context, runs []*store.Run, winner int) (err error) {
 	if r := runs[winner]; r.State.Final() { // otherwise a retry is repeating it
-		_, err = f.observeLocked(ctx, r)
+		_, err = t.observeLocked(ctx, r)
 	}
-	f.outcomes.keep(f.abandonLocked(slices.Delete(runs, winner, winner+1))...)
+	t.outcomes.markHandled(t.abandonLocked(slices.Delete(runs, winner, winner+1))...)
 	return err
 }
 
@@ -107,59 +107,59 @@ func (f *StepTracker) settleRaceLocked(ctx context.Context, runs []*store.Run, w
 //
 // If ctx is done sooner, the error is saved so that a replay of the handler gets
 // the same result. subject is the step under whose name it is saved.
-func (f *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
-	var missed *returnedStepError
-	err = f.locked(ctx, func(op context.Context) (err error) {
-		if err := f.activateLocked(op, ids); err != nil {
+func (t *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
+	var waitErr *returnedStepError
+	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
+		if err := t.activateWaitsLocked(logCtx, ids); err != nil {
 			return err
 		}
-		if runs, err = f.recordsLocked(op, ids); err != nil {
+		if runs, err = t.readStepsLocked(logCtx, ids); err != nil {
 			return err
 		}
-		if f.history.total > 0 && ctx.Done() != f.x.Context().Done() {
-			if missed, err = f.replayFailedWaitLocked(op, f.scopes.of(ctx), f.declared[subject]); missed != nil || err != nil {
-				f.giveUpLocked(missed, runs)
+		if t.history.total > 0 && ctx.Done() != t.attempt.Context().Done() {
+			if waitErr, err = t.replayFailedWaitLocked(logCtx, t.scopes.current(ctx), t.declared[subject]); waitErr != nil || err != nil {
+				t.observeFailedWaitLocked(waitErr, runs)
 				return err
 			}
 		}
-		first, err = f.firstLocked(op, ids, runs)
+		first, err = t.firstFinishedLocked(logCtx, ids, runs)
 		return err
 	})
 
-	for err == nil && missed == nil && first < 0 {
+	for err == nil && waitErr == nil && first < 0 {
 		var finished bool
-		if finished, err = f.block(ctx, runs); err != nil {
+		if finished, err = t.block(ctx, runs); err != nil {
 			break
 		}
-		if !finished && f.canceledByPeer(ctx) {
+		if !finished && t.canceledBySibling(ctx) {
 			return nil, -1, context.Cause(ctx)
 		}
-		err = f.locked(ctx, func(op context.Context) (err error) {
+		err = t.withLock(ctx, func(logCtx context.Context) (err error) {
 			if finished {
-				first, err = f.firstLocked(op, ids, runs)
+				first, err = t.firstFinishedLocked(logCtx, ids, runs)
 				return err
 			}
-			missed, err = f.recordFailedWaitLocked(op, f.scopes.of(ctx), f.declared[subject], &failedWaitError{context.Cause(ctx)})
-			f.giveUpLocked(missed, runs)
+			waitErr, err = t.recordFailedWaitLocked(logCtx, t.scopes.current(ctx), t.declared[subject], &failedWaitError{context.Cause(ctx)})
+			t.observeFailedWaitLocked(waitErr, runs)
 			return err
 		})
 	}
-	if missed != nil {
-		err = missed.err
+	if waitErr != nil {
+		err = waitErr.err
 	}
 	return runs, first, err
 }
 
-// recordsLocked flushes any buffered steps and returns the current record for each ID.
-func (f *StepTracker) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.Run, error) {
-	if f.bufferedLocked() {
-		if err := f.flushLocked(ctx); err != nil {
+// readStepsLocked flushes any buffered steps and returns the current record for each ID.
+func (t *StepTracker) readStepsLocked(ctx context.Context, ids []store.RunID) ([]*store.Run, error) {
+	if t.hasBufferedLocked() {
+		if err := t.flushLocked(ctx); err != nil {
 			return nil, err
 		}
 	}
 	runs := make([]*store.Run, len(ids))
 	for i, id := range ids {
-		r, err := f.log.Step(ctx, f.signals.current(id))
+		r, err := t.log.Step(ctx, t.signals.current(id))
 		if err != nil {
 			return nil, err
 		}
@@ -171,23 +171,23 @@ func (f *StepTracker) recordsLocked(ctx context.Context, ids []store.RunID) ([]*
 	return runs, nil
 }
 
-// firstLocked refreshes runs and returns the index of the step that finished first.
+// firstFinishedLocked refreshes runs and returns the index of the step that finished first.
 // If none has finished, it flushes buffered changes and returns -1.
-func (f *StepTracker) firstLocked(ctx context.Context, ids []store.RunID, runs []*store.Run) (int, error) {
+func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID, runs []*store.Run) (int, error) {
 	// The records are not a snapshot. Reading them again after one has finished
 	// reveals every step that finished before it.
 	for confirmed := len(runs) == 1; ; {
 		first := earliest(runs)
 		if first < 0 {
-			return -1, f.flushLocked(ctx)
+			return -1, t.flushLocked(ctx)
 		}
 		if confirmed {
-			if replaced, err := f.screenLocked(ctx, runs[first]); !replaced || err != nil {
+			if replaced, err := t.replaceIfUnusableLocked(ctx, runs[first]); !replaced || err != nil {
 				return first, err
 			}
 		}
 
-		latest, err := f.recordsLocked(ctx, ids)
+		latest, err := t.readStepsLocked(ctx, ids)
 		if err != nil {
 			return -1, err
 		}
@@ -217,34 +217,34 @@ func earliest(runs []*store.Run) int {
 // block waits until one of the steps in runs finishes, updates that element and
 // returns true. It returns false if ctx is done first. For a long wait it may
 // suspend the workflow instead, and then does not return.
-func (f *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
+func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
 	// Only the handler's goroutine can suspend the attempt, and nothing would
 	// resume it at the deadline of ctx.
 	var timeout time.Duration
-	suspendable := ctx.Err() == nil && !f.x.Bounded(ctx) && f.x.OnOwnGoroutine()
+	suspendable := ctx.Err() == nil && !t.attempt.Bounded(ctx) && t.attempt.OnOwnGoroutine()
 	if suspendable {
-		if len(runs) > maxRacersInMemory || !slices.ContainsFunc(runs, mayFinishSoon) {
-			f.suspend(runs)
+		if len(runs) > maxAwaitedInMemory || !slices.ContainsFunc(runs, mayFinishSoon) {
+			t.suspend(runs)
 		}
 		timeout = suspendAfter
 	}
 
-	resume := f.x.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
-	err = f.awaitAny(ctx, runs, timeout)
-	gaveUp := ctx.Err() != nil && !f.x.Ended()
+	resume := t.attempt.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
+	err = t.awaitAny(ctx, runs, timeout)
+	gaveUp := ctx.Err() != nil && !t.attempt.Ended()
 	if err != nil && !gaveUp && suspendable {
-		f.suspend(runs)
+		t.suspend(runs)
 	}
-	if err != nil && !gaveUp && f.x.OnOwnGoroutine() {
-		return false, f.abort(ctx, err) // without queuing for a slot
+	if err != nil && !gaveUp && t.attempt.OnOwnGoroutine() {
+		return false, t.abort(ctx, err) // without queuing for a slot
 	}
 
 	resumeErr := resume(ctx)
 	switch {
-	case f.x.Ended():
-		return false, f.abort(ctx, nil)
+	case t.attempt.Ended():
+		return false, t.abort(ctx, nil)
 	case ctx.Err() == nil && cmp.Or(err, resumeErr) != nil:
-		return false, f.abort(ctx, cmp.Or(err, resumeErr))
+		return false, t.abort(ctx, cmp.Or(err, resumeErr))
 	}
 	return err == nil, nil
 }
@@ -254,18 +254,18 @@ func mayFinishSoon(r *store.Run) bool {
 }
 
 // suspend ends the attempt until one of the steps has finished.
-func (f *StepTracker) suspend(runs []*store.Run) {
+func (t *StepTracker) suspend(runs []*store.Run) {
 	ids := make([]store.RunID, len(runs))
 	for i, r := range runs {
 		ids[i] = r.ID
 	}
-	f.x.LeaveForAny(ids...)
+	t.attempt.LeaveForAny(ids...)
 }
 
 // awaitAny waits for one of the steps to finish and updates its record.
-func (f *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Duration) error {
+func (t *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Duration) error {
 	await := func(ctx context.Context, i int) error {
-		r, err := f.log.Await(ctx, runs[i].ID, timeout)
+		r, err := t.log.Await(ctx, runs[i].ID, timeout)
 		if err == nil {
 			runs[i] = r
 		}
@@ -288,22 +288,22 @@ func (f *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout t
 	return context.Cause(racing)
 }
 
-// giveUpLocked records that the handler stopped waiting for the steps in runs.
+// observeFailedWaitLocked records that the handler stopped waiting for the steps in runs.
 // waitErr is the error that ended the wait. If it is nil, nothing is recorded.
-func (f *StepTracker) giveUpLocked(missed *returnedStepError, runs []*store.Run) {
-	if missed != nil {
-		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
-		f.outcomes.observe(*missed)
+func (t *StepTracker) observeFailedWaitLocked(waitErr *returnedStepError, runs []*store.Run) {
+	if waitErr != nil {
+		waitErr.steps = append(waitErr.steps, t.abandonLocked(runs)...)
+		t.outcomes.observe(*waitErr)
 	}
 }
 
 // abandonLocked cancels the handler's interest in the given steps. It marks signal
 // waits as abandoned, and returns the steps that execute tasks. If such a step
 // fails later, it must not fail the workflow or be repeated when the workflow is retried.
-func (f *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
+func (t *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	for _, r := range runs {
-		if w := f.signals.byStep[r.ID]; w != nil {
-			f.signals.abandon(w)
+		if w := t.signals.byStep[r.ID]; w != nil {
+			t.signals.abandon(w)
 		} else if r.Step.Kind == store.StepTask {
 			tasks = append(tasks, stepRef{r.ID, r.Step.Number})
 		}
@@ -311,44 +311,44 @@ func (f *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	return tasks
 }
 
-// deliver marks a finished step as seen by the handler and returns the step's
+// observe marks a finished step as seen by the handler and returns the step's
 // error, if any.
-func (f *StepTracker) deliver(ctx context.Context, r *store.Run) (failed error) {
+func (t *StepTracker) observe(ctx context.Context, r *store.Run) (stepErr error) {
 	if r.State == store.Succeeded && r.Step.Kind == store.StepTask {
 		return nil
 	}
-	err := f.locked(ctx, func(op context.Context) (err error) {
-		failed, err = f.observeLocked(op, r)
+	err := t.withLock(ctx, func(logCtx context.Context) (err error) {
+		stepErr, err = t.observeLocked(logCtx, r)
 		return err
 	})
-	return cmp.Or(err, failed)
+	return cmp.Or(err, stepErr)
 }
 
-func (f *StepTracker) observeLocked(ctx context.Context, r *store.Run) (failed, err error) {
-	delete(f.idleTimers, r.ID)
-	if w := f.signals.byStep[r.ID]; w != nil {
+func (t *StepTracker) observeLocked(ctx context.Context, r *store.Run) (stepErr, err error) {
+	delete(t.idleTimers, r.ID)
+	if w := t.signals.byStep[r.ID]; w != nil {
 		w.used = true
-		if !f.outcomes.handled.Has(r.Step.Number) {
-			f.outcomes.unsaved.add(r.Step.Number) // does not force a flush
+		if !t.outcomes.handled.Has(r.Step.Number) {
+			t.outcomes.unsaved.add(r.Step.Number) // does not force a flush
 		}
 	}
 	if r.State == store.Succeeded {
 		return nil, nil
 	}
 
-	steps, err := f.failedWithLocked(ctx, r)
+	steps, err := t.collectFailedStepsLocked(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	failed = f.host.Failure(r)
-	f.outcomes.observe(returnedStepError{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, errors.Unwrap(failed)), steps: steps})
-	return failed, nil
+	stepErr = t.host.Failure(r)
+	t.outcomes.observe(returnedStepError{err: stepErr, text: fmt.Sprintf("step %q: %v", r.Step.Name, errors.Unwrap(stepErr)), steps: steps})
+	return stepErr, nil
 }
 
-// failedWithLocked returns the unsuccessful step r and, if r was skipped, the
+// collectFailedStepsLocked returns the unsuccessful step r and, if r was skipped, the
 // dependencies that caused the skip. A retry of the workflow must repeat either all
 // of these steps or none.
-func (f *StepTracker) failedWithLocked(ctx context.Context, r *store.Run) (steps []stepRef, err error) {
+func (t *StepTracker) collectFailedStepsLocked(ctx context.Context, r *store.Run) (steps []stepRef, err error) {
 	var seen lazySet[store.RunID]
 	for queue := []*store.Run{r}; len(queue) > 0; queue = queue[1:] {
 		r := queue[0]
@@ -357,11 +357,11 @@ func (f *StepTracker) failedWithLocked(ctx context.Context, r *store.Run) (steps
 			continue
 		}
 		for _, id := range r.Step.Needs {
-			if _, own := f.declared[id]; !own || seen[id] {
+			if _, own := t.declared[id]; !own || seen[id] {
 				continue
 			}
 			seen.add(id)
-			need, err := f.log.Step(ctx, id)
+			need, err := t.log.Step(ctx, id)
 			if err != nil {
 				return nil, err
 			}
@@ -373,8 +373,8 @@ func (f *StepTracker) failedWithLocked(ctx context.Context, r *store.Run) (steps
 	return steps, nil
 }
 
-// canceledByPeer reports whether another goroutine of the handler canceled ctx,
+// canceledBySibling reports whether another goroutine of the handler canceled ctx,
 // as in an errgroup. A replay repeats such a cancellation, so it is not recorded.
-func (f *StepTracker) canceledByPeer(ctx context.Context) bool {
-	return errors.Is(ctx.Err(), context.Canceled) && !f.x.OnOwnGoroutine()
+func (t *StepTracker) canceledBySibling(ctx context.Context) bool {
+	return errors.Is(ctx.Err(), context.Canceled) && !t.attempt.OnOwnGoroutine()
 }

@@ -27,7 +27,7 @@ const (
 	headerBufferSize  = 4 << 10
 )
 
-func newFrames(r io.Reader, bytes int) (*frames.Reader, error) {
+func newFrameReader(r io.Reader, bytes int) (*frames.Reader, error) {
 	return frames.NewReader(r, magic, bytes)
 }
 
@@ -114,18 +114,18 @@ func Open(dir string) (*Archive, error) {
 				d.next = f.Index
 			}
 		}
-		p, h, err := openSegment(f)
+		segment, h, err := openSegment(f)
 		if err != nil {
 			a.markBad(f, math.MaxUint64, err)
 			continue
 		}
-		if i, has := last[f.Node]; has {
-			if err := a.Segments[i].endBefore(&p, h); err != nil {
+		if i, ok := last[f.Node]; ok {
+			if err := a.Segments[i].endBefore(&segment, h); err != nil {
 				a.markBad(a.Segments[i].File, f.Index, err)
 			}
 		}
 		last[f.Node] = len(a.Segments)
-		a.Segments = append(a.Segments, p)
+		a.Segments = append(a.Segments, segment)
 	}
 	slices.SortStableFunc(a.Segments, func(x, y Segment) int { return x.From.Compare(y.From) })
 	return a, nil
@@ -142,25 +142,25 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 // endBefore sets the index and time of the segment's last log entry. If next
 // directly follows it, they are copied from h, the header of next. Otherwise the
 // segment is scanned.
-func (p *Segment) endBefore(next *Segment, h segmentHeader) error {
-	if next.prev == p.Index {
-		p.Last, p.To = h.After, time.Unix(0, h.Until).UTC()
+func (s *Segment) endBefore(next *Segment, h segmentHeader) error {
+	if next.prev == s.Index {
+		s.Last, s.To = h.After, time.Unix(0, h.Until).UTC()
 		return nil
 	}
-	return p.scanEnd()
+	return s.scanEnd()
 }
 
 // scanEnd finds the segment's last readable entry. Corruption is an error; a torn
 // tail is not.
-func (p *Segment) scanEnd() error {
-	p.To = p.From
-	last, err := p.read(p.Index, func(e store.Entry) bool {
-		if wall := time.Unix(0, e.Wall()).UTC(); wall.After(p.To) {
-			p.To = wall
+func (s *Segment) scanEnd() error {
+	s.To = s.From
+	last, err := s.read(s.Index, func(e store.Entry) bool {
+		if wall := time.Unix(0, e.Wall()).UTC(); wall.After(s.To) {
+			s.To = wall
 		}
 		return true
 	})
-	p.Last = last
+	s.Last = last
 	if errors.Is(err, frames.ErrTorn) {
 		return nil
 	}
@@ -168,22 +168,22 @@ func (p *Segment) scanEnd() error {
 }
 
 // openSegment reads the header and metadata of an archived log file.
-func openSegment(file File) (p Segment, h segmentHeader, err error) {
+func openSegment(file File) (segment Segment, h segmentHeader, err error) {
 	f, err := openSegmentFile(file.Path)
 	if err != nil {
-		return p, h, err
+		return segment, h, err
 	}
 	defer f.close(&err)
-	r, err := newFrames(f, headerBufferSize)
+	r, err := newFrameReader(f, headerBufferSize)
 	if err != nil {
-		return p, h, err
+		return segment, h, err
 	}
 	if h, err = readHeader(r); err != nil {
-		return p, h, err
+		return segment, h, err
 	}
 	meta, err := frames.ReadMeta(r)
 	if err != nil {
-		return p, h, err
+		return segment, h, err
 	}
 
 	// A restored cluster's state may be days older than the restore. That interval
@@ -196,18 +196,18 @@ func openSegment(file File) (p Segment, h segmentHeader, err error) {
 }
 
 // open returns a reader at the state snapshot that begins the archive file.
-func (p *Segment) open() (*frames.Reader, *segmentFile, error) {
-	file, err := openSegmentFile(p.Path)
+func (s *Segment) open() (*frames.Reader, *segmentFile, error) {
+	file, err := openSegmentFile(s.Path)
 	if err != nil {
 		return nil, nil, err
 	}
-	f, err := newFrames(file, segmentBufferSize)
+	f, err := newFrameReader(file, segmentBufferSize)
 	if err == nil {
 		_, err = readHeader(f)
 	}
 	if err != nil {
 		file.close(&err)
-		return nil, nil, fmt.Errorf("%s: %w", p.Path, err)
+		return nil, nil, fmt.Errorf("%s: %w", s.Path, err)
 	}
 	return f, file, nil
 }
@@ -225,14 +225,14 @@ func readHeader(f *frames.Reader) (h segmentHeader, err error) {
 
 // entries yields the file's Raft log entries after an index. Each is valid only
 // until the next iteration.
-func (p *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
+func (s *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
-		last, err := p.read(after, func(e store.Entry) bool { return yield(e, nil) })
-		if torn := errors.Is(err, frames.ErrTorn); torn && p.Last != math.MaxUint64 && last < p.Last || errors.Is(err, errCorruptFrame) {
+		last, err := s.read(after, func(e store.Entry) bool { return yield(e, nil) })
+		if torn := errors.Is(err, frames.ErrTorn); torn && s.Last != math.MaxUint64 && last < s.Last || errors.Is(err, errCorruptFrame) {
 			err = &store.CorruptError{Reason: fmt.Sprintf("entry %d is corrupt", last+1)}
 		}
 		if err != nil && !errors.Is(err, frames.ErrTorn) {
-			yield(store.Entry{}, fmt.Errorf("%s: %w", p.Path, err))
+			yield(store.Entry{}, fmt.Errorf("%s: %w", s.Path, err))
 		}
 	}
 }
@@ -240,14 +240,14 @@ func (p *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 // read calls yield for each Raft log entry in the file with an index above the
 // given one. It stops when yield returns false, and returns the last index read.
 // Reaching the end of the file is reported as [frames.ErrTorn].
-func (p *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64, err error) {
-	last = p.Index
-	f, err := openSegmentFile(p.Path)
+func (s *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64, err error) {
+	last = s.Index
+	f, err := openSegmentFile(s.Path)
 	if err != nil {
 		return last, err
 	}
 	defer f.close(&err)
-	r, err := newFrames(f, segmentBufferSize)
+	r, err := newFrameReader(f, segmentBufferSize)
 	if err != nil {
 		return last, err
 	}
@@ -290,11 +290,11 @@ func (a *Archive) Entries(after uint64) iter.Seq2[store.Entry, error] {
 			var readErr error
 
 			for i := len(a.Segments) - 1; i >= 0 && after == from; i-- {
-				p := &a.Segments[i]
-				if p.Index > after || p.Last <= after {
+				segment := &a.Segments[i]
+				if segment.Index > after || segment.Last <= after {
 					continue
 				}
-				for e, err := range p.entries(after) {
+				for e, err := range segment.entries(after) {
 					if err != nil {
 						readErr = cmp.Or(readErr, err)
 						break
@@ -313,8 +313,8 @@ func (a *Archive) Entries(after uint64) iter.Seq2[store.Entry, error] {
 			}
 
 			// No segment has the next entry. That is a gap if any segment starts later.
-			if readErr == nil && slices.ContainsFunc(a.Segments, func(p Segment) bool { return p.Index > after }) {
-				readErr = a.gap(after)
+			if readErr == nil && slices.ContainsFunc(a.Segments, func(segment Segment) bool { return segment.Index > after }) {
+				readErr = a.gapError(after)
 			}
 			if readErr != nil {
 				yield(store.Entry{}, readErr)
@@ -324,9 +324,9 @@ func (a *Archive) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// gap returns the error for a log entry missing from the archive, naming the
+// gapError returns the error for a log entry missing from the archive, naming the
 // unreadable file if there is one.
-func (a *Archive) gap(after uint64) error {
+func (a *Archive) gapError(after uint64) error {
 	for _, f := range a.BadSegments {
 		if f.Index <= after && f.next > after {
 			return fmt.Errorf("the log has a gap after entry %d: %w", after, f.Err)
@@ -339,11 +339,11 @@ func (a *Archive) gap(after uint64) error {
 // and index. Errors: [store.ErrNotFound].
 func (a *Archive) segmentAt(t time.Time, index uint64) (*Segment, error) {
 	for i := range slices.Backward(a.Segments) {
-		if p := &a.Segments[i]; !p.From.After(t) && p.Index <= index {
+		if segment := &a.Segments[i]; !segment.From.After(t) && segment.Index <= index {
 			return &a.Segments[i], nil
 		}
 	}
-	return nil, a.notArchived(t, nil)
+	return nil, a.notArchivedError(t, nil)
 }
 
 // Until is like [Archive.Entries], but stops at the first entry stamped after t,
@@ -356,7 +356,7 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 				return
 			}
 			if err != nil {
-				yield(e, a.notArchived(t, err))
+				yield(e, a.notArchivedError(t, err))
 				return
 			}
 			if last = max(last, e.Wall()); last > end || !yield(e, nil) {
@@ -376,15 +376,15 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 //
 // Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
 func (a *Archive) State(ctx context.Context, t time.Time, common uint64, eviction *store.Eviction, check func(*store.State) error) (state *store.State, from uint64, err error) {
-	p, err := a.segmentAt(t, common)
+	segment, err := a.segmentAt(t, common)
 	if err != nil {
 		return nil, 0, err
 	}
-	if state, err = p.live(ctx, eviction); err != nil {
+	if state, err = segment.loadSnapshot(ctx, eviction); err != nil {
 		return nil, 0, err
 	}
 	defer state.Rest(nil)
-	for e, err := range a.Until(p.Index, t) {
+	for e, err := range a.Until(segment.Index, t) {
 		if err == nil {
 			err = state.Replay(e)
 		}
@@ -395,11 +395,11 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, evictio
 			return nil, 0, err
 		}
 	}
-	return state, p.Index, nil
+	return state, segment.Index, nil
 }
 
-// pauser returns a function that sleeps if ctx has used up its CPU budget.
-func pauser(ctx context.Context) func() { return func() { _ = ctx.Err() } }
+// throttleFunc returns a function that sleeps if ctx has used up its CPU budget.
+func throttleFunc(ctx context.Context) func() { return func() { _ = ctx.Err() } }
 
 // checkContext lets a throttled context pause, and returns its cause if it is done.
 func checkContext(ctx context.Context) error {
@@ -414,12 +414,12 @@ func checkContext(ctx context.Context) error {
 // the log: issuing a token or ID takes at least one byte, so each file's size is
 // added to the counters at its start.
 func (a *Archive) Highest() (fence, session uint64) {
-	for _, p := range a.Segments {
+	for _, segment := range a.Segments {
 		size := uint64(0)
-		if info, err := os.Stat(p.Path); err == nil {
+		if info, err := os.Stat(segment.Path); err == nil {
 			size = uint64(info.Size())
 		}
-		fence, session = max(fence, p.Meta.Fence+size), max(session, p.Meta.Session+size)
+		fence, session = max(fence, segment.Meta.Fence+size), max(session, segment.Meta.Session+size)
 	}
 	return fence, session
 }
@@ -429,12 +429,12 @@ func (a *Archive) Predecessor() *Archive {
 	if len(a.Segments) == 0 || a.Segments[0].Meta.Origin == nil {
 		return nil
 	}
-	before, err := Open(filepath.Join(filepath.Dir(a.Dir), DirName(a.Segments[0].Meta.Origin.Cluster)))
-	if err != nil || len(before.Segments) == 0 {
+	predecessor, err := Open(filepath.Join(filepath.Dir(a.Dir), DirName(a.Segments[0].Meta.Origin.Cluster)))
+	if err != nil || len(predecessor.Segments) == 0 {
 		return nil
 	}
-	before.successor = a
-	return before
+	predecessor.successor = a
+	return predecessor
 }
 
 // Covering returns the archive that contains time t. That is the receiver, unless t

@@ -24,16 +24,16 @@ func Find(dir string) (last *Archive, all []*Archive, err error) {
 		return nil, nil, err
 	}
 	all = slices.DeleteFunc(slices.Clone(found), func(a *Archive) bool { return len(a.Segments) == 0 })
-	ends := slices.DeleteFunc(slices.Clone(all), func(a *Archive) bool { return a.SupersededBy(all) })
+	current := slices.DeleteFunc(slices.Clone(all), func(a *Archive) bool { return a.SupersededBy(all) })
 
-	switch len(ends) {
+	switch len(current) {
 	case 0:
 		return nil, nil, noArchiveError(dir, found)
 	case 1:
-		return ends[0], all, nil
+		return current[0], all, nil
 	}
 	var choices []string
-	for _, a := range ends {
+	for _, a := range current {
 		choices = append(choices, fmt.Sprintf("%s (%s)", a.Dir, describeExtent(a.Extent())))
 	}
 	return nil, nil, fmt.Errorf("%s has archives of several clusters, specify one of %s: %w", dir, strings.Join(choices, ", "), store.ErrInvalid)
@@ -66,11 +66,11 @@ func noArchiveError(dir string, found []*Archive) error {
 // OpenAll opens the nonempty archives in dir, which is a cluster's directory or
 // its parent.
 func OpenAll(dir string) (all []*Archive, err error) {
-	own, err := openReadable(filepath.Clean(dir))
+	root, err := openReadable(filepath.Clean(dir))
 	if err != nil {
 		return nil, err
 	}
-	if all = append(all, own); len(own.Segments) > 0 {
+	if all = append(all, root); len(root.Segments) > 0 {
 		return all, nil
 	}
 

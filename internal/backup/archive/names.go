@@ -30,11 +30,11 @@ func (n FileName) File(suffix string) string {
 	return fmt.Sprintf("%s-%d-%s%s", n.Started.UTC().Format(timeLayout), n.Index, Escape(n.Node), suffix)
 }
 
-// parse parses a file name, and reports false for unrelated files.
-func parse(file, suffix string) (n FileName, ok bool) {
-	base, is := strings.CutSuffix(filepath.Base(file), suffix)
+// parseFileName parses a file name, and reports false for unrelated files.
+func parseFileName(file, suffix string) (n FileName, ok bool) {
+	base, hasSuffix := strings.CutSuffix(filepath.Base(file), suffix)
 	parts := strings.SplitN(base, "-", 3)
-	if !is || len(parts) != 3 {
+	if !hasSuffix || len(parts) != 3 {
 		return n, false
 	}
 	var errs [3]error
@@ -57,7 +57,7 @@ func List(dir, suffix string) (files []File, err error) {
 		return nil, nil
 	}
 	for _, f := range all {
-		if n, ok := parse(f.Name(), suffix); ok {
+		if n, ok := parseFileName(f.Name(), suffix); ok {
 			files = append(files, File{n, filepath.Join(dir, f.Name())})
 		}
 	}

@@ -34,7 +34,7 @@ type ReplayRecording struct {
 // Errors: those of [Archive.State] and w; [store.ErrInvalid] if the range spans a restore.
 func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, check func(*store.State) error) error {
 	at, common := a.Covering(from)
-	p, err := at.segmentAt(from, common)
+	segment, err := at.segmentAt(from, common)
 	if err != nil {
 		return err
 	}
@@ -45,12 +45,12 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 	compressed := gzip.NewWriter(w)
 	out := bufio.NewWriterSize(compressed, 256<<10)
 	v := newRedactor()
-	state, err := v.begin(ctx, out, p, segmentHeader{Started: p.From.UnixNano(), From: from.UnixNano(), To: to.UnixNano()})
+	state, err := v.writePreamble(ctx, out, segment, segmentHeader{Started: segment.From.UnixNano(), From: from.UnixNano(), To: to.UnixNano()})
 	if err != nil {
-		return fmt.Errorf("%s: %w", p.Path, err)
+		return fmt.Errorf("%s: %w", segment.Path, err)
 	}
 
-	state.Rest(pauser(ctx))
+	state.Rest(throttleFunc(ctx))
 	var buf []byte
 	frame := func(kind byte, body []byte) (err error) {
 		if buf, err = frames.Append(buf[:0], kind, frames.Bytes(body)); err == nil {
@@ -58,9 +58,9 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 		}
 		return err
 	}
-	for e, err := range at.Until(p.Index, to) {
+	for e, err := range at.Until(segment.Index, to) {
 		if err == nil {
-			e, err = v.entry(e)
+			e, err = v.redactEntry(e)
 		}
 		if err == nil {
 			err = errors.Join(frame(frames.Entry, appendEntry(nil, e)), state.Replay(e), check(state), checkContext(ctx))
@@ -79,15 +79,16 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 	return errors.Join(frame(frames.Digest, digest), out.Flush(), compressed.Close())
 }
 
-// begin starts a recording by writing the header h and a redacted copy of segment's state
-// snapshot to w. It returns the redacted state, decoded from the bytes that it wrote.
-func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segmentHeader) (_ *store.State, err error) {
-	f, file, err := p.open()
+// writePreamble starts a recording by writing the header h and a redacted copy of
+// segment's state snapshot to w. It returns the redacted state, decoded from the
+// bytes that it wrote.
+func (rd *redactor) writePreamble(ctx context.Context, w io.Writer, segment *Segment, h segmentHeader) (_ *store.State, err error) {
+	f, file, err := segment.open()
 	if err != nil {
 		return nil, err
 	}
 	defer file.close(&err)
-	f.Rest = pauser(ctx)
+	f.Rest = throttleFunc(ctx)
 	img, err := frames.ReadImage(f)
 	if err != nil {
 		return nil, err
@@ -98,18 +99,18 @@ func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segment
 	}
 
 	// The state may be too large to buffer, so it is loaded as it is written.
-	live, pipe := io.Pipe()
+	snapshot, pipe := io.Pipe()
 	var writer sync.WaitGroup
-	writer.Go(func() { pipe.CloseWithError(frames.WriteLive(pipe, v.image(img))) })
+	writer.Go(func() { pipe.CloseWithError(frames.WriteLive(pipe, rd.redactSnapshot(img))) })
 	defer writer.Wait()
-	defer live.Close() //nolint:errcheck // never fails
+	defer snapshot.Close() //nolint:errcheck // never fails
 
-	source := &errorTrackingReader{r: io.TeeReader(live, w)}
-	again, err := newFrames(io.MultiReader(bytes.NewReader([]byte(magic)), source), segmentBufferSize)
+	source := &errorTrackingReader{r: io.TeeReader(snapshot, w)}
+	reader, err := newFrameReader(io.MultiReader(bytes.NewReader([]byte(magic)), source), segmentBufferSize)
 	if err != nil {
 		return nil, err
 	}
-	state, err := frames.ReadEvicting(again, &store.Eviction{CacheBytes: store.DefaultCacheBytes}) // redacted runs have no payloads
+	state, err := frames.ReadEvicting(reader, &store.Eviction{CacheBytes: store.DefaultCacheBytes}) // redacted runs have no payloads
 	return state, cmp.Or(source.err, err)
 }
 
@@ -128,20 +129,20 @@ func (e *errorTrackingReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// image wraps a state snapshot so that personal data is redacted as it is read. It
+// redactSnapshot wraps a state snapshot so that personal data is redacted as it is read. It
 // omits replicated documents and the audit log.
-func (v *redactor) image(img *store.Image) *store.Image {
+func (rd *redactor) redactSnapshot(img *store.Image) *store.Image {
 	c := *img
-	v.redact(&c.Meta)
-	c.Arrivals, c.Queues, c.Paces, c.Runs = redactAll(v, img.Arrivals), redactAll(v, img.Queues), redactAll(v, img.Paces), redactAll(v, img.Runs)
-	c.Sessions, c.Uniques, c.Calendars = redactAll(v, img.Sessions), redactAll(v, img.Uniques), redactAll(v, img.Calendars)
-	c.Segments = redactAll(v, img.Segments)
+	rd.redact(&c.Meta)
+	c.Arrivals, c.Queues, c.Paces, c.Runs = redactAll(rd, img.Arrivals), redactAll(rd, img.Queues), redactAll(rd, img.Paces), redactAll(rd, img.Runs)
+	c.Sessions, c.Uniques, c.Calendars = redactAll(rd, img.Sessions), redactAll(rd, img.Uniques), redactAll(rd, img.Calendars)
+	c.Segments = redactAll(rd, img.Segments)
 	c.Records = func(yield func(*store.Record) error) error {
 		return img.Records(func(r *store.Record) error {
 			if r.Space != store.KeyBreakerSpace {
 				return nil
 			}
-			return yield(&store.Record{Space: r.Space, Key: v.text(r.Key, keepPrefix), Data: r.Data})
+			return yield(&store.Record{Space: r.Space, Key: rd.redactString(r.Key, keepPrefix), Data: r.Data})
 		})
 	}
 	c.Schedules = func(yield func([]byte) error) error {
@@ -149,7 +150,7 @@ func (v *redactor) image(img *store.Image) *store.Image {
 			sc := new(store.Schedule)
 			_, err := sc.UnmarshalMsg(row)
 			if err == nil {
-				v.redact(sc)
+				rd.redact(sc)
 				row, err = sc.MarshalMsg(nil)
 			}
 			return errors.Join(err, yield(row))
@@ -167,7 +168,7 @@ func redactAll[T any](v *redactor, all func(func(*T) error) error) func(func(*T)
 	}
 }
 
-func (v *redactor) entry(e store.Entry) (store.Entry, error) {
+func (rd *redactor) redactEntry(e store.Entry) (store.Entry, error) {
 	if len(e.Data) == 0 {
 		return e, nil
 	}
@@ -175,7 +176,7 @@ func (v *redactor) entry(e store.Entry) (store.Entry, error) {
 	if err != nil {
 		return e, err
 	}
-	v.redact(b)
+	rd.redact(b)
 	e.Data, err = store.EncodeBatch(nil, b)
 	return e, err
 }
@@ -215,7 +216,7 @@ func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) 
 	if err != nil {
 		return nil, h, &store.CorruptError{Reason: "file is not an exported scheduler recording: " + err.Error()}
 	}
-	if f, err = newFrames(unpacked, segmentBufferSize); err != nil {
+	if f, err = newFrameReader(unpacked, segmentBufferSize); err != nil {
 		return nil, h, err
 	}
 	h, err = readHeader(f)
@@ -233,7 +234,7 @@ func (r *ReplayRecording) State() (*store.State, error) {
 	if err != nil {
 		return nil, err
 	}
-	for e, err := range entriesOf(f) {
+	for e, err := range readEntries(f) {
 		if err == nil && e.Wall() > r.From.UnixNano() {
 			break
 		}
@@ -259,7 +260,7 @@ func (r *ReplayRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 			yield(store.Entry{}, err)
 			return
 		}
-		for e, err := range entriesOf(f) {
+		for e, err := range readEntries(f) {
 			if (err != nil || e.Index > after) && !yield(e, err) {
 				return
 			}
@@ -270,9 +271,9 @@ func (r *ReplayRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 // Matches reports whether state equals the recorded final state.
 func (r *ReplayRecording) Matches(state *store.State) bool { return state.Digest() == r.digest }
 
-// entriesOf yields the Raft log entries left in f. Each is valid only until the
+// readEntries yields the Raft log entries left in f. Each is valid only until the
 // next iteration.
-func entriesOf(f *frames.Reader) iter.Seq2[store.Entry, error] {
+func readEntries(f *frames.Reader) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		for {
 			kind, body, err := f.Next()

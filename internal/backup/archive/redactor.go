@@ -64,101 +64,101 @@ func newRedactor() *redactor {
 }
 
 // redact removes personal data in place from the record or commands pointed to.
-func (v *redactor) redact(record any) { v.walk(reflect.ValueOf(record).Elem(), redactField) }
+func (rd *redactor) redact(record any) { rd.walk(reflect.ValueOf(record).Elem(), redactField) }
 
-func (v *redactor) walk(x reflect.Value, m redactionRule) {
+func (rd *redactor) walk(x reflect.Value, rule redactionRule) {
 	switch x.Kind() {
 	case reflect.String:
-		x.SetString(v.text(x.String(), m))
+		x.SetString(rd.redactString(x.String(), rule))
 	case reflect.Pointer:
 		if x.IsNil() {
 			return
 		}
-		if spec, is := x.Interface().(*store.Spec); is { // specs are shared and cache their encoding
-			x.Set(reflect.ValueOf(v.spec(spec)))
+		if spec, ok := x.Interface().(*store.Spec); ok { // specs are shared and cache their encoding
+			x.Set(reflect.ValueOf(rd.spec(spec)))
 			return
 		}
-		v.walk(x.Elem(), m)
+		rd.walk(x.Elem(), rule)
 	case reflect.Slice:
-		v.slice(x, m)
+		rd.redactSlice(x, rule)
 	case reflect.Struct:
-		for i, m := range v.fields(x.Type()) {
-			if f := x.Field(i); m != keepField && f.CanSet() {
-				v.walk(f, m)
+		for i, rule := range rd.rulesFor(x.Type()) {
+			if f := x.Field(i); rule != keepField && f.CanSet() {
+				rd.walk(f, rule)
 			}
 		}
 	default: // numbers and IDs are not personal
 	}
 }
 
-func (v *redactor) slice(x reflect.Value, m redactionRule) {
+func (rd *redactor) redactSlice(x reflect.Value, rule redactionRule) {
 	switch {
 	case x.Type().Elem().Kind() != reflect.Uint8:
 		for i := range x.Len() {
-			v.walk(x.Index(i), m)
+			rd.walk(x.Index(i), rule)
 		}
-	case m == redactSpecs:
-		if spec, err := v.known.Intern(x.Bytes()); err == nil { // an invalid spec must stay invalid
-			x.SetBytes(v.spec(spec).Encode())
+	case rule == redactSpecs:
+		if spec, err := rd.known.Intern(x.Bytes()); err == nil { // an invalid spec must stay invalid
+			x.SetBytes(rd.spec(spec).Encode())
 		}
-	case m == hashBytes && x.Len() > 0:
-		x.SetBytes(strconv.AppendQuote(nil, v.pseudonym(string(x.Bytes()))))
-	case m == keepDates:
-		x.SetBytes(onlyDates(x.Bytes()))
+	case rule == hashBytes && x.Len() > 0:
+		x.SetBytes(strconv.AppendQuote(nil, rd.pseudonym(string(x.Bytes()))))
+	case rule == keepDates:
+		x.SetBytes(stripCalendar(x.Bytes()))
 	default:
 		x.SetZero()
 	}
 }
 
-// fields returns the redaction rule for each field of a struct.
-func (v *redactor) fields(t reflect.Type) []redactionRule {
-	rules, known := v.rules[t]
+// rulesFor returns the redaction rule for each field of a struct.
+func (rd *redactor) rulesFor(t reflect.Type) []redactionRule {
+	rules, known := rd.rules[t]
 	if !known {
 		for f := range t.Fields() {
 			rules = append(rules, fieldRules[t.Name()+"."+f.Name])
 		}
-		v.rules[t] = rules
+		rd.rules[t] = rules
 	}
 	return rules
 }
 
-func (v *redactor) spec(s *store.Spec) *store.Spec {
+func (rd *redactor) spec(s *store.Spec) *store.Spec {
 	s = s.Copy()
-	v.walk(reflect.ValueOf(s).Elem(), redactField)
+	rd.walk(reflect.ValueOf(s).Elem(), redactField)
 	return s
 }
 
-func (v *redactor) text(s string, m redactionRule) string {
-	if m != keepPrefix {
-		return v.pseudonym(s)
+func (rd *redactor) redactString(s string, rule redactionRule) string {
+	if rule != keepPrefix {
+		return rd.pseudonym(s)
 	}
 	first, rest, composed := strings.Cut(s, "\x00")
-	if calls, is := strings.CutPrefix(first, "\x01"); is { // a tenant name; see [store.Rated]
-		first = "\x01" + v.pseudonym(calls)
+	if tenant, ok := strings.CutPrefix(first, "\x01"); ok { // a tenant name; see [store.Rated]
+		first = "\x01" + rd.pseudonym(tenant)
 	}
 	if !composed {
 		return first
 	}
 	parts := strings.Split(rest, "\x00")
 	for i := range parts {
-		parts[i] = v.pseudonym(parts[i])
+		parts[i] = rd.pseudonym(parts[i])
 	}
 	return first + "\x00" + strings.Join(parts, "\x00")
 }
 
-// letters is the alphabet of pseudonyms. It omits hex digits, which are ignored
+// pseudonymAlphabet is the alphabet of pseudonyms. It omits hex digits, which are ignored
 // when error messages are grouped.
-const letters = "ghijklmnopqrstuv"
+const pseudonymAlphabet = "ghijklmnopqrstuv"
 
-func (v *redactor) pseudonym(s string) string {
+func (rd *redactor) pseudonym(s string) string {
 	if s == "" || s == store.AnyTenant || s == store.Locks { // reserved names
 		return s
 	}
-	h := hmac.New(sha256.New, v.secret)
+	h := hmac.New(sha256.New, rd.secret)
 	_, _ = h.Write([]byte(s)) // it never fails
 	word := make([]byte, 0, 16)
 	for _, b := range h.Sum(nil)[:8] {
-		word = append(word, letters[b>>4], letters[b&15])
+		word = append(word, pseudonymAlphabet[b>>4], pseudonymAlphabet[b&15])
 	}
 	return string(word)
 }
@@ -173,18 +173,18 @@ var timeProperties = map[string]bool{
 // calendar's VTIMEZONE components would be ignored.
 const importedHeader = "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:escapement\n"
 
-// onlyDates strips an iCalendar file down to the properties that affect timing.
-func onlyDates(file []byte) (kept []byte) {
+// stripCalendar strips an iCalendar file down to the properties that affect timing.
+func stripCalendar(file []byte) (kept []byte) {
 	if body, ok := bytes.CutPrefix(file, []byte(importedHeader)); ok {
 		kept, file = []byte(importedHeader), body
 	}
-	keeps := false
+	keepLine := false
 	for line := range bytes.Lines(file) {
 		if line[0] != ' ' && line[0] != '\t' { // otherwise it is a continuation line
 			end := bytes.IndexAny(line, ":;")
-			keeps = end > 0 && timeProperties[strings.ToUpper(string(line[:end]))]
+			keepLine = end > 0 && timeProperties[strings.ToUpper(string(line[:end]))]
 		}
-		if keeps {
+		if keepLine {
 			kept = append(kept, line...)
 		}
 	}

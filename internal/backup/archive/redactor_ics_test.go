@@ -15,7 +15,7 @@ func TestOnlyDates_KeepsZonesAndDropsSource(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := onlyDates(icalendar.AttachSource(imported.Data, file)); !bytes.Equal(got, imported.Data) {
+	if got := stripCalendar(icalendar.AttachSource(imported.Data, file)); !bytes.Equal(got, imported.Data) {
 		t.Errorf("got\n%s\nwant\n%s", got, imported.Data)
 	}
 }

@@ -25,7 +25,7 @@ func (a *Archive) ScanPayloads(ctx context.Context, runs []*store.Run, found fun
 	}
 
 	// Pending runs pass through Spill, so their payloads need not fit in memory.
-	state, err := newest.live(ctx, &store.Eviction{Source: noopRunReader{}, Spill: func(stored *store.Run) error {
+	state, err := newest.loadSnapshot(ctx, &store.Eviction{Source: noopRunReader{}, Spill: func(stored *store.Run) error {
 		if slices.ContainsFunc(runs, func(r *store.Run) bool { return r.ID == stored.ID }) {
 			foundRecord(stored)
 		}

@@ -25,11 +25,11 @@ type TimeRange struct {
 // Spans returns, in order, the time ranges that [Archive.State] can rebuild.
 func (a *Archive) Spans() (list []TimeRange) {
 	segments := slices.SortedStableFunc(slices.Values(a.Segments), func(x, y Segment) int { return cmp.Compare(x.Index, y.Index) })
-	for _, p := range segments {
-		if len(list) == 0 || p.Index > list[len(list)-1].last {
-			list = append(list, TimeRange{p.From, p.To, p.Index, p.Last})
-		} else if s := &list[len(list)-1]; p.Last > s.last {
-			s.To, s.last = p.To, p.Last
+	for _, segment := range segments {
+		if len(list) == 0 || segment.Index > list[len(list)-1].last {
+			list = append(list, TimeRange{segment.From, segment.To, segment.Index, segment.Last})
+		} else if s := &list[len(list)-1]; segment.Last > s.last {
+			s.To, s.last = segment.To, segment.Last
 		}
 	}
 	return list
@@ -40,12 +40,14 @@ func (a *Archive) Spans() (list []TimeRange) {
 // cover all later entries. If the given node's log has a gap, ResolveEnds scans the
 // other nodes' newest segments to find where they really end.
 func (a *Archive) ResolveEnds(node string) {
-	if !slices.ContainsFunc(a.Segments, func(p Segment) bool { return p.Node == node && p.Last != math.MaxUint64 && a.next(&p) == nil }) {
+	if !slices.ContainsFunc(a.Segments, func(segment Segment) bool {
+		return segment.Node == node && segment.Last != math.MaxUint64 && a.next(&segment) == nil
+	}) {
 		return
 	}
 	for i := range a.Segments {
-		if p := &a.Segments[i]; p.Node != node && p.Last == math.MaxUint64 {
-			_ = p.scanEnd() // a corrupt segment ends at the corruption
+		if segment := &a.Segments[i]; segment.Node != node && segment.Last == math.MaxUint64 {
+			_ = segment.scanEnd() // a corrupt segment ends at the corruption
 		}
 	}
 }
@@ -55,16 +57,16 @@ func (a *Archive) Restorable() (list []TimeRange) {
 	for _, s := range a.Spans() {
 		var first *File
 		for i := range a.Backups {
-			if c := &a.Backups[i]; s.has(c.Index) && (first == nil || c.Index < first.Index) {
-				first = c
+			if backup := &a.Backups[i]; s.contains(backup.Index) && (first == nil || backup.Index < first.Index) {
+				first = backup
 			}
 		}
 		if first == nil {
 			continue
 		}
 
-		if whole := first.Started.Add(time.Second); whole.After(s.From) { // names are truncated to seconds
-			s.From = whole
+		if earliest := first.Started.Add(time.Second); earliest.After(s.From) { // names are truncated to seconds
+			s.From = earliest
 		}
 		if s.To.IsZero() || !s.To.Before(s.From) {
 			list = append(list, s)
@@ -73,8 +75,8 @@ func (a *Archive) Restorable() (list []TimeRange) {
 	return list
 }
 
-// has reports whether the range includes the Raft log entry at index.
-func (s *TimeRange) has(index uint64) bool { return s.first <= index && index <= s.last }
+// contains reports whether the range includes the Raft log entry at index.
+func (s *TimeRange) contains(index uint64) bool { return s.first <= index && index <= s.last }
 
 // lineageSpans calls spans for this archive and for every archive linked to it by
 // restores, and returns all the time ranges, oldest first. A cluster's ranges are
@@ -98,8 +100,8 @@ func (a *Archive) lineageSpans(spans func(*Archive) []TimeRange) (list []TimeRan
 
 // describeSpans lists the newest time ranges for an error message. It rounds start
 // times up and end times down, so that every time shown lies within its range.
-func describeSpans(list []TimeRange, what string) string {
-	const most = 5
+func describeSpans(list []TimeRange, verb string) string {
+	const maxListed = 5
 	var parts []string
 	for _, s := range list {
 		from := s.From.Add(time.Second - 1).Truncate(time.Second)
@@ -111,21 +113,21 @@ func describeSpans(list []TimeRange, what string) string {
 		}
 	}
 	if len(parts) == 0 {
-		return "the archive cannot be " + what + " yet"
+		return "the archive cannot be " + verb + " yet"
 	}
-	if more := len(parts) - most; more > 0 {
+	if more := len(parts) - maxListed; more > 0 {
 		parts = slices.Replace(parts, 0, more, "in older ranges")
 	}
-	return "the archive can be " + what + " " + strings.Join(parts, " and ")
+	return "the archive can be " + verb + " " + strings.Join(parts, " and ")
 }
 
-// notArchived reports that the archive lacks time t, and lists the times it has.
-func (a *Archive) notArchived(t time.Time, cause error) error {
-	reach := describeSpans(a.lineageSpans((*Archive).Spans), "opened")
+// notArchivedError reports that the archive lacks time t, and lists the times it has.
+func (a *Archive) notArchivedError(t time.Time, cause error) error {
+	available := describeSpans(a.lineageSpans((*Archive).Spans), "opened")
 	if cause != nil && !errors.Is(cause, store.ErrNotFound) {
-		return fmt.Errorf("%w; %s", cause, reach)
+		return fmt.Errorf("%w; %s", cause, available)
 	}
-	return fmt.Errorf("%s is not in the archive; %s: %w", describeTime(t), reach, store.ErrNotFound)
+	return fmt.Errorf("%s is not in the archive; %s: %w", describeTime(t), available, store.ErrNotFound)
 }
 
 func describeTime(t time.Time) string {
@@ -160,8 +162,8 @@ func (a *Archive) BackupFor(t time.Time) (from File, index uint64, err error) {
 // scanEnds finds the last log entry of each archive file whose end is unknown.
 func (a *Archive) scanEnds() {
 	for i := range a.Segments {
-		if p := &a.Segments[i]; p.Last == math.MaxUint64 {
-			_ = p.scanEnd() // a corrupt segment ends at the corruption
+		if segment := &a.Segments[i]; segment.Last == math.MaxUint64 {
+			_ = segment.scanEnd() // a corrupt segment ends at the corruption
 		}
 	}
 }
@@ -184,7 +186,7 @@ func (a *Archive) backupBefore(index uint64) File {
 func (a *Archive) BackupsBefore(index uint64) (usable []File) {
 	first := index
 	for _, s := range a.Spans() {
-		if s.has(index) {
+		if s.contains(index) {
 			first = s.first
 		}
 	}
@@ -199,17 +201,17 @@ func (a *Archive) BackupsBefore(index uint64) (usable []File) {
 
 // indexAt returns the log index at t, with the errors of [Archive.BackupFor].
 func (a *Archive) indexAt(t time.Time) (uint64, error) {
-	p, err := a.segmentAt(t, math.MaxUint64)
+	segment, err := a.segmentAt(t, math.MaxUint64)
 	if err != nil {
 		return 0, err
 	}
 
-	index := p.Index
-	last := p.From // time of the newest entry
-	if p.Started.After(last) {
-		last = p.Started
+	index := segment.Index
+	last := segment.From // time of the newest entry
+	if segment.Started.After(last) {
+		last = segment.Started
 	}
-	for e, err := range a.Entries(p.Index) {
+	for e, err := range a.Entries(segment.Index) {
 		if err != nil && !last.Before(t) {
 			return index, nil // the gap or corruption comes after t
 		}
@@ -236,9 +238,9 @@ func (a *Archive) indexAt(t time.Time) (uint64, error) {
 // The result is that index, or the higher index of a backup started by t. It fails
 // if an unreadable segment may hold further changes made before t.
 func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
-	for _, c := range a.Backups {
-		if c.Index > index && !c.Started.After(t) {
-			index, last = c.Index, c.Started
+	for _, backup := range a.Backups {
+		if backup.Index > index && !backup.Started.After(t) {
+			index, last = backup.Index, backup.Started
 		}
 	}
 	for _, f := range a.BadSegments {

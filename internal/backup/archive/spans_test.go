@@ -119,9 +119,9 @@ func backupFor(t *testing.T, dir string, at time.Time) (archive.File, uint64, er
 	return a.BackupFor(at)
 }
 
-// wantOffers checks that restoring to at fails, and that the error suggests the
+// wantSuggestedTimes checks that restoring to at fails, and that the error suggests the
 // given number of times, all restorable.
-func wantOffers(t *testing.T, dir string, at time.Time, offers int) {
+func wantSuggestedTimes(t *testing.T, dir string, at time.Time, offers int) {
 	t.Helper()
 	_, _, err := backupFor(t, dir, at)
 	if !errors.Is(err, store.ErrNotFound) {
@@ -156,12 +156,12 @@ func TestBackupFor_ListsRestorableRanges(t *testing.T) {
 	w.run(20)
 	w.append(to)
 
-	wantOffers(t, dir, w.time(15), 2)
-	wantOffers(t, dir, archive.Newest, 2) // no backup since the gap
-	wantOffers(t, dir, w.time(45), 2)
+	wantSuggestedTimes(t, dir, w.time(15), 2)
+	wantSuggestedTimes(t, dir, archive.Newest, 2) // no backup since the gap
+	wantSuggestedTimes(t, dir, w.time(45), 2)
 
 	w.addBackup(dir, 45)
-	wantOffers(t, dir, w.time(42), 4)
+	wantSuggestedTimes(t, dir, w.time(42), 4)
 	if from, index, err := open(t, dir).BackupFor(archive.Newest); err != nil || from.Index != 45 || index != 60 {
 		t.Errorf("latest state: got backup %d, entry %d, %v; want backup 45, entry 60", from.Index, index, err)
 	}
@@ -181,7 +181,7 @@ func TestBackupFor_ListsRangesBeforeRestore(t *testing.T) {
 		w.append(to)
 		origin = &store.Origin{Cluster: cluster, Index: uint64(len(w.log) + 9)}
 
-		wantOffers(t, dir, w.time(5), 2*min(n+1, 5))
+		wantSuggestedTimes(t, dir, w.time(5), 2*min(n+1, 5))
 	}
 	_, _, err := backupFor(t, dir, w.time(5))
 	if !strings.Contains(err.Error(), "restored in older ranges and from ") {

@@ -12,19 +12,19 @@ import (
 // Verifiable returns the node's segments that [Archive.Verify] can check: those
 // followed by another segment without a gap. Files larger than maxBytes are left out.
 func (a *Archive) Verifiable(node string, maxBytes int64) (list []Segment) {
-	for _, p := range a.Segments {
-		info, err := os.Stat(p.Path)
-		if p.Node == node && err == nil && info.Size() <= maxBytes && a.next(&p) != nil {
-			list = append(list, p)
+	for _, segment := range a.Segments {
+		info, err := os.Stat(segment.Path)
+		if segment.Node == node && err == nil && info.Size() <= maxBytes && a.next(&segment) != nil {
+			list = append(list, segment)
 		}
 	}
 	return list
 }
 
 // next returns the archive file whose log continues segment's without a gap, or nil.
-func (a *Archive) next(p *Segment) *Segment {
+func (a *Archive) next(segment *Segment) *Segment {
 	for i := range a.Segments {
-		if n := &a.Segments[i]; n.Node == p.Node && n.prev == p.Index && n.Index > p.Index && n.Index <= p.Last {
+		if n := &a.Segments[i]; n.Node == segment.Node && n.prev == segment.Index && n.Index > segment.Index && n.Index <= segment.Last {
 			return n
 		}
 	}
@@ -34,21 +34,21 @@ func (a *Archive) next(p *Segment) *Segment {
 // Verify replays an archive file's log and compares the result with the snapshot
 // that begins the next file. Errors: [store.ErrCorrupt] if they differ or either is
 // unreadable; the context's error.
-func (a *Archive) Verify(ctx context.Context, p *Segment) error {
-	next := a.next(p)
+func (a *Archive) Verify(ctx context.Context, segment *Segment) error {
+	next := a.next(segment)
 	if next == nil {
-		return fmt.Errorf("cannot verify archive segment %s without the segment that follows it: %w", p.Path, store.ErrNotFound)
+		return fmt.Errorf("cannot verify archive segment %s without the segment that follows it: %w", segment.Path, store.ErrNotFound)
 	}
-	state, err := next.live(ctx, nil)
+	state, err := next.loadSnapshot(ctx, nil)
 	if err != nil {
 		return err
 	}
 	want := state.Digest() // hold only one state in memory at a time
 
-	if state, err = p.live(ctx, nil); err != nil {
+	if state, err = segment.loadSnapshot(ctx, nil); err != nil {
 		return err
 	}
-	for e, err := range p.entries(p.Index) {
+	for e, err := range segment.entries(segment.Index) {
 		if err == nil && e.Index > next.Index {
 			break
 		}
@@ -66,17 +66,17 @@ func (a *Archive) Verify(ctx context.Context, p *Segment) error {
 		}
 	}
 	if state.Meta().Index != next.Index || state.Digest() != want {
-		return fmt.Errorf("%s: %w", p.Path, &store.CorruptError{Reason: "replayed state differs from the snapshot at the start of " + next.Path})
+		return fmt.Errorf("%s: %w", segment.Path, &store.CorruptError{Reason: "replayed state differs from the snapshot at the start of " + next.Path})
 	}
 	return nil
 }
 
 // Check verifies the checksums of an archive file's snapshot and log entries.
-func (p *Segment) Check(ctx context.Context) error {
-	if _, err := p.live(ctx, &store.Eviction{Source: noopRunReader{}}); err != nil {
+func (s *Segment) Check(ctx context.Context) error {
+	if _, err := s.loadSnapshot(ctx, &store.Eviction{Source: noopRunReader{}}); err != nil {
 		return err
 	}
-	for _, err := range p.entries(p.Index) {
+	for _, err := range s.entries(s.Index) {
 		if err != nil {
 			return err
 		}
@@ -91,18 +91,18 @@ func (noopRunReader) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 	return make([]*store.Run, len(ids)), nil
 }
 
-// live loads the state snapshot that begins the archive file.
-func (p *Segment) live(ctx context.Context, eviction *store.Eviction) (_ *store.State, err error) {
-	r, file, err := p.open()
+// loadSnapshot loads the state snapshot that begins the archive file.
+func (s *Segment) loadSnapshot(ctx context.Context, eviction *store.Eviction) (_ *store.State, err error) {
+	r, file, err := s.open()
 	if err != nil {
 		return nil, err
 	}
 	defer file.close(&err)
-	r.Rest = pauser(ctx)
+	r.Rest = throttleFunc(ctx)
 	state, err := frames.ReadEvicting(r, eviction)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", p.Path, err)
+		return nil, fmt.Errorf("%s: %w", s.Path, err)
 	}
-	state.Rest(pauser(ctx))
+	state.Rest(throttleFunc(ctx))
 	return state, nil
 }

@@ -57,12 +57,12 @@ type Writer struct {
 	end           int64    // offset after the last synced frame
 	torn          bool     // a partial write may follow end
 	entriesOffset int64    // size of the header and snapshot
-	from          uint64   // log index of the segment's snapshot
+	snapshotIndex uint64   // log index of the segment's snapshot
 	last          uint64   // index of the newest entry, or of the snapshot
 	wall          int64    // timestamp of last
 	buf           []byte
 
-	found uint64 // checksum of the last entry found by Resume, or 0
+	resumedChecksum uint64 // checksum of the last entry found by Resume, or 0
 }
 
 // New returns a writer that ignores the node's existing archive files.
@@ -97,7 +97,7 @@ func Resume(dir, node string) (*Writer, error) {
 
 // scan finds the end of an archive file, ignoring a partly written last entry.
 func (w *Writer) scan(f *os.File) error {
-	r, err := newFrames(f, segmentBufferSize)
+	r, err := newFrameReader(f, segmentBufferSize)
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (w *Writer) scan(f *os.File) error {
 			if _, err := meta.UnmarshalMsg(body); err != nil {
 				return &store.CorruptError{Reason: err.Error()}
 			}
-			w.from, w.last, w.wall = meta.Index, meta.Index, meta.Wall
+			w.snapshotIndex, w.last, w.wall = meta.Index, meta.Index, meta.Wall
 		case frames.LiveEnd:
 			w.entriesOffset = r.End
 		case frames.Entry:
@@ -129,7 +129,7 @@ func (w *Writer) scan(f *os.File) error {
 				return err
 			}
 			w.advance(e)
-			w.found = xxhash.Sum64(body)
+			w.resumedChecksum = xxhash.Sum64(body)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (w *Writer) scan(f *os.File) error {
 // MatchesLast reports whether e is the entry archived at [Writer.Last]. It is valid
 // only right after [Resume].
 func (w *Writer) MatchesLast(e store.Entry) bool {
-	return w.found == 0 || w.found == xxhash.Sum64(appendEntry(nil, e))
+	return w.resumedChecksum == 0 || w.resumedChecksum == xxhash.Sum64(appendEntry(nil, e))
 }
 
 func (w *Writer) advance(e store.Entry) {
@@ -173,7 +173,7 @@ func (w *Writer) Full() bool { return w.end-w.entriesOffset >= max(SegmentBytes,
 
 // Begin starts a new archive file with a state snapshot, as encoded by
 // [frames.WriteLive]. On error, the previous file stays active.
-func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
+func (w *Writer) Begin(now time.Time, at store.Meta, snapshot io.Reader) error {
 	if err := os.MkdirAll(w.dir, 0o700); err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 	}
 
 	started := max(now.UnixNano(), at.Wall)
-	size, err := writePreamble(f, segmentHeader{Started: started, After: w.last, Until: w.wall, Prev: w.from}, live)
+	size, err := writePreamble(f, segmentHeader{Started: started, After: w.last, Until: w.wall, Prev: w.snapshotIndex}, snapshot)
 	err = errors.Join(err, f.Close()) // Windows cannot rename an open file
 	if err != nil {
 		return err
@@ -204,7 +204,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 	}
 
 	old := w.file
-	*w = Writer{dir: w.dir, node: w.node, file: f, end: size, entriesOffset: size, from: at.Index, last: at.Index, wall: at.Wall, buf: w.buf}
+	*w = Writer{dir: w.dir, node: w.node, file: f, end: size, entriesOffset: size, snapshotIndex: at.Index, last: at.Index, wall: at.Wall, buf: w.buf}
 	if old != nil {
 		_ = old.Close() // already synced
 	}
@@ -212,12 +212,12 @@ func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 }
 
 // writePreamble writes an archive file's header and snapshot, returning the size.
-func writePreamble(f *os.File, h segmentHeader, live io.Reader) (int64, error) {
+func writePreamble(f *os.File, h segmentHeader, snapshot io.Reader) (int64, error) {
 	headerSize, err := h.write(f)
 	if err != nil {
 		return 0, err
 	}
-	n, err := io.Copy(f, live)
+	n, err := io.Copy(f, snapshot)
 	return int64(headerSize) + n, errors.Join(err, f.Sync())
 }
 
@@ -294,13 +294,13 @@ func Prune(dir, node string, before uint64) error {
 // PruneRemovedNodes deletes the backups and archived logs of nodes that have left
 // the cluster, as reported by isRemoved. It deletes a node's files only if
 // all of them are older than the given time.
-func PruneRemovedNodes(dir string, gone func(node string) bool, before time.Time) error {
+func PruneRemovedNodes(dir string, isRemoved func(node string) bool, before time.Time) error {
 	backups, err := List(dir, BackupSuffix)
 	segments, otherErr := List(dir, segmentSuffix)
 	all := append(backups, segments...)
 	for _, f := range all {
 		recent := func(o File) bool { return o.Node == f.Node && !o.Started.Before(before) }
-		if !gone(f.Node) || slices.ContainsFunc(all, recent) {
+		if !isRemoved(f.Node) || slices.ContainsFunc(all, recent) {
 			continue
 		}
 		if otherErr := os.Remove(f.Path); !errors.Is(otherErr, fs.ErrNotExist) { // another node may have deleted it

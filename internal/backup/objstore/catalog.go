@@ -107,8 +107,8 @@ func (s *leaderTermBackup) ancestry() iter.Seq2[*leaderTermBackup, uint64] {
 	}
 }
 
-// bases returns the snapshots from which a restore of s can start, newest first.
-func (s *leaderTermBackup) bases() (list []snapshotObject) {
+// baseSnapshots returns the snapshots from which a restore of s can start, newest first.
+func (s *leaderTermBackup) baseSnapshots() (list []snapshotObject) {
 	for a, last := range s.ancestry() {
 		for _, snap := range slices.Backward(a.snapshots) {
 			if snap.Index <= last {
@@ -127,13 +127,13 @@ func (s *leaderTermBackup) lastWrite() int64 {
 	return max(s.started, s.head.Wall)
 }
 
-// takeover returns the time, in Unix ns, that decides which backup streams s
+// takeoverTime returns the time, in Unix ns, that decides which backup streams s
 // supersedes. A stream last written before that time is considered abandoned.
 //
 // It is normally the time of the second-newest snapshot in s, or the start of s if
 // there is none. Even an idle scheduler takes snapshots, so a scheduler that wrote
 // nothing for a whole snapshot interval must have stopped.
-func (s *leaderTermBackup) takeover() int64 {
+func (s *leaderTermBackup) takeoverTime() int64 {
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back
 	}
@@ -159,8 +159,8 @@ func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
 			continue // some stores list directories whose objects were all deleted
 		}
 		s.parent = c.find(s.Parent) // an earlier stream, so there are no cycles
-		if s.restorable = len(s.bases()) > 0; s.restorable {
-			takeovers[s.lineage] = max(takeovers[s.lineage], s.takeover())
+		if s.restorable = len(s.baseSnapshots()) > 0; s.restorable {
+			takeovers[s.lineage] = max(takeovers[s.lineage], s.takeoverTime())
 		}
 		c = append(c, s)
 	}

@@ -46,7 +46,7 @@ func (w *streamWriter) maintain(ctx context.Context) {
 		var err error
 		if w.snapshotDue() {
 			err = w.uploadSnapshot(ctx)
-			w.report(ctx, uploadingSnapshot, err)
+			w.recordResult(ctx, uploadingSnapshot, err)
 			attempted()
 		}
 		if wait = min(2*wait, maxSnapshotBackoff); err == nil {
@@ -57,7 +57,7 @@ func (w *streamWriter) maintain(ctx context.Context) {
 		}
 
 		if time.Since(pruned) >= min(pruneInterval, w.policy.SnapshotInterval) {
-			w.report(ctx, pruning, w.checkAndPrune(ctx))
+			w.recordResult(ctx, pruning, w.checkAndPrune(ctx))
 			pruned = time.Now()
 		}
 	}
@@ -111,7 +111,7 @@ func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
 
 func (w *streamWriter) setBase(base snapshotObject) {
 	w.base = base
-	w.update(func(s *uploadStatus) { s.snapshot = utc(base.created) })
+	w.updateStatus(func(s *uploadStatus) { s.snapshot = utc(base.created) })
 }
 
 // checkAndPrune checks that this leader's backup is still restorable, looks for
@@ -125,7 +125,7 @@ func (w *streamWriter) checkAndPrune(ctx context.Context) error {
 	}
 	own := c.find(w.id)
 	if own == nil || own.manifestErr != nil || w.base.Index > 0 && !own.restorable {
-		w.lost.Store(true)
+		w.objectsDeleted.Store(true)
 		return errStreamLost
 	}
 

@@ -43,7 +43,7 @@ func (c backupCatalog) oldestNeeded(cutoff int64) map[*leaderTermBackup]snapshot
 			continue
 		}
 		var base snapshotObject
-		bases := s.bases()
+		bases := s.baseSnapshots()
 		if i := slices.IndexFunc(bases, func(b snapshotObject) bool { return b.created <= cutoff }); i >= 0 {
 			base = bases[i]
 		}

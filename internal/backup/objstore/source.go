@@ -49,7 +49,7 @@ func (c backupCatalog) histories() (list []backup.RestoreTimeline) {
 
 func (s *leaderTermBackup) history() backup.RestoreTimeline {
 	h := backup.RestoreTimeline{ID: s.id, Current: s.restorable && !s.superseded}
-	bases := s.bases()
+	bases := s.baseSnapshots()
 	for _, b := range slices.Backward(bases) {
 		h.Snapshots = append(h.Snapshots, backup.Snapshot{Name: b.key(), Time: utc(b.created), Index: b.Index, Bytes: b.size})
 	}
@@ -97,7 +97,7 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 	}
 
 	for _, s := range slices.Backward(candidates) {
-		bases := slices.DeleteFunc(s.bases(), func(b snapshotObject) bool { return b.Wall > until })
+		bases := slices.DeleteFunc(s.baseSnapshots(), func(b snapshotObject) bool { return b.Wall > until })
 		if len(bases) == 0 {
 			continue
 		}

@@ -30,7 +30,7 @@ type streamWriter struct {
 	base            snapshotObject // the newest; zero if none; owned by the maintenance goroutine
 	firstAttempt    chan struct{}  // closed once a snapshot exists or an attempt has failed
 	logBytes        atomic.Int64   // uploaded since base
-	lost            atomic.Bool    // objects that the stream needs were deleted
+	objectsDeleted  atomic.Bool    // objects that the stream needs were deleted
 	stopMaintenance func()
 }
 
@@ -74,10 +74,10 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 	}
 
 	w := &streamWriter{Uploader: u, id: s.id, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
-	if bases := s.bases(); len(bases) > 0 {
+	if bases := s.baseSnapshots(); len(bases) > 0 {
 		w.setBase(bases[0])
 	}
-	u.update(func(s *uploadStatus) { s.streaming = true })
+	u.updateStatus(func(s *uploadStatus) { s.streaming = true })
 	u.reportOtherWriters(c, s)
 	w.startMaintenance(ctx)
 	return w, nil
@@ -133,11 +133,11 @@ func (u *Uploader) logContains(p logPosition) (bool, error) {
 
 // uploadLog uploads the applied Raft log entries, except those of later terms.
 func (w *streamWriter) uploadLog(ctx context.Context) error {
-	if w.lost.Load() {
+	if w.objectsDeleted.Load() {
 		return errStreamLost
 	}
 
-	began := w.node.Clock.Now()
+	started := w.node.Clock.Now()
 	for applied := w.node.Raft.Applied(); w.head.Index < applied; {
 		if w.pending == nil {
 			if err := w.encodeNext(); w.pending == nil {
@@ -151,7 +151,7 @@ func (w *streamWriter) uploadLog(ctx context.Context) error {
 		w.head, w.pending = w.pending.last, nil
 		w.logBytes.Add(size)
 	}
-	w.update(func(s *uploadStatus) { s.synced = began.UTC() })
+	w.updateStatus(func(s *uploadStatus) { s.synced = started.UTC() })
 	return nil
 }
 

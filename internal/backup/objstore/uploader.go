@@ -41,7 +41,7 @@ type Uploader struct {
 type uploadStatus struct {
 	streaming        bool
 	snapshot, synced time.Time
-	errs             [numActivities]error
+	errs             [numOperationKinds]error
 	otherWriters     []string // health messages
 }
 
@@ -52,7 +52,7 @@ const (
 	uploadingLog backupOperationKind = iota
 	uploadingSnapshot
 	pruning
-	numActivities
+	numOperationKinds
 )
 
 // NewUploader creates an uploader without starting it.
@@ -85,7 +85,7 @@ func (u *Uploader) run(ctx context.Context) {
 	ticker := time.NewTicker(u.policy.SyncInterval)
 	defer ticker.Stop()
 	for {
-		u.report(ctx, uploadingLog, u.sync(ctx))
+		u.recordResult(ctx, uploadingLog, u.sync(ctx))
 		select {
 		case <-ticker.C:
 			continue
@@ -132,27 +132,27 @@ func (u *Uploader) endStream() {
 		u.writer.stopMaintenance()
 		u.writer = nil
 	}
-	u.update(func(s *uploadStatus) { *s = uploadStatus{} })
+	u.updateStatus(func(s *uploadStatus) { *s = uploadStatus{} })
 }
 
-func (u *Uploader) update(change func(*uploadStatus)) {
+func (u *Uploader) updateStatus(change func(*uploadStatus)) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	change(&u.status)
 }
 
-// report records a backup activity's result, and logs its failure and recovery.
-func (u *Uploader) report(ctx context.Context, a backupOperationKind, err error) {
+// recordResult records a backup activity's result, and logs its failure and recovery.
+func (u *Uploader) recordResult(ctx context.Context, kind backupOperationKind, err error) {
 	if ctx.Err() != nil {
 		return
 	}
-	u.update(func(s *uploadStatus) {
-		if err != nil && s.errs[a] == nil {
+	u.updateStatus(func(s *uploadStatus) {
+		if err != nil && s.errs[kind] == nil {
 			u.node.Logger.Warn("off-site backup failed", keyError, err)
-		} else if err == nil && s.errs[a] != nil {
+		} else if err == nil && s.errs[kind] != nil {
 			u.node.Logger.Info("off-site backup recovered")
 		}
-		s.errs[a] = err
+		s.errs[kind] = err
 	})
 }
 
@@ -171,7 +171,7 @@ func (u *Uploader) reportOtherWriters(c backupCatalog, own *leaderTermBackup) {
 		}
 	}
 
-	u.update(func(s *uploadStatus) {
+	u.updateStatus(func(s *uploadStatus) {
 		for _, problem := range problems {
 			if !slices.Contains(s.otherWriters, problem) {
 				u.node.Logger.Error("off-site location holds another instance's backups", keyReason, problem)

@@ -23,23 +23,23 @@ type DecisionMismatch struct {
 const tolerance = int64(time.Second)
 
 // Differences compares the recorded and replayed outcomes, in time order.
-func (s *Trace) Differences(now *OutcomeCollector) (all []DecisionMismatch) {
-	for tick := range s.Recorded.ticks {
-		all = s.diffTick(all, tick, now)
+func (t *Trace) Differences(replayed *OutcomeCollector) (all []DecisionMismatch) {
+	for tick := range t.Recorded.ticks {
+		all = t.diffTick(all, tick, replayed)
 	}
-	for _, id := range s.Recorded.order {
-		all = s.diffRun(all, id, now)
+	for _, id := range t.Recorded.order {
+		all = t.diffRun(all, id, replayed)
 	}
 
 	// Add the ticks and runs that occurred only in the replay.
-	for tick := range now.ticks {
-		if _, recorded := s.Recorded.ticks[tick]; !recorded {
-			all = s.diffTick(all, tick, now)
+	for tick := range replayed.ticks {
+		if _, recorded := t.Recorded.ticks[tick]; !recorded {
+			all = t.diffTick(all, tick, replayed)
 		}
 	}
-	for _, id := range now.order {
-		if s.Recorded.runs[id] == nil {
-			all = s.diffRun(all, id, now)
+	for _, id := range replayed.order {
+		if t.Recorded.runs[id] == nil {
+			all = t.diffRun(all, id, replayed)
 		}
 	}
 	slices.SortFunc(all, func(a, b DecisionMismatch) int { return cmp.Or(a.Time.Compare(b.Time), a.Run.Compare(b.Run)) })
@@ -48,26 +48,26 @@ func (s *Trace) Differences(now *OutcomeCollector) (all []DecisionMismatch) {
 
 // nearEnd reports whether a time is so near the end of the recording that replayed
 // and recorded outcomes cannot be compared.
-func (s *Trace) nearEnd(elapsed int64) bool { return elapsed > s.end-tolerance }
+func (t *Trace) nearEnd(elapsed int64) bool { return elapsed > t.end-tolerance }
 
-func (s *Trace) diffTick(all []DecisionMismatch, at tickKey, now *OutcomeCollector) []DecisionMismatch {
-	a, was := s.Recorded.ticks[at]
-	b, is := now.ticks[at]
-	if was && is && a.Outcome == b.Outcome && a.To == b.To {
+func (t *Trace) diffTick(all []DecisionMismatch, tick tickKey, replayed *OutcomeCollector) []DecisionMismatch {
+	a, inRecording := t.Recorded.ticks[tick]
+	b, inReplay := replayed.ticks[tick]
+	if inRecording && inReplay && a.Outcome == b.Outcome && a.To == b.To {
 		return all
 	}
 	decided := a.Decided
-	if !was {
+	if !inRecording {
 		decided = b.Decided
 	}
-	if was != is && s.nearEnd(decided-s.start.wall+s.start.elapsed) {
+	if inRecording != inReplay && t.nearEnd(decided-t.start.wall+t.start.elapsed) {
 		return all
 	}
-	d := DecisionMismatch{Time: time.Unix(0, decided).UTC(), Schedule: at.schedule, Tick: time.Unix(0, at.nominal).UTC(), Then: outcome(a, was), Now: outcome(b, is)}
+	d := DecisionMismatch{Time: time.Unix(0, decided).UTC(), Schedule: tick.schedule, Tick: time.Unix(0, tick.nominal).UTC(), Then: describeTick(a, inRecording), Now: describeTick(b, inReplay)}
 	return append(all, d)
 }
 
-func outcome(t store.Tick, exists bool) string {
+func describeTick(t store.Tick, exists bool) string {
 	switch {
 	case !exists:
 		return "no tick"
@@ -79,10 +79,10 @@ func outcome(t store.Tick, exists bool) string {
 
 // diffRun appends any difference between a run's recorded and replayed outcomes. A
 // scheduled run that exists in only one of them is reported through its tick.
-func (s *Trace) diffRun(all []DecisionMismatch, id store.RunID, now *OutcomeCollector) []DecisionMismatch {
-	a, b := s.Recorded.runs[id], now.runs[id]
+func (t *Trace) diffRun(all []DecisionMismatch, id store.RunID, replayed *OutcomeCollector) []DecisionMismatch {
+	a, b := t.Recorded.runs[id], replayed.runs[id]
 	r := cmp.Or(a, b)
-	d := DecisionMismatch{Time: s.start.wallTime(r.last), Run: id, Task: r.run.Spec.Task}
+	d := DecisionMismatch{Time: t.start.wallTime(r.last), Run: id, Task: r.run.Spec.Task}
 	if m := r.run.More; m != nil && m.Schedule != "" {
 		d.Schedule = m.Schedule
 		if m.Nominal != 0 {
@@ -92,7 +92,7 @@ func (s *Trace) diffRun(all []DecisionMismatch, id store.RunID, now *OutcomeColl
 
 	switch {
 	case a == nil || b == nil:
-		if !d.Tick.IsZero() || s.nearEnd(r.last) {
+		if !d.Tick.IsZero() || t.nearEnd(r.last) {
 			return all
 		}
 		d.Then, d.Now = "refused", "refused"
@@ -101,10 +101,10 @@ func (s *Trace) diffRun(all []DecisionMismatch, id store.RunID, now *OutcomeColl
 		} else {
 			d.Now = b.run.State.String()
 		}
-	case a.run.State != b.run.State && !s.nearEnd(max(a.last, b.last)):
+	case a.run.State != b.run.State && !t.nearEnd(max(a.last, b.last)):
 		d.Then, d.Now = a.run.State.String(), b.run.State.String()
-	case len(a.starts) != len(b.starts) && !s.nearEnd(max(a.last, b.last)):
-		d.Then, d.Now = attempts(len(a.starts)), attempts(len(b.starts))
+	case len(a.starts) != len(b.starts) && !t.nearEnd(max(a.last, b.last)):
+		d.Then, d.Now = describeAttempts(len(a.starts)), describeAttempts(len(b.starts))
 	default:
 		i := 0
 		for i < min(len(a.starts), len(b.starts)) && max(a.starts[i]-b.starts[i], b.starts[i]-a.starts[i]) < tolerance {
@@ -113,19 +113,19 @@ func (s *Trace) diffRun(all []DecisionMismatch, id store.RunID, now *OutcomeColl
 		if i == min(len(a.starts), len(b.starts)) {
 			return all
 		}
-		d.Time = s.start.wallTime(a.starts[i])
-		d.Then, d.Now = s.started(a.starts[i]), s.started(b.starts[i])
+		d.Time = t.start.wallTime(a.starts[i])
+		d.Then, d.Now = t.describeStart(a.starts[i]), t.describeStart(b.starts[i])
 	}
 	return append(all, d)
 }
 
-func attempts(n int) string {
+func describeAttempts(n int) string {
 	if n == 1 {
 		return "1 attempt"
 	}
 	return fmt.Sprintf("%d attempts", n)
 }
 
-func (s *Trace) started(elapsed int64) string {
-	return "started at " + s.start.wallTime(elapsed).Format("2006-01-02 15:04:05.000")
+func (t *Trace) describeStart(elapsed int64) string {
+	return "started at " + t.start.wallTime(elapsed).Format("2006-01-02 15:04:05.000")
 }

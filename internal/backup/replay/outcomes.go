@@ -31,43 +31,43 @@ func newOutcomeCollector() *OutcomeCollector {
 }
 
 // Observe records the events of a Raft log entry. st is the state after it.
-func (f *OutcomeCollector) Observe(st *store.State, events []store.Event) {
+func (c *OutcomeCollector) Observe(st *store.State, events []store.Event) {
 	now := st.Meta()
 	for i := range events {
 		e := &events[i]
 		switch e.Kind {
 		case store.EventTick:
 			if !e.Tick.Backfill {
-				f.ticks[tickKey{e.Schedule.ID, e.Tick.From}] = *e.Tick
+				c.ticks[tickKey{e.Schedule.ID, e.Tick.From}] = *e.Tick
 			}
 		case store.EventEnqueued:
-			f.of(e.Run).last = now.Elapsed
+			c.track(e.Run).last = now.Elapsed
 		case store.EventLeased:
-			x := f.of(e.Run)
-			x.last = startOf(&now, e.Run)
-			x.starts = append(x.starts, x.last)
+			outcome := c.track(e.Run)
+			outcome.last = attemptStart(&now, e.Run)
+			outcome.starts = append(outcome.starts, outcome.last)
 		case store.EventRescheduled, store.EventFinished:
-			f.of(e.Run).ended(e, &now)
+			c.track(e.Run).recordEnd(e, &now)
 		default:
 		}
 	}
 }
 
-// of stores r as the run's latest record and returns its outcome.
-func (f *OutcomeCollector) of(r *store.Run) *runOutcome {
-	x := f.runs[r.ID]
-	if x == nil {
-		x = new(runOutcome)
-		f.runs[r.ID] = x
-		f.order = append(f.order, r.ID)
+// track stores r as the run's latest record and returns its outcome.
+func (c *OutcomeCollector) track(r *store.Run) *runOutcome {
+	outcome := c.runs[r.ID]
+	if outcome == nil {
+		outcome = new(runOutcome)
+		c.runs[r.ID] = outcome
+		c.order = append(c.order, r.ID)
 	}
-	x.run = r
-	return x
+	outcome.run = r
+	return outcome
 }
 
-// startOf returns when a newly leased run starts, in elapsed ns. Runs may be leased
+// attemptStart returns when a newly leased run starts, in elapsed ns. Runs may be leased
 // before they are due.
-func startOf(now *store.Meta, r *store.Run) int64 {
+func attemptStart(now *store.Meta, r *store.Run) int64 {
 	due := r.Due
 	if r.Clock == store.Wall {
 		due += now.Elapsed - now.Wall
@@ -75,23 +75,24 @@ func startOf(now *store.Meta, r *store.Run) int64 {
 	return max(due, now.Elapsed)
 }
 
-// An elapsedToWallConverter converts elapsed time to wall time, using the offset at the start of a trace.
+// An elapsedToWallConverter converts elapsed time to wall time, using the offset at
+// the start of a trace.
 type elapsedToWallConverter struct{ wall, elapsed int64 }
 
 func (t elapsedToWallConverter) wallTime(elapsed int64) time.Time {
 	return time.Unix(0, t.wall+elapsed-t.elapsed).UTC()
 }
 
-// ended records that the run finished or was rescheduled.
-func (x *runOutcome) ended(e *store.Event, now *store.Meta) {
-	x.last = now.Elapsed
-	if e.Fence == 0 || len(x.starts) == 0 {
+// recordEnd records that the run finished or was rescheduled.
+func (o *runOutcome) recordEnd(e *store.Event, now *store.Meta) {
+	o.last = now.Elapsed
+	if e.Fence == 0 || len(o.starts) == 0 {
 		return
 	}
-	start := &x.starts[len(x.starts)-1]
+	start := &o.starts[len(o.starts)-1]
 	switch {
 	case e.Outcome == store.OutcomeReleased: // never started
-		x.starts = x.starts[:len(x.starts)-1]
+		o.starts = o.starts[:len(o.starts)-1]
 	case e.Run.Started != 0: // it may have been queued on the worker
 		*start = min(max(*start, e.Run.Started+now.Elapsed-now.Wall), now.Elapsed)
 	}

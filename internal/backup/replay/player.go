@@ -18,7 +18,8 @@ type SimulatedScheduler struct {
 	View       func(func(*store.State))
 }
 
-// A TracePlayer replays a [Trace] on a [SimulatedScheduler]. It is not safe for concurrent use.
+// A TracePlayer replays a [Trace] on a [SimulatedScheduler]. It is not safe for
+// concurrent use.
 type TracePlayer struct {
 	trace           *Trace
 	target          SimulatedScheduler
@@ -29,18 +30,18 @@ type TracePlayer struct {
 	Outcomes   *OutcomeCollector
 	overridden map[string]bool // schedules and queues whose recorded declarations are superseded
 
-	sessions map[uint64]uint64            // recorded ID to replayed ID
-	workers  map[uint64]*simulatedWorker  // by replayed session ID
-	attempts map[uint64]*simulatedAttempt // by fencing token
-	granted  map[store.RunID]int
-	actions  actionQueue
-	added    int                       // actions queued so far
-	resized  map[*simulatedWorker]bool // slot changes not yet reported to the dispatcher
+	sessions      map[uint64]uint64            // recorded ID to replayed ID
+	workers       map[uint64]*simulatedWorker  // by replayed session ID
+	attempts      map[uint64]*simulatedAttempt // by fencing token
+	attemptCounts map[store.RunID]int
+	actions       actionQueue
+	added         int                       // actions queued so far
+	resized       map[*simulatedWorker]bool // slot changes not yet reported to the dispatcher
 }
 
 type simulatedAttempt struct {
 	worker  *simulatedWorker
-	began   int64 // ns elapsed
+	started int64 // ns elapsed
 	yielded bool  // the handler has released its slot
 }
 
@@ -48,7 +49,7 @@ type simulatedAttempt struct {
 func NewTracePlayer(s *Trace, initial *store.State, tasks []string) *TracePlayer {
 	p := &TracePlayer{
 		trace: s, tasks: tasks, now: s.start.elapsed, Outcomes: newOutcomeCollector(), overridden: make(map[string]bool),
-		sessions: make(map[uint64]uint64), workers: make(map[uint64]*simulatedWorker), attempts: make(map[uint64]*simulatedAttempt), granted: make(map[store.RunID]int),
+		sessions: make(map[uint64]uint64), workers: make(map[uint64]*simulatedWorker), attempts: make(map[uint64]*simulatedAttempt), attemptCounts: make(map[store.RunID]int),
 		resized: make(map[*simulatedWorker]bool),
 	}
 	for ses := range initial.Sessions() {
@@ -71,14 +72,14 @@ func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 // Override makes the schedules and queues declared in b replace the recorded ones.
 func (p *TracePlayer) Override(b *store.Batch) {
 	for i := range b.Commands {
-		if name := declared(&b.Commands[i]); name != "" {
+		if name := declaredName(&b.Commands[i]); name != "" {
 			p.overridden[name] = true
 		}
 	}
 }
 
-// declared identifies the schedule or queue that c declares, or returns "".
-func declared(c *store.Command) string {
+// declaredName identifies the schedule or queue that c declares, or returns "".
+func declaredName(c *store.Command) string {
 	switch {
 	case c.Schedule != nil && c.Schedule.Declared != 0:
 		return "schedule " + c.Schedule.Schedule.ID
@@ -115,11 +116,11 @@ func (p *TracePlayer) Play(target SimulatedScheduler, check func(*store.State) e
 			wait = int64(time.Second)
 		}
 		next = min(next, p.now+wait)
-		p.set(max(next, p.now+minEntryGap))
+		p.setTime(max(next, p.now+minEntryGap))
 
 		// Skip leaderless periods, then rebuild the dispatcher as a new leader would.
 		for len(gaps) > 0 && p.now > gaps[0].From {
-			p.set(max(p.now, gaps[0].To))
+			p.setTime(max(p.now, gaps[0].To))
 			gaps = gaps[1:]
 			target.View(func(st *store.State) { target.Dispatcher.Lead(st, true) })
 		}
@@ -131,11 +132,11 @@ func (p *TracePlayer) Play(target SimulatedScheduler, check func(*store.State) e
 		for due < len(calls) && calls[due].at <= p.now {
 			due++
 		}
-		entered, err := p.enter(calls[:due])
+		applied, err := p.applyEntry(calls[:due])
 		if err != nil {
 			return err
 		}
-		calls, idle = calls[due:], !entered
+		calls, idle = calls[due:], !applied
 		target.View(func(st *store.State) { err = check(st) })
 		if err != nil {
 			return err
@@ -143,15 +144,15 @@ func (p *TracePlayer) Play(target SimulatedScheduler, check func(*store.State) e
 	}
 }
 
-func (p *TracePlayer) set(elapsed int64) {
+func (p *TracePlayer) setTime(elapsed int64) {
 	p.now = min(elapsed, p.trace.end)
 	p.target.Set(p.trace.start.wallTime(p.now).UnixNano())
 }
 
-// enter applies one log entry to the target scheduler. The entry contains the given
+// applyEntry applies one log entry to the target scheduler. The entry contains the given
 // recorded calls and the worker actions that are now due. It reports whether any
 // command was applied.
-func (p *TracePlayer) enter(calls []recordedInputEvent) (applied bool, err error) {
+func (p *TracePlayer) applyEntry(calls []recordedInputEvent) (applied bool, err error) {
 	var commands []store.Command
 	opened := make(map[int]*recordedInputEvent)
 	for i := range calls {
@@ -169,12 +170,12 @@ func (p *TracePlayer) enter(calls []recordedInputEvent) (applied bool, err error
 		commands = append(commands, c)
 	}
 	for len(p.actions) > 0 && p.actions[0].at <= p.now {
-		if c, ok := p.act(heap.Pop(&p.actions).(*scheduledAction)); ok {
+		if c, ok := p.workerCommand(heap.Pop(&p.actions).(*scheduledAction)); ok {
 			commands = append(commands, c)
 		}
 	}
 
-	p.resize()
+	p.reportSlots()
 	results, err := p.target.Enter(commands...)
 	if err != nil {
 		return false, err
@@ -186,10 +187,10 @@ func (p *TracePlayer) enter(calls []recordedInputEvent) (applied bool, err error
 	return len(results) > 0, nil
 }
 
-// resize passes the workers' changed slot counts to the dispatcher. This is a
+// reportSlots passes the workers' changed slot counts to the dispatcher. This is a
 // separate step because the counts can change inside dispatcher callbacks, which
 // must not call the dispatcher.
-func (p *TracePlayer) resize() {
+func (p *TracePlayer) reportSlots() {
 	for w := range p.resized {
 		p.target.Dispatcher.SetSlots(w.session, w.slots)
 		p.target.Dispatcher.SetCapacity(w.session, w.slots, 0)
@@ -201,7 +202,7 @@ func (p *TracePlayer) resize() {
 // replay. It returns false if the command must be skipped, because
 // [TracePlayer.Override] replaced the schedule or queue that it declares.
 func (p *TracePlayer) rewrite(c store.Command) (_ store.Command, ok bool) {
-	if p.overridden[declared(&c)] {
+	if p.overridden[declaredName(&c)] {
 		return c, false
 	}
 	c.Session, c.Seq, c.Ack = 0, 0, 0
@@ -268,11 +269,11 @@ func (w *simulatedWorker) Assign(grants []dispatch.LeaseGrant) {
 		if p.attempts[g.Run.Fence] != nil {
 			continue
 		}
-		a := &simulatedAttempt{worker: w, began: p.now + max(int64(g.In), 0)}
+		a := &simulatedAttempt{worker: w, started: p.now + max(int64(g.In), 0)}
 		p.attempts[g.Run.Fence] = a
-		for _, x := range p.script(g.Run) {
+		for _, x := range p.nextAttemptActions(g.Run) {
 			p.added++
-			heap.Push(&p.actions, &scheduledAction{a.began + x.after, p.added, g.Run.Fence, x.command})
+			heap.Push(&p.actions, &scheduledAction{a.started + x.after, p.added, g.Run.Fence, x.command})
 		}
 	}
 }
@@ -289,42 +290,42 @@ func (w *simulatedWorker) Cancel(_ *store.Run, fence uint64) {
 // Preempt implements [dispatch.Worker]. The trace already determines when attempts end.
 func (w *simulatedWorker) Preempt(*store.Run, uint64) {}
 
-// script returns the actions of a run's next attempt. An unrecorded attempt
+// nextAttemptActions returns the actions of a run's next attempt. An unrecorded attempt
 // succeeds after the task's median duration.
-func (p *TracePlayer) script(r *store.Run) []recordedWorkerCommand {
-	n := p.granted[r.ID]
-	p.granted[r.ID]++
-	if tries := p.trace.attempts[r.ID]; n < len(tries) {
-		return tries[n].actions
+func (p *TracePlayer) nextAttemptActions(r *store.Run) []recordedWorkerCommand {
+	n := p.attemptCounts[r.ID]
+	p.attemptCounts[r.ID]++
+	if attempts := p.trace.attempts[r.ID]; n < len(attempts) {
+		return attempts[n].actions
 	}
 	report := store.Report{Run: r.ID, Outcome: store.OutcomeSucceeded}
 	return []recordedWorkerCommand{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
 }
 
-// act returns a recorded worker command with the replay's fencing token, or false
+// workerCommand returns a recorded worker command with the replay's fencing token, or false
 // if the attempt's lease has ended.
-func (p *TracePlayer) act(d *scheduledAction) (c store.Command, ok bool) {
-	a := p.attempts[d.fence]
+func (p *TracePlayer) workerCommand(action *scheduledAction) (c store.Command, ok bool) {
+	a := p.attempts[action.fence]
 	if a == nil {
 		return c, false
 	}
-	c = d.command
+	c = action.command
 	switch {
 	case c.Complete != nil:
 		rep := c.Complete.Reports[0]
-		rep.Fence, rep.Started, rep.Finished = d.fence, p.trace.start.wallTime(a.began).UnixNano(), p.trace.start.wallTime(p.now).UnixNano()
+		rep.Fence, rep.Started, rep.Finished = action.fence, p.trace.start.wallTime(a.started).UnixNano(), p.trace.start.wallTime(p.now).UnixNano()
 		c.Complete = &store.Complete{Session: a.worker.session, Reports: []store.Report{rep}}
 		a.setYielded(false)
 	case c.EndLease != nil:
 		c.EndLease = new(*c.EndLease)
-		c.EndLease.Fence = d.fence
+		c.EndLease.Fence = action.fence
 		a.setYielded(false)
 	case c.Steps != nil:
 		c.Steps = new(*c.Steps)
-		c.Steps.Fence = d.fence
+		c.Steps.Fence = action.fence
 	case c.Yield != nil:
 		c.Yield = new(*c.Yield)
-		c.Yield.Fence = d.fence
+		c.Yield.Fence = action.fence
 		a.setYielded(!c.Yield.Back)
 	}
 	return c, true

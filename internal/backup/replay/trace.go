@@ -55,17 +55,17 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 	}
 	s.end = m.Elapsed + to.UnixNano() - m.Wall
 
-	took := make(map[string][]int64)
+	durations := make(map[string][]int64)
 	leases := make(map[uint64]*recordedAttempt)
 	for r := range state.LiveRuns() {
 		if r.State == store.Running {
-			leases[r.Fence] = s.begin(r, m.Elapsed)
+			leases[r.Fence] = s.addAttempt(r, m.Elapsed)
 		}
 	}
 
 	disconnects := &workerDisconnectDetector{trace: s, lostAfter: int64(lostAfter), lost: make(map[uint64]bool)}
-	done := make(map[[2]uint64]bool) // calls by session and number
-	before := m
+	seen := make(map[[2]uint64]bool) // calls by session and number
+	previous := m
 	for e, err := range entries {
 		if err != nil {
 			return nil, err
@@ -79,22 +79,22 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 			return nil, err
 		}
 
-		disconnects.before(state, b, leases)
+		disconnects.beforeApply(state, b, leases)
 		results, events := state.Apply(e.Index, e.Term, b)
 		now := state.Meta()
-		if now.Term != before.Term {
-			s.gaps = append(s.gaps, store.Span{From: before.Elapsed, To: now.Elapsed})
+		if now.Term != previous.Term {
+			s.gaps = append(s.gaps, store.Span{From: previous.Elapsed, To: now.Elapsed})
 		}
-		before = now
+		previous = now
 
 		// Deduplicate retried calls.
 		for i := range b.Commands {
 			c := &b.Commands[i]
 			id := [2]uint64{c.Session, c.Seq}
-			if c.Seq != 0 && done[id] {
+			if c.Seq != 0 && seen[id] {
 				continue
 			}
-			done[id] = true
+			seen[id] = true
 			if isExternal(c) {
 				s.inputs = append(s.inputs, recordedInputEvent{at: now.Elapsed, command: *c, session: results[i].N})
 			} else {
@@ -102,8 +102,8 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 			}
 		}
 
-		disconnects.after(events, now.Elapsed)
-		s.observe(leases, took, events, &now)
+		disconnects.afterApply(events, now.Elapsed)
+		s.observe(leases, durations, events, &now)
 		s.Recorded.Observe(state, events)
 		if err := check(state); err != nil {
 			return nil, err
@@ -111,42 +111,42 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 	}
 
 	slices.SortStableFunc(s.inputs, func(a, b recordedInputEvent) int { return cmp.Compare(a.at, b.at) }) // disconnections are detected late
-	for task, all := range took {
+	for task, all := range durations {
 		slices.Sort(all)
 		s.medianDuration[task] = all[len(all)/2]
 	}
 	return s, nil
 }
 
-func (s *Trace) begin(r *store.Run, at int64) *recordedAttempt {
-	t := &recordedAttempt{start: at, session: r.Session}
-	s.attempts[r.ID] = append(s.attempts[r.ID], t)
-	return t
+func (t *Trace) addAttempt(r *store.Run, at int64) *recordedAttempt {
+	attempt := &recordedAttempt{start: at, session: r.Session}
+	t.attempts[r.ID] = append(t.attempts[r.ID], attempt)
+	return attempt
 }
 
 // observe records the attempts, durations and scheduled run IDs in a log entry's events.
-func (s *Trace) observe(leases map[uint64]*recordedAttempt, took map[string][]int64, events []store.Event, now *store.Meta) {
+func (t *Trace) observe(leases map[uint64]*recordedAttempt, durations map[string][]int64, events []store.Event, now *store.Meta) {
 	for i := range events {
 		e := &events[i]
 		switch e.Kind {
 		case store.EventEnqueued:
 			if m := e.Run.More; m != nil && m.Schedule != "" && m.Nominal != 0 {
-				s.tickRuns[tickKey{m.Schedule, m.Nominal}] = e.Run.ID
+				t.tickRuns[tickKey{m.Schedule, m.Nominal}] = e.Run.ID
 			}
 		case store.EventLeased:
-			leases[e.Run.Fence] = s.begin(e.Run, startOf(now, e.Run))
+			leases[e.Run.Fence] = t.addAttempt(e.Run, attemptStart(now, e.Run))
 		case store.EventRescheduled, store.EventFinished:
-			t := leases[e.Fence]
-			if t == nil {
+			attempt := leases[e.Fence]
+			if attempt == nil {
 				continue
 			}
 			delete(leases, e.Fence)
 			switch e.Outcome {
 			case store.OutcomeSucceeded:
-				took[e.Run.Spec.Task] = append(took[e.Run.Spec.Task], now.Elapsed-t.start)
+				durations[e.Run.Spec.Task] = append(durations[e.Run.Spec.Task], now.Elapsed-attempt.start)
 			case store.OutcomeReleased: // never started
-				tries := s.attempts[e.Run.ID]
-				s.attempts[e.Run.ID] = tries[:len(tries)-1]
+				attempts := t.attempts[e.Run.ID]
+				t.attempts[e.Run.ID] = attempts[:len(attempts)-1]
 			default:
 			}
 		default:
@@ -173,15 +173,15 @@ func isExternal(c *store.Command) bool {
 // skipped, since recordings omit their data.
 func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *store.Meta) {
 	add := func(fence uint64, c store.Command) {
-		if t := leases[fence]; t != nil {
-			t.actions = append(t.actions, recordedWorkerCommand{max(now.Elapsed-t.start, 0), c})
+		if attempt := leases[fence]; attempt != nil {
+			attempt.actions = append(attempt.actions, recordedWorkerCommand{max(now.Elapsed-attempt.start, 0), c})
 		}
 	}
 	switch c.Kind {
 	case store.KindComplete:
 		for _, rep := range c.Complete.Reports {
-			if t := leases[rep.Fence]; t != nil && rep.Started != 0 {
-				t.delayStart(rep.Started + now.Elapsed - now.Wall - t.start)
+			if attempt := leases[rep.Fence]; attempt != nil && rep.Started != 0 {
+				attempt.delayStart(rep.Started + now.Elapsed - now.Wall - attempt.start)
 			}
 			add(rep.Fence, store.Command{Kind: c.Kind, Complete: &store.Complete{Reports: []store.Report{rep}}})
 		}
@@ -196,12 +196,12 @@ func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *sto
 }
 
 // delayStart moves the attempt's start later by the time that it waited for a worker slot.
-func (t *recordedAttempt) delayStart(ns int64) {
+func (a *recordedAttempt) delayStart(ns int64) {
 	if ns <= 0 {
 		return
 	}
-	t.start += ns
-	for i := range t.actions {
-		t.actions[i].after = max(t.actions[i].after-ns, 0)
+	a.start += ns
+	for i := range a.actions {
+		a.actions[i].after = max(a.actions[i].after-ns, 0)
 	}
 }

@@ -140,8 +140,8 @@ var mutants = []struct {
 		{"store/state.go", `s.queueTable.meters.load(r); return nil`, `return nil`},
 	}},
 	{"waiting handler keeps its permit", singleNode, []patch{
-		{"internal/node/local_worker.go", `	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
-		return h.permits.yield(ctx, h.replica, r, back)
+		{"internal/node/local_worker.go", `	cfg.Yield = func(ctx context.Context, r *store.Run, resume <-chan struct{}) error {
+		return w.permits.yield(ctx, w.replica, r, resume)
 	}
 `, ``},
 	}},
