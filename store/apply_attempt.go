@@ -1,9 +1,6 @@
 package store
 
-import (
-	"fmt"
-	"slices"
-)
+import "fmt"
 
 // attemptCommandHandler applies the commands that start, suspend and end attempts.
 //
@@ -178,14 +175,10 @@ func (s *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 		n.More.FailedAttempts++
 	}
 
-	kept := n.More.Attempts
-	if len(kept) >= maxAttemptsKept {
-		kept = kept[len(kept)-maxAttemptsKept+1:]
-	}
-	n.More.Attempts = append(slices.Clip(kept), Attempt{
+	n.More.Attempts = appendLatest(n.More.Attempts, Attempt{
 		Number: r.Attempt, Fence: r.Fence, Session: r.Session, Worker: r.Worker, Started: rep.Started,
 		Finished: s.meta.Wall, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
-	})
+	}, maxAttemptsKept)
 
 	if final {
 		n.State = Failed
@@ -246,8 +239,8 @@ const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.
 func (s *attemptCommandHandler) endLease(e *EndLease) Result {
-	r := s.runs.LiveRun(e.Run)
-	if r == nil || r.State != Running || r.Fence != e.Fence {
+	r := s.runs.leasedRun(e.Run, e.Fence)
+	if r == nil {
 		s.finisher.handlerStopped(RevokedLease{e.Run, e.Fence, s.finisher.stepIndex.revoked[e.Fence].Session})
 		return Result{Code: CodeStale, Run: e.Run}
 	}
@@ -277,12 +270,11 @@ func (s *attemptCommandHandler) endLease(e *EndLease) Result {
 }
 
 func (s *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
-	r := s.runs.LiveRun(c.Run)
-	if r == nil || r.State != Running || r.Fence != c.Fence {
+	r := s.runs.leasedRun(c.Run, c.Fence)
+	if r == nil {
 		return Result{Code: CodeStale, Run: c.Run}
 	}
-	n := *r
-	n.More = r.more()
+	n := r.mutableCopy()
 	n.More.Checkpoint = nilIfEmpty(c.Data)
 	n.Crashes, n.Interrupts = 0, 0 // progress resets both budgets
 	s.runs.publish(r, &n, EventCheckpointed)
@@ -291,8 +283,8 @@ func (s *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
 
 // yield releases or reacquires the concurrency permit of a waiting handler.
 func (s *attemptCommandHandler) yield(y *Yield) Result {
-	r := s.runs.LiveRun(y.Run)
-	if r == nil || r.State != Running || r.Fence != y.Fence {
+	r := s.runs.leasedRun(y.Run, y.Fence)
+	if r == nil {
 		return Result{Code: CodeStale, Run: y.Run}
 	}
 

@@ -78,8 +78,7 @@ func (s *stepIndex) insertCleanup(r *Run) {
 
 // updateSteps applies change to a copy of a run's workflow state and stores the copy.
 func (s *runFinalizer) updateSteps(r *Run, change func(*Steps)) {
-	n := *r
-	n.More = r.more()
+	n := r.mutableCopy()
 	change(n.steps())
 	s.runs.publish(r, &n, EventSteps)
 }
@@ -136,8 +135,7 @@ func (s *runFinalizer) inherit(step *Run) {
 		return
 	}
 
-	n := *owner
-	n.More = owner.more()
+	n := owner.mutableCopy()
 	st := n.steps()
 	st.AtMostOnce = st.AtMostOnce || atMostOnce
 	if progress {

@@ -95,8 +95,6 @@ func (s *runFinalizer) cancelIfSuperseded(id RunID) {
 	}
 }
 
-func (r *Run) hasSteps() bool { return r.Steps() != nil && r.Steps().Added > 0 }
-
 // releaseDebounceKey is called when the debounced run r finishes, to unblock the
 // next run with the same key. If r used continue-as-new, continuation is its
 // successor, not yet stored. The successor then takes over the key, and the next

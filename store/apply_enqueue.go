@@ -67,9 +67,7 @@ func (s *enqueueCommandHandler) add(n *NewRun, spec *Spec) {
 
 	if n.Unique != "" || len(n.Meta) > 0 || n.Trace != "" || spec.ExpireAfter > 0 || n.Debounce != nil {
 		r.More = &RunMore{Unique: n.Unique, Meta: n.Meta, Trace: n.Trace}
-		if spec.ExpireAfter > 0 {
-			r.More.ExpireAt = s.after(spec.ExpireAfter)
-		}
+		r.More.expireAfter(spec, s.meta.Elapsed)
 	}
 
 	if n.Debounce != nil {
@@ -172,7 +170,7 @@ func (s *enqueueCommandHandler) mayRevive(c *RunCommand) Result {
 	}
 
 	// Replay needs the step rows to skip completed work.
-	if st := c.Row.Steps(); st != nil && st.Added > 0 {
+	if c.Row.hasSteps() {
 		switch seg := s.history.segments[c.Segment]; {
 		case seg == nil: // dropped or moved since Row was read
 			return Result{Code: CodeOutdated, Run: c.ID}
@@ -211,10 +209,9 @@ func (s *enqueueCommandHandler) revive(c *RunCommand) {
 
 	// The next flush deletes its history row.
 	n.More.Home = c.Segment.Part + 1
-	s.history.dropRow(c.Segment, c.Row.weight())
+	s.history.dropRow(c.Segment, c.Row)
 
 	if n.Step != nil {
-		s.history.dropStep(c.Segment, c.Row.weight())
 		if n.Step.When == StepNow {
 			s.finisher.resumeChild(&n)
 		} else {
@@ -263,12 +260,4 @@ func (v *duplicateChecker) holder(key string, id RunID) (RunID, bool) {
 	}
 	v.holders[key] = id
 	return RunID{}, false
-}
-
-// nilIfEmpty returns nil for an empty slice, as decoding from disk would.
-func nilIfEmpty(b []byte) []byte {
-	if len(b) == 0 {
-		return nil
-	}
-	return b
 }

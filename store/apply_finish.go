@@ -86,9 +86,8 @@ func (s *runFinalizer) expire(e *Expire) Result {
 			continue
 		}
 
-		n := *r
+		n := r.mutableCopy()
 		n.State = Expired
-		n.More = r.more()
 		n.More.Error = "expired before it started"
 		switch {
 		case r.Step != nil && r.Step.Kind == StepSleep:
@@ -125,9 +124,8 @@ func (s *runFinalizer) cancel(r *Run, reason string) {
 	if s.cleaningUp(r) {
 		return
 	}
-	n := *r
+	n := r.mutableCopy()
 	n.State = Canceled
-	n.More = r.more()
 	n.More.Error = reason
 	s.finish(r, &n, OutcomeCanceled)
 }
@@ -137,16 +135,15 @@ func (s *runFinalizer) cancel(r *Run, reason string) {
 func (s *runFinalizer) timeOut(r *Run) {
 	if st := r.Steps(); st != nil && st.Ending != 0 && s.stepIndex.byParent[r.ID].live == 0 {
 		if s.AtLevel(Level2) { // a deadline that has passed would mask [Steps].StopBy
-			n := *r
-			n.More = r.more()
+			n := r.mutableCopy()
 			n.More.EndBy = 0
 			s.runs.publish(r, &n, EventSteps)
 		}
 		return // only cleanup remains
 	}
 	r = s.pause(r, false)
-	n := *r
-	n.State, n.More = Failed, r.more()
+	n := r.mutableCopy()
+	n.State = Failed
 	over := "the time for all its attempts and steps is over"
 	if last, _, _ := strings.Cut(n.More.Error, "\n"); last != "" { // keep the last error for diagnosis
 		over += ": " + last
@@ -160,8 +157,7 @@ func (s *runFinalizer) pause(r *Run, pause bool) *Run {
 	if st := r.Steps(); pause == (st != nil && st.Paused) {
 		return r
 	}
-	n := *r
-	n.More = r.more()
+	n := r.mutableCopy()
 	n.steps().Paused = pause
 	s.stepIndex.ensure(r.ID)
 
@@ -176,10 +172,9 @@ func (s *runFinalizer) pause(r *Run, pause bool) *Run {
 // finish ends a run. r is its current record, and n is a copy with the final state
 // set. A workflow with unfinished steps ends only after those steps do.
 func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
-	if s.deferFinish(r, n, outcome) {
-		return
+	if !s.deferFinish(r, n, outcome) {
+		s.finalize(r, n, outcome)
 	}
-	s.finalize(r, n, outcome)
 }
 
 // finalize moves the run r to the run history, storing its finished copy n.
@@ -205,11 +200,7 @@ func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	if m := n.More; m != nil && m.Schedule != "" {
 		s.scheduleRules.removeFinishedRun(n)
 	}
-	ev := Event{Kind: EventFinished, Run: n, Outcome: outcome}
-	if r.State == Running {
-		ev.Session, ev.Fence = r.Session, r.Fence
-	}
-	s.emit(ev)
+	s.emitOutcome(EventFinished, r, n, outcome)
 	if r.DebounceState() != nil {
 		s.releaseDebounceKey(r, next)
 	}
@@ -374,10 +365,7 @@ func (s *runFinalizer) continueCanceling() {
 				break
 			}
 
-			n := *r
-			n.More = r.more()
-			n.steps().Cut = false
-			s.runs.publish(r, &n, EventSteps)
+			s.updateSteps(r, func(st *Steps) { st.Cut = false })
 		}
 
 		// Canceling may have inserted a child before id.

@@ -56,8 +56,8 @@ func (s *runFinalizer) stepFinished(n *Run) {
 }
 
 func (s *runFinalizer) skip(r *Run, reason string) {
-	n := *r
-	n.State, n.More = Skipped, r.more()
+	n := r.mutableCopy()
+	n.State = Skipped
 	n.More.Error = "skipped: " + reason
 	s.finish(r, &n, 0)
 }
@@ -77,7 +77,7 @@ func (s *runFinalizer) release(r *Run) {
 		s.makeDue(&n)
 	}
 	s.runs.publish(r, &n, EventRescheduled)
-	if n.Step != nil && n.Step.Kind == StepSignal {
+	if n.IsSignalWait() {
 		s.receiveBuffered(&n)
 	}
 }
@@ -127,8 +127,7 @@ func (s *runFinalizer) notifyParent(n *Run) {
 		(st.Follow == n.ID || n.State != Skipped && !n.Step.Optional && n.Step.When == StepNow && st.Ending <= Succeeded)
 	broken := n.State != Succeeded && n.State != Skipped && n.Step.When != StepNow && len(parent.More.Error) < maxFaults
 	if followed || failed || broken {
-		next := *parent
-		next.More = parent.more()
+		next := parent.mutableCopy()
 		switch {
 		case followed:
 			if n.More != nil {
@@ -168,8 +167,7 @@ func (s *runFinalizer) conclude(id RunID) {
 
 	// A run that delegated its result succeeds only if its steps do.
 	if st := r.Steps(); st.Ending == Succeeded && !st.Follow.IsZero() && st.Failed != "" {
-		n := *r
-		n.More = r.more()
+		n := r.mutableCopy()
 		n.steps().Ending = Failed
 		n.More.Error = st.Failed
 		s.runs.publish(r, &n, EventSteps)
@@ -202,8 +200,7 @@ func (s *runFinalizer) conclude(id RunID) {
 		return
 	}
 
-	n := *r
-	n.More = r.more()
+	n := r.mutableCopy()
 	st := n.steps()
 	n.State, st.Ending = st.Ending, 0
 	s.finalize(r, &n, 0)
@@ -212,16 +209,10 @@ func (s *runFinalizer) conclude(id RunID) {
 // recordCleanup notes on workflow r that the given cleanup step is about to undo
 // some of its work. A later retry of r must not assume that this work is still in place.
 func (s *runFinalizer) recordCleanup(r *Run, step *Step) {
-	undoes := step.When == StepUndo
-	if undoes && r.Steps().Undone || !undoes && len(step.Needs) == 0 {
-		return
+	switch undoes := step.When == StepUndo; {
+	case undoes && !r.Steps().Undone:
+		s.updateSteps(r, func(st *Steps) { st.Undone = true })
+	case !undoes && len(step.Needs) > 0:
+		s.updateSteps(r, func(st *Steps) { st.Tidied = slices.Concat(st.Tidied, step.Needs) })
 	}
-	n := *r
-	n.More = r.more()
-	if st := n.steps(); undoes {
-		st.Undone = true
-	} else {
-		st.Tidied = slices.Concat(st.Tidied, step.Needs)
-	}
-	s.runs.publish(r, &n, EventSteps)
 }

@@ -59,8 +59,7 @@ func (s *runFinalizer) receive(wait *Run, message Signal) {
 	}
 
 	// The signal came in time, so the wait must not expire before the verdict.
-	n := *wait
-	n.More = wait.more()
+	n := wait.mutableCopy()
 	held := HeldSignal{Step: wait.ID, ExpireAt: n.More.ExpireAt}
 	n.More.ExpireAt, n.steps().Signals = 0, []Signal{message}
 	s.stepIndex.ensure(wait.ID)
@@ -86,8 +85,8 @@ func (s *runFinalizer) wakeForVerdict(id RunID) {
 	s.stepIndex.stopAwaiting(r)
 	s.stepIndex.ensure(id).parent.open = 0
 
-	n := *r
-	n.Due, n.More = s.meta.Elapsed, r.more()
+	n := r.mutableCopy()
+	n.Due = s.meta.Elapsed
 	st := n.steps()
 	if st.Ending != 0 { // like a suspension, this does not use up an attempt
 		n.Attempt--
@@ -121,8 +120,7 @@ func (s *runFinalizer) applyVerdict(run *Run, v *SignalVerdict) {
 	switch {
 	case wait == nil: // canceled in the meantime
 	case v.Rejected:
-		n := *wait
-		n.More = wait.more()
+		n := wait.mutableCopy()
 		n.More.ExpireAt, n.steps().Signals = held.ExpireAt, nil
 		s.runs.publish(wait, &n, EventSteps)
 		s.receiveBuffered(&n)

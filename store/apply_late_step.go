@@ -69,10 +69,7 @@ func (s *stepCommandHandler) amend(n *Run, a *AddSteps) {
 	}
 
 	history, old := s.finisher.history, a.Late
-	history.dropRow(old.Segment, old.Row.weight())
-	if n.Step != nil {
-		history.dropStep(old.Segment, old.Row.weight())
-	}
+	history.dropRow(old.Segment, old.Row)
 	n.Spec, n.More.Home = s.specs.share(n.Spec), old.Segment.Part+1
 	s.runs.rearchive(n, history.addRun(n))
 }

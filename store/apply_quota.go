@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -39,14 +40,6 @@ func (s *queueTable) demands(specs []*Spec, runs []NewRun) []*quotaRequest {
 	return all
 }
 
-// peek returns the named queue, or an empty placeholder that is not stored.
-func (s *queueTable) peek(name string) *queueState {
-	if q := s.byName[name]; q != nil {
-		return q
-	}
-	return &queueState{Queue: Queue{Name: name}}
-}
-
 // admit checks new runs against queue and tenant quotas at monotonic time now (ns).
 func (s *queueTable) admit(specs []*Spec, runs []NewRun, now int64) Result {
 	if !s.quotas {
@@ -62,10 +55,7 @@ func (s *queueTable) admit(specs []*Spec, runs []NewRun, now int64) Result {
 		if limit := d.lowLimit(); limit > 0 && d.runs > limit {
 			return Result{Code: CodeInvalid, Text: fmt.Sprintf("a call for %d runs, and %s takes those of class Low only up to %d waiting: split it", d.runs, d.q.title(), limit)}
 		}
-		if reason := s.fullReason(d.q, d.runs); reason != "" {
-			return Result{Code: CodeQuota, Of: d.q.Name, Text: reason, N: uint64(time.Second)}
-		}
-		if reason := d.lowFullReason(); reason != "" {
+		if reason := cmp.Or(s.fullReason(d.q, d.runs), d.lowFullReason()); reason != "" {
 			return Result{Code: CodeQuota, Of: d.q.Name, Text: reason, N: uint64(time.Second)}
 		}
 		if res := s.mayCall(d.q, now); res.Code != OK {

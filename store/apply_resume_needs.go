@@ -10,7 +10,7 @@ func (s *stepCommandHandler) mayBlockResumed(run RunID, u *WaitUpdate, added map
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {
 			when, ok := added[need]
-			if other := s.runs.LiveRun(need); other != nil && other.Step != nil && other.Step.Parent == run {
+			if other := s.runs.LiveRun(need); other.isStepOf(run) {
 				when, ok = other.Step.When, true
 			}
 			if !ok {
@@ -28,7 +28,7 @@ func (s *stepCommandHandler) mayBlockResumed(run RunID, u *WaitUpdate, added map
 // skips it if one of them has failed.
 func (s *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
 	r := s.runs.LiveRun(after.Run.ID)
-	if r == nil || r.Step == nil || r.Step.Parent != run || r.State != Scheduled || r.Due == Never {
+	if !r.isStepOf(run) || r.State != Scheduled || r.Due == Never {
 		return // the command is a duplicate
 	}
 	if after.Skipped != "" {
@@ -36,8 +36,8 @@ func (s *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
 		return
 	}
 
-	n := *r
-	n.Step, n.More = new(*r.Step), r.more()
+	n := r.mutableCopy()
+	n.Step = new(*r.Step)
 	n.Step.Needs = slices.Concat(after.Step.Needs)
 	if s.stepIndex.waitFor(n.Step.node, n.Step.Needs) > 0 {
 		n.Clock, n.Due, n.More.ExpireAt, n.More.EndBy = Elapsed, Never, 0, 0
@@ -47,13 +47,13 @@ func (s *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
 
 	// Dependents stay ordered by number, as in a state loaded from disk.
 	number := func(t *stepGraphNode) int {
-		if step := s.runs.LiveRun(t.run); step != nil && step.Step != nil {
+		if step := s.stepIndex.liveStep(t.run); step != nil {
 			return int(step.Step.Number)
 		}
 		return 0
 	}
 	for _, id := range n.Step.Needs {
-		if need := s.runs.LiveRun(id); need != nil && need.Step != nil {
+		if need := s.stepIndex.liveStep(id); need != nil {
 			slices.SortStableFunc(need.Step.node.dependents, func(a, b *stepGraphNode) int { return number(a) - number(b) })
 		}
 	}

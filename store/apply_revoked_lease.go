@@ -40,7 +40,7 @@ func (s *stepIndex) Revoked(l RevokedLease) bool {
 // RevokedLeases yields, in no order, the canceled attempts that are still executing.
 func (s *stepIndex) RevokedLeases() iter.Seq[RevokedLease] {
 	return func(yield func(RevokedLease) bool) {
-		for entry := range maps.Values(s.revoked) {
+		for _, entry := range s.revoked {
 			if !yield(entry.RevokedLease) {
 				return
 			}
@@ -210,7 +210,7 @@ func (s *runFinalizer) stopWaiting(r *Run) {
 
 	for step := range s.stepIndex.LiveSteps(r.ID) {
 		if step.begun() && !s.stepIndex.neededBy(step, StepUndo) {
-			s.cancel(step, "canceled: its run has ended")
+			s.cancel(step, canceledWithParent)
 		}
 	}
 }

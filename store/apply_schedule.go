@@ -418,7 +418,7 @@ func (s *scheduleCommandHandler) removeFinishedRun(r *Run) {
 
 	n := *old
 	if at := slices.Index(old.Live, r.ID); at >= 0 {
-		n.Live = append(append([]RunID(nil), old.Live[:at]...), old.Live[at+1:]...) // nil if it is empty
+		n.Live = slices.Concat(old.Live[:at], old.Live[at+1:]) // nil if it is empty
 		if len(n.Live) == 0 {
 			n.Skips = 0
 		}
@@ -447,7 +447,7 @@ func (s *scheduleCommandHandler) removeFinishedRun(r *Run) {
 
 	// The run was canceled while queued.
 	if at := slices.IndexFunc(old.Waiting, func(w Wait) bool { return w.Run == r.ID }); at >= 0 {
-		n.Waiting = append(append([]Wait(nil), old.Waiting[:at]...), old.Waiting[at+1:]...)
+		n.Waiting = slices.Concat(old.Waiting[:at], old.Waiting[at+1:])
 		s.schedules.publish(&n)
 	}
 }

@@ -121,8 +121,7 @@ func wrongShape(wait *Run) Result {
 }
 
 func (s *stepCommandHandler) buffer(r *Run, message Signal) Result {
-	n := *r
-	n.More = r.more()
+	n := r.mutableCopy()
 	st := n.steps()
 	size := len(message.Value)
 	for i := range st.Signals {
@@ -189,8 +188,8 @@ func (s *runFinalizer) receiveBuffered(r *Run) {
 
 // completeWait finishes the step r with the signal as its result and records the sender.
 func (s *runFinalizer) completeWait(r *Run, message Signal) {
-	n := *r
-	n.State, n.More = Succeeded, r.more()
+	n := r.mutableCopy()
+	n.State = Succeeded
 	n.More.Result = nilIfEmpty(message.Value)
 	message.Value = nil
 	n.steps().Signals = []Signal{message}

@@ -124,8 +124,8 @@ func (s *scheduledRunCreator) start(c *StartCommand) Result {
 // the schedule's current input and options; a retried run keeps its own.
 func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	r := s.runs.LiveRun(w.Run)
-	next := *r
-	next.Due, next.More = s.meta.Elapsed, r.more()
+	next := r.mutableCopy()
+	next.Due = s.meta.Elapsed
 	if w.Kind == WaitManual && r.More.Nominal == 0 { // not a replacement created by a tick
 		now := s.newRun(n, start)
 		now.More.Steps = r.Steps() // keep its pause and signals
@@ -133,9 +133,8 @@ func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	}
 	next.More.expireAfter(next.Spec, next.Due)
 	next.setDeadline(next.Due)
-	s.runs.replace(r, &next)
+	s.runs.publish(r, &next, EventRescheduled)
 	n.Live = append(slices.Clip(n.Live), r.ID)
-	s.emit(Event{Kind: EventRescheduled, Run: &next})
 }
 
 func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
@@ -339,9 +338,8 @@ func (s *scheduledRunCreator) clampPeriod(n *Schedule, r *Run) {
 // spawn stores the new run r and lists it as active in schedule n, which the caller stores.
 func (s *scheduledRunCreator) spawn(n *Schedule, r *Run) {
 	r.setDeadline(r.Due)
-	s.runs.replace(nil, r)
+	s.runs.publish(nil, r, EventEnqueued)
 	n.Live = append(slices.Clip(n.Live), r.ID)
-	s.emit(Event{Kind: EventEnqueued, Run: r})
 }
 
 // queueRun stores the new run r and queues it behind the schedule's active runs. It

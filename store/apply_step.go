@@ -39,8 +39,7 @@ func (s *stepCommandHandler) add(a *AddSteps) Result {
 	}
 
 	// Progress resets the crash budget.
-	n := *r
-	n.More = r.more()
+	n := r.mutableCopy()
 	if !a.onlyRecordsWaits() {
 		n.Crashes = 0
 	}
@@ -50,7 +49,6 @@ func (s *stepCommandHandler) add(a *AddSteps) Result {
 	} else if a.Waits != nil { // the failures that led to these steps stay handled
 		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes})
 	}
-	first := st.Added
 	st.Added += uint32(len(a.Steps))
 	f, nodes := s.stepIndex.ensure(r.ID), make([]stepGraphNode, len(a.Steps))
 	if r.State.Final() {
@@ -67,7 +65,7 @@ func (s *stepCommandHandler) add(a *AddSteps) Result {
 		more = &RunMore{Meta: n.More.Meta}
 	}
 	for i := range a.Steps {
-		s.addOne(&a.Steps[i], specs[a.Steps[i].Run.Spec], f, &nodes[i], first+uint32(i)+1, more)
+		s.addOne(&a.Steps[i], specs[a.Steps[i].Run.Spec], f, &nodes[i], had+uint32(i)+1, more)
 	}
 	for i := 0; updatesWaits && i < len(a.Waits.ResumeAfter); i++ {
 		s.blockResumed(r.ID, &a.Waits.ResumeAfter[i])
@@ -125,7 +123,7 @@ func (s *stepCommandHandler) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 		// Needs refer only to earlier steps, which rules out cycles.
 		for _, need := range n.Open() {
 			when, here := seen[need]
-			if other := s.runs.LiveRun(need); other != nil && other.Step != nil && other.Step.Parent == r.ID {
+			if other := s.runs.LiveRun(need); other.isStepOf(r.ID) {
 				when, here = other.Step.When, true
 			}
 			if !here {
@@ -189,9 +187,8 @@ func (s *stepCommandHandler) addOne(n *NewStep, spec *Spec, f *workflowStepSet, 
 	if open == 0 && step.When == StepNow {
 		s.finisher.makeDue(r)
 	}
-	s.runs.replace(nil, r)
+	s.runs.publish(nil, r, EventEnqueued)
 	f.join(r)
-	s.emit(Event{Kind: EventEnqueued, Run: r})
 
 	if r.Key != "" {
 		s.finisher.releaseKeys(step.Parent)
@@ -202,8 +199,8 @@ func (s *stepCommandHandler) addOne(n *NewStep, spec *Spec, f *workflowStepSet, 
 	}
 	switch step.Kind {
 	case StepValue:
-		end := *r
-		end.State, end.More = Succeeded, r.more()
+		end := r.mutableCopy()
+		end.State = Succeeded
 		end.More.Result = nilIfEmpty(n.Result)
 		if n.Error != "" {
 			end.State, end.More.Error = Failed, n.Error
@@ -225,7 +222,7 @@ func (s *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 	st := n.steps()
 	st.Awaits = slices.DeleteFunc(slices.Clone(rep.Awaits), func(id RunID) bool {
 		step := s.runs.LiveRun(id)
-		return step == nil || step.Step == nil || step.Step.Parent != r.ID || step.Step.When != StepNow
+		return !step.isStepOf(r.ID) || step.Step.When != StepNow
 	})
 	n.More.ExpireAt = 0 // it met its start deadline
 	n.Clock, n.Due = Elapsed, Never
@@ -255,5 +252,5 @@ func (s *stepCommandHandler) followStep(n *Run, rep *Report) bool {
 // must be finished or a non-cleanup step of r.
 func (s *stepCommandHandler) mayFollow(r *Run, id RunID) bool {
 	other := s.runs.LiveRun(id)
-	return other == nil || other.Step != nil && other.Step.Parent == r.ID && other.Step.When == StepNow
+	return other == nil || other.isStepOf(r.ID) && other.Step.When == StepNow
 }

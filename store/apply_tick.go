@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -116,9 +117,7 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 		if !s.replaceLive(n) {
 			verdict = startsLater
 		}
-		if tick.Reason == "" {
-			tick.Reason = "it took the place of an earlier run"
-		}
+		tick.Reason = cmp.Or(tick.Reason, "it took the place of an earlier run")
 	}
 
 	// Use the elapsed clock, so that setting the wall clock back cannot delay a

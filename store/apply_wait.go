@@ -70,7 +70,7 @@ func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[Ru
 		if s.runs.LiveRun(c.ID) != nil {
 			continue
 		}
-		if c.Row == nil || c.Row.Step == nil || c.Row.Step.Parent != r.ID || c.Row.Step.When != StepNow || c.Row.Steps() == nil {
+		if !c.Row.isStepOf(r.ID) || c.Row.Step.When != StepNow || c.Row.Steps() == nil {
 			return invalid
 		}
 		c.Row = new(*c.Row)

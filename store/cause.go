@@ -47,19 +47,17 @@ func (c Cause) String() string {
 	if c == 0 {
 		return ""
 	}
-	var b [8]byte
-	binary.BigEndian.PutUint64(b[:], uint64(c))
-	return hex.EncodeToString(b[:])
+	return fmt.Sprintf("%016x", uint64(c))
 }
 
 // ParseCause parses the output of [Cause.String].
 func ParseCause(s string) (Cause, error) {
-	b, err := hex.DecodeString(s)
-	if s != "" && (err != nil || len(b) != 8) {
-		return 0, fmt.Errorf("cause %.40q must be 16 hexadecimal digits: %w", s, ErrInvalid)
-	}
 	if s == "" {
 		return 0, nil
+	}
+	b, err := hex.DecodeString(s)
+	if err != nil || len(b) != 8 {
+		return 0, fmt.Errorf("cause %.40q must be 16 hexadecimal digits: %w", s, ErrInvalid)
 	}
 	return Cause(binary.BigEndian.Uint64(b)), nil
 }

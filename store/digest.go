@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"encoding/binary"
 	"maps"
 	"slices"
@@ -63,10 +62,7 @@ func (s *State) Digest() uint64 {
 		d.bytes([]byte(name))
 	}
 
-	keys := slices.SortedFunc(maps.Keys(s.historySegmentTable.segments), func(a, b SegmentKey) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
-	})
-	for _, key := range keys {
+	for _, key := range slices.SortedFunc(maps.Keys(s.historySegmentTable.segments), SegmentKey.compare) {
 		d.add(s.historySegmentTable.segments[key])
 	}
 	return d.h.Sum64()
@@ -83,12 +79,8 @@ func (d *stateHasher) add(rec msgp.Marshaler) {
 	if d.n++; d.n%16 == 0 && d.throttle != nil {
 		d.throttle()
 	}
-	b, err := rec.MarshalMsg(d.buf[:0])
-	if err != nil {
-		panic("store: encode record: " + err.Error()) // encoding cannot fail
-	}
-	d.buf = b
-	d.bytes(b)
+	d.buf = mustEncode(rec.MarshalMsg(d.buf[:0]))
+	d.bytes(d.buf)
 }
 
 // bytes hashes b with a length prefix, to keep record boundaries unambiguous.

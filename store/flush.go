@@ -148,7 +148,7 @@ func (s *State) TakeFlush() *Flush {
 	if s.taken != nil {
 		panic("store: TakeFlush called with a flush in progress")
 	}
-	if s.dirty.empty() && s.dirty.Meta.Index == s.meta.Index {
+	if s.dirty.rows() == 0 && s.dirty.Meta.Index == s.meta.Index {
 		return nil
 	}
 
@@ -203,8 +203,6 @@ func (f *Flush) rows() int {
 	return len(f.Runs) + len(f.Schedules) + len(f.Queues) + len(f.Sessions) + len(f.Uniques) + len(f.Paces) +
 		len(f.Calendars) + len(f.Records) + len(f.Versions) + len(f.Tasks) + len(f.Segments) + len(f.Arrivals) + len(f.Ticks) + len(f.Events)
 }
-
-func (f *Flush) empty() bool { return f.rows() == 0 }
 
 // An Image is a snapshot of the stored state at one log index, as read by
 // [State.Load]. Each function calls yield per record and stops at the first error.

@@ -99,10 +99,7 @@ func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 		for len(d.b) > 0 && !d.bad {
 			e := EventRecord{Index: row.Index, Wall: wall}
 			d.event(&e)
-			if d.bad {
-				break
-			}
-			if !yield(e, nil) {
+			if !d.bad && !yield(e, nil) {
 				return
 			}
 		}

@@ -27,8 +27,7 @@ func (s legacyCommandHandler) finishMigration() {
 	// a39920b kept the start deadline of a run that had started, and ignored it.
 	for r := range s.LiveRuns() { // runs are independent, so order does not matter
 		if r.Attempt > 0 && r.More != nil && r.More.ExpireAt != 0 {
-			n := *r
-			n.More = r.more()
+			n := r.mutableCopy()
 			n.More.ExpireAt = 0
 			s.runTable.replace(r, &n)
 		}

@@ -56,13 +56,6 @@ func (s legacyCommandHandler) missedDeadline(r *Run) bool {
 	return r.Attempt == 0 && r.More != nil && r.More.expiredBy(s.meta.Elapsed)
 }
 
-func (s legacyCommandHandler) leased(id RunID, fence uint64) *Run {
-	if r := s.runTable.LiveRun(id); r != nil && r.State == Running && r.Fence == fence {
-		return r
-	}
-	return nil
-}
-
 func (s legacyCommandHandler) complete(c *Complete) (res Result) {
 	for i := range c.Reports {
 		res.setItem(i, len(c.Reports), s.report(c.Session, &c.Reports[i]))
@@ -71,7 +64,7 @@ func (s legacyCommandHandler) complete(c *Complete) (res Result) {
 }
 
 func (s legacyCommandHandler) report(session uint64, rep *Report) Code {
-	r := s.leased(rep.Run, rep.Fence)
+	r := s.leasedRun(rep.Run, rep.Fence)
 	if r == nil || r.Session != session {
 		return CodeStale
 	}
@@ -132,7 +125,7 @@ func (s legacyCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 
 // endLease records a lost lease as a crash, as the first release always did.
 func (s legacyCommandHandler) endLease(e *EndLease) Result {
-	r := s.leased(e.Run, e.Fence)
+	r := s.leasedRun(e.Run, e.Fence)
 	if r == nil {
 		return Result{Code: CodeStale, Run: e.Run}
 	}
@@ -143,12 +136,11 @@ func (s legacyCommandHandler) endLease(e *EndLease) Result {
 }
 
 func (s legacyCommandHandler) checkpoint(c *Checkpoint) Result {
-	r := s.leased(c.Run, c.Fence)
+	r := s.leasedRun(c.Run, c.Fence)
 	if r == nil {
 		return Result{Code: CodeStale, Run: c.Run}
 	}
-	n := *r
-	n.More = r.more()
+	n := r.mutableCopy()
 	n.More.Checkpoint, n.Crashes = nilIfEmpty(c.Data), 0
 	s.runTable.publish(r, &n, EventCheckpointed)
 	return Result{}
@@ -176,8 +168,8 @@ func (s legacyCommandHandler) expire(e *Expire) Result {
 }
 
 func (s legacyCommandHandler) abort(r *Run, state RunState, outcome Outcome, reason string) {
-	n := *r
-	n.State, n.More = state, r.more()
+	n := r.mutableCopy()
+	n.State = state
 	n.More.Error = reason
 	s.finish(r, &n, outcome)
 }
@@ -188,12 +180,7 @@ func (s legacyCommandHandler) finish(r, n *Run, outcome Outcome) {
 	s.runTable.archive(r, n, s.historySegmentTable.addRow(RunSegment, n.ID.hour(), n.weight()))
 	s.uniqueKeyTable.release(r)
 	s.leaveSchedule(n)
-
-	e := Event{Kind: EventFinished, Run: n, Outcome: outcome}
-	if r.State == Running {
-		e.Session, e.Fence = r.Session, r.Fence
-	}
-	s.emit(e)
+	s.emitOutcome(EventFinished, r, n, outcome)
 }
 
 func (s legacyCommandHandler) retryNow(c *RunCommand) Result {
@@ -241,7 +228,7 @@ func (s legacyCommandHandler) revive(c *RunCommand) Result {
 	legacy.Revivals = append(slices.Clip(legacy.Revivals), LegacyRevival{n.ID, s.meta.Index})
 	s.meta.Legacy = &legacy
 
-	s.historySegmentTable.dropRow(c.Segment, c.Row.weight())
+	s.historySegmentTable.dropRow(c.Segment, c.Row)
 	if old := s.scheduleTable.of(&n); old != nil && n.Created >= old.CreatedAt {
 		sc := *old
 		sc.Live = append(slices.Clip(sc.Live), n.ID)

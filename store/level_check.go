@@ -28,17 +28,6 @@ func checkLevel(level uint16) error {
 
 // peekLevel reads the format level from the named field of an encoded record, or 0.
 func peekLevel(data []byte, field string) uint16 {
-	n, rest, err := msgp.ReadMapHeaderBytes(data)
-	for ; n > 0 && err == nil; n-- {
-		var key []byte
-		if key, rest, err = msgp.ReadMapKeyZC(rest); err != nil {
-			break
-		}
-		if string(key) == field {
-			level, _, _ := msgp.ReadUint16Bytes(rest)
-			return level
-		}
-		rest, err = msgp.Skip(rest)
-	}
-	return 0
+	level, _, _ := msgp.ReadUint16Bytes(seekField(data, field))
+	return level
 }

@@ -58,9 +58,4 @@ var eventNames = [...]string{
 func EventKinds() []string { return slices.Clone(eventNames[1:]) }
 
 // String returns the kind's name.
-func (k EventKind) String() string {
-	if int(k) < len(eventNames) {
-		return eventNames[k]
-	}
-	return "unknown"
-}
+func (k EventKind) String() string { return enumName(eventNames[:], k) }

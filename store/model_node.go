@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -28,15 +29,11 @@ func findNode(nodes []NodeRecord, id string) (at int, found bool) {
 }
 
 func (s *State) setCluster(c *SetCluster) Result {
-	for i := range c.Put {
-		if c.Put[i].ID == "" {
-			return Result{Code: CodeInvalid, Text: "node has no ID"}
-		}
+	if slices.ContainsFunc(c.Put, func(n NodeRecord) bool { return n.ID == "" }) {
+		return Result{Code: CodeInvalid, Text: "node has no ID"}
 	}
 
-	if s.meta.Cluster == "" {
-		s.meta.Cluster = c.ID
-	}
+	s.meta.Cluster = cmp.Or(s.meta.Cluster, c.ID)
 	s.meta.Level = max(s.meta.Level, c.Level)
 	// Format follows the cluster and not the build, so that members that have
 	// not been upgraded can still install this node's snapshots.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"math"
 	"math/bits"
 	"strings"
@@ -80,21 +81,13 @@ func (q Queue) As(others ...*Queue) Queue {
 		if o == nil || q.Name == TenantQueue(Locks) {
 			continue
 		}
-		if q.Limit == 0 {
-			q.Limit = o.Limit
-		}
-		if q.Weight == 0 {
-			q.Weight = o.Weight
-		}
+		q.Limit = cmp.Or(q.Limit, o.Limit)
+		q.Weight = cmp.Or(q.Weight, o.Weight)
 		if q.Rate.N == 0 {
 			q.Rate = o.Rate
 		}
-		if q.MaxWaiting == 0 {
-			q.MaxWaiting = o.MaxWaiting
-		}
-		if q.MaxSchedules == 0 {
-			q.MaxSchedules = o.MaxSchedules
-		}
+		q.MaxWaiting = cmp.Or(q.MaxWaiting, o.MaxWaiting)
+		q.MaxSchedules = cmp.Or(q.MaxSchedules, o.MaxSchedules)
 		if q.Calls.N == 0 {
 			q.Calls = o.Calls
 		}
@@ -131,10 +124,7 @@ func (q *Queue) RefundsStart(o Outcome) bool {
 func (q *Queue) sum() uint64 {
 	var bare Queue
 	bare.configure(q)
-	data, err := bare.MarshalMsg(nil)
-	if err != nil {
-		panic("store: encode queue: " + err.Error()) // encoding cannot fail
-	}
+	data := mustEncode(bare.MarshalMsg(nil))
 	return xxhash.Sum64(data) | 1
 }
 

@@ -35,9 +35,11 @@ var runStateNames = [...]string{
 }
 
 // String returns the state's name.
-func (s RunState) String() string {
-	if int(s) < len(runStateNames) {
-		return runStateNames[s]
+func (s RunState) String() string { return enumName(runStateNames[:], s) }
+
+func enumName[E ~uint8](names []string, value E) string {
+	if int(value) < len(names) {
+		return names[value]
 	}
 	return "unknown"
 }
@@ -210,12 +212,7 @@ var outcomeNames = [...]string{
 const Outcomes = Outcome(len(outcomeNames))
 
 // String returns the outcome's name.
-func (o Outcome) String() string {
-	if int(o) < len(outcomeNames) {
-		return outcomeNames[o]
-	}
-	return "unknown"
-}
+func (o Outcome) String() string { return enumName(outcomeNames[:], o) }
 
 // ReturnsStart reports whether the attempt's rate limit token is refunded, because
 // the handler did not run or its process stopped. [Spec.CrashBudget] limits how
@@ -250,6 +247,13 @@ func (r *Run) more() *RunMore {
 	}
 	m := *r.More
 	return &m
+}
+
+// mutableCopy returns a copy of r whose More field is non-nil and may be modified.
+func (r *Run) mutableCopy() Run {
+	n := *r
+	n.More = r.more()
+	return n
 }
 
 // UnreadableTo returns the session ID of the worker that could not decode the run's

@@ -55,12 +55,7 @@ func (t *Trigger) TickClock() Clock {
 
 // Uses reports whether the trigger excludes the named calendar.
 func (t *Trigger) Uses(calendar string) bool {
-	for i := range t.Except {
-		if t.Except[i].Calendar == calendar {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t.Except, func(x Exclusion) bool { return x.Calendar == calendar })
 }
 
 // An Exclusion is a set of times in which a trigger has no ticks. The times are given
@@ -118,12 +113,7 @@ const (
 )
 
 // String returns the policy's name.
-func (c CatchUp) String() string {
-	if c <= CatchUpAll {
-		return [...]string{"latest", "none", "all"}[c]
-	}
-	return "unknown"
-}
+func (c CatchUp) String() string { return enumName([]string{"latest", "none", "all"}, c) }
 
 // A Schedule is a recurring job's definition and tick state. Records are immutable
 // once they are in a [State].
@@ -238,13 +228,10 @@ type Decided struct {
 // is for its current kind of trigger. The second is for the other kind, or 0 if it
 // never had one.
 func (sc *Schedule) Ledgers() (own, other uint64) {
-	if own = sc.Ledger; own == 0 {
-		own = sc.Number
-	}
 	if sc.Other != nil {
 		other = sc.Other.Ledger
 	}
-	return own, other
+	return cmp.Or(sc.Ledger, sc.Number), other
 }
 
 // ledgerOn returns the ID of the schedule's tick history for the given clock.
@@ -420,12 +407,7 @@ const (
 var tickOutcomeNames = [...]string{"", "ran", "skipped", "merged", "missed", "paused", "blocked"}
 
 // String returns the outcome's name.
-func (o TickOutcome) String() string {
-	if int(o) < len(tickOutcomeNames) {
-		return tickOutcomeNames[o]
-	}
-	return "unknown"
-}
+func (o TickOutcome) String() string { return enumName(tickOutcomeNames[:], o) }
 
 // A Tick records the outcome of one schedule tick, or of a range with the same outcome.
 type Tick struct {
@@ -515,6 +497,10 @@ type SegmentKey struct {
 
 // IsZero reports whether k is the zero key.
 func (k SegmentKey) IsZero() bool { return k == SegmentKey{} }
+
+func (k SegmentKey) compare(o SegmentKey) int {
+	return cmp.Or(cmp.Compare(k.Kind, o.Kind), cmp.Compare(k.Time, o.Time), cmp.Compare(k.Part, o.Part))
+}
 
 // Key returns the identifier of this history segment.
 func (s *Segment) Key() SegmentKey { return SegmentKey{s.Kind, s.Time, s.Part} }

@@ -7,12 +7,7 @@ import (
 
 // decided reports whether the schedule has processed ticks anywhere in [from, to].
 func (sc *Schedule) decided(from, to int64) bool {
-	for _, d := range sc.Decided {
-		if d.From <= to && from <= d.To {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(sc.Decided, func(d Span) bool { return d.From <= to && from <= d.To })
 }
 
 // undecided returns the parts of [from, to] whose ticks are unprocessed, in order.
@@ -123,11 +118,8 @@ func (sc *Schedule) decide(t Tick) {
 		sc.Decided = []Span{{t.From, t.From}}
 	}
 	last := sc.Decided[len(sc.Decided)-1]
-	for _, l := range sc.Loose {
-		if last.To < l.From && l.To < t.From { // keep the loose row out of the span
-			sc.decideFrom(t.From)
-			break
-		}
+	if slices.ContainsFunc(sc.Loose, func(l Tick) bool { return last.To < l.From && l.To < t.From }) {
+		sc.decideFrom(t.From) // extending the last range would make a provisional outcome final
 	}
 	sc.Decided = grow(sc.Decided, t.From, t.To)
 }

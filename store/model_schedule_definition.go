@@ -1,18 +1,11 @@
 package store
 
 import (
-	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
-	"github.com/tinylib/msgp/msgp"
 )
-
-func sameEncoding(a, b msgp.Marshaler) bool {
-	x, _ := a.MarshalMsg(nil)
-	y, _ := b.MarshalMsg(nil)
-	return bytes.Equal(x, y)
-}
 
 // SameDefinition reports whether two schedules are equal apart from their runtime state.
 func SameDefinition(a, b *Schedule) bool { return sameEncoding(a.definition(), b.definition()) }
@@ -87,9 +80,6 @@ func (sc *Schedule) keepTrigger() {
 }
 
 func (sc *Schedule) dropUnusedTriggers() {
-	if len(sc.Earlier) == 0 {
-		return
-	}
 	var kept []EarlierTrigger
 	for _, t := range sc.Earlier {
 		if slices.ContainsFunc(sc.Waiting, func(w Wait) bool { return w.Since == t.Since }) {
@@ -106,9 +96,7 @@ func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 	if app != "" {
 		sc.App, sc.Gen = app, gen
 	}
-	if sum != 0 {
-		sc.Declared = sum
-	}
+	sc.Declared = cmp.Or(sum, sc.Declared)
 }
 
 // fixedDelay reports whether each tick is timed from the end of the previous run.

@@ -32,12 +32,7 @@ const NumPriorities = int(priorityEnd)
 var priorityNames = [...]string{"low", "normal", "high", "critical"}
 
 // String returns the priority's name.
-func (p Priority) String() string {
-	if int(p) < len(priorityNames) {
-		return priorityNames[p]
-	}
-	return "unknown"
-}
+func (p Priority) String() string { return enumName(priorityNames[:], p) }
 
 // MarshalText implements [encoding.TextMarshaler].
 func (p Priority) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
@@ -187,13 +182,7 @@ func (s *Spec) Copy() *Spec {
 }
 
 // Encode returns the canonical encoded form of s, which identifies it.
-func (s *Spec) Encode() []byte {
-	b, err := (*encodedRunSpec)(s).MarshalMsg(nil)
-	if err != nil {
-		panic("store: encode spec: " + err.Error()) // encoding cannot fail
-	}
-	return b
-}
+func (s *Spec) Encode() []byte { return mustEncode((*encodedRunSpec)(s).MarshalMsg(nil)) }
 
 // MarshalMsg implements [msgp.Marshaler] by writing [Spec.Encode] as one binary value.
 func (s *Spec) MarshalMsg(b []byte) ([]byte, error) {

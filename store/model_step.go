@@ -222,6 +222,13 @@ func (r *Run) Steps() *Steps {
 	return r.More.Steps
 }
 
+func (r *Run) hasSteps() bool { return r.Steps() != nil && r.Steps().Added > 0 }
+
+// isStepOf reports whether r, which may be nil, was declared by the workflow parent.
+func (r *Run) isStepOf(parent RunID) bool {
+	return r != nil && r.Step != nil && r.Step.Parent == parent
+}
+
 // Becomes returns the state in which the run will finish, if that is already
 // decided and it is only waiting for its steps. Otherwise it returns the current state.
 func (r *Run) Becomes() RunState {
@@ -245,10 +252,7 @@ func (r *Run) suspended() bool {
 
 // begun reports whether the run's handler has ever started. Suspended attempts are
 // not counted in r.Attempt, so it also checks for declared steps.
-func (r *Run) begun() bool {
-	st := r.Steps()
-	return r.Attempt > 0 || st != nil && st.Added > 0
-}
+func (r *Run) begun() bool { return r.Attempt > 0 || r.hasSteps() }
 
 // released reports whether a step is no longer blocked by its dependencies. It may
 // still be waiting for its own child steps.

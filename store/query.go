@@ -114,7 +114,7 @@ func (q *Query) matchesRecord(r *Run) bool {
 		more = new(RunMore)
 	}
 	if q.Schedule != "" && more.Schedule != q.Schedule ||
-		!q.Parent.IsZero() && (r.Step == nil || r.Step.Parent != q.Parent) ||
+		!q.Parent.IsZero() && !r.isStepOf(q.Parent) ||
 		len(q.Workers) > 0 && !q.matchesWorker(r.Worker, more.Attempts) ||
 		q.Took > 0 && r.Took() < q.Took ||
 		q.FinishedSince != 0 && !q.finishedSince(r) ||

@@ -23,8 +23,8 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 
 		o := readyRunPredictor{s: s, yield: yield}
 		for rep := range reports {
-			r := s.runs.LiveRun(rep.Run)
-			if r == nil || r.Step == nil || r.State != Running || r.Fence != rep.Fence || rep.Outcome != OutcomeSucceeded {
+			r := s.runs.leasedRun(rep.Run, rep.Fence)
+			if r == nil || r.Step == nil || rep.Outcome != OutcomeSucceeded {
 				continue
 			}
 

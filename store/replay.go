@@ -29,20 +29,9 @@ func (s *State) Rest(rest func()) { s.throttle = rest }
 // Wall decodes only the entry's wall time, in ns. It returns 0 for an empty or
 // unreadable entry.
 func (e Entry) Wall() int64 {
-	fields, rest, err := msgp.ReadMapHeaderBytes(e.Data)
-	for ; fields > 0 && err == nil; fields-- {
-		var key []byte
-		if key, rest, err = msgp.ReadMapKeyZC(rest); err != nil {
-			break
-		}
-		if string(key) == "w" {
-			wall, _, err := msgp.ReadInt64Bytes(rest)
-			if err != nil {
-				return 0
-			}
-			return wall
-		}
-		rest, err = msgp.Skip(rest)
+	wall, _, err := msgp.ReadInt64Bytes(seekField(e.Data, "w"))
+	if err != nil {
+		return 0
 	}
-	return 0
+	return wall
 }

@@ -76,12 +76,7 @@ func (s *stateMachineContext) after(d int64) int64 {
 }
 
 // until returns the time left until r is due, in ns, as of the current log entry.
-func (s *stateMachineContext) until(r *Run) int64 {
-	if r.Clock == Wall {
-		return r.Due - s.meta.Wall
-	}
-	return r.Due - s.meta.Elapsed
-}
+func (s *stateMachineContext) until(r *Run) int64 { return r.Due - s.now(r.Clock) }
 
 // elapsedAt converts a time on clock c to the monotonic clock.
 func (s *stateMachineContext) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
@@ -109,6 +104,16 @@ func (s *stateMachineContext) emit(e Event) {
 	if s.throttle != nil {
 		s.throttle()
 	}
+}
+
+// emitOutcome emits an event for n, the new version of run r. If r was leased, the
+// event identifies the lease that ended.
+func (s *stateMachineContext) emitOutcome(kind EventKind, r, n *Run, outcome Outcome) {
+	e := Event{Kind: kind, Run: n, Outcome: outcome}
+	if r.State == Running {
+		e.Session, e.Fence = r.Session, r.Fence
+	}
+	s.emit(e)
 }
 
 // unflushed returns the changes being written to disk, if any, followed by the newer ones.

@@ -48,7 +48,10 @@ type State struct {
 // NewState returns an empty state at log index 0.
 func NewState() *State {
 	b := newStateMachineContext()
-	s := &State{stateMachineContext: b, historySegmentTable: newHistorySegmentTable(b), queueTable: newQueueTable(b), documentTable: newDocumentTable(b), calendarTable: newCalendarTable(b), scheduleTable: newScheduleTable(b)}
+	s := &State{
+		stateMachineContext: b, historySegmentTable: newHistorySegmentTable(b), queueTable: newQueueTable(b),
+		documentTable: newDocumentTable(b), calendarTable: newCalendarTable(b), scheduleTable: newScheduleTable(b),
+	}
 	s.sessionTable = newSessionTable(b, s.queueTable)
 	s.runTable = newRunTable(b, s.queueTable)
 	s.uniqueKeyTable = newUniqueKeyTable(b, s.runTable)

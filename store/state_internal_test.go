@@ -64,7 +64,7 @@ func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 		case seg != nil && rng.IntN(20) == 0:
 			h.drop(seg, nil, rng.Int64N(3))
 		case seg != nil && rng.IntN(4) == 0:
-			h.dropRow(seg.Key(), 150)
+			h.dropRow(seg.Key(), &Run{Input: make([]byte, 22)})
 		case rng.IntN(2) == 0:
 			h.addRow(TickSegment, hour/10, 10)
 		default:

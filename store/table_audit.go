@@ -48,7 +48,7 @@ func (s *auditLog) load(r *Record) bool {
 
 func (s *auditLog) sort() {
 	for _, rows := range s.rows {
-		slices.SortFunc(rows, compareKeys)
+		slices.SortFunc(rows, func(a, b *Record) int { return cmp.Compare(a.Key, b.Key) })
 	}
 }
 
@@ -160,10 +160,7 @@ func (s *auditLog) absorb(class auditRetentionClass, n, earlier *Change, i int) 
 }
 
 func (s *auditLog) append(class auditRetentionClass, n *Change) {
-	data, err := n.MarshalMsg(nil)
-	if err != nil {
-		panic("store: encode change: " + err.Error()) // no field can fail to encode
-	}
+	data := mustEncode(n.MarshalMsg(nil))
 	key := binary.BigEndian.AppendUint64(nil, s.nextKey())
 	row := &Record{Space: auditSpaces[class], Key: string(key), Version: s.meta.Index, Changed: s.meta.Wall, Data: data}
 	s.dirty.Records[row.ID()] = row
@@ -206,5 +203,3 @@ func (s *auditLog) nextKey() (key uint64) {
 	}
 	return key
 }
-
-func compareKeys(a, b *Record) int { return cmp.Compare(a.Key, b.Key) }

@@ -28,10 +28,8 @@ func (s *calendarTable) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
 	if name == "" {
 		return Result{Code: CodeInvalid, Text: "calendar name is empty"}
 	}
-	for i := range n.Except {
-		if n.Except[i].Calendar != "" {
-			return Result{Code: CodeInvalid, Text: "a calendar names another one"}
-		}
+	if slices.ContainsFunc(n.Except, func(x Exclusion) bool { return x.Calendar != "" }) {
+		return Result{Code: CodeInvalid, Text: "a calendar names another one"}
 	}
 
 	if old != nil {

@@ -64,10 +64,7 @@ func (s *queueTable) loadKeyBreaker(r *Record) error {
 }
 
 func keyBreakerRecord(key KeyID, state Shut) *Record {
-	data, err := state.MarshalMsg(nil)
-	if err != nil {
-		panic("store: encode circuit breaker: " + err.Error()) // encoding cannot fail
-	}
+	data := mustEncode(state.MarshalMsg(nil))
 	return &Record{Space: KeyBreakerSpace, Key: key.Name(), Data: data}
 }
 

@@ -42,10 +42,6 @@ func (m *rateAndConcurrencyUsage) row() *Rated { return &Rated{m.Name(), m.next,
 // minSweepSize is the size up to which the table is never swept.
 const minSweepSize = 4096
 
-func newRateAndConcurrencyTable(b *stateMachineContext) rateAndConcurrencyTable {
-	return rateAndConcurrencyTable{stateMachineContext: b}
-}
-
 func (s *rateAndConcurrencyTable) ensure(id KeyID) *rateAndConcurrencyUsage {
 	return s.byKey.At(s.byKey.Hash(id), id)
 }

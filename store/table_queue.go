@@ -60,7 +60,10 @@ type concurrencyPermitWaiter struct {
 }
 
 func newQueueTable(b *stateMachineContext) *queueTable {
-	s := &queueTable{stateMachineContext: b, byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage), meters: newRateAndConcurrencyTable(b)}
+	s := &queueTable{
+		stateMachineContext: b, meters: rateAndConcurrencyTable{stateMachineContext: b},
+		byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage),
+	}
 	s.any = s.ensure(TenantQueue(AnyTenant))
 	return s
 }
@@ -332,6 +335,14 @@ func (s *queueTable) ensure(name string) *queueState {
 	return q
 }
 
+// peek returns the named queue, or an empty placeholder that is not stored.
+func (s *queueTable) peek(name string) *queueState {
+	if q := s.byName[name]; q != nil {
+		return q
+	}
+	return &queueState{Queue: Queue{Name: name}}
+}
+
 // count adds (n = 1) or removes (n = -1) a live run in its queues' counters.
 func (s *queueTable) count(r *Run, n int) {
 	if r.Key != "" && r.hash == 0 {
@@ -419,13 +430,7 @@ type QueueStats struct {
 }
 
 // Queue returns a queue's configuration and counts. Unknown queues have no limits.
-func (s *queueTable) Queue(name string) QueueStats {
-	q := s.byName[name]
-	if q == nil {
-		return QueueStats{Queue: Queue{Name: name}}
-	}
-	return q.stats()
-}
+func (s *queueTable) Queue(name string) QueueStats { return s.peek(name).stats() }
 
 func (q *queueState) stats() QueueStats {
 	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued, q.admission.Active, len(q.trippedKeys)}
@@ -469,6 +474,5 @@ func sortedByName(all iter.Seq[QueueStats]) []QueueStats {
 // Bounds returns the effective configuration of a queue or tenant, including
 // inherited limits.
 func (s *queueTable) Bounds(name string) Queue {
-	holds := *s.limits(s.peek(name))
-	return holds.As() // maps Unlimited to 0
+	return s.limits(s.peek(name)).As() // maps Unlimited to 0
 }

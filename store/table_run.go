@@ -119,11 +119,7 @@ func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 		s.queues.refundStart(r) // first, because replace may evict the key's meter
 	}
 	s.replace(r, n)
-	e := Event{Kind: EventRescheduled, Run: n, Outcome: outcome}
-	if r.State == Running {
-		e.Session, e.Fence = r.Session, r.Fence
-	}
-	s.emit(e)
+	s.emitOutcome(EventRescheduled, r, n, outcome)
 }
 
 // archive removes the unfinished run r and writes its finished copy n to the history.
@@ -233,6 +229,14 @@ func (s *runTable) LiveRun(id RunID) *Run {
 		r.hash = s.queues.meters.byKey.Hash(r.KeyID())
 	}
 	return r
+}
+
+// leasedRun returns the run if fence is the fencing token of its current lease, or nil.
+func (s *runTable) leasedRun(id RunID, fence uint64) *Run {
+	if r := s.LiveRun(id); r != nil && r.State == Running && r.Fence == fence {
+		return r
+	}
+	return nil
 }
 
 // Newest reports whether r is still the current version of an unfinished run. r

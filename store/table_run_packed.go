@@ -44,7 +44,7 @@ type packedRun struct {
 }
 
 // zeroRunBytes is the encoded length of a run that has no optional fields.
-var zeroRunBytes = len(appendRun(nil, new(Run)))
+var zeroRunBytes = len(mustEncode(new(Run).MarshalMsg(nil)))
 
 // packable reports whether a pending run can be held in encoded form. Workflows and
 // steps cannot, because encoding would lose their links to the [stepIndex].
@@ -124,7 +124,7 @@ func (t *packedRuns) encodeExtra(r *Run) []byte {
 	}
 	b = binary.LittleEndian.AppendUint32(b, checkpoint.size)
 	b = binary.LittleEndian.AppendUint32(b, checkpoint.checksum)
-	t.buf = appendRun(b, &rest)
+	t.buf = mustEncode(rest.MarshalMsg(b))
 
 	switch {
 	case len(t.buf)-len(b) > zeroRunBytes:
@@ -241,12 +241,6 @@ func decodeExtra(b []byte, r *Run) {
 		}
 	}
 	r.Input, r.Key = nilIfEmpty(slices.Clip(input)), key
-}
-
-func appendRun(b []byte, r *Run) []byte {
-	b, err := r.MarshalMsg(b)
-	checkPacking(err)
-	return b
 }
 
 // checkPacking panics on an error, which is impossible because packed runs never

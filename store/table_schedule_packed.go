@@ -68,12 +68,8 @@ func (t *Trigger) limited() bool { return t.TickClock() == Elapsed && (t.From !=
 type scheduleEncoder struct{ buf, row []byte }
 
 func (p *scheduleEncoder) pack(sc *Schedule) *scheduleEntry {
-	row, err := sc.MarshalMsg(p.buf[:0])
-	if err != nil {
-		panic("store: pack schedule: " + err.Error()) // encoding cannot fail
-	}
-	p.buf = row
-	_, _, n, fields, err := splitScheduleRow(row)
+	p.buf = mustEncode(sc.MarshalMsg(p.buf[:0]))
+	_, _, n, fields, err := splitScheduleRow(p.buf)
 	if err != nil {
 		panic("store: pack schedule: " + err.Error())
 	}

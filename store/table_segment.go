@@ -47,7 +47,7 @@ func (s *historySegmentTable) load(seg *Segment) {
 func (s *historySegmentTable) reorder() {
 	s.order.Init()
 	for _, seg := range slices.SortedFunc(maps.Values(s.segments), func(a, b *Segment) int {
-		return cmp.Or(cmp.Compare(a.Last, b.Last), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
+		return cmp.Or(cmp.Compare(a.Last, b.Last), a.Key().compare(b.Key()))
 	}) {
 		s.elements[seg.Key()] = s.order.PushBack(seg)
 	}
@@ -108,21 +108,19 @@ func (s *historySegmentTable) addRun(r *Run) SegmentKey {
 }
 
 // dropRow subtracts a retried or rewritten run from its history segment's totals.
-func (s *historySegmentTable) dropRow(key SegmentKey, bytes int64) {
-	if seg := s.segments[key]; seg != nil {
-		bytes = min(bytes, seg.Bytes)
-		s.count(seg, -min(1, seg.Rows), -bytes)
-		seg.Rows = max(seg.Rows-1, 0)
-		seg.Bytes -= bytes
-		s.dirtySegments[key] = struct{}{}
+func (s *historySegmentTable) dropRow(key SegmentKey, r *Run) {
+	seg := s.segments[key]
+	if seg == nil {
+		return
 	}
-}
-
-// dropStep subtracts a workflow step from a history segment's totals. Call dropRow too.
-func (s *historySegmentTable) dropStep(key SegmentKey, bytes int64) {
-	if seg := s.segments[key]; seg != nil {
-		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-bytes, 0)
+	rows, bytes := min(1, seg.Rows), min(r.weight(), seg.Bytes)
+	s.count(seg, -rows, -bytes)
+	seg.Rows -= rows
+	seg.Bytes -= bytes
+	if r.Step != nil {
+		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-r.weight(), 0)
 	}
+	s.dirtySegments[key] = struct{}{}
 }
 
 // drop deletes the history segment seg. The workflows listed in parents still need

@@ -93,12 +93,10 @@ func (s *sessionTable) open(o *OpenSession) Result {
 	s.queues.slots += s.byID[id].capacity()
 	s.dirtySessions[id] = struct{}{}
 
-	for _, names := range [][]string{o.Tasks, o.Asks} {
-		for _, name := range names {
-			if _, known := s.tasks[name]; !known {
-				s.tasks[name] = struct{}{}
-				s.dirty.Tasks = append(s.dirty.Tasks, name)
-			}
+	for _, name := range slices.Concat(o.Tasks, o.Asks) {
+		if _, known := s.tasks[name]; !known {
+			s.tasks[name] = struct{}{}
+			s.dirty.Tasks = append(s.dirty.Tasks, name)
 		}
 	}
 
@@ -168,11 +166,7 @@ func (ses *sessionState) acknowledge(ack uint64) {
 			delete(ses.results, seq)
 		}
 	} else {
-		for seq := range ses.results { // order does not matter
-			if seq < ack {
-				delete(ses.results, seq)
-			}
-		}
+		maps.DeleteFunc(ses.results, func(seq uint64, _ Result) bool { return seq < ack })
 	}
 	ses.Acked = ack
 }

@@ -29,8 +29,7 @@ type Group struct {
 
 // GroupOf returns the key under which a run is counted when grouping by these fields.
 func (by Field) GroupOf(r *Run, wall, elapsed int64) (g Group) {
-	g = by.ofSpec(r.Spec)
-	g.Time = by.Time(r.ID.millis())
+	g = by.Of(Group{Time: r.ID.millis(), Task: r.Spec.Task, Queue: r.Spec.Queue, Tenant: r.Spec.Tenant})
 	if by&ByState != 0 {
 		g.State = r.Phase(wall, elapsed)
 	}
@@ -59,10 +58,6 @@ func (by Field) Of(g Group) Group {
 		g.Cause = 0
 	}
 	return g
-}
-
-func (by Field) ofSpec(s *Spec) Group {
-	return by.Of(Group{Task: s.Task, Queue: s.Queue, Tenant: s.Tenant})
 }
 
 // Time truncates a Unix time in ms to the minute for [ByMinute] or the hour for

@@ -15,7 +15,7 @@ import (
 func WriteLive(w io.Writer, img *store.Image) error {
 	l := &snapshotWriter{w: bufio.NewWriterSize(w, 256<<10)}
 	for _, write := range []func() error{
-		func() error { return l.record(Meta, &img.Meta) },
+		func() error { return l.frame(Meta, img.Meta.MarshalMsg) },
 		func() error { return section(l, Arrivals, img.Arrivals) },
 		func() error { return section(l, Queue, img.Queues) },
 		func() error { return section(l, Pace, img.Paces) },
@@ -54,10 +54,6 @@ func (l *snapshotWriter) frame(kind byte, put func([]byte) ([]byte, error)) (err
 	return err
 }
 
-func (l *snapshotWriter) record(kind byte, rec msgp.Marshaler) error {
-	return l.frame(kind, rec.MarshalMsg)
-}
-
 // Bytes returns a body function for [Append] that appends data.
 func Bytes(data []byte) func([]byte) ([]byte, error) {
 	return func(b []byte) ([]byte, error) { return append(b, data...), nil }
@@ -71,7 +67,7 @@ type msgpCodec[T any] interface {
 }
 
 func section[T any, P msgpCodec[T]](l *snapshotWriter, kind byte, all func(func(*T) error) error) error {
-	return all(func(rec *T) error { return l.record(kind, P(rec)) })
+	return all(func(rec *T) error { return l.frame(kind, P(rec).MarshalMsg) })
 }
 
 // ReadLive loads a state snapshot written by [WriteLive], including its end marker.

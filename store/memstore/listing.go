@@ -30,6 +30,23 @@ func (s *Store) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
 	return r, at, nil
 }
 
+// StoredRuns implements [store.RunSource]. Errors: [store.ErrClosed].
+func (s *Store) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.closed {
+		return nil, store.ErrClosed
+	}
+
+	runs := make([]*store.Run, len(ids))
+	for i, id := range ids {
+		if runs[i] = s.db.runs[id]; runs[i] == nil {
+			runs[i], _, _ = s.db.history.newest(store.RunSegment, hourOf(id.Time().UnixMilli()), id)
+		}
+	}
+	return runs, nil
+}
+
 // Runs yields the committed runs, live and finished, that match q, by descending
 // ID. If ctx is done, it ends with ctx.Err(). Cost: O(all runs).
 func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
@@ -90,32 +107,19 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 // in ns, ordered by their last tick. It may also yield later backfilled ticks.
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
-		rows, err := s.ticks(schedule, from, to)
-		if err != nil {
-			yield(nil, err)
-			return
-		}
-
+		rows, closed := s.ticks(schedule, from, to)
 		if newestFirst {
 			slices.Reverse(rows)
 		}
-
-		for _, t := range rows {
-			if !yield(t, nil) {
-				return
-			}
-		}
+		yieldRows(rows, closed, yield)
 	}
 }
 
-func (s *Store) ticks(schedule uint64, from, to int64) (found []*store.Tick, err error) {
+func (s *Store) ticks(schedule uint64, from, to int64) (found []*store.Tick, closed bool) {
 	s.mu.Lock() // between sorts lazily
 	defer s.mu.Unlock()
-	if s.closed {
-		return nil, store.ErrClosed
-	}
-	if from >= to {
-		return nil, nil
+	if s.closed || from >= to {
+		return nil, s.closed
 	}
 
 	for _, period := range s.db.ticks.periods() {
@@ -126,12 +130,12 @@ func (s *Store) ticks(schedule uint64, from, to int64) (found []*store.Tick, err
 		rows := s.db.ticks.between(period, tickKey{schedule: schedule, to: from}, tickKey{schedule: schedule + 1, to: math.MinInt64})
 		for _, t := range rows {
 			if t.From >= to && !t.Backfill {
-				return found, nil
+				return found, false
 			}
 			found = append(found, t)
 		}
 	}
-	return found, nil
+	return found, false
 }
 
 // Versions yields the retained versions of the schedule with this Number, oldest first.
@@ -147,17 +151,8 @@ func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, erro
 		}
 		s.mu.RUnlock()
 
-		if closed {
-			yield(nil, store.ErrClosed)
-			return
-		}
-
 		slices.SortFunc(rows, func(a, b *store.ScheduleVersion) int { return cmp.Compare(a.Version, b.Version) })
-		for _, v := range rows {
-			if !yield(v, nil) {
-				return
-			}
-		}
+		yieldRows(rows, closed, yield)
 	}
 }
 
@@ -172,15 +167,20 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 		rows := slices.Clone(s.db.journal[at:])
 		s.mu.RUnlock()
 
-		if closed {
-			yield(store.PackedEvents{}, store.ErrClosed)
-			return
-		}
+		yieldRows(rows, closed, yield)
+	}
+}
 
-		for _, e := range rows {
-			if !yield(e, nil) {
-				return
-			}
+// yieldRows yields each row, or only [store.ErrClosed] if closed is true.
+func yieldRows[T any](rows []T, closed bool, yield func(T, error) bool) {
+	if closed {
+		var zero T
+		yield(zero, store.ErrClosed)
+		return
+	}
+	for _, row := range rows {
+		if !yield(row, nil) {
+			return
 		}
 	}
 }

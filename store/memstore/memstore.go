@@ -302,19 +302,15 @@ func (k *database) image(deepCopy bool) *store.Image {
 }
 
 func encoded[K comparable, T any, P msgpCodec[T]](recs map[K]P) func(func([]byte) error) error {
-	all := slices.Collect(maps.Values(recs)) // later commits modify the map
+	each := records(recs, false)
 	return func(yield func([]byte) error) error {
 		var buf []byte
-		for _, rec := range all {
-			var err error
-			if buf, err = rec.MarshalMsg(buf[:0]); err != nil {
+		return each(func(rec *T) (err error) {
+			if buf, err = P(rec).MarshalMsg(buf[:0]); err != nil {
 				return err
 			}
-			if err := yield(buf); err != nil {
-				return err
-			}
-		}
-		return nil
+			return yield(buf)
+		})
 	}
 }
 

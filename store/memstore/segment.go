@@ -121,11 +121,9 @@ func (g *historySegmentSet[K, V]) keys() []store.SegmentKey {
 func (g *historySegmentSet[K, V]) periods() []uint32 {
 	var all []uint32
 	for _, at := range g.keys() {
-		if n := len(all); n == 0 || all[n-1] != at.Time {
-			all = append(all, at.Time)
-		}
+		all = append(all, at.Time)
 	}
-	return all
+	return slices.Compact(all)
 }
 
 // newest looks up key in the history of one period, which is an hour number for

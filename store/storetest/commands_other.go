@@ -88,10 +88,7 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 func (g *Generator) pause(s *store.State) store.Command {
 	p := &store.PauseSchedule{ID: g.scheduleID()}
 	sc := s.Schedule(p.ID)
-	if sc == nil || !sc.Paused {
-		p.Paused = true
-		return store.Command{Kind: store.KindPauseSchedule, Pause: p}
-	}
+	p.Paused = sc == nil || !sc.Paused
 	return store.Command{Kind: store.KindPauseSchedule, Pause: p}
 }
 
@@ -132,6 +129,7 @@ func (g *Generator) decide(t *store.TickCommand, sc *store.Schedule) {
 	t.Version, t.Armed = sc.Version, sc.Next
 	now := g.now(sc.Trigger.TickClock())
 	last := max(now-now%sc.Trigger.Every, sc.Next)
+	t.Next = after(sc, max(last, now))
 	if last > sc.Next {
 		t.Spans = []store.DecidedSpan{{From: sc.Next, To: last - sc.Trigger.Every, Outcome: store.TickMissed, Reason: "late"}}
 		if n := (last - sc.Next) / sc.Trigger.Every; n > 1 && g.oneIn(2) {
@@ -143,7 +141,6 @@ func (g *Generator) decide(t *store.TickCommand, sc *store.Schedule) {
 	}
 	if n := len(t.Spans); n == 1 && sc.CatchUp == store.CatchUpAll {
 		t.Waits, t.Spans = []store.Span{{From: t.Spans[0].From, To: last}}, nil
-		t.Next = after(sc, max(last, now))
 		return
 	}
 	t.Nominal, t.Run = last, g.newID(last)
@@ -151,7 +148,6 @@ func (g *Generator) decide(t *store.TickCommand, sc *store.Schedule) {
 		t.Spans = append(t.Spans, store.DecidedSpan{From: last, To: last, Outcome: store.TickSkipped})
 		t.Nominal = 0
 	}
-	t.Next = after(sc, max(last, now))
 }
 
 // start generates a command that starts a schedule's queued run or ticks.
@@ -209,7 +205,7 @@ func (g *Generator) backfill(s *store.State) store.Command {
 
 func (g *Generator) putCalendar() store.Command {
 	p := &store.PutCalendar{Delete: g.oneIn(4)}
-	p.Calendar.Name = []string{"holidays", "works", ""}[g.rng.IntN(3)]
+	p.Calendar.Name = pickOf(g.rng, "holidays", "works", "")
 	p.Calendar.Except = []store.Exclusion{{Days: []int32{int32(g.rng.IntN(3))}}}
 	return store.Command{Kind: store.KindPutCalendar, Calendar: p}
 }
@@ -217,7 +213,7 @@ func (g *Generator) putCalendar() store.Command {
 // putRecord generates a [store.PutRecord] command, usually at the current version.
 func (g *Generator) putRecord(s *store.State) store.Command {
 	p := &store.PutRecord{Delete: g.oneIn(4)}
-	p.Record.Space, p.Record.Key = "notes", []string{"a", "b", ""}[g.rng.IntN(3)]
+	p.Record.Space, p.Record.Key = "notes", pickOf(g.rng, "a", "b", "")
 	if now := s.Record(p.Record.Space, p.Record.Key); now != nil && !g.oneIn(5) {
 		p.Record.Version = now.Version
 	}
@@ -245,7 +241,7 @@ func (g *Generator) rearm(s *store.State) store.Command {
 }
 
 func (g *Generator) putQueue(s *store.State) store.Command {
-	q := &store.Queue{Name: queues[g.rng.IntN(len(queues))], Paused: g.oneIn(6)}
+	q := &store.Queue{Name: pickOf(g.rng, queues...), Paused: g.oneIn(6)}
 	if q.Name == "limited" {
 		q.Limit = uint32(1 + g.rng.IntN(3))
 	}

@@ -47,7 +47,7 @@ func (g *Generator) runIn(s *store.State, in store.RunState) (store.RunID, *stor
 
 func (g *Generator) spec() *store.Spec {
 	spec := &store.Spec{
-		Task: tasks[g.rng.IntN(len(tasks)-1)], Queue: queues[g.rng.IntN(len(queues))], Tenant: "acme",
+		Task: tasks[g.rng.IntN(len(tasks)-1)], Queue: pickOf(g.rng, queues...), Tenant: "acme",
 		Priority: store.Priority(g.rng.IntN(store.NumPriorities)),
 		Retry:    store.Retry{Initial: 1e9, Max: 1e10, Factor: 2, Attempts: uint32(1 + g.rng.IntN(4))},
 	}
@@ -114,7 +114,7 @@ func (g *Generator) newRun() store.NewRun {
 		n.Clock, n.Due = store.Wall, g.wall+g.rng.Int64N(int64(time.Minute))
 	}
 	if g.oneIn(3) {
-		n.Key = []string{"a", "b"}[g.rng.IntN(2)]
+		n.Key = pickOf(g.rng, "a", "b")
 	}
 	if g.oneIn(5) {
 		n.Unique = fmt.Sprintf("key-%d", g.rng.IntN(12))
@@ -126,6 +126,31 @@ func (g *Generator) newRun() store.NewRun {
 		n.Trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 	}
 	return n
+}
+
+func (g *Generator) debounceOrReschedule(s *store.State) store.Command {
+	if g.oneIn(3) {
+		id, _ := g.runIn(s, store.Scheduled)
+		c := &store.Reschedule{ID: id, SetDue: g.oneIn(2), Due: g.rng.Int64N(int64(time.Second)), SetPriority: g.oneIn(2), Priority: store.High}
+		if g.oneIn(2) {
+			c.Queue, _ = pick(g, queues)
+		}
+		return store.Command{Kind: store.KindReschedule, Reschedule: c}
+	}
+
+	c := g.enqueue()
+	spec := g.spec()
+	spec.Task, spec.Queue, spec.AtMostOnce = tasks[0], queues[0], g.oneIn(4) // few scopes, so that keys repeat
+	c.Enqueue.Specs[0], c.Enqueue.SkipDuplicates = spec.Encode(), g.oneIn(2)
+	for i := range c.Enqueue.Runs {
+		if n := &c.Enqueue.Runs[i]; n.Unique == "" {
+			n.Debounce = &store.Debounce{
+				Key: fmt.Sprint(g.rng.IntN(3)), Delay: g.rng.Int64N(2) * int64(time.Second), MaxDelay: g.rng.Int64N(2) * int64(2*time.Second),
+				Relayed: g.oneIn(3), Redelivered: g.oneIn(2), Written: g.rng.Int64N(5), Committed: g.rng.Int64N(5),
+			}
+		}
+	}
+	return c
 }
 
 func (g *Generator) session() uint64 {

@@ -1,7 +1,6 @@
 package storetest
 
 import (
-	"encoding/binary"
 	"fmt"
 	"testing"
 	"time"
@@ -16,11 +15,7 @@ var start = time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)
 
 const hour = 3_600_000 // ms
 
-func runID(at time.Time, n uint64) store.RunID {
-	var entropy [10]byte
-	binary.BigEndian.PutUint64(entropy[2:], n)
-	return store.NewRunID(at, entropy)
-}
+func runID(at time.Time, n uint64) store.RunID { return store.NewRunID(at, store.Entropy(0, n)) }
 
 var someSpec = &store.Spec{Task: "mail.send", Queue: "default", Retry: store.Retry{Initial: 1, Max: 2, Factor: 1, Attempts: 3}}
 
@@ -67,15 +62,6 @@ func addLive(f *store.Flush, r *store.Run) {
 	f.Runs = append(f.Runs, store.ChangedRun{ID: r.ID, Run: r})
 }
 
-func changed(f *store.Flush, id store.RunID) *store.Run {
-	for _, c := range f.Runs {
-		if c.ID == id {
-			return c.Run
-		}
-	}
-	return nil
-}
-
 func addTick(f *store.Flush, schedule uint64, from, to time.Time, part uint32) {
 	day := uint32(max(to.UnixNano(), 0) / int64(24*time.Hour))
 	f.Ticks = append(f.Ticks, store.TickRow{
@@ -84,8 +70,8 @@ func addTick(f *store.Flush, schedule uint64, from, to time.Time, part uint32) {
 	})
 }
 
-// fullFlush adds a run, a schedule and every other kind of stored record to f.
-func fullFlush(f *store.Flush) {
+// fullFlush adds a run, a schedule and every other kind of stored record to f, and returns f.
+func fullFlush(f *store.Flush) *store.Flush {
 	live, final := runID(start, 1), runID(start, 2)
 	addLive(f, liveRun(live, "live"))
 	addFinal(f, finalRun(final, "final"), 0, false)
@@ -103,6 +89,7 @@ func fullFlush(f *store.Flush) {
 	addTick(f, 1, start, start, 0)
 	f.Events = []store.PackedEvents{{Index: f.Meta.Index, Data: []byte("events")}}
 	f.Arrivals[7] = &store.Arrivals{Number: 7, Runs: []store.RunID{live}, Entries: []store.Arrived{{Index: 3, Runs: 1}}}
+	return f
 }
 
 type backendDump struct {

@@ -31,7 +31,6 @@ type Generator struct {
 	rng           *rand.Rand
 	index         uint64
 	wall, elapsed int64
-	skew          int64 // sum of the wall clock steps
 	leapt         int64 // length of the unsettled leap
 
 	ids       []store.RunID // recent IDs, oldest first
@@ -151,11 +150,9 @@ func (g *Generator) advance() {
 	jump := g.rng.Int64N(int64(3 * time.Hour))
 	if g.oneIn(2) {
 		g.wall += jump
-		g.skew += jump
 		return
 	}
 	g.wall -= jump
-	g.skew -= jump
 	g.stepped = true
 }
 
@@ -182,7 +179,7 @@ func (g *Generator) sequence(s *store.State) store.Command {
 	cmd := g.command(s)
 	c.seq++
 	if g.oneIn(4) {
-		cmd.By = &store.Author{Name: []string{"ann", "bob"}[g.rng.IntN(2)], Note: "why"}
+		cmd.By = &store.Author{Name: pickOf(g.rng, "ann", "bob"), Note: "why"}
 		if s.AtLevel(store.Level2) { // mix in routine calls and bulk operations
 			cmd.By.Note, cmd.By.Operation = []string{"", "why"}[c.seq%2], c.seq%3
 		}
@@ -218,7 +215,7 @@ func (g *Generator) command(s *store.State) store.Command {
 	case n < 74:
 		return g.runCommand(store.KindCancel)
 	case n < 76:
-		return g.runCommand([]store.Kind{store.KindRetryNow, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun}[g.rng.IntN(4)])
+		return g.runCommand(pickOf(g.rng, store.KindRetryNow, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun))
 	case n < 77:
 		return g.expire()
 	case n < 80:

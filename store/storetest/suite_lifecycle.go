@@ -16,8 +16,7 @@ import (
 func testBackup(t *testing.T, p Place) {
 	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
-	f := fl.next()
-	fullFlush(f)
+	f := fullFlush(fl.next())
 	commit(t, b, f)
 	want := read(t, b)
 	var copied bytes.Buffer
@@ -50,8 +49,7 @@ func testCorruptBackup(t *testing.T, p Place) {
 	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
-	f := fl.next()
-	fullFlush(f)
+	f := fullFlush(fl.next())
 	commit(t, b, f)
 	want := read(t, b)
 	var copied bytes.Buffer

@@ -13,14 +13,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func showKey(k store.SegmentKey) string { return fmt.Sprint(k) }
-
 func reversed(list []string) []string {
-	var back []string // nil if empty
-	for _, text := range slices.Backward(list) {
-		back = append(back, text)
-	}
-	return back
+	list = slices.Clone(list)
+	slices.Reverse(list)
+	return list
 }
 
 func testRunsByTime(t *testing.T, p Place) {

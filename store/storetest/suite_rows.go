@@ -3,6 +3,7 @@ package storetest
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -32,12 +33,11 @@ func testEmpty(t *testing.T, p Place) {
 func testRoundTrip(t *testing.T, p Place) {
 	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
-	f := fl.next()
-	fullFlush(f)
+	f := fullFlush(fl.next())
 	commit(t, b, f)
 	want := backendDump{
 		Meta: encode(&f.Meta), Configuration: "configuration",
-		Runs:      map[string]string{runID(start, 1).String(): encode(changed(f, runID(start, 1)))},
+		Runs:      map[string]string{runID(start, 1).String(): encode(liveRun(runID(start, 1), "live"))},
 		Schedules: map[string]string{"nightly": encode(f.Schedules["nightly"])},
 		Queues:    map[string]string{"default": encode(f.Queues["default"])},
 		Sessions:  map[string]string{"1": encode(f.Sessions[1])},
@@ -50,13 +50,13 @@ func testRoundTrip(t *testing.T, p Place) {
 			encode(f.Versions[store.VersionKey{Number: 1, Version: 1}]), encode(f.Versions[store.VersionKey{Number: 1, Version: 2}]),
 		},
 		Segments: map[string]string{}, Tasks: map[string]bool{"mail.send": true, "report.build": true},
-		FinalRuns: []string{encode(changed(f, runID(start, 2)))},
+		FinalRuns: []string{encode(finalRun(runID(start, 2), "final"))},
 		Ticks:     []string{encode(&f.Ticks[0].Tick)},
 		Events:    []string{"10 6576656e7473"},
 		LiveRuns:  1, FinalRows: 1, TickRows: 1, JournalFrom: 10, JournalEnd: 10,
 	}
 	for key, seg := range f.Segments {
-		want.Segments[showKey(key)] = encode(seg)
+		want.Segments[fmt.Sprint(key)] = encode(seg)
 	}
 	checkEqual(t, "before a restart", read(t, b), want)
 	b = reopened(t, p, b)
@@ -275,8 +275,7 @@ func testKeys(t *testing.T, p Place) {
 func testRepeatedCommit(t *testing.T, p Place) {
 	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
-	f := fl.next()
-	fullFlush(f)
+	f := fullFlush(fl.next())
 	commit(t, b, f)
 	want := read(t, b)
 	commit(t, b, f)
@@ -304,8 +303,7 @@ func testBehind(t *testing.T, p Place) {
 	var fl writeBatchGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
-	older, newer := fl.next(), fl.next()
-	fullFlush(newer)
+	older, newer := fl.next(), fullFlush(fl.next())
 	commit(t, b, newer)
 	want := read(t, b)
 	if err := b.Commit(older, nil); !errors.Is(err, store.ErrBehind) {

@@ -113,10 +113,10 @@ var mutants = []struct {
 		{"internal/dispatch/limiter.go", `l.queue.Shut = l.queue.Shut.After(lim.elapsed)`, `_ = lim`},
 	}},
 	{"tenant weight is not inherited", tenantOverload, []patch{
-		{"store/model_queue.go", `			q.Weight = o.Weight`, `			q.Weight = 1`},
+		{"store/model_queue.go", `cmp.Or(q.Weight, o.Weight)`, `cmp.Or(q.Weight, 1)`},
 	}},
 	{"tenant quota is not inherited", tenantOverload, []patch{
-		{"store/model_queue.go", `			q.MaxWaiting = o.MaxWaiting`, `			q.MaxWaiting = 0`},
+		{"store/model_queue.go", `cmp.Or(q.MaxWaiting, o.MaxWaiting)`, `cmp.Or(q.MaxWaiting, 0)`},
 	}},
 	{"schedule quota is off by one", tenantOverload, []patch{
 		{"store/apply_schedule.go", `s.schedules.owned[tenant] >= int(limit)`, `s.schedules.owned[tenant] > int(limit)`},
