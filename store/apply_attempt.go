@@ -161,6 +161,8 @@ func (s *attemptCommandHandler) report(session uint64, rep *Report) Code {
 	return OK
 }
 
+// fail records an unsuccessful attempt on n, the copy of run r. It then fails the
+// run if final is true or the run is at-most-once, and otherwise schedules a retry.
 func (s *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = n.more()
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error

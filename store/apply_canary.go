@@ -2,9 +2,12 @@ package store
 
 import "fmt"
 
-// Reverted is the prefix of [ScheduleVersion].Trial for a reverted canary.
+// Reverted starts the recorded outcome ([ScheduleVersion].Trial) of a canary that
+// was rolled back.
 const Reverted = "reverted"
 
+// same reports whether two canaries have the same configuration, ignoring their
+// version, authorship and progress.
 func (c *Canary) same(other *Canary) bool {
 	a, b := *c, *other
 	for _, x := range []*Canary{&a, &b} {
@@ -78,7 +81,7 @@ func (s *scheduleCommandHandler) endCanary(c *EndCanary) Result {
 }
 
 // resolveCanary promotes or discards the schedule's canary, and records the reason
-// (how) in the version history.
+// in the version history.
 func (s *scheduleCommandHandler) resolveCanary(n *Schedule, promote bool, how string) {
 	c := n.Canary
 	s.saveVersion(&ScheduleVersion{

@@ -6,7 +6,6 @@ import "slices"
 // releases them. This file covers their adoption by an ancestor, their failures
 // and retries, and the key that a run holds while they execute.
 
-// maxFailedCleanup limits [Steps].FailedCleanup.
 const maxFailedCleanup = 1000
 
 // Owner returns the workflow run that is responsible for the step, normally its

@@ -22,7 +22,8 @@ func (r *Run) DebounceState() *DebounceState {
 	return r.More.Debounce
 }
 
-// DebouncedBehind returns the run that must finish before r can start, or the zero ID.
+// DebouncedBehind returns the earlier run with the same debounce key that must
+// finish before r can start, or the zero ID.
 func (r *Run) DebouncedBehind() RunID {
 	if d := r.DebounceState(); d != nil {
 		return d.Behind

@@ -232,8 +232,8 @@ type duplicateChecker struct {
 	debounced map[debounceKeyHash]debounceBatchState
 }
 
-// id reports whether run i of the enqueue command has the same ID as an earlier run
-// in that command. Calls must be in ascending order of i.
+// id reports whether run i of the enqueue command has the same ID as an earlier one.
+// Calls must be in ascending order of i.
 func (v *duplicateChecker) id(i int) bool {
 	if v.known == nil {
 		if i == 0 || v.ids[i-1].ID.Compare(v.ids[i].ID) < 0 {

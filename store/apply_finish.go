@@ -67,7 +67,8 @@ func (s *runFinalizer) cancelRun(c *RunCommand, by *Author) Result {
 	return Result{}
 }
 
-// expire finishes the runs whose deadline has passed.
+// expire handles each listed run whose start deadline, total timeout or
+// [StopTimeout] has passed. Expiry is also how a sleep step succeeds.
 func (s *runFinalizer) expire(e *Expire) Result {
 	for _, id := range e.Runs {
 		r := s.runs.LiveRun(id)
@@ -177,7 +178,8 @@ func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
 	}
 }
 
-// finalize moves the run r to the run history, storing its finished copy n.
+// finalize replaces the unfinished run r with n, its finished copy, in the history.
+// It releases r's keys, updates its schedule and starts any continue-as-new run.
 func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = s.meta.Wall, s.meta.Index, PlaceHeld
 	s.passOnRevoked(r, n, outcome)

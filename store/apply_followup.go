@@ -119,8 +119,6 @@ func (s *runFinalizer) notifyParent(n *Run) {
 		f.cleanup = s.stepIndex.compact(f.cleanup, f.liveCleanup)
 	}
 
-	// followed: the step supplies the run's result. failed: a required step did not
-	// succeed. broken: a cleanup step did not succeed.
 	st := parent.Steps()
 	followed := st.Follow == n.ID && n.State == Succeeded
 	failed := n.State != Succeeded && st.Failed == "" && !st.returned() &&

@@ -19,8 +19,9 @@ func SurvivesCancel(steps []NewStep) bool {
 	})
 }
 
-// AcceptsLateSteps reports whether the attempt with the given fencing token may add
-// steps without a lease. It must be the last attempt of a canceled or timed-out run.
+// AcceptsLateSteps reports whether the attempt with the given fencing token may
+// still record workflow steps after losing its lease. Only the last attempt of a
+// canceled or timed-out run may, so that it can register cleanup for its work.
 func (r *Run) AcceptsLateSteps(fence uint64) bool {
 	return fence != 0 && r.Fence == fence && (r.Becomes() == Canceled || r.Becomes() == Failed && r.More != nil && r.More.TimedOut)
 }

@@ -77,7 +77,7 @@ func (s *tickOutcomeRecorder) splitLoose(n *Schedule, t Tick) (rows []Tick) {
 			loose = append(loose, left)
 		}
 
-		// The remainder after t stays loose.
+		// The remainder after t stays provisional.
 		switch {
 		case t.To < l.To:
 			l.From = t.To + 1

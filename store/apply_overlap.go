@@ -16,9 +16,8 @@ const (
 )
 
 // mayStart applies the schedule's overlap policy to a new tick, manual start or
-// retry. The verdict is whether it starts now, waits, replaces the active runs or
-// is skipped. The ID is that of an active run that it overlaps, if any. For starts
-// that are already queued, use [Schedule.Room].
+// retry. blocker is an unfinished run that it overlaps, if any. For starts that are
+// already queued, use [Schedule.Room].
 func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict overlapPolicyDecision) {
 	if !sc.Contended() {
 		return RunID{}, startsNow
@@ -45,7 +44,6 @@ func (sc *Schedule) skipReason() string {
 	return "an earlier run has not ended"
 }
 
-// maxWaiting limits the length of Schedule.Waiting.
 const maxWaiting = 4096
 
 // wait queues the blocked run or ticks w on the schedule, ordered by kind, then arrival.

@@ -15,6 +15,7 @@ type quotaRequest struct {
 	low  bool // some have Low priority
 }
 
+// demands counts the new runs per queue and per tenant.
 func (s *queueTable) demands(specs []*Spec, runs []NewRun) []*quotaRequest {
 	each := make([]int, len(specs))
 	for i := range runs {

@@ -18,11 +18,13 @@ import (
 // waits for its outcome. That is done only where the next run of its key must
 // wait too; see [State.BlocksKey].
 
-// StopTimeout is how long cleanup, or the next run of an ordered or debounce key,
-// waits for a handler that ignores cancellation.
-// It is also how long a step may continue after its run has
-// failed or was canceled, unless a [StepUndo] step needs its result. It is part
-// of the format: replicas must agree on it.
+// StopTimeout is how long the scheduler waits for a handler that ignores
+// cancellation. After that, the workflow's cleanup or the next run with the same
+// ordering or debounce key starts anyway.
+//
+// It also limits how long a step may continue after its workflow has failed or was
+// canceled, unless a compensation step needs its result. Replicas must agree on the
+// value, so it is part of the format.
 const StopTimeout = 10 * time.Minute
 
 type revokedLeaseEntry struct {

@@ -275,9 +275,8 @@ func (s *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 }
 
 // redeclare handles an application declaring a schedule that needs no update. It
-// copies only the declarer's name, generation and declaration from the second
-// argument to sc. If the application has gone back to the active definition, any
-// canary is reverted.
+// records only the application's name, generation and definition hash. If the
+// application has gone back to the active definition, any canary is reverted.
 func (s *scheduleCommandHandler) redeclare(sc, as *Schedule) {
 	n := *sc
 	n.declaredBy(as.App, as.Gen, as.Declared)
@@ -334,7 +333,6 @@ func (s *scheduleCommandHandler) startingSoon(sc *Schedule) (ns uint64) {
 	return ns
 }
 
-// triggerChanged is the reason for the dropped ticks of a replaced trigger.
 const triggerChanged = "the trigger was changed"
 
 // dropQueuedTicks records the queued ticks of schedule n as missed. Manual starts,

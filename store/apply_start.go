@@ -74,7 +74,7 @@ func (s *scheduledRunCreator) start(c *StartCommand) Result {
 	}
 
 	n := *old
-	overQuota := func(tick int64) bool { // a lapsed tick proceeds, so that it is recorded as missed
+	overQuota := func(tick int64) bool { // an expired tick proceeds, so that it is recorded as missed
 		return !c.Wait.Kind.OfRun() && !s.lapsed(old, &c.Wait, tick) && s.checkQuota(old.Spec, old, startsNow) != nil
 	}
 	if overQuota(c.Wait.From) {

@@ -9,7 +9,8 @@ import (
 // idInUse is the reason for a tick whose run ID is taken.
 const idInUse = "its run ID is in use"
 
-// HadExpired is the reason for a tick decided after its run's start deadline.
+// HadExpired is the reason recorded for a tick that was processed too late for its
+// run to meet the start deadline.
 const HadExpired = "it had expired before it could start"
 
 // TooOld is the reason for a tick older than the schedule's MaxAge.
@@ -127,7 +128,7 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 		r.Due += ahead
 	}
 	if verdict == startsLater {
-		n.Skips++ // cleanup that hangs silences the schedule
+		n.Skips++ // so that State.Silenced reports cleanup that hangs
 		s.queueRun(n, r, r.Due)
 	} else {
 		n.Skips = 0 // an earlier run may still be live

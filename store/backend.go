@@ -49,9 +49,9 @@ type Stats struct {
 
 	LiveRuns  int64
 	FinalRuns int64 // finished runs
-	Ticks     int64 // ledger rows; a span is one row
+	Ticks     int64 // tick outcomes; a range of ticks counts once
 
-	JournalFirst uint64 // log index of the oldest journal row, or 0
+	JournalFirst uint64 // log index of the oldest stored event, or 0
 	JournalLast  uint64
 	JournalBytes int64
 }

@@ -94,7 +94,7 @@ func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	return t + min(by, math.MaxInt64-t)
 }
 
-// shiftPast corrects the timestamp of a past event.
+// shiftPast corrects the monotonic timestamp of a past event for the clock jump.
 func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 	for i, s := range c.Over {
 		if t <= s.From {
@@ -104,7 +104,6 @@ func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 	return t
 }
 
-// old reports whether a wall time precedes the clock jump.
 func (c *clockJumpAdjuster) old(wall int64) bool { return wall <= c.Wall }
 
 // A LeapCorrection tracks the adjustment of unfinished runs for overestimated
@@ -130,7 +129,7 @@ func (s *stateMachineContext) CorrectingLeap() bool { return s.meta.Correction !
 func (s *State) correctLeap(p *LeapCorrection) {
 	s.meta.Correction = p
 	c := p.Leap.correction(p.Excess)
-	s.queueTable.meters.correctLeap(c) // before the runs, because replacing one evicts a meter that appears idle
+	s.queueTable.meters.correctLeap(c) // before the runs, because replacing one evicts a rate limiter that appears idle
 	s.uniqueKeyTable.correctLeap(c)
 	s.scheduleTable.correctLeap(c)
 	s.historySegmentTable.correctLeap(c)
@@ -154,7 +153,7 @@ func (s *State) correctRuns() {
 		s.uniqueKeyTable.updateExpiry(n)
 		size, p.Last = size+r.weight(), r.ID
 		if s.runTable.eviction != nil {
-			s.dirty.payloadBytes += decodedRunBytes // the limit on rows only blocks calls
+			s.dirty.payloadBytes += decodedRunBytes // forces a flush; the row limit throttles only client calls
 		}
 	}
 	s.meta.Correction = nil

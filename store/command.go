@@ -13,14 +13,14 @@ var ErrFormat = errors.New("unreadable log entry")
 
 // A Batch is one log entry: a list of commands and their timestamps.
 type Batch struct {
-	Level    uint16    `msg:"l"`
+	Level    uint16    `msg:"l"` // format version of the entry
 	Wall     int64     `msg:"w"` // ns, the proposer's wall clock
 	Elapsed  int64     `msg:"e"` // ns, the proposer's elapsed clock
 	Commands []Command `msg:"c"`
 
 	Leap  LeapNews `msg:"j,omitempty"`
 	False int64    `msg:"f,omitempty"` // ns by which the downtime was overestimated; see [Leap]
-	Known bool     `msg:"k,omitempty"` // Wall is verified; see [Meta.Known]
+	Known bool     `msg:"k,omitempty"` // Wall comes from a synchronized clock; see [Meta].Known
 }
 
 // LeapNews specifies how a log entry affects the estimate of how long the cluster
@@ -76,8 +76,8 @@ const (
 	kindEnd
 )
 
-// A Command is a state change that the leader has admitted. Only the body that
-// matches Kind is set.
+// A Command is one state change in the replicated log. Kind selects the operation,
+// and only the matching argument field is set.
 //
 // Session and Seq deduplicate retries: the state caches the result until a later
 // command acknowledges it, and returns it for any duplicate. Seq is 0 for commands
@@ -261,9 +261,11 @@ type Checkpoint struct {
 	Data  []byte `msg:"d"`
 }
 
-// Yield releases a run's concurrency permit while its handler waits or, with Back,
-// requests it again. Such a request takes precedence over new leases; [Run.Place]
-// shows when it is granted. Yield is idempotent, and is rejected if Fence is stale.
+// Yield is the command that exempts a run from concurrency limits while its handler
+// waits for another run. With Back set, it requests to count again so that the
+// handler can continue. That request takes precedence over new leases, and
+// [Run].Place shows when it is granted. Yield is idempotent, and is rejected if
+// Fence is stale.
 type Yield struct {
 	Run   RunID  `msg:"i"`
 	Fence uint64 `msg:"g"`
@@ -289,7 +291,7 @@ type Expire struct {
 // Schedule, not its tick state. An unchanged definition has no effect.
 type PutSchedule struct {
 	Schedule Schedule `msg:"s"`
-	Next     int64    `msg:"x,omitempty"` // the first tick after the stamped time
+	Next     int64    `msg:"x,omitempty"` // the first tick after the log entry's timestamp
 	Before   int64    `msg:"b,omitempty"` // the tick before Next, where the first period starts; 0 means now
 	Author   string   `msg:"u,omitempty"`
 	Note     string   `msg:"n,omitempty"`
@@ -356,9 +358,9 @@ type TickCommand struct {
 	Reason   string        `msg:"r,omitempty"` // why it fires late
 	Run      RunID         `msg:"i,omitzero"`
 	Delay    int64         `msg:"d,omitempty"` // jitter in ns
-	Limit    int64         `msg:"l,omitempty"` // [RunMore].Limit
+	Limit    int64         `msg:"l,omitempty"` // default attempt timeout in ns; see [RunMore].Limit
 	Before   int64         `msg:"b,omitempty"` // as in [RunNow]
-	Next     int64         `msg:"x,omitempty"`
+	Next     int64         `msg:"x,omitempty"` // the schedule's new next tick; 0 if there is none
 
 	// Calendars is the [State.CalendarsOf] value that the leader used.
 	Calendars uint64 `msg:"c,omitempty"`
@@ -379,9 +381,9 @@ type StartCommand struct {
 // RunNow starts a run of a schedule, manually or for a tick.
 type RunNow struct {
 	Schedule string `msg:"s,omitempty"`
-	Nominal  int64  `msg:"n,omitempty"`
+	Nominal  int64  `msg:"n,omitempty"` // scheduled time in ns; 0 for a manual start
 	Run      RunID  `msg:"i"`
-	Limit    int64  `msg:"l,omitempty"` // [RunMore].Limit, which the leader sets
+	Limit    int64  `msg:"l,omitempty"` // default attempt timeout in ns, set by the leader; see [RunMore].Limit
 	Before   int64  `msg:"b,omitempty"` // start of the run's period, if not [Schedule].Done
 }
 
@@ -414,7 +416,7 @@ type Rearm struct {
 type RearmTick struct {
 	Schedule string `msg:"s"`
 	Version  uint64 `msg:"v"`
-	Armed    int64  `msg:"a"`
+	Armed    int64  `msg:"a"` // expected current value of Schedule.Next
 	Next     int64  `msg:"x,omitempty"`
 
 	// Calendars is the [State.CalendarsOf] value that the leader used.
@@ -453,7 +455,8 @@ type EndSession struct {
 	ID uint64 `msg:"i"`
 }
 
-// Prune drops history segments, expired unique keys and schedule tombstones.
+// Prune is the command that enforces retention. It deletes old run and tick history,
+// expired unique keys and the remaining records of deleted schedules.
 type Prune struct {
 	Segments  []SegmentKey `msg:"s,omitempty"`
 	Schedules []string     `msg:"d,omitempty"` // IDs

@@ -5,16 +5,26 @@
 // writes times, jitter, next ticks and IDs into the commands. States that have
 // applied the same batches have the same [State.Digest].
 //
+// # Terms
+//
+//   - A run is live until it finishes. It then moves to the history, which only the
+//     storage backend holds.
+//   - A fence is the fencing token of a lease, which assigns a run to a worker.
+//   - A tick is one scheduled firing of a schedule, at its nominal time. The next
+//     tick is armed; a processed one is decided. The ledger stores their outcomes.
+//   - A step is a run that belongs to a workflow. Its needs are its dependencies.
+//   - A flush is a batch of changes for the backend. The journal stores the events.
+//   - A level is a version of the log and storage formats.
+//
 // # Immutable records
 //
 // A [Run] or [Schedule] reachable from a State is never modified. A change copies
 // the record, edits the unpublished copy, and publishes it by replacing the
 // pointer. Readers may therefore retain records, and flushes and events share them
-// without copying.
+// without copying. By convention, the copy is named n.
 //
-// A run is live until it finishes; it then moves to the history, which only the
-// backend holds. An idle, durable schedule is packed: it is kept encoded and
-// decoded on demand.
+// Idle schedules and pending runs may be packed once they are on disk: they are
+// kept encoded and decoded on demand.
 //
 // # Clocks
 //

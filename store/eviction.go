@@ -66,8 +66,8 @@ func (e *Eviction) evictableBytes(payload []byte) int {
 	return len(payload)
 }
 
-// savings returns the approximate memory freed by evicting a decoded run. It is 0
-// if the run must stay as it is.
+// savings returns the approximate bytes of memory that evicting r would free, or 0
+// if r cannot be evicted.
 func (e *Eviction) savings(r *Run) int {
 	if e == nil || r.State != Scheduled || r.Spec.Task == Locks {
 		return 0
@@ -141,7 +141,7 @@ func (s *runTable) Spill() error {
 	s.dirty.Runs = nil
 	s.dirty.finished = finishedRunIndex{}
 	for _, c := range changed {
-		// A revived run stays listed, to hide its row in the history.
+		// A retried run stays listed, to hide its row in the history.
 		if _, revived := c.Before(); c.Run != nil && !revived && s.eviction.savings(c.Run) > 0 {
 			if err := s.eviction.spill(c.Run); err != nil {
 				return err

@@ -36,8 +36,8 @@ func (e *LevelError) Error() string {
 // Unwrap returns [ErrFormatLevel].
 func (e *LevelError) Unwrap() error { return ErrFormatLevel }
 
-// AtLevel reports whether the given format level is active. Once true, it
-// stays true.
+// AtLevel reports whether the cluster has upgraded its data format to at least the
+// given version, such as [Level2]. Once true, it stays true.
 func (s *stateMachineContext) AtLevel(level uint16) bool { return s.meta.Level >= level }
 
 // A versionGatedFeature is a command kind or field that was added after [Level1].

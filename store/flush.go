@@ -16,17 +16,17 @@ type Flush struct {
 	Queues    map[string]*Queue
 	Sessions  map[uint64]*Session             // nil: deleted
 	Uniques   map[string]*Unique              // nil: free
-	Paces     map[string]*Rated               // nil: deleted
+	Paces     map[string]*Rated               // rate limiter states; nil: deleted
 	Calendars map[string]*Calendar            // nil: deleted
 	Records   map[string]*Record              // nil: deleted
 	Versions  map[VersionKey]*ScheduleVersion // nil: deleted
 	Tasks     []string                        // newly registered
 	Segments  map[SegmentKey]*Segment         // nil: deleted
-	Arrivals  map[uint64]*Arrivals            // by number; nil: deleted
+	Arrivals  map[uint64]*Arrivals            // pages of recent run IDs, by page number; nil: deleted
 	Dropped   []SegmentKey                    // dropped in order, before this flush's rows are added
 	Keeps     map[SegmentKey]*Keep            // rows to retain, by dropped segment
 	Ticks     []TickRow                       // in decision order
-	Events    []PackedEvents                  // one row of the journal per entry
+	Events    []PackedEvents                  // one element per log entry that emitted events
 
 	finished finishedRunIndex          // index of Runs
 	runsHint int                       // initial capacity of Runs
@@ -81,12 +81,12 @@ type PackedEvents struct {
 // Meta holds the state's log position, clocks, counters and cluster metadata.
 type Meta struct {
 	Format   uint16 `msg:"f"` // format level required to read the state; 0 if nothing was committed
-	Level    uint16 `msg:"l"`
+	Level    uint16 `msg:"l"` // the cluster's active format level
 	Index    uint64 `msg:"i"` // last applied log index
 	Term     uint64 `msg:"t"` // its term
 	Elapsed  int64  `msg:"e"`
 	Wall     int64  `msg:"w"`
-	Fence    uint64 `msg:"g"`           // last assigned fence
+	Fence    uint64 `msg:"g"`           // last assigned fencing token
 	Session  uint64 `msg:"s"`           // last assigned session ID
 	Schedule uint64 `msg:"c"`           // last assigned schedule number
 	Record   uint64 `msg:"d,omitempty"` // last assigned record version
@@ -97,9 +97,9 @@ type Meta struct {
 	Correction *LeapCorrection `msg:"jc,omitempty"` // nil unless one is in progress; immutable; level 2
 
 	Named     uint64 `msg:"r,omitempty"` // last index that enqueued caller-chosen IDs
-	Forgotten uint64 `msg:"b,omitempty"` // index up to which [Arrivals] were evicted
+	Forgotten uint64 `msg:"b,omitempty"` // log index up to which recent run IDs ([Arrivals]) were discarded
 
-	// Pruned is the end, in ns, of the latest day with pruned ledger rows. An
+	// Pruned is the end, in ns, of the latest day with pruned tick history. An
 	// earlier tick may have run even if it has no row.
 	Pruned int64 `msg:"p,omitempty"`
 	// Dropped is the latest write time, in ns elapsed, of any pruned run segment.
@@ -176,7 +176,6 @@ func (s *State) Flushed(f *Flush) {
 	s.scheduleTable.installPacked(f)
 }
 
-// maxRunsHint limits the preallocation of Flush.Runs.
 const maxRunsHint = 1 << 17
 
 func newFlush(runs int) *Flush {

@@ -30,7 +30,6 @@ type EventRecord struct {
 // journalVersion is the first byte of a packed row.
 const journalVersion = 1
 
-// packEvents encodes the events of one log entry for storage.
 func packEvents(wall int64, events []Event) []byte {
 	b := make([]byte, 0, 16+len(events)*32)
 	b = append(b, journalVersion)

@@ -174,7 +174,6 @@ func (s legacyCommandHandler) abort(r *Run, state RunState, outcome Outcome, rea
 	s.finish(r, &n, outcome)
 }
 
-// finish moves the run r to the run history, storing its finished copy n.
 func (s legacyCommandHandler) finish(r, n *Run, outcome Outcome) {
 	n.Finished = s.meta.Wall
 	s.runTable.archive(r, n, s.historySegmentTable.addRow(RunSegment, n.ID.hour(), n.weight()))

@@ -64,13 +64,13 @@ func (a *Author) Check() error {
 // maxNote limits a note, in bytes. Every schedule version stores one.
 const maxNote = 1 << 10
 
-// A Change is a row of the audit log: an action that was performed or denied.
+// A Change is an audit log entry. It records who performed, or was denied, an action.
 type Change struct {
 	Author  Author `msg:"a"`
 	Action  string `msg:"o"` // such as "cancel" or "pause schedule"
 	Target  string `msg:"t"` // ID or name of the first affected object
 	Detail  string `msg:"d,omitempty"`
-	Refused bool   `msg:"r,omitempty"`
+	Refused bool   `msg:"r,omitempty"` // the action was denied
 
 	Count uint32 `msg:"c"`           // affected objects, or denials
 	At    int64  `msg:"w"`           // ns wall, first occurrence
@@ -98,9 +98,9 @@ const (
 	auditMergeWindow = int64(time.Minute)
 )
 
-// continues reports whether the audit record n can be merged into the given earlier
-// record. They must have the same author and action and be close in time. Their
-// targets may differ.
+// continues reports whether the audit entry n can be merged into an earlier one.
+// They must have the same author and action and be close in time. Unless it is a
+// denial, n must have no Detail. Their targets may differ.
 func (n *Change) continues(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&

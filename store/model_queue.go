@@ -33,7 +33,7 @@ type Queue struct {
 	MaxActive    uint32  `msg:"ma,omitempty"` // maximum runs that have started and not finished
 	KeyMaxActive uint32  `msg:"ka,omitempty"` // the same per key
 	KeyBreaker   Breaker `msg:"kb,omitzero"`  // circuit breaker per key
-	StrictRate   bool    `msg:"sr,omitempty"` // see [Queue.RefundsStart]
+	StrictRate   bool    `msg:"sr,omitempty"` // crashed and interrupted attempts still count against rate limits
 
 	// Tenants only.
 	Like   string `msg:"lk,omitempty"` // tenant from which zero limits are inherited
@@ -42,16 +42,17 @@ type Queue struct {
 	// Quotas. MaxSchedules and Calls apply only to tenants.
 	MaxWaiting   uint32 `msg:"mw,omitempty"` // pending runs
 	MaxSchedules uint32 `msg:"ms,omitempty"`
-	Calls        Rate   `msg:"cl,omitzero"` // enqueued runs and schedule updates
+	Calls        Rate   `msg:"cl,omitzero"` // rate limit on enqueued runs and schedule updates
 
 	App      string `msg:"a,omitempty"` // the application that declared it last
 	Gen      uint64 `msg:"g,omitempty"` // application generation
-	Declared uint64 `msg:"d,omitempty"` // [Queue.sum] of the last declaration; 0 if there was none
+	Declared uint64 `msg:"d,omitempty"` // hash of the settings last declared in code; 0 if there were none
 }
 
-// Locks is the task, queue and tenant of the runs that represent application locks.
-// Their key is the lock name, and KeyLimit is always 1. [AnyTenant] limits do not
-// apply, because other runs may be waiting for a lock holder.
+// Locks is the reserved task, queue and tenant name for distributed locks. Each lock
+// request is a run whose concurrency key is the lock name, and the queue allows one
+// run per key. Default tenant limits ([AnyTenant]) do not apply, because other runs
+// may be waiting for a lock holder.
 const Locks = "scheduler.locks"
 
 // NewQueue returns a queue with the default configuration.
@@ -66,10 +67,11 @@ func NewQueue(name string) Queue {
 // AnyTenant is the tenant whose limits are the defaults for all others.
 const AnyTenant = "*"
 
-// TenantQueue returns the reserved queue name that represents a tenant.
+// TenantQueue returns the reserved queue name under which a tenant's limits are stored.
 func TenantQueue(tenant string) string { return "\x00" + tenant }
 
-// OfTenant returns the tenant that q represents, if any.
+// OfTenant reports whether q configures a tenant rather than a queue, and if so
+// returns the tenant's name.
 func (q *Queue) OfTenant() (tenant string, is bool) { return strings.CutPrefix(q.Name, "\x00") }
 
 // As returns the tenant configuration q with defaults applied. others holds the
@@ -115,7 +117,8 @@ func (q *Queue) configure(as *Queue) {
 }
 
 // RefundsStart reports whether an attempt with outcome o gets its rate limit tokens
-// back. With StrictRate, crashed and interrupted attempts do not.
+// back; see [Outcome.ReturnsStart]. If the queue has StrictRate set, crashed and
+// interrupted attempts do not.
 func (q *Queue) RefundsStart(o Outcome) bool {
 	return o.ReturnsStart() && (!q.StrictRate || !o.abandoned())
 }
@@ -187,7 +190,8 @@ func (r Rate) Opens(next int64) int64 {
 	return next - int64(ahead)
 }
 
-// Room returns how many runs may start at time now. See [Rate.Opens] for next and units.
+// Room returns how many runs the rate limit allows to start at monotonic time now,
+// in ns. next is the limiter's state, as for [Rate.Opens].
 func (r Rate) Room(next, now int64) int { return r.RoomUntil(next, now, now) }
 
 // RoomUntil is like [Rate.Room], but counts the starts allowed from now until end.
@@ -255,8 +259,8 @@ func (s Shut) After(now int64) Shut {
 
 // Rated is the stored state of a queue's, key's or tenant's rate limiter.
 type Rated struct {
-	Key  string `msg:"k"` // see [KeyID.Name]
-	Next int64  `msg:"n"` // see [Rate.Opens]
+	Key  string `msg:"k"` // identifies the limiter; see [KeyID.Name]
+	Next int64  `msg:"n"` // ns elapsed at which the token bucket is full again; see [Rate.Opens]
 
 	// Excess is how long after Next, in ns, past starts would still count under a
 	// higher Burst. It is nonzero only after Burst was lowered, and matters only if

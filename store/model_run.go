@@ -47,10 +47,10 @@ func enumName[E ~uint8](names []string, value E) string {
 // Final reports whether a run in this state has finished.
 func (s RunState) Final() bool { return s >= Succeeded && s != Blocked }
 
-// Never is the due time of a run that waits for something other than time.
+// Never is the due time of a blocked run, such as one that waits for another run.
 const Never = math.MaxInt64
 
-// Clock names the clock that a due time is counted on.
+// Clock specifies whether a timestamp is monotonic or wall-clock time.
 type Clock uint8
 
 // The clocks.
@@ -79,17 +79,17 @@ type Run struct {
 	Input []byte   `msg:"n,omitempty"`
 	State RunState `msg:"s,omitempty"` // Scheduled, Running or a final state
 	Clock Clock    `msg:"k,omitempty"` // the clock of Due
-	Place RunPlace `msg:"q,omitempty"` // while State is Running
-	Asked bool     `msg:"h,omitempty"` // the handler or worker chose Due, so a schedule tick does not move it up
+	Place RunPlace `msg:"q,omitempty"` // whether a Running run counts against concurrency limits
+	Asked bool     `msg:"h,omitempty"` // a handler, worker or caller chose Due, so a schedule tick does not make it earlier
 
-	window uint32 // number of the flush that first covers it; like listed, it fills padding
+	window uint32 // number of the first flush that writes the run; placed here to fill padding
 
 	Due      int64 `msg:"d"`           // ns on Clock; [Never] while blocked by its schedule or steps
 	Created  int64 `msg:"c"`           // ns wall
 	Started  int64 `msg:"b,omitempty"` // ns wall, of the last attempt that reported
 	Finished int64 `msg:"f,omitempty"` // ns wall, once final
 
-	Fence   uint64 `msg:"g,omitempty"`  // of the current or last lease
+	Fence   uint64 `msg:"g,omitempty"`  // fencing token of the current or last lease
 	Session uint64 `msg:"w,omitempty"`  // holder of the current or last lease
 	Worker  string `msg:"wk,omitempty"` // node or remote worker name of Session; level 2
 	Attempt uint32 `msg:"a,omitempty"`  // leases granted so far, excluding those released unstarted
@@ -99,15 +99,15 @@ type Run struct {
 	Interrupts uint32 `msg:"y,omitempty"` // since the last checkpoint: deploys, preemptions, and workers lost while the handler waited
 	Snoozes    uint32 `msg:"z,omitempty"`
 
-	listed uint32 // number of the flush that holds it at Runs[slot]
+	listed uint32 // number of the last flush that writes the run; placed here to fill padding
 
 	Index uint64 `msg:"l,omitempty"` // log index at which it finished
 
-	Key  string   `msg:"ky,omitempty"` // see [Queue].KeyLimit
+	Key  string   `msg:"ky,omitempty"` // concurrency key, for per-key limits and ordering
 	Step *Step    `msg:"t,omitempty"`  // nil unless the run is a step
-	More *RunMore `msg:"m,omitempty"`
+	More *RunMore `msg:"m,omitempty"`  // nil if the run needs none of these fields
 
-	slot uint32 // see listed
+	slot uint32 // index in Flush.Runs of the flush numbered lastFlush
 	hash uint32 // cached hash of Key in [rateAndConcurrencyTable]
 
 	inputRef, checkpointRef payloadRef // valid while the payload is evicted; see [Run.Evicted]
@@ -124,12 +124,12 @@ type RunMore struct {
 
 	Schedule string `msg:"s,omitempty"`  // ID of the schedule that created it
 	Version  uint64 `msg:"v,omitempty"`  // schedule version
-	Nominal  int64  `msg:"t,omitempty"`  // the tick's nominal time, ns
+	Nominal  int64  `msg:"t,omitempty"`  // scheduled time in ns on the trigger's clock; 0 for a manual start
 	Late     bool   `msg:"lt,omitempty"` // created by a catch-up tick
-	Since    int64  `msg:"b,omitempty"`  // start of its period, ns: Schedule.Done or the previous tick; 0 if unknown
+	Since    int64  `msg:"b,omitempty"`  // start of the time range to process, ns: Schedule.Done or the previous tick; 0 if unknown
 	Limit    int64  `msg:"l,omitempty"`  // attempt timeout in ns if the spec has none; 0 = no limit
 
-	Failing uint32 `msg:"fl,omitempty"` // once final: Schedule.Failing, counting this run
+	Failing uint32 `msg:"fl,omitempty"` // once final: its schedule's consecutive failures, including this run if it failed
 
 	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span
 
@@ -167,7 +167,7 @@ type DebounceState struct {
 	Behind RunID  `msg:"b,omitzero"` // the key's started run; while it is set, Run.Due is [Never]
 }
 
-// maxAttemptsKept bounds the attempts recorded on a run's row.
+// maxAttemptsKept is the number of unsuccessful attempts that a run's record retains.
 const maxAttemptsKept = 10
 
 // An Attempt is one try of a run by one worker under one lease.
@@ -275,7 +275,7 @@ func (r *Run) FailedAttempts() int64 {
 	return int64(r.More.FailedAttempts)
 }
 
-// lastAttempt returns the last attempt that did not succeed, nil if there is none.
+// lastAttempt returns the last attempt that did not succeed, or nil.
 func (r *Run) lastAttempt() *Attempt {
 	if r.More == nil || len(r.More.Attempts) == 0 {
 		return nil
@@ -283,8 +283,8 @@ func (r *Run) lastAttempt() *Attempt {
 	return &r.More.Attempts[len(r.More.Attempts)-1]
 }
 
-// weight approximates the bytes the run takes on disk. It is part of the replicated
-// accounting, so it depends on nothing but the run's fields.
+// weight approximates the bytes that the run takes on disk. All replicas must
+// compute the same value, so it depends only on the run's fields.
 func (r *Run) weight() int64 {
 	n := 128 + r.PayloadBytes() + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {

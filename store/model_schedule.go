@@ -29,8 +29,8 @@ type Trigger struct {
 	Zone    string      `msg:"z,omitempty"` // IANA name; "" is UTC
 	Dialect uint32      `msg:"d,omitempty"` // cron syntax that Expr may use
 	Version uint32      `msg:"v,omitempty"` // version of the dialect's semantics
-	DST     uint8       `msg:"s,omitempty"`
-	HashKey string      `msg:"h,omitempty"` // identity for H and jitter; "" is the schedule's ID
+	DST     uint8       `msg:"s,omitempty"` // policy for daylight saving time transitions
+	HashKey string      `msg:"h,omitempty"` // seeds jitter and the H cron syntax; "" is the schedule's ID
 
 	After  []string `msg:"a,omitempty"` // IDs of schedules, sorted
 	Every  int64    `msg:"i,omitempty"` // ns
@@ -53,13 +53,13 @@ func (t *Trigger) TickClock() Clock {
 	return Wall
 }
 
-// Uses reports whether the trigger excludes the named calendar.
+// Uses reports whether the trigger skips the times in the named calendar.
 func (t *Trigger) Uses(calendar string) bool {
 	return slices.ContainsFunc(t.Except, func(x Exclusion) bool { return x.Calendar == calendar })
 }
 
-// An Exclusion is a set of times in which a trigger has no ticks. The times are given
-// by one of Days, Spans, ICS and Calendar, or by Expr and Length.
+// An Exclusion is a set of times at which a schedule must not fire. The times are
+// given by one of Days, Spans, ICS and Calendar, or by Expr and Length.
 type Exclusion struct {
 	Days     []int32 `msg:"d,omitempty"` // whole days in the trigger's zone, counted from 1970-01-01, sorted
 	Spans    []Span  `msg:"s,omitempty"` // ns wall, To not included, sorted
@@ -83,7 +83,7 @@ func storesExclusion(matches func(Exclusion) bool) func(*Command) bool {
 	}
 }
 
-// A Calendar is a named set of times, kept in the cluster for triggers to exclude.
+// A Calendar is a named set of times, such as holidays, that schedules can skip.
 type Calendar struct {
 	Name    string      `msg:"n"`
 	Version uint64      `msg:"v"`           // incremented by every change
@@ -130,15 +130,15 @@ type Schedule struct {
 	Overlap   Overlap `msg:"o,omitempty"`
 	CatchUp   CatchUp `msg:"c,omitempty"`
 	MaxAge    int64   `msg:"a,omitempty"`  // ns; older ticks never run; 0 = no limit
-	QueueMax  uint32  `msg:"ql,omitempty"` // OverlapQueue
-	MaxCount  uint32  `msg:"mc,omitempty"` // CatchUpAll: 0 = no limit
+	QueueMax  uint32  `msg:"ql,omitempty"` // maximum queued starts under OverlapQueue
+	MaxCount  uint32  `msg:"mc,omitempty"` // maximum missed ticks that CatchUpAll runs; 0 = no limit
 	Pace      int64   `msg:"pc,omitempty"` // ns between catch-up starts
 	MaxRuns   uint64  `msg:"mr,omitempty"` // limit on Fired; 0 = no limit
 	Paused    bool    `msg:"z,omitempty"`
 	PausedAt  int64   `msg:"w,omitempty"`  // ns wall
 	App       string  `msg:"y,omitempty"`  // the application that declares it
 	Gen       uint64  `msg:"g,omitempty"`  // generation of that application
-	Declared  uint64  `msg:"dc,omitempty"` // the last PutSchedule.Declared; 0: it was never declared
+	Declared  uint64  `msg:"dc,omitempty"` // hash of the definition last declared in code; 0 if there was none
 	CreatedAt int64   `msg:"b"`            // ns wall
 	ChangedAt int64   `msg:"h"`            // ns wall
 	Deleted   int64   `msg:"e,omitempty"`  // ns elapsed; nonzero marks a tombstone
@@ -147,9 +147,9 @@ type Schedule struct {
 	// there is none. Processing must start with this tick.
 	Next int64 `msg:"x,omitempty"`
 
-	// Decided holds the spans of the trigger's clock in which every tick has an
-	// outcome. The last one grows; others result from clock steps, trigger changes
-	// and backfills.
+	// Decided holds the time ranges, on the trigger's clock, whose ticks have been
+	// processed and must not fire again. The last one grows; others result from
+	// clock steps, trigger changes and backfills.
 	Decided []Span `msg:"s,omitempty"`
 
 	// Loose holds the latest provisional outcomes, of missed or merged ticks, in
@@ -203,8 +203,9 @@ type Schedule struct {
 	Backfills uint64 `msg:"bf,omitempty"`
 }
 
-// Jitter returns the start delay of a tick in ns. It depends only on the schedule's
-// hash key and the tick.
+// Jitter returns the pseudorandom delay, in ns, for the run scheduled at time tick.
+// It depends only on that time, the maximum jitter, and the schedule's ID or
+// Trigger.HashKey.
 func (sc *Schedule) Jitter(tick int64) int64 {
 	if sc.Trigger.Jitter <= 0 {
 		return 0
@@ -218,9 +219,9 @@ func (sc *Schedule) Jitter(tick int64) int64 {
 // are tracked separately. The record is restored if the schedule switches back, so
 // that no tick runs twice.
 type Decided struct {
-	Ledger uint64 `msg:"l"`
-	Spans  []Span `msg:"s,omitempty"`
-	Loose  []Tick `msg:"q,omitempty"`
+	Ledger uint64 `msg:"l"`           // ID of the tick history
+	Spans  []Span `msg:"s,omitempty"` // see [Schedule].Decided
+	Loose  []Tick `msg:"q,omitempty"` // see [Schedule].Loose
 }
 
 // Ledgers returns the IDs of the schedule's tick histories. A schedule keeps one
@@ -315,7 +316,8 @@ type EarlierTrigger struct {
 	Trigger Trigger `msg:"t"`
 }
 
-// TriggerOf returns the trigger that generates the queued ticks w.
+// TriggerOf returns the trigger that defines the times of the queued ticks w. It
+// differs from sc.Trigger if the schedule was edited after they were queued.
 func (sc *Schedule) TriggerOf(w *Wait) *Trigger {
 	for i := range sc.Earlier {
 		if sc.Earlier[i].Since == w.Since {
@@ -331,8 +333,8 @@ func (sc *Schedule) uses(calendar string) bool {
 		slices.ContainsFunc(sc.Earlier, func(t EarlierTrigger) bool { return t.Trigger.Uses(calendar) })
 }
 
-// MaxMadeUp is the number of live runs at which an OverlapAllow schedule stops
-// starting catch-up and backfill ticks.
+// MaxMadeUp limits the concurrency of catch-up and backfill runs. A schedule that
+// allows overlap starts no more of them while it has this many unfinished runs.
 const MaxMadeUp = 64
 
 // Room returns how many of the schedule's queued runs or ticks may start now. A
@@ -349,7 +351,8 @@ func (sc *Schedule) Room() int {
 	return 1
 }
 
-// Contended reports whether a tick due now would be subject to the overlap policy.
+// Contended reports whether the schedule forbids overlapping runs and already has
+// one that is unfinished or queued.
 func (sc *Schedule) Contended() bool {
 	return sc.Overlap != OverlapAllow && (len(sc.Live) > 0 || sc.queued() > 0)
 }
@@ -390,18 +393,18 @@ type Span struct {
 // IsZero reports whether s is the zero Span.
 func (s Span) IsZero() bool { return s == Span{} }
 
-// TickOutcome is the recorded outcome of a tick.
+// TickOutcome records whether a schedule ran at one of its scheduled times, or why not.
 type TickOutcome uint8
 
 // The tick outcomes. The zero value is no outcome.
 const (
-	_ TickOutcome = iota
-	TickRan
-	TickSkipped
-	TickMerged
-	TickMissed
-	TickPaused
-	TickBlocked
+	_           TickOutcome = iota
+	TickRan                 // a run was created
+	TickSkipped             // the overlap policy rejected it
+	TickMerged              // a pending run or a later tick covers it
+	TickMissed              // it was too late to run, or its schedule changed or ended first
+	TickPaused              // the schedule was paused
+	TickBlocked             // its run could not be created, for example because of a quota
 )
 
 var tickOutcomeNames = [...]string{"", "ran", "skipped", "merged", "missed", "paused", "blocked"}
@@ -411,7 +414,7 @@ func (o TickOutcome) String() string { return enumName(tickOutcomeNames[:], o) }
 
 // A Tick records the outcome of one schedule tick, or of a range with the same outcome.
 type Tick struct {
-	Schedule uint64      `msg:"s"` // the schedule's Number
+	Schedule uint64      `msg:"s"` // ID of the tick history, usually the schedule's Number; see [Schedule.Ledgers]
 	Version  uint64      `msg:"v"`
 	From     int64       `msg:"f"` // nominal time of the first tick, ns on the trigger's clock
 	To       int64       `msg:"t"` // nominal time of the last; equal to From for a single tick
@@ -421,41 +424,43 @@ type Tick struct {
 	Decided  int64       `msg:"d"`           // ns wall at which the outcome was recorded
 	Index    uint64      `msg:"x"`           // log index at which it was recorded
 	Backfill bool        `msg:"b,omitempty"` // a backfill row, stored alongside the original outcome
-	Late     int64       `msg:"l,omitempty"`
+	Late     int64       `msg:"l,omitempty"` // ns from the scheduled time until the run was created
 }
 
-// LetGo reports whether the outcome is provisional: the ticks did not run, and may
-// still fire if the clock is set back. A tick merged into an existing run is final.
+// LetGo reports whether the ticks were dropped without getting a run. Such an
+// outcome is provisional: they may still fire if the clock is set back. A tick that
+// was merged into an existing run is final.
 func (t *Tick) LetGo() bool {
 	return t.Outcome == TickMissed || t.Outcome == TickMerged && t.Run.IsZero()
 }
 
-// Session is a node or worker that proposes commands or holds leases.
+// A Session is the registration of one node or worker process. It identifies the
+// holder of leases, and caches command results so that retries are idempotent.
 type Session struct {
 	ID    uint64   `msg:"i"`
 	Node  string   `msg:"n"`
 	Tasks []string `msg:"t,omitempty"`  // tasks it has handlers for; immutable
 	Slots uint32   `msg:"c,omitempty"`  // concurrency
-	Packs bool     `msg:"pk,omitempty"` // see [OpenSession]
+	Packs bool     `msg:"pk,omitempty"` // has batch handlers, which execute many runs per slot
 	App   string   `msg:"y,omitempty"`  // application name
 	Gen   uint64   `msg:"g,omitempty"`  // application generation
 
 	Labels    []Pair `msg:"lb,omitempty"` // see [OpenSession]; immutable, like Resources
 	Resources []Use  `msg:"rs,omitempty"`
 
-	Opened  int64  `msg:"o"` // ns elapsed
-	Seen    int64  `msg:"s"` // ns elapsed of its last command
-	Acked   uint64 `msg:"a"` // results with a lower Seq were discarded
-	Ended   bool   `msg:"e,omitempty"`
+	Opened  int64  `msg:"o"`           // ns elapsed
+	Seen    int64  `msg:"s"`           // ns elapsed of its last command
+	Acked   uint64 `msg:"a"`           // results with a lower Seq were discarded
+	Ended   bool   `msg:"e,omitempty"` // superseded, or its node was removed; its commands are rejected
 	Stops   bool   `msg:"p,omitempty"` // its worker is stopping: it gets no more leases
 	Results []Kept `msg:"r,omitempty"`
 
-	Worker   bool   `msg:"w,omitempty"` // see [OpenSession] for these three
-	Process  uint64 `msg:"k,omitempty"`
-	Patience int64  `msg:"z,omitempty"`
+	Worker   bool   `msg:"w,omitempty"` // a remote worker, whose name is in Node
+	Process  uint64 `msg:"k,omitempty"` // identifies the remote worker's process
+	Patience int64  `msg:"z,omitempty"` // ns for which a remote worker's leases survive a disconnect
 }
 
-// Kept is a command's result, cached for deduplication.
+// Kept is a command's cached result, which is returned if the command is sent again.
 type Kept struct {
 	Seq    uint64 `msg:"q"`
 	Result Result `msg:"r"`
@@ -466,7 +471,7 @@ type Kept struct {
 type Segment struct {
 	Kind  SegmentKind `msg:"k"`
 	Time  uint32      `msg:"t"` // hours (runs) or days (ticks) since the Unix epoch
-	Part  uint32      `msg:"p"`
+	Part  uint32      `msg:"p"` // distinguishes the segments of one hour or day
 	Rows  int64       `msg:"n"`
 	Bytes int64       `msg:"b"`
 	Last  int64       `msg:"l"` // ns elapsed at which its last row was added
@@ -476,7 +481,7 @@ type Segment struct {
 	Steps     int64 `msg:"s,omitempty"`
 	StepBytes int64 `msg:"v,omitempty"`
 
-	Torn bool `msg:"x,omitempty"` // steps of its runs may have been dropped with another part
+	Torn bool `msg:"x,omitempty"` // retention may have deleted steps of its workflows, so they cannot be retried
 }
 
 // SegmentKind specifies whether a history [Segment] holds runs or schedule ticks.
@@ -508,6 +513,6 @@ func (s *Segment) Key() SegmentKey { return SegmentKey{s.Kind, s.Time, s.Part} }
 // tickDay is the duration of a tick segment, in ns.
 const tickDay = int64(86_400e9)
 
-// SegmentRows is the row count at which a segment starts a new part, so that retention can
-// prune within a busy hour.
+// SegmentRows is the maximum number of rows in a history [Segment]. A busy hour is
+// split into several segments, so that retention can delete part of it.
 const SegmentRows = 1 << 20

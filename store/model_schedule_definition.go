@@ -39,7 +39,7 @@ func (sc *Schedule) canaryDefinition() *Schedule {
 	return def
 }
 
-// Stands reports whether def is the active or the canary definition of sc.
+// Stands reports whether def equals the schedule's current definition or its canary's.
 func (sc *Schedule) Stands(def *Schedule) bool {
 	return SameDefinition(sc, def) || sc.Canary != nil && SameDefinition(sc.canaryDefinition(), def)
 }

@@ -37,7 +37,7 @@ func (p Priority) String() string { return enumName(priorityNames[:], p) }
 // MarshalText implements [encoding.TextMarshaler].
 func (p Priority) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 
-// Unlimited as a number of attempts retries handler errors forever.
+// Unlimited means no limit when used as a number of attempts or as a tenant's limit.
 const Unlimited = math.MaxInt32
 
 // A Spec holds a run's options: everything except its ID, input and due time. Runs
@@ -47,9 +47,9 @@ type Spec struct {
 	Task     string
 	Queue    string
 	Tenant   string
-	Key      string // for scheduled runs; others set [Run].Key
+	Key      string // concurrency key of scheduled runs; others set [Run].Key
 	Priority Priority
-	Within   int64 // ns until aging reaches Critical; 0 means 30 s per class
+	Within   int64 // ns of waiting until the priority has risen to Critical; 0 means 30 s per class
 
 	Exclusive   bool // a disconnected attempt stops before another may start
 	Preemptible bool // a Critical run may take its slot
@@ -133,8 +133,8 @@ const SessionLabel = "scheduler.session"
 // needs format level 2.
 const BroadcastLabel = "scheduler.broadcast"
 
-// VersionLabel is the worker label for its release. It defaults to the application
-// generation.
+// VersionLabel is the worker label that holds the application's version. It defaults
+// to the application generation, [Session].Gen.
 const VersionLabel = "version"
 
 // Retry is an exponential backoff policy. The delay before retry n (from 1) is
@@ -170,7 +170,8 @@ func (r Retry) Delay(failures uint32, rnd uint64) int64 {
 // This stops runs that crash their workers. It is 1 for a single-attempt run.
 func (s *Spec) CrashBudget() uint32 { return min(3, max(s.Retry.Attempts, 1)) }
 
-// LastChance reports whether one more crash would exhaust the crash budget.
+// LastChance reports whether a run that has lost its worker the given number of
+// times would fail if that happened again; see [Spec.CrashBudget].
 func (s *Spec) LastChance(crashes uint32) bool { return crashes+1 >= s.CrashBudget() }
 
 // Copy returns a shallow copy that may be modified. A decoded Spec caches its

@@ -23,7 +23,7 @@ type Step struct {
 	Kind     StepKind `msg:"k,omitempty"`
 	When     StepWhen `msg:"w,omitempty"`
 	Optional bool     `msg:"o,omitempty"` // its parent succeeds without it
-	Delay    int64    `msg:"d,omitempty"` // ns from its release until it is due
+	Delay    int64    `msg:"d,omitempty"` // ns from the success of its dependencies until it is due
 	Needs    []RunID  `msg:"x,omitempty"` // steps of the same parent that must have succeeded before it starts
 	First    RunID    `msg:"f,omitzero"`  // the first execution before the parent was retried, if its effects may persist
 
@@ -56,7 +56,7 @@ const (
 	StepTask   StepKind = iota // a worker executes it
 	StepValue                  // executed inline by the parent's handler, and created in a final state
 	StepSignal                 // waits for the signal named by its spec's task
-	StepSleep                  // it succeeds when it expires
+	StepSleep                  // a timer, which succeeds after its spec's ExpireAfter
 )
 
 // StepWhen specifies when a workflow step runs: right away or during cleanup.
@@ -64,7 +64,7 @@ type StepWhen uint8
 
 // When a step runs.
 const (
-	StepNow     StepWhen = iota // as soon as its needs have succeeded
+	StepNow     StepWhen = iota // as soon as its dependencies have succeeded
 	StepUndo                    // only after its parent has failed or was canceled
 	StepFinally                 // at the end of its parent, whatever the outcome
 )
@@ -76,10 +76,10 @@ type Steps struct {
 	Ending    RunState `msg:"e,omitempty"`  // final state once its steps have finished; 0 while the handler may still run
 	Follow    RunID    `msg:"f,omitzero"`   // the step whose result is the run's; then all others have to succeed too
 	Failed    string   `msg:"b,omitempty"`  // the first required step that failed, and why
-	Undone    bool     `msg:"u,omitempty"`  // a step with [StepUndo] was released
-	Tidied    []RunID  `msg:"t,omitempty"`  // needs of the [StepFinally] steps that ran after an unsuccessful end
+	Undone    bool     `msg:"u,omitempty"`  // compensation has started, so the run cannot be retried
+	Tidied    []RunID  `msg:"t,omitempty"`  // steps whose work a [StepFinally] step cleaned up after the run failed or was canceled
 	Paused    bool     `msg:"p,omitempty"`  // no attempt or step starts, see [State.PausedBy]
-	Cut       bool     `msg:"c,omitempty"`  // its steps are being canceled over several entries
+	Cut       bool     `msg:"c,omitempty"`  // its steps are being canceled in batches, one per log entry
 	HoldsKey  bool     `msg:"ck,omitempty"` // level 2: counts against [Queue].KeyLimit during its cleanup
 	AwaitsAny bool     `msg:"wa,omitempty"` // level 2: the first of Awaits to finish resumes the handler
 	Signals   []Signal `msg:"s,omitempty"`  // unread signals, in order; for a signal wait, see [Run.Answer]
@@ -142,7 +142,7 @@ type Signal struct {
 // Limits of a run's steps.
 const (
 	MaxSteps = 1_000_000
-	MaxNeeds = 10_000 // of one step
+	MaxNeeds = 10_000 // dependencies of one step
 
 	maxBlocked     = 40_000 // steps of a run that wait for needs; one entry may release or skip them all
 	maxSignals     = 1_000
@@ -185,10 +185,10 @@ type NewStep struct {
 	Result []byte `msg:"v,omitempty"` // of a StepValue
 	Error  string `msg:"e,omitempty"` // of a StepValue that has failed
 
-	Skipped string `msg:"k,omitempty"` // set if a need has already failed, so the step is created as skipped
+	Skipped string `msg:"k,omitempty"` // if a dependency has already failed, the reason for creating the step as skipped
 }
 
-// Open returns the steps that have to succeed before this one starts.
+// Open returns the step's dependencies that had not finished when it was declared.
 func (n *NewStep) Open() []RunID { return n.Step.Needs[min(int(n.Met), len(n.Step.Needs)):] }
 
 // SendSignal delivers a signal to the run's step that waits for it, or buffers it
@@ -250,8 +250,9 @@ func (r *Run) suspended() bool {
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
 }
 
-// begun reports whether the run's handler has ever started. Suspended attempts are
-// not counted in r.Attempt, so it also checks for declared steps.
+// begun reports whether the run has been leased to a worker, other than leases
+// returned unstarted. Suspended attempts are not counted in r.Attempt, so it also
+// checks for declared steps.
 func (r *Run) begun() bool { return r.Attempt > 0 || r.hasSteps() }
 
 // released reports whether a step is no longer blocked by its dependencies. It may

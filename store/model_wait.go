@@ -18,12 +18,12 @@ type Waits struct {
 	// attempt fail. Retrying the finished run moves them to Repeat, so that they run again.
 	Causes []RunID `msg:"c,omitempty"`
 	Repeat []RunID `msg:"r,omitempty"`
-	// Forced holds the descendants that a retry was told to repeat. It applies
+	// Forced holds the descendants that a manual retry must repeat. It applies
 	// while [RunMore].Revived equals ForcedIn, and passes to resumed children.
 	Forced   []RunID `msg:"f,omitempty"`
 	ForcedIn uint32  `msg:"g,omitempty"`
 
-	Withdrawn  StepSet  `msg:"w,omitempty"` // see [Withdrawal]
+	Withdrawn  StepSet  `msg:"w,omitempty"` // signal waits that the handler abandoned; see [Withdrawal]
 	Rejected   []Signal `msg:"x,omitempty"` // the latest undecodable signals
 	SignalKeys []uint64 `msg:"k,omitempty"` // hashes of the latest idempotency keys
 
@@ -36,9 +36,9 @@ type Waits struct {
 	// may still declare the compensation for that step.
 	Inline bool `msg:"i,omitempty"`
 
-	Origin      RunID         `msg:"o,omitzero"` // first run of the chain that this run continues
-	Next        *Continuation `msg:"n,omitempty"`
-	ContinuedAs RunID         `msg:"s,omitzero"` // replaces Next once the successor exists
+	Origin      RunID         `msg:"o,omitzero"`  // first run of the chain that this run continues
+	Next        *Continuation `msg:"n,omitempty"` // pending continue-as-new request
+	ContinuedAs RunID         `msg:"s,omitzero"`  // replaces Next once the successor exists
 }
 
 // A WaitUpdate records the step outcomes and signals that a workflow has consumed.
@@ -67,7 +67,7 @@ type WaitUpdate struct {
 // decode it and sends a [SignalVerdict].
 type SignalGuard uint8
 
-// The guards of a signal wait.
+// The validation modes for a signal.
 const (
 	GuardNone    SignalGuard = iota // no dependents: the handler validates the signal when reading it
 	GuardShape                      // the value must match [StepMore].Shape
@@ -196,7 +196,7 @@ func (r *Run) OriginalWait() RunID {
 	return r.ID
 }
 
-// noWaits is shared by the runs that have nothing to record.
+// noWaits is a shared empty value that saves an allocation per workflow.
 var noWaits Waits
 
 // Waits returns the step outcomes and signals that the run's handler has consumed.

@@ -34,7 +34,7 @@ type Query struct {
 	Parent   RunID
 	Meta     []Pair // all pairs must be present
 	Cause    Cause
-	Took     int64 // minimum [Run.Took], in ns
+	Took     int64 // minimum duration in ns; see [Run.Took]
 
 	Text   string // in the input, the error or the result
 	Quoted []byte // Text escaped as in a JSON string
@@ -149,8 +149,8 @@ func (q *Query) containsText(data []byte) bool {
 	return bytes.Contains(data, q.Quoted) || bytes.Contains(data, []byte(q.Text))
 }
 
-// A Brief is a compact run summary, enough to count the run and derive its state at
-// any time.
+// A Brief is a compact run summary, so that backends can count runs by state without
+// decoding their full records.
 type Brief struct {
 	State      RunState // Scheduled includes Ready; Running includes Assigned
 	Clock      Clock    // clock of When, for a live run
@@ -192,7 +192,7 @@ func (b Brief) Phase(wall, elapsed int64) RunState {
 	return b.State
 }
 
-// Phases returns every state that the run can be reported in as time passes.
+// Phases returns the states that [Brief.Phase] can return before and after the due time.
 func (b Brief) Phases() States {
 	switch b.State {
 	case Scheduled:

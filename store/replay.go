@@ -2,7 +2,7 @@ package store
 
 import "github.com/tinylib/msgp/msgp"
 
-// An Entry is a committed log entry.
+// An Entry is a committed Raft log entry.
 type Entry struct {
 	Index, Term uint64
 	Data        []byte // an encoded [Batch]; empty if it has none, such as the first entry of a leader
@@ -22,8 +22,8 @@ func (s *State) Replay(e Entry) error {
 	return nil
 }
 
-// Rest sets a hook that is called after every event and periodically during
-// [State.Digest]. It lets a background replay throttle itself within large entries.
+// Rest sets a throttling callback, which lets a background log replay limit its CPU
+// use. It is called after every event and periodically during [State.Digest].
 func (s *State) Rest(rest func()) { s.throttle = rest }
 
 // Wall decodes only the entry's wall time, in ns. It returns 0 for an empty or

@@ -7,7 +7,7 @@ type Code uint16
 const (
 	OK Code = iota
 	CodeNotFound
-	CodeConflict    // the version, fence or armed tick has changed, or the ID is in use
+	CodeConflict    // the version, fencing token or next tick has changed, or the ID is in use
 	CodeUnknownTask // no node has ever declared the task
 	CodeUnique      // the unique key is held; Run is the holder, Text the key
 	CodeStale       // the lease is not the current one
@@ -25,13 +25,14 @@ const (
 	CodeOver     // the finished run cannot be resumed; Text is the reason
 )
 
-// Result is the outcome of applying a command.
+// Result is the outcome of applying a command. The meaning of Run, Text and N
+// depends on the command and on Code.
 type Result struct {
 	Code Code   `msg:"c,omitempty"`
 	Run  RunID  `msg:"i,omitzero"`
 	Text string `msg:"t,omitempty"`
 	N    uint64 `msg:"n,omitempty"`
-	Of   string `msg:"o,omitempty"`
+	Of   string `msg:"o,omitempty"` // CodeQuota: the name of the queue, or the tenant's [TenantQueue]
 
 	// Each holds one code per run of a Lease or Enqueue, or per report of a
 	// Complete. It is nil if all are OK.

@@ -33,7 +33,7 @@ type State struct {
 	*calendarTable
 	*scheduleTable
 
-	// Rules apply commands to the tables.
+	// Command handlers apply commands to the tables.
 
 	audit         *auditLog
 	ledger        *tickOutcomeRecorder

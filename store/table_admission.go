@@ -40,10 +40,12 @@ type runAdmissionState struct {
 	active bool
 }
 
-// ControlsAdmission reports whether Ordered, MaxActive or KeyMaxActive is set.
+// ControlsAdmission reports whether the queue restricts when a run's first attempt
+// may start, through Ordered, MaxActive or KeyMaxActive.
 func (q *Queue) ControlsAdmission() bool { return q.Ordered || q.LimitsActive() }
 
-// LimitsActive reports whether MaxActive or KeyMaxActive is set.
+// LimitsActive reports whether the queue limits how many runs may be started but
+// unfinished, in total or per concurrency key.
 func (q *Queue) LimitsActive() bool { return q.MaxActive > 0 || q.KeyMaxActive > 0 }
 
 // SameAdmission reports whether q and o agree on which of Ordered, MaxActive and
@@ -56,6 +58,8 @@ func (q *Queue) SameAdmission(o *Queue) bool {
 // Ordered, MaxActive and KeyMaxActive checks, if any, before it is leased.
 func (r *Run) NeedsAdmission() bool { return !r.exemptStep() && !r.active() }
 
+// exemptStep reports whether r is a workflow step that bypasses its queue's ordering
+// and active run limits; see [State.StepNeedsAdmission].
 func (r *Run) exemptStep() bool { return r.Step != nil && (r.More == nil || !r.More.OwnAdmission) }
 
 // active reports whether an unfinished run has started and so counts against

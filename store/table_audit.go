@@ -18,7 +18,7 @@ const (
 	auditDenials
 )
 
-// Audit rows are stored as records, in spaces that no tool can name. Their keys
+// Audit rows are stored as records, in spaces that [PutRecord] rejects. Their keys
 // are one sequence across all spaces.
 var auditSpaces = [...]string{auditChanges: "\x01audit", auditRoutine: "\x01audit-routine", auditDenials: "\x01audit-denials"}
 

@@ -34,7 +34,7 @@ func (r *Run) incompatibility() Outcome {
 	if r.State != Scheduled || last == nil || last.Fence != r.Fence { // a later attempt did not fail
 		return 0
 	}
-	if last.Outcome == OutcomeMisfit || last.Outcome == OutcomeUnreadable && r.More.Unread > 0 { // Unread is reset by a revival
+	if last.Outcome == OutcomeMisfit || last.Outcome == OutcomeUnreadable && r.More.Unread > 0 { // Unread is reset by a manual retry
 		return last.Outcome
 	}
 	return 0

@@ -46,7 +46,6 @@ func (s *rateAndConcurrencyTable) ensure(id KeyID) *rateAndConcurrencyUsage {
 	return s.byKey.At(s.byKey.Hash(id), id)
 }
 
-// ofRun returns the usage counters of a run's concurrency key.
 func (s *rateAndConcurrencyTable) ofRun(r *Run) *rateAndConcurrencyUsage {
 	if s.last.byKey == nil || s.last.key != r.Key || s.last.spec != r.Spec {
 		s.last.spec, s.last.key, s.last.byKey = r.Spec, r.Key, s.byKey.At(r.hash, r.KeyID())

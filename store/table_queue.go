@@ -41,7 +41,7 @@ type queueState struct {
 	Queue
 	effective *Queue                   // a tenant's cached [queueTable.limits]
 	revision  int                      // revision at which effective was computed
-	starts    *rateAndConcurrencyUsage // see [queueTable.meter]
+	starts    *rateAndConcurrencyUsage // cached result of [queueTable.meter]
 	waiting   int
 	dequeued  uint64 // departures from the pending state since the process started
 	leased    int
@@ -111,7 +111,7 @@ func (s *queueTable) hasCapacity(q *queueState, class Priority) bool {
 // for Critical runs.
 func (s *queueTable) Slots() uint64 { return s.slots }
 
-// fits reports whether all concurrency limits admit r.
+// fits reports whether r's queue, tenant and key are all below their concurrency limits.
 func (s *queueTable) fits(in queueAndTenant, r *Run) bool {
 	own, class := in[0], r.Spec.Priority
 	return s.hasCapacity(own, class) && s.hasCapacity(in[1], class) && (own.KeyLimit == 0 || r.Key == "" || s.meters.ofRun(r).busy < own.KeyLimit)
@@ -124,7 +124,7 @@ func (s *queueTable) meter(q *queueState) *rateAndConcurrencyUsage {
 	return q.starts
 }
 
-// mayStart checks a run against pauses, concurrency limits and rate limits.
+// mayStart checks a run against pauses, circuit breakers, and concurrency and rate limits.
 func (s *queueTable) mayStart(r *Run) Code {
 	in := s.of(r.Spec)
 	for i, q := range in {

@@ -11,7 +11,7 @@ import (
 
 type documentTable struct {
 	*stateMachineContext
-	byID  map[string]*Record // tool records
+	byID  map[string]*Record // by [Record.ID]
 	bytes int                // total size of byID
 }
 
@@ -79,5 +79,5 @@ func (s *documentTable) Record(space, key string) *Record {
 	return s.byID[(&Record{Space: space, Key: key}).ID()]
 }
 
-// Records yields all replicated documents except the audit log, in no order.
+// Records yields the documents stored with [PutRecord], in no order.
 func (s *documentTable) Records() iter.Seq[*Record] { return maps.Values(s.byID) }

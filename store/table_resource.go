@@ -5,7 +5,9 @@ import (
 	"strconv"
 )
 
-// Labeled reports whether the worker has each wanted label, with one of its values.
+// Labeled reports whether the worker satisfies a run's label requirements, which
+// must be sorted by key. If a key is listed with several values, any of them
+// matches.
 func (ses *Session) Labeled(wanted []Pair) bool {
 	for i := 0; i < len(wanted); {
 		key, has := wanted[i].Key, false

@@ -79,7 +79,7 @@ func (s *runTable) replace(r, n *Run) {
 		s.count(r, -1)
 		s.keepStored(r)
 	} else {
-		n.window, n.listed = s.window, 0 // do not overwrite its final row from this window
+		n.window, n.listed = s.window, 0 // a retried run must not overwrite its history row in this flush
 		s.recent.add(n.ID)
 	}
 	if r == nil || n.Key != r.Key || n.Spec != r.Spec { // a queued manual start adopts its schedule's current key
@@ -116,7 +116,7 @@ func (s *runTable) publish(r, n *Run, kind EventKind) {
 func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 	n.State, n.Place = Scheduled, PlaceHeld
 	if s.queues.peek(r.Spec.Queue).RefundsStart(outcome) {
-		s.queues.refundStart(r) // first, because replace may evict the key's meter
+		s.queues.refundStart(r) // first, because replace may evict the key's rate limiter
 	}
 	s.replace(r, n)
 	s.emitOutcome(EventRescheduled, r, n, outcome)

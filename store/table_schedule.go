@@ -104,7 +104,7 @@ func (s *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 	}
 }
 
-// NumSchedules returns the number of schedules.
+// NumSchedules returns the number of schedules, excluding deleted ones.
 func (s *scheduleTable) NumSchedules() int { return len(s.byID) }
 
 // DeletedSchedule returns a deleted schedule's tombstone, which retains its
@@ -138,8 +138,8 @@ type Armed struct {
 	Clock  Clock
 }
 
-// Armed yields, in no order, the next tick of each unpaused schedule that is idle
-// and so omitted by [State.Awake].
+// Armed yields, in no order, the next tick of each unpaused schedule that is held in
+// encoded form to save memory. [State.Awake] yields the decoded schedules.
 func (s *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
 		var buf []byte
@@ -172,7 +172,8 @@ func (s *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.uses(calendar) })
 }
 
-// Limited yields, in no order, the interval schedules that have a start or end time.
+// Limited yields, in no order, the schedules that tick on the monotonic clock but
+// have a wall-clock start or end time. A wall clock step may change their next tick.
 func (s *scheduleTable) Limited() iter.Seq[*Schedule] {
 	return s.rearmable(func(sc *Schedule) bool { return sc.Trigger.limited() })
 }

@@ -43,7 +43,6 @@ func (s *historySegmentTable) load(seg *Segment) {
 	s.parts[at] = max(s.parts[at], seg.Part)
 }
 
-// reorder sorts the history segments by last write.
 func (s *historySegmentTable) reorder() {
 	s.order.Init()
 	for _, seg := range slices.SortedFunc(maps.Values(s.segments), func(a, b *Segment) int {
@@ -200,8 +199,8 @@ func (s *historySegmentTable) resetPart(key SegmentKey) {
 	}
 }
 
-// Remembers reports whether every run enqueued at or after a wall time, in ns,
-// still has a record.
+// Remembers reports whether retention has kept the record of every run enqueued at
+// or after a wall time, in ns.
 func (s *historySegmentTable) Remembers(wall int64) bool {
 	return s.meta.Dropped == 0 || s.elapsedAt(Wall, wall) > s.meta.Dropped
 }

@@ -23,7 +23,6 @@ type stepIndex struct {
 	shapes map[string]*StepMore // see shareShape
 }
 
-// maxSharedShapes limits the cache of shareShape.
 const maxSharedShapes = 256
 
 // shareShape interns m if it holds only a signal's type description, to save memory
@@ -123,7 +122,7 @@ func (s *stepIndex) liveStep(id RunID) *Run {
 	return nil
 }
 
-// waitFor makes t depend on each of the given workflow steps that is still
+// waitFor makes node depend on each of the given workflow steps that is still
 // unfinished, and returns how many there are.
 func (s *stepIndex) waitFor(t *stepGraphNode, steps []RunID) (n int) {
 	for _, id := range steps {
@@ -253,8 +252,8 @@ func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps in
 	return parents, steps
 }
 
-// Cutting reports whether a large workflow still has steps to cancel. Each log
-// entry cancels one batch, so the leader must append another entry.
+// Cutting reports whether the cancellation of a large workflow is incomplete. Each
+// log entry cancels one batch of its steps, so the leader must append another entry.
 func (s *stepIndex) Cutting() bool { return len(s.canceling) > 0 }
 
 // Asks reports whether any of the run's steps is waiting for a signal.

@@ -75,10 +75,10 @@ func (by Field) Time(ms int64) int64 {
 // A Tally holds run counts grouped by attributes such as task, queue and state.
 type Tally map[Group]*Counted
 
-// Counted holds a run count and the durations of the finished runs.
+// Counted holds the statistics of a group of runs: their number, durations and failures.
 type Counted struct {
 	N    int64
-	Took Histogram
+	Took Histogram // durations of the finished runs
 
 	FailedAttempts int64 // sum of [Run.FailedAttempts]
 	EverFailed     int64 // runs with at least one failed attempt
@@ -132,7 +132,7 @@ type Histogram []Bin
 
 // A Bin is a histogram bucket.
 type Bin struct {
-	At uint16 // see BinOf
+	At uint16 // bucket number; see [BinOf]
 	N  int64
 }
 

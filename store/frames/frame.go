@@ -19,13 +19,13 @@ import (
 const headerBytes = 4 + 1 + 8
 
 // Frame kinds, which are stored and never renumbered. Meta through LiveEnd make up
-// a live state, in load order.
+// a state snapshot, in load order.
 const (
-	Head byte = iota + 1
+	Head byte = iota + 1 // header of an archive segment
 	Meta
-	Arrivals
+	Arrivals // a page of recent run IDs
 	Queue
-	Pace
+	Pace // a rate limiter's state
 	Run
 	Schedule
 	Session
@@ -34,13 +34,13 @@ const (
 	Record
 	Task
 	Segment
-	LiveEnd
-	Entry
-	Digest // ends a recording
+	LiveEnd // ends the snapshot
+	Entry   // a Raft log entry
+	Digest  // the state hash that ends a recorded log
 
 	Config // this and the following are used by backups
 	Version
-	Final
+	Final // a finished run
 	Tick
 	Event
 	End
@@ -98,7 +98,7 @@ func GoesOn(rest []byte, kind byte) bool {
 
 // A Reader reads length-prefixed, checksummed records (frames) from a stream.
 type Reader struct {
-	Rest func() // optional throttling hook, called periodically while reading a live state
+	Rest func() // optional throttling hook, called periodically while reading a snapshot
 
 	r    *bufio.Reader
 	End  int64 // offset after the last valid frame

@@ -1,3 +1,3 @@
-// Package memstore is the in-memory counterpart of boltstore. Its history is
-// limited by row count as well as by retention.
+// Package memstore is a storage backend that holds the scheduler's state in memory.
+// Its history is limited by row count as well as by retention.
 package memstore

@@ -12,12 +12,12 @@ import (
 
 // Options configures a Store. Zero fields use defaults.
 type Options struct {
-	// FinalRuns and Ticks limit the finished runs and ledger rows. The oldest are
+	// FinalRuns and Ticks limit the finished runs and tick outcomes. The oldest are
 	// evicted first. Default: 100,000 each.
 	FinalRuns int
 	Ticks     int
 
-	// JournalBytes limits the journal. The oldest rows are evicted first. Default: 16 MiB.
+	// JournalBytes limits the stored events. The oldest are evicted first. Default: 16 MiB.
 	JournalBytes int64
 }
 
@@ -104,7 +104,7 @@ func (s *Store) Close() error {
 // Commit stores a flush (a set of state changes) and the cluster configuration at
 // its log index. A nil configuration means unchanged. Commit is idempotent, and
 // retains the flush's records but not its maps. Errors: [store.ErrBehind],
-// [store.ErrClosed].
+// [store.ErrClosed], [store.ErrEvicted].
 func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -154,7 +154,7 @@ func (k *database) putHistory(f *store.Flush) {
 			delete(k.runs, c.ID)
 		}
 
-		// Delete the previous row of a revived run.
+		// Delete the previous row of a retried run.
 		if before, had := c.Before(); had {
 			k.history.remove(before, c.ID)
 		}
@@ -264,8 +264,8 @@ func (s *Store) Stats() store.Stats {
 	return st
 }
 
-// Image returns a deep copy of the live state as of the last commit, with a zero
-// Meta if there was none. Errors: [store.ErrClosed].
+// Image returns a snapshot of the committed state, excluding the history. It is a
+// deep copy, with a zero Meta before any commit. Errors: [store.ErrClosed].
 func (s *Store) Image() (*store.Image, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -139,7 +139,7 @@ func read(tb testing.TB, b Backend) backendDump {
 		img.Tasks(func(name string) error { c.Tasks[name] = true; return nil }),
 	} {
 		if err != nil {
-			tb.Fatalf("read image: %v", err)
+			tb.Fatalf("read backend snapshot: %v", err)
 		}
 	}
 

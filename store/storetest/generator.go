@@ -22,7 +22,7 @@ type Generator struct {
 	// Clock enables wall clock steps, and Prune enables pruning. Default: true.
 	Clock, Prune bool
 
-	// Leaps enables elapsed clock leaps, and Steps enables workflows. Default: false.
+	// Leaps enables full cluster outages, and Steps enables workflows. Default: false.
 	Leaps, Steps bool
 
 	// Level is the format level that the first batch activates. Default: [store.FormatLevel].
@@ -31,7 +31,7 @@ type Generator struct {
 	rng           *rand.Rand
 	index         uint64
 	wall, elapsed int64
-	leapt         int64 // length of the unsettled leap
+	leapt         int64 // ns; see [store.Leap]
 
 	ids       []store.RunID // recent IDs, oldest first
 	rows      map[store.RunID]finishedRunRow
